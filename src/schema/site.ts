@@ -3,7 +3,7 @@ import * as z from 'zod';
 /** An EC2 Instance Connect endpoint: it leads to port 22 of the machines of its network. */
 export const connectEndpoint = z.object({ id: z.string().min(1), dns_name: z.string().min(1) });
 
-/** Where an environment's machines are when they are not on the operator's own computer. */
+/** Where an environment's machines are on EC2. */
 export const machineSite = z.object({
   type: z.literal('ec2'),
   /** For example `eu-west-1`. */
@@ -12,3 +12,12 @@ export const machineSite = z.object({
   instance_connect: connectEndpoint.optional(),
 });
 export type MachineSite = z.infer<typeof machineSite>;
+
+/** Where an environment's machines are when they are not on the operator's own computer. */
+export const anySite = z.object({
+  /** `machines`: another Terraform provider creates them. `hosts`: they run on servers that exist. */
+  type: z.enum(['ec2', 'machines', 'hosts']),
+  /** Only on EC2. */
+  region: machineSite.shape.region.optional(),
+  instance_connect: machineSite.shape.instance_connect,
+});

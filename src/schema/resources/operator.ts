@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { environmentName } from '../names.js';
-import { machineSite } from '../site.js';
+import { anySite } from '../site.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
 /** The SSH key with which deploys log in to an environment's machines. Its private half is in the working store. */
@@ -9,7 +9,7 @@ export const quorateOperator = resourceSchema('quorate_operator', 'The key that 
     requiresReplace: true,
     description: 'Name of the environment that it belongs to.',
   }),
-  site: optional(machineSite, { description: 'Where the machines run, if another provider creates them.' }),
+  site: optional(anySite, { description: 'Where the machines run, if another provider creates them.' }),
   id: computed(z.string(), { description: 'Identity of the key.' }),
   public_key: computed(z.string(), { description: 'As OpenSSH writes it.' }),
 });

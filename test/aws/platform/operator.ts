@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { openEc2, openTargetGroups } from '../../../src/aws/index.js';
 import { AgentClient } from '../../../src/channel/index.js';
-import { Pins } from '../../../src/platforms/aws/site/pins.js';
 import { Ec2Site } from '../../../src/platforms/aws/site/site.js';
+import { Pins } from '../../../src/platforms/pins.js';
 import { waitUntil } from '../../../src/process/index.js';
 import { reasonOf } from '../../../src/schema/index.js';
 import { MemoryStore } from '../../operation/support/memory-store.js';

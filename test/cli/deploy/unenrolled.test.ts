@@ -5,8 +5,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { unprotectUnenrolled } from '../../../src/cli/deploy/unenrolled.js';
 import { environmentOf } from '../../../src/cli/project.js';
 import { aws } from '../../../src/platforms/aws/platform.js';
-import { Pins } from '../../../src/platforms/aws/site/pins.js';
 import { Ec2Site } from '../../../src/platforms/aws/site/site.js';
+import { Pins } from '../../../src/platforms/pins.js';
 import { ID, PIN, ToldEc2 } from '../../platforms/aws/site/support/told-ec2.js';
 
 test('a destroy lifts the protection of its machines without a member, and of no others', async () => {

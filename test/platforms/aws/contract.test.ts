@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { onTestFinished, vi } from 'vitest';
 import { openEc2 } from '../../../src/aws/index.js';
 import { aws } from '../../../src/platforms/aws/platform.js';
-import { Pins } from '../../../src/platforms/aws/site/pins.js';
+import { Pins } from '../../../src/platforms/pins.js';
 import { nodeIdOf } from '../../../src/schema/index.js';
 import { withAws } from '../../aws/aws-server.js';
 import { LAUNCH } from '../../aws/launch-order.js';

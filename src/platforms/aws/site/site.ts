@@ -15,9 +15,9 @@ import {
   reasonOf,
   type StatusReport,
 } from '../../../schema/index.js';
+import { Pins } from '../../pins.js';
 import type { SiteOwner } from '../../platform.js';
 import { type ListedMachine, type Machine, noMachine, type Site } from '../../site.js';
-import { Pins } from './pins.js';
 import { type SeenMachine, SeenMachines } from './seen.js';
 
 const refuse = async (): Promise<never> => {

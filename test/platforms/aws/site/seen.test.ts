@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { Pins } from '../../../../src/platforms/aws/site/pins.js';
 import { SeenMachines } from '../../../../src/platforms/aws/site/seen.js';
+import { Pins } from '../../../../src/platforms/pins.js';
 import { MemoryStore } from '../../../operation/support/memory-store.js';
 import { ID, IMAGE, MACHINE, PIN, ToldEc2 } from './support/told-ec2.js';
 

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { TargetGroup } from '../../../../src/aws/index.js';
-import { Pins } from '../../../../src/platforms/aws/site/pins.js';
 import { Ec2Site } from '../../../../src/platforms/aws/site/site.js';
+import { Pins } from '../../../../src/platforms/pins.js';
 import { HOST_KEY_ON_CONSOLE } from '../../../../src/schema/index.js';
 import { MemoryStore } from '../../../operation/support/memory-store.js';
 import { HOST_KEY, ID, MACHINE, PIN, ToldEc2 } from './support/told-ec2.js';

@@ -1,5 +1,5 @@
 import type { Ec2, Ec2Instance } from '../../../../../src/aws/index.js';
-import type { Pin } from '../../../../../src/platforms/aws/site/pins.js';
+import type { Pin } from '../../../../../src/platforms/pins.js';
 
 export const IMAGE = `sha256:${'1'.repeat(64)}`;
 export const HOST_KEY = `ssh-ed25519 ${'A'.repeat(68)}`;

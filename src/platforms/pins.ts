@@ -1,13 +1,13 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from '../../../operation/index.js';
-import { imageDigest, machineId } from '../../../schema/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from '../operation/index.js';
+import { imageDigest, machineId } from '../schema/index.js';
 
 const FOLDER = 'machines/';
 
-/** What the store records of an instance from its enrolment on. Nothing in it is secret. */
+/** What the store records of a machine from its enrolment on. Nothing in it is secret. */
 const pin = z.object({
   id: machineId,
-  /** Instance id on EC2. */
+  /** What the platform calls the machine, for example an instance id on EC2. */
   instance: z.string(),
   slot: z.string(),
   zone: z.string(),
@@ -19,12 +19,12 @@ const pin = z.object({
   pinned_at: z.string(),
   /** Whether the machine is in Terraform's state. */
   claimed: z.boolean(),
-  /** Whether its termination protection was switched off: it is not a member any more, and may be terminated. */
+  /** Whether it is not a member any more, and may be destroyed. */
   released: z.boolean(),
 });
 export type Pin = z.infer<typeof pin>;
 
-/** Enrolled instances, in the environment's store: operators on all computers expect the same host keys. */
+/** Enrolled machines, in the environment's store: operators on all computers expect the same host keys. */
 export class Pins {
   constructor(private readonly store: EnvironmentStore) {}
 
