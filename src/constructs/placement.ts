@@ -67,7 +67,7 @@ export interface Platform {
   /** Names of the zones. The slots are spread over them in turn. */
   readonly zones: readonly string[];
   /** Type of the seal of clusters whose stack names none. */
-  readonly ownSeal: 'transit' | 'awskms';
+  readonly ownSeal: 'transit' | 'awskms' | 'peers';
   /** Kind of image that the machines need. */
   readonly imageForm: 'process' | 'machine' | 'ami';
   /** Processor architecture of the machines. @default 'amd64' */

@@ -169,6 +169,15 @@ export class Seal {
     return new Seal('static', { key_id: keyId });
   }
 
+  /**
+   * A key that the nodes have in memory alone: a node that starts gets it from the others, and every removal of a member
+   * rotates it. Needs no key service, and a disk alone opens nothing. When all nodes were off at once,
+   * `quorate unseal` brings the key back, from the environment's store or from the shares of its holders.
+   */
+  static peers(): Seal {
+    return new Seal('peers');
+  }
+
   /** A key in AWS KMS. */
   static awsKms({ keyId, region, endpoint, credentialsFile }: AwsKmsProps): Seal {
     if (endpoint !== undefined && !URL.canParse(endpoint)) {
@@ -222,7 +231,7 @@ export class Seal {
   }
 
   private constructor(
-    readonly type: 'shamir' | 'transit' | 'static' | 'awskms' | 'azurekeyvault' | 'gcpckms' | 'pkcs11',
+    readonly type: 'shamir' | 'transit' | 'static' | 'peers' | 'awskms' | 'azurekeyvault' | 'gcpckms' | 'pkcs11',
     /** Parameters of the seal type; nothing in them is secret. */
     readonly options: Options = {},
     /** The auto-seal from which the cluster migrates. */

@@ -39,6 +39,8 @@ export const sealConfiguration = z.discriminatedUnion('type', [
   }),
   /** The key itself gets to the machines by another way; it is never part of a configuration. */
   z.object({ type: z.literal('static'), key_id: text }),
+  /** The keys are in the memory of the nodes alone, which give them to each other. */
+  z.object({ type: z.literal('peers') }),
   z.object({
     type: z.literal('azurekeyvault'),
     tenant_id: text,
@@ -79,6 +81,15 @@ export function isOwnTransit(seal: SealConfiguration): boolean {
 export const sealKey = z.object({ id: text, key: text });
 export type SealKey = z.infer<typeof sealKey>;
 
-/** What protects the cluster's root key. Each type is a seal stanza of the engine. */
-export const sealType = z.enum(['shamir', 'transit', 'static', 'awskms', 'azurekeyvault', 'gcpckms', 'pkcs11']);
+/** What protects the cluster's root key. Each type but `peers` is a seal stanza of the engine. */
+export const sealType = z.enum([
+  'shamir',
+  'transit',
+  'static',
+  'peers',
+  'awskms',
+  'azurekeyvault',
+  'gcpckms',
+  'pkcs11',
+]);
 export type SealType = z.infer<typeof sealType>;

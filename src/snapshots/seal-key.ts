@@ -16,6 +16,8 @@ export function sealKeyOf(
       return { type, key: `${seal.mount_path}/${seal.key_name}` };
     case 'static':
       return { type, key: seal.key_id };
+    case 'peers':
+      return { type, key: `keys of ${cluster}` };
     case 'awskms':
       return { type, key: `${seal.region}/${seal.kms_key_id}` };
     case 'azurekeyvault':
