@@ -25,7 +25,9 @@ export type {
   UserLockoutProps,
 } from './engine-options.js';
 export { Entry } from './entry.js';
-export { HaCluster, type HaClusterProps } from './ha-cluster.js';
+export type { FollowersProps } from './followers.js';
+export { HaCluster } from './ha-cluster.js';
+export type { HaClusterProps } from './ha-cluster-props.js';
 export type { RolloutHookProps } from './hook.js';
 export type { MachineImageProps, ProvisioningStepProps } from './image.js';
 export type { LocalPlatform, LocalPlatformProps } from './local/platform.js';

@@ -26,7 +26,10 @@ export type ImageProps = Pick<
 export interface PlacementRequest {
   readonly environment: string;
   readonly clusterName: string;
+  /** One machine each: first the voters, then the followers. */
   readonly slots: readonly string[];
+  /** The zone of every slot. A platform that places its machines by it can have followers. */
+  readonly zones: Readonly<Record<string, string>>;
   readonly image: ImageProps;
   readonly engineVersion: string;
   /** Names of the stack's own, which every node certificate carries. */
@@ -66,6 +69,11 @@ export interface Placement {
 export interface Platform {
   /** Names of the zones. The slots are spread over them in turn. */
   readonly zones: readonly string[];
+  /**
+   * Whether the platform puts every slot into the zone that the request names, which followers need.
+   * @internal
+   */
+  readonly placesFollowers?: boolean;
   /** Type of the seal of clusters whose stack names none. */
   readonly ownSeal: 'transit' | 'awskms';
   /** Kind of image that the machines need. */

@@ -15,6 +15,14 @@ export const OUTSIDE = 'outside';
  */
 export const machineId = z.string().regex(/^[a-z]+-[0-9a-z]{8}$/, 'a machine id is <slot>-<8 letters or digits>');
 
+/** Slots of the second place, whose nodes follow the voters in the slots `a` to `g`. */
+export const FOLLOWER_SLOTS: readonly string[] = [...'abcdefg'].map((letter) => `f${letter}`);
+
+/** Whether this slot, or the node with this id, is in the second place. */
+export function isInSecondPlace(slotOrId: string): boolean {
+  return FOLLOWER_SLOTS.includes(slotOrId.split('-')[0] ?? '');
+}
+
 /** A node's id is its slot and this many of the last characters of the id that the platform gave its machine. */
 export const OWN_DIGITS = 8;
 

@@ -43,6 +43,8 @@ export interface LocalPlatformProps {
 /** A cluster on this computer. Machines, load balancer and seal server are resources of Quorate's own provider. */
 export class LocalPlatform implements Platform {
   readonly ownSeal = 'transit';
+  /** @internal */
+  readonly placesFollowers = true;
   readonly zones: readonly string[];
   readonly imageForm: 'process' | 'machine';
   readonly architecture: 'amd64' | 'arm64';
@@ -87,7 +89,7 @@ export class LocalPlatform implements Platform {
     const machines = new LocalMachines(scope, {
       environment,
       clusterName,
-      zones: Object.fromEntries(request.slots.map((slot, index) => [slot, this.zoneOf(index)])),
+      zones: request.zones,
       image: digest,
       engineVersion,
       names: request.names,

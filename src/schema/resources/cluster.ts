@@ -103,6 +103,10 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
     description:
       'Whether standbys of OpenBao answer reads themselves, possibly with stale data; when left out, the leader answers all.',
   }),
+  follower_reads: optional(z.boolean(), {
+    description:
+      'Whether followers answer reads themselves, possibly with stale data; when left out, they ask the leader.',
+  }),
   max_entry_size: optional(entrySize, {
     description: 'Bytes that one entry of the storage may have; 1 MiB when left out.',
   }),
@@ -111,7 +115,9 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
     description:
       'Further settings of the engine, with times in seconds and sizes in bytes; a change restarts one node after the other.',
   }),
-  members: required(z.record(z.string(), clusterMember), { description: 'Desired nodes by slot.' }),
+  members: required(z.record(z.string(), clusterMember), {
+    description: 'Desired nodes by slot: `a` to `g` for voters, `fa` to `fg` for followers.',
+  }),
   snapshots: optional(snapshotSchedule, { description: 'When the leader takes scheduled snapshots.' }),
   audit: optional(auditShipping, { description: 'Where the nodes ship their audit logs to.' }),
   proxy: optional(outwardProxy, {

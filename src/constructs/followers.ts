@@ -1,0 +1,68 @@
+import { FOLLOWER_SLOTS } from '../schema/index.js';
+import type { Engine } from './engine.js';
+import type { Platform } from './placement.js';
+
+/**
+ * Nodes in a second place that get every write and never vote.
+ *
+ * @example
+ * new HaCluster(stack, 'vault', { engine, platform, nodes: 3, followers: { zones: ['dc-2'], count: 3 } });
+ */
+export interface FollowersProps {
+  /** Zones of the second place. The followers are spread over them in turn, and no voter is placed there. */
+  readonly zones: readonly string[];
+  /**
+   * Number of followers: 1, 3, 5 or 7, and at most `nodes`. A failover makes them the voters, so that one follower
+   * becomes a cluster that tolerates no loss.
+   * @default 1
+   */
+  readonly count?: number;
+  /**
+   * Whether followers answer reads from their own copy, for clients that use their addresses. An answer is as old as the
+   * follower is behind, and has no age limit while the places are cut apart. A change restarts the followers.
+   * @default false: they do what `standbyReads` says
+   */
+  readonly reads?: boolean;
+}
+
+/** What decides whether a cluster can have followers. */
+interface Cluster {
+  readonly followers?: FollowersProps;
+  readonly engine: Engine;
+  readonly platform: Platform;
+  readonly nodes?: number;
+}
+
+const COUNTS = [1, 3, 5, 7];
+const INSTEAD =
+  "ship snapshots (Snapshots.every('5m').copyTo(…)), keep a second environment with standbyOf: 'ENV', and have it take " +
+  'over with `quorate failover ENV --to ENV2`';
+
+/**
+ * The zone of each follower's slot; empty without followers.
+ *
+ * @throws Error when the engine or the platform cannot have followers, or on a wrong count or zone
+ */
+export function followerZonesOf({ followers, engine, platform, nodes = 3 }: Cluster): Readonly<Record<string, string>> {
+  if (followers === undefined) return {};
+  if (engine.release.name !== 'openbao') {
+    throw new Error(`Followers need OpenBao: Vault Community has no non-voters. With Vault, ${INSTEAD}`);
+  }
+  if (!platform.placesFollowers) throw new Error(`This platform cannot place followers yet. Instead ${INSTEAD}`);
+  const { zones, count = 1 } = followers;
+  if (!Array.isArray(zones) || zones.length === 0 || zones.some((zone) => typeof zone !== 'string' || zone === '')) {
+    throw new Error(`followers.zones names one or more zones, for example ['dc-2']; received ${JSON.stringify(zones)}`);
+  }
+  if (nodes > 0 && platform.zones.every((zone) => zones.includes(zone))) {
+    throw new Error(`followers.zones has every zone of the platform (${zones.join(', ')}): leave one for the voters`);
+  }
+  if (!COUNTS.includes(count)) {
+    throw new Error(`followers.count is 1, 3, 5 or 7, because a failover makes them the voters; received ${count}`);
+  }
+  if (nodes > 0 && count > nodes) {
+    throw new Error(
+      `followers.count is at most nodes (${nodes}), or the cluster could not move back; received ${count}`,
+    );
+  }
+  return Object.fromEntries(FOLLOWER_SLOTS.slice(0, count).map((slot, index) => [slot, zones[index % zones.length]]));
+}
