@@ -31,6 +31,8 @@ export type { HaClusterProps } from './ha-cluster-props.js';
 export type { RolloutHookProps } from './hook.js';
 export type { MachineImageProps, ProvisioningStepProps } from './image.js';
 export type { LocalPlatform, LocalPlatformProps } from './local/platform.js';
+export type { MachinesPlatform } from './machines/platform.js';
+export type { MachineAnswer, MachineRequest, MachinesPlatformProps } from './machines/props.js';
 export type { ObjectStorageProps } from './object-storage.js';
 export { Platform } from './platform.js';
 export type { PluginProps, SealPluginProps } from './plugins.js';

@@ -77,7 +77,7 @@ export interface Platform {
   /** Type of the seal of clusters whose stack names none. */
   readonly ownSeal: 'transit' | 'awskms' | 'peers';
   /** Kind of image that the machines need. */
-  readonly imageForm: 'process' | 'machine' | 'ami';
+  readonly imageForm: 'process' | 'machine' | 'ami' | 'stock';
   /** Processor architecture of the machines. @default 'amd64' */
   readonly architecture?: 'amd64' | 'arm64';
   /** AMI from which images are baked; undefined for Debian's own. */

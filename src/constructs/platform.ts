@@ -1,5 +1,7 @@
 import { AwsPlatform, type AwsPlatformProps } from './aws/index.js';
 import { LocalPlatform, type LocalPlatformProps } from './local/platform.js';
+import { MachinesPlatform } from './machines/platform.js';
+import type { MachinesPlatformProps } from './machines/props.js';
 import type * as placement from './placement.js';
 
 /** Where the machines run. Create one with `Platform.local()` or `Platform.aws()`. */
@@ -17,4 +19,6 @@ export const Platform = {
   local: (props: LocalPlatformProps = {}): LocalPlatform => new LocalPlatform(props),
   /** Amazon Web Services: EC2 instances in one region, spread over its availability zones. */
   aws: (props: AwsPlatformProps): AwsPlatform => new AwsPlatform(props),
+  /** Servers that any Terraform provider creates: Hetzner, Proxmox, OpenStack, libvirt, vSphere … */
+  machines: (props: MachinesPlatformProps): MachinesPlatform => new MachinesPlatform(props),
 } as const;

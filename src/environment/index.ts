@@ -55,6 +55,7 @@ export { restoreDrillJob } from './restore-drill/job.js';
 export { engineProgram } from './restore-drill/prepare.js';
 export type { RestoreDrill } from './restore-drill/record.js';
 export { judgeRollBack, rollBack } from './roll-back.js';
+export { operatorKey } from './operator-key.js';
 export { operatorKeyJob } from './rotate-operator-key.js';
 export { assertSameName } from './same-name.js';
 export { enrolSealServer, findSealServer, prepareSealServer, type SealServer } from './seal-server.js';

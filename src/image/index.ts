@@ -5,15 +5,16 @@ export { bakeMachineImage, type MachineBake, ROOT_FILE } from './machine/bake.js
 export { BASE_PACKAGES, debianBase } from './machine/base.js';
 export type { Builder, BuilderOrder, Builders } from './machine/builder.js';
 export { bakeCache } from './machine/cache.js';
+export { hostKeyOnConsole } from './machine/console-key.js';
 export { customize } from './machine/customize.js';
 export { CLEAN_SCRIPT, FINDINGS_SCRIPT } from './machine/hygiene.js';
 export { type NodeProgram, nodeProgram } from './machine/node-runtime.js';
 export { manifestOf, programsOf } from './machine/programs.js';
 export { type ProgramFile, provision, sha256 } from './machine/provision.js';
-export { downloadOn, putOn, runOn, waitForSession } from './machine/remote.js';
+export { downloadOn, putOn, type Runner, runOn, waitForSession } from './machine/remote.js';
 export { billOfMaterials } from './machine/sbom.js';
 export { runSteps, type Step } from './machine/steps.js';
-export { CARRIED, installPackages } from './machine/stock-packages.js';
+export { CARRIED, installPackages, missingPackages } from './machine/stock-packages.js';
 export { exportCaches, importCaches } from './offline/carry.js';
 export { type AcquiredEngine, bakeProcessImage, imageFolder, type ProcessBake } from './process/bake.js';
 export { draftOf, removeAbandonedDrafts } from './process/drafts.js';

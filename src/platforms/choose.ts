@@ -3,10 +3,14 @@ import { decodeJson, type EnvironmentStore, encodeJson } from '../operation/inde
 import type { ImageForm } from '../schema/index.js';
 import { aws } from './aws/platform.js';
 import { local } from './local/platform.js';
+import { machines } from './machines/platform.js';
 import type { Account, Images, Place, Platform } from './platform.js';
 
 /** All platforms. Only this file chooses between them. */
-export const PLATFORMS: readonly Platform[] = [local, aws];
+export const PLATFORMS: readonly Platform[] = [local, aws, machines];
+
+/** What the resources of `Platform.machines` do. Loaded on demand. */
+export const stockMachines = () => import('./machines/life.js');
 
 const KEY = 'site';
 

@@ -4,6 +4,7 @@ import { defineProvider } from './framework/index.js';
 import { serveProvider } from './protocol/index.js';
 import { attachment } from './resources/attachment.js';
 import { cluster } from './resources/cluster.js';
+import { generation } from './resources/generation.js';
 import { image } from './resources/image.js';
 import { loadBalancer } from './resources/load-balancer.js';
 import { machine } from './resources/machine.js';
@@ -11,6 +12,7 @@ import { member } from './resources/member.js';
 import { operator } from './resources/operator.js';
 import { preflight } from './resources/preflight.js';
 import { seal } from './resources/seal.js';
+import { stockMachine } from './resources/stock-machine.js';
 
 // No top-level await: this is bundled as a script, so that the launcher beside it can keep its compiled code.
 void serveProvider(
@@ -19,6 +21,18 @@ void serveProvider(
     attributes: providerAttributes,
     configure: async ({ project_dir }) => Deployment.from(project_dir),
     heard: (deployment, what, refusal) => deployment.heard(what, refusal),
-    resources: [preflight, image, machine, operator, seal, member, loadBalancer, attachment, cluster],
+    resources: [
+      preflight,
+      image,
+      machine,
+      generation,
+      stockMachine,
+      operator,
+      seal,
+      member,
+      loadBalancer,
+      attachment,
+      cluster,
+    ],
   }),
 );

@@ -24,8 +24,11 @@ export const provisioningStep = z.object({
 });
 export type ProvisioningStep = z.infer<typeof provisioningStep>;
 
-/** `process`: a folder for processes; `machine`: a real machine on one's own computer; `ami`: a machine of EC2. */
-export const imageForm = z.enum(['process', 'machine', 'ami']);
+/**
+ * `process`: a folder for processes; `machine`: a real machine on one's own computer; `ami`: a machine of EC2; `stock`:
+ * a folder from which servers are set up that have booted a stock system.
+ */
+export const imageForm = z.enum(['process', 'machine', 'ami', 'stock']);
 export type ImageForm = z.infer<typeof imageForm>;
 
 /** Where on EC2 an image is baked. */

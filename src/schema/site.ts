@@ -13,6 +13,16 @@ export const machineSite = z.object({
 });
 export type MachineSite = z.infer<typeof machineSite>;
 
+/** Where an environment's machines are when any Terraform provider creates them: how to ask that provider. */
+export const providerSite = z.object({
+  type: z.literal('machines'),
+  /** Shell command that prints `running`, `stopped` or `gone`. */
+  state_command: z.string().min(1).optional(),
+  /** Shell command that prints what a machine has written on its console. */
+  console_command: z.string().min(1).optional(),
+});
+export type ProviderSite = z.infer<typeof providerSite>;
+
 /** Where an environment's machines are when they are not on the operator's own computer. */
 export const anySite = z.object({
   /** `machines`: another Terraform provider creates them. `hosts`: they run on servers that exist. */
@@ -20,4 +30,7 @@ export const anySite = z.object({
   /** Only on EC2. */
   region: machineSite.shape.region.optional(),
   instance_connect: machineSite.shape.instance_connect,
+  /** Only for `machines`. */
+  state_command: providerSite.shape.state_command,
+  console_command: providerSite.shape.console_command,
 });

@@ -5,7 +5,7 @@ import type { Duplex, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { Client } from 'ssh2';
 import { QuorateError, reasonOf } from '../../schema/index.js';
-import { nameOf, type SshTarget } from './target.js';
+import { type Login, nameOf, type SshTarget } from './target.js';
 
 /** From the first packet to the end of authentication. */
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -42,17 +42,41 @@ export class SshSession {
    * be reached.
    */
   static async connect(target: SshTarget, signal?: AbortSignal): Promise<SshSession> {
+    const pinned = publicKeyBytes(target.hostKey);
+    return await SshSession.#connect(
+      target,
+      (shown) => (isPinned(pinned, shown) ? undefined : otherHostKey(target, shown)),
+      signal,
+    );
+  }
+
+  /**
+   * Connects to whoever answers, and returns the host key that he has shown, as a line of a `.pub` file. Send nothing but
+   * a question by which he can prove who he is. A login by key gives him nothing that he could use elsewhere.
+   */
+  static async stranger(target: Login, signal?: AbortSignal): Promise<{ session: SshSession; hostKey: string }> {
+    let hostKey = '';
+    const note = (shown: Buffer) => {
+      hostKey ||= `${HOST_KEY_TYPE} ${shown.toString('base64')}`;
+      return undefined;
+    };
+    return { session: await SshSession.#connect(target, note, signal), hostKey };
+  }
+
+  static async #connect(
+    target: Login,
+    refuse: (hostKey: Buffer) => QuorateError | undefined,
+    signal: AbortSignal | undefined,
+  ): Promise<SshSession> {
     signal?.throwIfAborted();
     const { Client } = (await import('ssh2')).default;
-    const pinned = publicKeyBytes(target.hostKey);
     const { host, port = SSH_PORT, dial } = target;
     const socket = dial ? await dial() : connect({ host, port, noDelay: true });
     const client = new Client();
     let refusal: QuorateError | undefined;
     const hostVerifier = (presented: Buffer): boolean => {
-      const known = isPinned(pinned, presented);
-      if (!known) refusal = otherHostKey(target, presented);
-      return known;
+      refusal = refuse(presented);
+      return refusal === undefined;
     };
     try {
       client.connect({
@@ -139,7 +163,7 @@ export class SshSession {
 }
 
 /** ssh2 marks what failed by the `level` of its error. */
-function notAuthenticated(target: SshTarget, error: unknown): QuorateError | undefined {
+function notAuthenticated(target: Login, error: unknown): QuorateError | undefined {
   if (!(error instanceof Error && 'level' in error && error.level === 'client-authentication')) return undefined;
   return new QuorateError(
     'QRT-SSH-REFUSED',

@@ -17,7 +17,10 @@ export interface SshTarget {
   readonly hostKey: string;
 }
 
+/** A target whose host key is not known yet. */
+export type Login = Omit<SshTarget, 'hostKey'>;
+
 /** How a target is written in messages. */
-export function nameOf({ user, host, port }: SshTarget): string {
+export function nameOf({ user, host, port }: Login): string {
   return `${user}@${host}${port === undefined ? '' : `:${port}`}`;
 }

@@ -1,6 +1,7 @@
 import {
   quorateAttachment,
   quorateCluster,
+  quorateGeneration,
   quorateImage,
   quorateLoadBalancer,
   quorateMachine,
@@ -8,6 +9,7 @@ import {
   quorateOperator,
   quoratePreflight,
   quorateSeal,
+  quorateStockMachine,
 } from '../../schema/resources/index.js';
 import { resourceClass } from './resource-class.js';
 
@@ -18,6 +20,9 @@ export class QuorateAttachment extends resourceClass(quorateAttachment) {}
 
 /** `quorate_cluster`: the cluster. Its update brings the members to the desired state. */
 export class QuorateCluster extends resourceClass(quorateCluster) {}
+
+/** `quorate_generation`: name and user data for one machine of another provider. */
+export class QuorateGeneration extends resourceClass(quorateGeneration) {}
 
 /** `quorate_image`: an image, baked unless one with its digest exists. */
 export class QuorateImage extends resourceClass(quorateImage) {}
@@ -39,3 +44,6 @@ export class QuoratePreflight extends resourceClass(quoratePreflight) {}
 
 /** `quorate_seal`: the transit seal server of the local platform. */
 export class QuorateSeal extends resourceClass(quorateSeal) {}
+
+/** `quorate_stock_machine`: a server of another provider, set up as a machine. */
+export class QuorateStockMachine extends resourceClass(quorateStockMachine) {}

@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import type { SshSession } from '../../channel/index.js';
 import { MACHINE_HOME, MACHINE_PROGRAM, MACHINE_USERS } from '../../schema/index.js';
 import { installedFiles } from './installed-files.js';
-import { putOn, runOn } from './remote.js';
+import { putOn, type Runner, runOn } from './remote.js';
 
 /** A file of this host that goes into the image's program folder. */
 export interface ProgramFile {
@@ -32,9 +31,12 @@ install -d -m 2750 -o ${agent} -g ${engine} ${MACHINE_HOME}/engine
 install -d -m 0710 -o ${engine} -g ${agent} ${MACHINE_HOME}/data
 install -d -m 2770 -o ${engine} -g ${agent} ${MACHINE_HOME}/logs`;
 
-// An immutable machine is never updated in place, and has no console to log in on.
 const SERVICES = `
-systemctl --quiet enable nftables.service quorate-prepare.service quorate-agent.service quorate-verbs.socket
+systemctl daemon-reload
+systemctl --quiet enable nftables.service quorate-prepare.service quorate-agent.service quorate-verbs.socket`;
+
+// An immutable machine is never updated in place, and has no console to log in on.
+const QUIET = `
 systemctl --quiet disable apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer e2scrub_reap.service fstrim.timer getty@tty1.service remote-fs.target
 systemctl --quiet mask swap.target systemd-networkd.service systemd-resolved.service 2>/dev/null || true`;
 
@@ -54,12 +56,17 @@ interface Provisioning {
    * @default over SSH
    */
   readonly put?: typeof putOn;
+  /**
+   * Shell script that switches off the services that a machine must not have.
+   * @default that for a base without a network service of its own
+   */
+  readonly quiet?: string;
 }
 
 /** Turns the base on the builder into a machine. Returns the sha256 of every file that it installed, by path. */
 export async function provision(
-  session: SshSession,
-  { assets, engineFile, programs, put = putOn }: Provisioning,
+  session: Runner,
+  { assets, engineFile, programs, put = putOn, quiet = QUIET }: Provisioning,
   signal?: AbortSignal,
 ): Promise<Record<string, string>> {
   await runOn(session, 'make the users', `${USERS}${FOLDERS}`, signal);
@@ -74,7 +81,7 @@ export async function provision(
   }));
   // One after the other: they share a connection, and two cores.
   for (const file of [...copied, ...rendered]) await put(session, file, signal);
-  await runOn(session, 'set the services up', `systemctl daemon-reload\n${SERVICES}`, signal);
+  await runOn(session, 'set the services up', `${SERVICES}${quiet}`, signal);
   await runOn(session, 'check what was set up', CHECKS, signal);
   return Object.fromEntries([...copied, ...rendered].map(({ path, sha256: sum }) => [path, sum]));
 }

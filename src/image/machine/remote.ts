@@ -5,8 +5,11 @@ import { SshSession, type SshTarget } from '../../channel/index.js';
 import { endOfOutput, quotedWord, waitUntil } from '../../process/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 
+/** Runs commands as root on a builder, or on a server that is set up. */
+export type Runner = Pick<SshSession, 'run'>;
+
 /** Runs a shell script on the builder and returns its output. @throws Error with its output unless it exits with 0. */
-export async function runOn(session: SshSession, what: string, script: string, signal?: AbortSignal): Promise<string> {
+export async function runOn(session: Runner, what: string, script: string, signal?: AbortSignal): Promise<string> {
   const { code, stdout, stderr } = await session.run('sh -eu', Buffer.from(script), signal);
   if (code === 0) return stdout;
   throw new Error(`the builder could not ${what} (exit ${code}): ${endOfOutput(stderr) || endOfOutput(stdout)}`);
@@ -20,7 +23,7 @@ interface Arriving {
 
 /** Puts a file of this host, or a text, on the builder and checks there that it arrived whole. */
 export async function putOn(
-  session: SshSession,
+  session: Runner,
   file: Arriving & { readonly content: string | { from: string } },
   signal?: AbortSignal,
 ): Promise<void> {
@@ -45,18 +48,13 @@ with urllib.request.urlopen(sys.stdin.read(), timeout=${SILENCE_SECONDS}) as ans
  *
  * @param url a secret: it is given on standard input, because other programs can read arguments
  */
-export async function downloadOn(
-  session: SshSession,
-  file: Arriving,
-  url: string,
-  signal?: AbortSignal,
-): Promise<void> {
+export async function downloadOn(session: Runner, file: Arriving, url: string, signal?: AbortSignal): Promise<void> {
   await arrive(session, file, { by: `python3 -c ${quotedWord(DOWNLOAD)}`, input: Buffer.from(url) }, signal);
 }
 
 /** Writes the output of a command to a file on the builder. */
 async function arrive(
-  session: SshSession,
+  session: Runner,
   { path, mode, sha256 }: Arriving,
   { by, input }: { readonly by: string; readonly input: Buffer | Readable },
   signal?: AbortSignal,

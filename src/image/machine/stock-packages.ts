@@ -5,7 +5,7 @@ import { openHttp } from '../../engine/index.js';
 import { type Architecture, QuorateError, reasonOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { sha256Of } from '../sha256.js';
 import { BASE_PACKAGES } from './base.js';
-import { putOn, runOn } from './remote.js';
+import { putOn, type Runner, runOn } from './remote.js';
 
 /** Packages that machines need and Debian's image for EC2 lacks, with their dependencies: paths in Debian's pool. */
 export const CARRIED = {
@@ -29,10 +29,18 @@ export const CARRIED = {
 const SITES = ['https://deb.debian.org/debian', 'https://snapshot.debian.org/archive/debian/20260923T000000Z'];
 const BROUGHT = '/root/quorate-packages';
 
-const MISSING = `
-for name in ${BASE_PACKAGES.join(' ')}; do
+/** Those of these packages that are not installed there. */
+export async function missingPackages(
+  session: Runner,
+  names: readonly string[],
+  signal: AbortSignal,
+): Promise<string[]> {
+  const script = `
+for name in ${names.join(' ')}; do
   [ "$(dpkg-query -W -f='\${db:Status-Status}' "$name" 2>/dev/null)" = installed ] || echo "$name"
 done`;
+  return (await runOn(session, 'list what it lacks', script, signal)).split(/\s+/).filter(Boolean);
+}
 
 /**
  * Installs the packages that machines need and the stock image lacks. This host sends them, because a private network
@@ -47,8 +55,7 @@ export async function installPackages(
   signal: AbortSignal,
   architecture: Architecture,
 ): Promise<Record<string, string>> {
-  const missing = async () =>
-    (await runOn(session, 'list what it lacks', MISSING, signal)).split(/\s+/).filter(Boolean);
+  const missing = () => missingPackages(session, BASE_PACKAGES, signal);
   try {
     if ((await missing()).length > 0) {
       await bring(session, await carriedPackages(cache, signal, architecture), signal);

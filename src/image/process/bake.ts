@@ -78,7 +78,7 @@ async function fill(draft: string, digest: string, { assets, inputs, acquire }: 
   const manifest: ImageManifest = {
     schema: 1,
     digest,
-    form: 'process',
+    form: inputs.form,
     engine: { name, version, sha256: engine.sha256, source: engine.source, file },
     agent: agentOfInputs(inputs),
     ...manifestOfPlugins(plugins),

@@ -1,6 +1,7 @@
 // A second surface of plain data: reviews load nothing else of platforms.
 import { awsResources } from '../aws/resources.js';
 import { localResources } from '../local/resources.js';
+import { machinesResources } from '../machines/resources.js';
 
 /** What a Terraform resource is to a cluster. */
 export type ResourceRole = 'machine' | 'member' | 'attachment' | 'balancer' | 'seal' | 'store';
@@ -15,7 +16,7 @@ export interface PlatformResources {
   readonly alike: Readonly<Record<string, ResourceRole>>;
 }
 
-const ALL: readonly PlatformResources[] = [localResources, awsResources];
+const ALL: readonly PlatformResources[] = [localResources, awsResources, machinesResources];
 
 /** Types of clouds that are not a platform yet. Reviews know them all the same. */
 const OTHER_CLOUDS: PlatformResources['alike'] = {

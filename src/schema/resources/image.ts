@@ -15,7 +15,9 @@ export const quorateImage = resourceSchema('quorate_image', 'A machine image, id
     description: 'Digest of the declared inputs, known before the image is baked; it need not be written by hand.',
     cure: 'Leave the digest out: the provider knows it.',
   }),
-  form: required(imageForm, { description: 'A folder for processes, a bootable machine, or a machine of EC2.' }),
+  form: required(imageForm, {
+    description: 'A folder for processes, a bootable machine, a machine of EC2, or the files for a stock system.',
+  }),
   engine: required(
     engineRelease.extend({
       /** `lab` accepts an engine built from source, `vendor` only a verified release, `file` the file below. */

@@ -12,6 +12,7 @@ export {
   resourceSchema,
 } from './attributes.js';
 export * from './cluster.js';
+export * from './generation.js';
 export * from './image.js';
 export * from './load-balancer.js';
 export * from './machine.js';
@@ -20,3 +21,4 @@ export * from './operator.js';
 export * from './preflight.js';
 export * from './provider.js';
 export * from './seal.js';
+export * from './stock-machine.js';

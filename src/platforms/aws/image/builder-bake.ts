@@ -6,6 +6,7 @@ import {
   architectureOf,
   billOfMaterials,
   customize,
+  hostKeyOnConsole,
   installPackages,
   manifestOf,
   type NodeProgram,
@@ -252,24 +253,6 @@ function ended(id: string, how: string): QuorateError {
 function has<T>(made: T | undefined): T {
   if (made === undefined) throw new Error('a step of the bake needs what an earlier one makes');
   return made;
-}
-
-const BEGIN = '-----BEGIN SSH HOST KEY KEYS-----';
-const END = '-----END SSH HOST KEY KEYS-----';
-const ED25519 = /ssh-ed25519 (?<key>[A-Za-z0-9+/]{68})(?![A-Za-z0-9+/=])/;
-
-/**
- * The host key that a machine printed on its serial console, as a line of a `.pub` file; undefined until the whole
- * block is there. Consoles may wrap lines anywhere. Only the first block counts: later ones may have been printed by
- * anybody who could log in.
- */
-export function hostKeyOnConsole(output: string): string | undefined {
-  const begin = output.indexOf(BEGIN);
-  const end = output.indexOf(END, begin);
-  if (begin < 0 || end < 0) return undefined;
-  const block = output.slice(begin + BEGIN.length, end).replaceAll(/\r?\n(?!(?:ssh|ecdsa)-)/g, '');
-  const key = ED25519.exec(block)?.groups?.['key'];
-  return key === undefined ? undefined : `ssh-ed25519 ${key}`;
 }
 
 /** Renews the builder's lease at regular intervals. The returned function stops that. */

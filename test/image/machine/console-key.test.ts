@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { hostKeyOnConsole } from '../../../../src/platforms/aws/image/builder-bake.js';
+import { hostKeyOnConsole } from '../../../src/image/index.js';
 
 const KEY = `ssh-ed25519 ${'A'.repeat(68)}`;
 const block = (key: string) =>

@@ -1,0 +1,33 @@
+import { join } from 'node:path';
+import {
+  architectureOf,
+  assertSigned,
+  bakeCache,
+  bakeProcessImage,
+  imageFolder,
+  inspectImage,
+  nodeProgram,
+} from '../../image/index.js';
+import type { Images } from '../platform.js';
+import { STOCK_RECIPE } from './recipe.js';
+
+/** Folders of the project with the files from which servers are set up. Nothing is uploaded to the provider. */
+export const stockImages: Images = {
+  assignsIds: false,
+  recipe: () => STOCK_RECIPE,
+  bake: async (_, work) => {
+    // Now, so that no server is created that could not be set up.
+    await nodeProgram(join(bakeCache(), 'node'), work.signal, architectureOf(work.inputs));
+    return await bakeProcessImage(work);
+  },
+  find: async (image, folder) => {
+    const { condition } = await inspectImage(imageFolder(folder, image.digest), { thorough: false });
+    if (condition !== 'intact') return { condition, id: null };
+    return await stockImages.assertSigned(image, folder).then(
+      () => ({ condition, id: null }),
+      () => ({ condition: 'unsigned', id: null }),
+    );
+  },
+  assertSigned: ({ digest, signers }, folder) => assertSigned(imageFolder(folder, digest), digest, signers),
+  assertBootable: async () => undefined,
+};

@@ -1,0 +1,121 @@
+import { join } from 'node:path';
+import {
+  BASE_PACKAGES,
+  bakeCache,
+  missingPackages,
+  nodeProgram,
+  type ProgramFile,
+  provision,
+  putOn,
+  type Runner,
+  runOn,
+  sha256,
+} from '../../image/index.js';
+import { quotedWord } from '../../process/index.js';
+import {
+  type Architecture,
+  type IdentityDocument,
+  type ImageManifest,
+  MACHINE_IDENTITY,
+  MACHINE_PROGRAM,
+  type ProvisioningStep,
+  QuorateError,
+  reasonOf,
+  unixLineEnds,
+} from '../../schema/index.js';
+import { QUIET, START } from './recipe.js';
+
+/** Runs every command of a login as root. */
+export function asRoot(login: Runner): Runner {
+  return {
+    run: (command, input, signal) =>
+      login.run(`sudo -n sh -c ${quotedWord(`umask 022; cd /; ${command}`)}`, input, signal),
+  };
+}
+
+/** The system's own timers may be updating it. */
+const APT = 'apt-get -qq -o DPkg::Lock::Timeout=300';
+
+/**
+ * Installs the packages that the stock system lacks, from its own mirror. Can be repeated.
+ *
+ * @throws QuorateError `QRT-BAKE-PACKAGES`
+ */
+export async function installMissing(root: Runner, further: readonly string[], work: Work): Promise<void> {
+  const missing = await missingPackages(root, [...BASE_PACKAGES, ...further], work.signal);
+  if (missing.length === 0) return;
+  work.progress(`install ${missing.join(', ')}`);
+  const script = `systemctl stop apt-daily.timer apt-daily-upgrade.timer 2>/dev/null || true
+for attempt in 1 2 3; do ${APT} update >&2 && break; sleep 5; done
+DEBIAN_FRONTEND=noninteractive ${APT} -y install --no-install-recommends ${missing.join(' ')} >&2 </dev/null`;
+  await runOn(root, 'install them', script, work.signal).catch((error: unknown) => {
+    work.signal.throwIfAborted();
+    throw new QuorateError(
+      'QRT-BAKE-PACKAGES',
+      `the server lacks ${missing.join(', ')}: ${reasonOf(error)}`,
+      "Let new servers reach their distribution's mirror, or give them an image that has these packages; then deploy again.",
+      { cause: error },
+    );
+  });
+}
+
+interface Work {
+  readonly signal: AbortSignal;
+  readonly progress: (line: string) => void;
+}
+
+/** What a server is set up from. */
+interface Order extends Work {
+  /** Folder of the image, and its checked manifest. */
+  readonly folder: string;
+  readonly manifest: ImageManifest;
+  readonly architecture: Architecture;
+  readonly steps: readonly ProvisioningStep[];
+  readonly identity: IdentityDocument;
+}
+
+/**
+ * Takes the steps of a bake on the server itself, and starts its agent. Cannot be repeated: afterwards nobody can log
+ * in, and after a failure the server is replaced.
+ *
+ * @throws QuorateError `QRT-IMAGE-STEP` when a step of the stack fails
+ */
+export async function setUp(root: Runner, order: Order): Promise<void> {
+  const { folder, manifest, steps, identity, signal, progress } = order;
+  progress('copy engine and agent');
+  const programs = await programsIn(order);
+  await provision(root, { assets: folder, engineFile: manifest.engine.file, programs, quiet: QUIET }, signal);
+  const { files: _, ...about } = manifest;
+  await putJson(root, join(MACHINE_PROGRAM, 'manifest.json'), { ...about, files: filesOf(programs) }, signal);
+  for (const { name, script } of steps) {
+    progress(name);
+    await runOn(root, `do the step "${name}"`, unixLineEnds(script), signal).catch((error: unknown) => {
+      signal.throwIfAborted();
+      const cure = 'It is a provisioning step of your stack: correct it. The next deploy replaces the server.';
+      throw new QuorateError('QRT-IMAGE-STEP', reasonOf(error), cure);
+    });
+  }
+  await putJson(root, MACHINE_IDENTITY, identity, signal);
+  await runOn(root, 'start its agent', START, signal);
+}
+
+async function programsIn({ folder, manifest, architecture, signal }: Order): Promise<ProgramFile[]> {
+  const node = await nodeProgram(join(bakeCache(), 'node'), signal, architecture);
+  const own = Object.entries(manifest.files).filter(([file]) => !file.startsWith('templates/machine/'));
+  return [
+    { file: 'bin/node', from: node.path, sha256: node.sha256, mode: 0o755 },
+    ...own.map(([file, sum]) => {
+      const mode = /^(engine|plugins)\//.test(file) ? 0o755 : 0o644;
+      return { file, from: join(folder, file), sha256: sum, mode };
+    }),
+  ];
+}
+
+function filesOf(programs: readonly ProgramFile[]): Record<string, string> {
+  return Object.fromEntries(programs.map(({ file, sha256: sum }) => [file, sum]));
+}
+
+async function putJson(root: Runner, path: string, value: unknown, signal: AbortSignal): Promise<void> {
+  const content = `${JSON.stringify(value, null, 2)}\n`;
+  await putOn(root, { path, mode: 0o644, sha256: sha256(content), content }, signal);
+}

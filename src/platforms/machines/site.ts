@@ -1,0 +1,165 @@
+import { dirname } from 'node:path';
+import { type AgentChannel, AgentClient, SshPool } from '../../channel/index.js';
+import type { Faults, MachineState, TargetState } from '../../cluster/index.js';
+import { waitUntil } from '../../process/index.js';
+import { AGENT_SOCKET, MACHINE_USERS, type ProviderSite, QuorateError, reasonOf } from '../../schema/index.js';
+import type { SiteOwner } from '../platform.js';
+import { type ListedMachine, type Machine, noMachine, type Site } from '../site.js';
+import { askProvider, isReady, stateIn } from './ask.js';
+import { Generations, type SetUp } from './records.js';
+
+/** One answer of an agent is used for this long. */
+const PROBE_FRESH_MS = 500;
+/** Providers limit the number of requests. */
+const PROVIDER_FRESH_MS = 5_000;
+const AGENT_MS = 180_000;
+const ANSWER_MS = 10_000;
+const POLL_MS = 250;
+
+const refuse = async (): Promise<never> => {
+  throw new QuorateError(
+    'QRT-NO-FAULTS',
+    "drills cannot cause faults on another provider's machines",
+    "Exercise on the local platform, or switch a server off with the provider's own tools.",
+  );
+};
+
+/** Machines of any provider: the store lists them, and their agents are reached by SSH. */
+export class StockSite implements Site {
+  readonly faults: Faults = { cutPower: refuse, reboot: refuse, start: refuse, cutOff: refuse, reconnect: refuse };
+  readonly dialEngine = null;
+  readonly start = null;
+  readonly #records: Generations;
+  readonly #pool = new SshPool();
+  readonly #probed = new Recent<boolean | null>(PROBE_FRESH_MS);
+  readonly #told = new Recent<ReturnType<typeof stateIn>>(PROVIDER_FRESH_MS);
+
+  constructor(
+    private readonly owner: SiteOwner,
+    readonly place: ProviderSite,
+  ) {
+    this.#records = new Generations(owner.store);
+  }
+
+  async machines(): Promise<readonly ListedMachine[]> {
+    return (await this.#records.machines()).map((record) => ({ ...machineOf(record), ownDisk: true }));
+  }
+
+  async machine(id: string): Promise<Machine | null> {
+    return (await this.machines()).find((machine) => machine.id === id) ?? null;
+  }
+
+  async state(id: string): Promise<MachineState> {
+    return (await this.explainedState(id)).state;
+  }
+
+  /** An answer of the agent shows that a machine runs. Only its provider can say that it does not (law 9). */
+  async explainedState(id: string): Promise<ReturnType<typeof stateIn>> {
+    const all = await this.#records.machines();
+    const record = all.find((one) => one.id === id);
+    if (record === undefined) return { state: 'unknown' };
+    if (record.deleted) return { state: 'gone' };
+    if ((await this.#probe(record, all)) !== null) return { state: 'running' };
+    const { state_command: command } = this.place;
+    if (command === undefined) return { state: 'unknown' };
+    return await this.#told.of(id, async () =>
+      stateIn(await askProvider(command, dirname(this.owner.paths.root), record)),
+    );
+  }
+
+  async channel(id: string): Promise<AgentChannel> {
+    const record = (await this.#records.machines()).find((one) => one.id === id);
+    if (record === undefined || record.deleted) throw noMachine(this.owner.name, id);
+    const { server, host_key: hostKey } = record;
+    const privateKey = await this.owner.sshKey();
+    return this.#pool.channel(
+      { host: server.address, user: MACHINE_USERS.operator, privateKey, hostKey },
+      AGENT_SOCKET,
+    );
+  }
+
+  /** The host key is known since the server was set up. */
+  async meet(id: string, signal: AbortSignal): Promise<void> {
+    const agent = new AgentClient(await this.channel(id));
+    let reason = '';
+    const answers = async () => {
+      try {
+        await agent.status({ signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]) });
+        return true;
+      } catch (error) {
+        if (error instanceof QuorateError && error.code === 'QRT-HOST-KEY') throw error;
+        reason = reasonOf(error);
+        return undefined;
+      }
+    };
+    if (await waitUntil(answers, { deadlineMs: AGENT_MS, intervalMs: POLL_MS, signal })) return;
+    throw new QuorateError(
+      'QRT-MACHINE-START',
+      `the agent of ${id} does not answer: ${reason}`,
+      'Check that the server runs, and that this computer is in a network that the stack names among `operators`; then deploy again.',
+    );
+  }
+
+  async claim(id: string): Promise<void> {
+    await this.#records.change(id, { claimed: true });
+  }
+
+  /** Nothing protects a server from Terraform. */
+  async abandon(): Promise<void> {}
+
+  async release(id: string): Promise<void> {
+    await this.#records.change(id, { released: true });
+  }
+
+  async disown(id: string): Promise<void> {
+    await this.#records.change(id, { claimed: false });
+  }
+
+  /** Only its provider can delete a server: its node is emptied and stopped for good. */
+  async sweep(id: string): Promise<void> {
+    if ((await this.state(id)) === 'running') {
+      const agent = new AgentClient(await this.channel(id));
+      if ((await agent.status({ engine: false })).configuration.digest !== null) await agent.wipe();
+      await agent.leave();
+    }
+    await this.release(id);
+  }
+
+  /** The balancer is not ours to ask: these are the answers that it gets. */
+  async targets(): Promise<ReadonlyMap<string, TargetState>> {
+    const all = await this.#records.machines();
+    const target = async (one: SetUp) => [one.id, (await this.#probe(one, all)) ? 'healthy' : 'unhealthy'] as const;
+    return new Map(await Promise.all(all.map(target)));
+  }
+
+  async balancer(): Promise<null> {
+    return null;
+  }
+
+  /** A provider may give the address of a deleted server to the next one: an answer there is that of the newest. */
+  async #probe({ id, server, deleted }: SetUp, all: readonly SetUp[]): Promise<boolean | null> {
+    const isTaken = all.some((other) => other.server.address === server.address && other.server.since > server.since);
+    return deleted || isTaken ? null : await this.#probed.of(id, () => isReady(server.address));
+  }
+}
+
+function machineOf({ id, slot, zone, image, server, claimed }: SetUp): Machine {
+  return { id, role: 'member', slot, zone, image, address: server.address, claimed };
+}
+
+/** Answers by key, each kept for a while after it has arrived. */
+class Recent<T> {
+  readonly #answers = new Map<string, { answer: Promise<T>; until: number }>();
+
+  constructor(private readonly freshMs: number) {}
+
+  of(key: string, ask: () => Promise<T>): Promise<T> {
+    const known = this.#answers.get(key);
+    if (known && performance.now() < known.until) return known.answer;
+    const entry = { answer: ask(), until: Number.POSITIVE_INFINITY };
+    this.#answers.set(key, entry);
+    return entry.answer.finally(() => {
+      entry.until = performance.now() + this.freshMs;
+    });
+  }
+}

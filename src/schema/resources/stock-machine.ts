@@ -1,0 +1,46 @@
+import * as z from 'zod';
+import { architecture } from '../architecture.js';
+import { provisioningStep } from '../image.js';
+import { environmentName, imageDigest, machineId } from '../names.js';
+import { computed, optional, required, resourceSchema } from './attributes.js';
+
+const fixed = { requiresReplace: true };
+
+/** A server of another provider that has booted a stock system, and was set up as a machine over SSH. */
+export const quorateStockMachine = resourceSchema(
+  'quorate_stock_machine',
+  'A server of another provider, set up as a machine.',
+  {
+    environment: required(environmentName, { ...fixed, description: 'Name of the environment that it belongs to.' }),
+    generation: required(machineId, { ...fixed, description: 'Id of the generation that the server was made with.' }),
+    server_id: required(z.string(), {
+      ...fixed,
+      description: 'What its provider calls the server. It must stay the same as long as the server exists.',
+    }),
+    address: required(z.string(), {
+      ...fixed,
+      description: 'IPv4 address of the server. Ignore its changes: a provider may report none while a server is off.',
+    }),
+    slot: required(z.string(), { ...fixed, description: 'That of the generation.' }),
+    zone: required(z.string(), { ...fixed, description: 'That of the generation.' }),
+    image: required(imageDigest, { ...fixed, description: 'That of the generation.' }),
+    architecture: optional(architecture, { ...fixed, description: 'That of the image; without it, amd64.' }),
+    identity: required(z.string(), {
+      ...fixed,
+      description:
+        'JSON: under `access` the networks of `operators`, `members` and `balancers`; settings of the entry.',
+    }),
+    packages: optional(z.array(z.string().regex(/^[a-z0-9][a-z0-9.+-]+$/, 'expected the name of a Debian package')), {
+      ...fixed,
+      default: [],
+      description: 'Packages that are installed beside those that every machine needs.',
+    }),
+    provision: optional(z.array(provisioningStep), {
+      ...fixed,
+      default: [],
+      anyLineEnds: true,
+      description: 'Those of the image. They run on the server once everything else is in place.',
+    }),
+    id: computed(machineId, { description: 'Id of the node.' }),
+  },
+);
