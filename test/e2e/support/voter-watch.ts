@@ -65,9 +65,10 @@ export class VoterWatch {
     if (active) {
       const client = await this.access.cluster.logins.as('observer', active.address).catch(() => undefined);
       const servers = await client?.raft.configuration().catch(() => undefined);
-      // Present health cannot be combined with the voters of an earlier observation.
-      if (servers === undefined) return;
-      this.voters = servers.filter(({ voter }) => voter).map(({ node_id, address }) => ({ id: node_id, address }));
+      // A leader may have changed the voters: those of an earlier observation are not known to hold any more.
+      this.voters = (servers ?? [])
+        .filter(({ voter }) => voter)
+        .map(({ node_id, address }) => ({ id: node_id, address }));
     }
     this.voters = this.voters.filter(({ id }) => health.get(id) !== REMOVED);
     if (this.voters.length === 0) return;
