@@ -17,6 +17,7 @@ import { type Applied, type ApplyView, applyPlan, outputsOf } from './deploy/app
 import { newCustodyOf, noteHolders } from './deploy/new-custody.js';
 import { type DeployResult, tell } from './deploy/result.js';
 import { EXIT, ending, printError, withExitCodes } from './exit.js';
+import { noteDeletedServers } from './generations.js';
 import { wrap } from './render/wrap.js';
 import { reviewStack } from './review-run.js';
 import { drawsLists, processShell, type Shell } from './shell.js';
@@ -91,6 +92,7 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
       const { accountOf } = await import('../platforms/index.js');
       return await (await accountOf([object.type])).isWhole(object);
     },
+    learn: (json) => noteDeletedServers(shell, json),
   });
   const end = (result: DeployResult, applied?: Applied) =>
     tell(shell, options.json, {

@@ -40,6 +40,8 @@ export interface PlanOptions {
    * function the plan only says how.
    */
   readonly isWhole?: (object: StoredObject) => Promise<boolean>;
+  /** Records what the refresh has found. If it returns true, that changes the plan, which is made again. */
+  readonly learn?: (json: unknown) => Promise<boolean>;
 }
 
 /**
@@ -57,6 +59,13 @@ export async function planStack(name: string, options: PlanOptions): Promise<Sta
   });
   const version = await asked;
   assertTerraform(version, readFileSync(stack.configurationFile, 'utf8'));
+  const plan = await planIn(stack, options);
+  const isOutdated = await options.learn?.(plan.json).catch((error: unknown) => {
+    plan.dispose();
+    throw error;
+  });
+  if (!isOutdated) return plan;
+  plan.dispose();
   return await planIn(stack, options);
 }
 

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { CREATED_ROLES } from '../../platforms/resources/index.js';
 import { runsOn } from '../../schema/index.js';
+import { generationsIn } from '../generations.js';
 
 const values = z.record(z.string(), z.unknown());
 const plan = z.object({
@@ -20,7 +21,7 @@ const plan = z.object({
     .default([]),
 });
 
-/** Resources that exist once per machine, with the slot as their key. */
+/** Resources that exist once per machine, with the slot as their key or attribute. */
 const PER_MACHINE = [...CREATED_ROLES]
   .filter(([, role]) => ['machine', 'member', 'attachment'].includes(role))
   .map(([type]) => type);
@@ -35,13 +36,21 @@ const FOLLOWING = ['members', 'converged', 'down', 'membership_plan', 'plugins',
  * @param json - the plan as JSON
  */
 export function otherChanges(json: unknown, slots: readonly string[]): readonly string[] {
+  const servers = new Map(
+    generationsIn(json).flatMap(({ slot, address, resources }) =>
+      [address, ...resources].map((one) => [one, slot] as const),
+    ),
+  );
   return plan
     .parse(json)
     .resource_changes.filter(({ mode, change }) => mode === 'managed' && !isNothing(change.actions))
     .flatMap(({ address, type, index, deposed, change }) => {
+      const slot = PER_MACHINE.includes(type)
+        ? String(index ?? (change.after ?? change.before)?.['slot'])
+        : servers.get(address);
       // What an interrupted replacement has left. A machine that still votes is not stopped.
-      if (PER_MACHINE.includes(type) && deposed !== undefined) return [];
-      const isOfThese = PER_MACHINE.includes(type) && slots.includes(String(index));
+      if (slot !== undefined && deposed !== undefined) return [];
+      const isOfThese = slot !== undefined && slots.includes(slot);
       if (isOfThese && (change.actions.includes('create') || isSwitchedOn(change))) return [];
       if (type !== 'quorate_cluster' || change.actions.join() !== 'update') return [address];
       return clusterChanges(change.before ?? {}, change.after ?? {}, slots).map((name) => `${address}: ${name}`);
@@ -62,12 +71,14 @@ function isSwitchedOn({ actions, before, after }: z.infer<typeof plan>['resource
 }
 
 /**
- * Address of the resource that is this node's machine; undefined when the plan knows none.
+ * Address of the resource whose replacement gives this node's slot another machine; undefined when the plan knows none.
  *
  * @param json - the plan as JSON
  * @param node - for example `a-lym84q52`
  */
 export function machineAddress(json: unknown, node: string): string | undefined {
+  const generation = generationsIn(json).find(({ id }) => id === node);
+  if (generation) return generation.address;
   return plan.parse(json).resource_changes.find(({ type, change }) => {
     const id = change.before?.['id'];
     return CREATED_ROLES.get(type) === 'machine' && typeof id === 'string' && runsOn(node, id);

@@ -48,9 +48,12 @@ export async function forget({ store }: Owner, id: string): Promise<void> {
 }
 
 /** Records the word of the server's own provider that it does not exist any more. Returns whether that is news. */
-export async function noteDeleted({ store }: Owner, id: string): Promise<boolean> {
-  const records = new Generations(store);
-  if ((await records.get(id))?.deleted !== false) return false;
+export async function noteDeleted(owner: Owner, id: string): Promise<boolean> {
+  const records = new Generations(owner.store);
+  const record = await records.get(id);
+  // Terraform may mean a second server of this generation.
+  if (record === undefined || record.deleted || record.twinned) return false;
+  if ((await (await siteOf(owner)).state(id)) === 'running') return false;
   await records.change(id, { deleted: true });
   return true;
 }

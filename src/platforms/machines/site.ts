@@ -115,9 +115,11 @@ export class StockSite implements Site {
     await this.#records.change(id, { claimed: false });
   }
 
-  /** Only its provider can delete a server: its node is emptied and stopped for good. */
+  /** Only its provider can delete a server: a node that answers is emptied and stopped for good. */
   async sweep(id: string): Promise<void> {
-    if ((await this.state(id)) === 'running') {
+    const all = await this.#records.machines();
+    const record = all.find((one) => one.id === id);
+    if (record && (await this.#probe(record, all)) !== null) {
       const agent = new AgentClient(await this.channel(id));
       if ((await agent.status({ engine: false })).configuration.digest !== null) await agent.wipe();
       await agent.leave();

@@ -24,11 +24,8 @@ export interface MachineFact extends Fact {
 
 /** True for a machine of a Quorate cluster. Machines of clouds count only if they carry Quorate's labels. */
 export function isMachine(raw: ResourceChange): boolean {
-  if (raw.type === 'quorate_machine') return true;
-  return (
-    RESOURCE_ROLES.get(raw.type) === 'machine' &&
-    (labelIn(raw, 'role') !== undefined || labelIn(raw, 'slot') !== undefined)
-  );
+  if (RESOURCE_ROLES.get(raw.type) !== 'machine') return false;
+  return raw.type.startsWith('quorate_') || labelIn(raw, 'role') !== undefined || labelIn(raw, 'slot') !== undefined;
 }
 
 /** The machine of a fact; undefined for anything that is not a machine of a Quorate cluster. */
