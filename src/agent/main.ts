@@ -13,6 +13,8 @@ import { DiskWatch } from './disk/disk-watch.js';
 import { ChildSupervisor } from './engine/child-supervisor.js';
 import { OwnEngine } from './engine/own-engine.js';
 import { UnitSupervisor } from './engine/unit-supervisor.js';
+import { followAdmission } from './entry/holding.js';
+import { prepareKeepalived } from './entry/service.js';
 import { type AgentHome, agentHome, machineHome } from './home.js';
 import { probeServer, tls } from './http/probe.js';
 import { redirectedServer } from './http/redirected.js';
@@ -85,6 +87,7 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
   useProxy(node);
   ensureKeys(home, identity.machine_id);
   ensureOperators(home, identity);
+  await followAdmission(node);
   const { socket, showCertificate } = await serve(node, ownSocket);
   const refused = (reason: string) => log.warn({ reason }, 'the engine was not given its permissions');
   await giveEngineItsRole(identity, refused);
@@ -149,10 +152,11 @@ async function shutDown(node: Node, socket: string): Promise<void> {
 
 const where = process.argv[2];
 if (!where) {
-  process.stderr.write('The node agent is started by its machine: agent.cjs FOLDER | prepare | machine\n');
+  process.stderr.write('The node agent is started by its machine: agent.cjs FOLDER | prepare | entry FOLDER | machine\n');
   process.exit(1);
 }
 // This script is CommonJS and cannot await here; a failure ends it all the same, as an unhandled rejection.
 if (where === 'prepare') void prepareMachine();
+else if (where === 'entry') prepareKeepalived(process.argv[3] ?? '.');
 else if (where === 'machine') void main({ home: machineHome(), socket: join(MACHINE_RUN, AGENT_SOCKET) });
 else void main({ home: agentHome(where) });

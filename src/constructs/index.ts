@@ -24,7 +24,7 @@ export type {
   TelemetryProps,
   UserLockoutProps,
 } from './engine-options.js';
-export { Entry } from './entry.js';
+export { Entry, type VirtualIpProps } from './entry.js';
 export { HaCluster, type HaClusterProps } from './ha-cluster.js';
 export type { RolloutHookProps } from './hook.js';
 export type { MachineImageProps, ProvisioningStepProps } from './image.js';

@@ -236,6 +236,8 @@ export const agentStatus = z.object({
     .optional(),
   listener: listenerMode,
   admitted: z.boolean(),
+  /** Whether the cluster's virtual IP address is on this machine; left out where there is none. */
+  holds_virtual_ip: z.boolean().optional(),
   /** Null while the node does not lead, or no schedule is set. */
   snapshots: snapshotState.nullable().default(null),
   /** State of the shipping of the audit log; null when it is not shipped. */

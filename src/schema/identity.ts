@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { environmentName, imageDigest, machineId } from './names.js';
+import { virtualIp } from './virtual-ip.js';
 
 /** The part of a machine's identity that its platform does not know. Nothing in it is secret. */
 export const identitySeed = z.object({
@@ -19,6 +20,8 @@ export const identitySeed = z.object({
       balancers: z.array(z.cidrv4()),
     })
     .optional(),
+  /** The address that the nodes move among themselves; absent where clients come another way. */
+  virtual_ip: virtualIp.optional(),
   /** The AWS account that the machine is in; absent elsewhere. */
   account: z
     .object({

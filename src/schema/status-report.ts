@@ -45,6 +45,8 @@ export const statusReport = z.object({
       targets: z.array(z.object({ id: z.string(), state: z.enum(['healthy', 'unhealthy', 'draining']) })),
     })
     .nullable(),
+  /** The virtual IP address, and the nodes that hold it: one, if all is well. Left out where the stack has none. */
+  virtual_ip: z.object({ address: z.string(), port: z.number().int(), holders: z.array(z.string()) }).optional(),
   nodes: z.array(
     z.object({
       id: z.string(),

@@ -20,6 +20,7 @@ import {
   unsealRequest,
 } from '../../schema/index.js';
 import { builtInPlugins } from '../engine/plugins.js';
+import { followAdmission, whileAside } from '../entry/holding.js';
 import { certificateRequest } from '../keys/keys.js';
 import type { Node } from '../node.js';
 import { writeOperators } from '../operators.js';
@@ -63,8 +64,8 @@ export function verbs(node: Node): Route[] {
       path: '/v1/operators',
       answer: change(async (body) => writeOperators(node.home, operatorsRequest.parse(body).keys)),
     },
-    { method: 'POST', path: '/v1/restart', answer: change(() => restart(node)) },
-    { method: 'POST', path: '/v1/leave', answer: change(() => leave(node)) },
+    { method: 'POST', path: '/v1/restart', answer: change(() => whileAside(node, () => restart(node))) },
+    { method: 'POST', path: '/v1/leave', answer: change(() => whileAside(node, () => leave(node))) },
   ];
   return [...everybody, ...(node.identity.role === 'seal' ? sealVerbs(node, change) : memberVerbs(node, change))];
 }
@@ -103,7 +104,10 @@ function memberVerbs(node: Node, change: Change): Route[] {
     {
       method: 'PUT',
       path: '/v1/admitted',
-      answer: change(async (body) => void node.memory.update(admission.parse(body))),
+      answer: change(async (body) => {
+        node.memory.update(admission.parse(body));
+        await followAdmission(node);
+      }),
     },
     {
       method: 'PUT',
@@ -115,7 +119,7 @@ function memberVerbs(node: Node, change: Change): Route[] {
     { method: 'PUT', path: '/v1/recovery', answer: change((body) => recover(node, recoveryRequest.parse(body).mode)) },
     { method: 'POST', path: '/v1/audit/drain', answer: () => node.audit.drain() },
     { method: 'POST', path: '/v1/snapshots/drain', answer: () => drainSnapshots(node) },
-    { method: 'POST', path: '/v1/wipe', answer: change(() => wipe(node)) },
+    { method: 'POST', path: '/v1/wipe', answer: change(() => whileAside(node, () => wipe(node))) },
     ...snapshotVerbs(node),
   ];
 }

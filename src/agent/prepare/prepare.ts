@@ -11,6 +11,7 @@ import {
   reasonOf,
 } from '../../schema/index.js';
 import { writeDurably } from '../durable-file.js';
+import { virtualIpRules } from '../entry/packet-filter.js';
 import { machineHome } from '../home.js';
 import { identityFromPlatform } from './metadata.js';
 
@@ -22,13 +23,14 @@ const PUBLIC_FOLDER = 0o755;
 
 /**
  * Prepares a machine, as root, before its services start: creates its SSH host key and its identity at the first boot,
- * and opens the packet filter to the networks that may connect.
+ * opens the packet filter to the networks that may connect, and starts keepalived if the cluster has a virtual IP address.
  */
 export async function prepareMachine(): Promise<void> {
   if (!existsSync(HOST_KEY)) run('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', '', '-f', HOST_KEY]);
   showHostKey();
   const identity = await identityKeptIn(machineHome().identity);
   admit(identity);
+  shareVirtualIp(identity);
   tellEngine(identity);
 }
 
@@ -76,6 +78,14 @@ function admit({ access }: IdentityDocument): void {
     ['-f', '-'],
     elements.map(([set, list]) => `add element inet quorate ${set} { ${list.join(', ')} }\n`).join(''),
   );
+}
+
+function shareVirtualIp({ virtual_ip: virtualIp, address }: IdentityDocument): void {
+  // For the machine's own address the rules would shut its operators out.
+  if (!virtualIp || virtualIp.address === address) return;
+  run('nft', ['-f', '-'], `${virtualIpRules(virtualIp, address).join('\n')}\n`);
+  // The service starts after this one, so waiting for it would never end.
+  run('systemctl', ['start', '--no-block', 'quorate-entry.service']);
 }
 
 function run(program: string, args: readonly string[], input = ''): void {

@@ -1,6 +1,7 @@
 import { type EngineClient, EngineUnreachable, engineState, type Leader, sealAhead } from '../../engine/index.js';
 import { isAlive } from '../../process/index.js';
 import type { AgentStatus } from '../../schema/index.js';
+import { holdsVirtualIp } from '../entry/holding.js';
 import type { Node } from '../node.js';
 import { filesOf } from './own-files.js';
 
@@ -65,6 +66,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
     ...files,
     listener: state.listener,
     admitted: state.admitted,
+    holds_virtual_ip: holdsVirtualIp(node.identity),
     snapshots: node.snapshots,
     audit: node.audit.state,
     faults: [...node.faults.all],

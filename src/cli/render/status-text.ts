@@ -18,6 +18,7 @@ export function renderStatus(report: StatusReport, paint: Paint = plain, now = D
     '',
     ...nodes(report, paint),
     ...balancer(report, paint),
+    ...virtualIp(report),
     ...snapshots(report),
     ...drill(report, now),
     ...(report.escrow ? [renderEscrow(report.escrow, now)] : []),
@@ -70,6 +71,11 @@ function balancer(report: StatusReport, paint: Paint): string[] {
   const shown = targets.map(({ id, state }) => `${id} ${paint(colours[state], state)}`).join(', ');
   const open = failing_open && !isWaiting(report) ? ` ${paint('red', 'FAILING OPEN')}` : '';
   return ['', `load balancer https://${address}:${port}${open}: ${shown || 'no targets'}`];
+}
+
+function virtualIp({ virtual_ip: entry }: StatusReport): string[] {
+  if (!entry) return [];
+  return ['', `virtual IP https://${entry.address}:${entry.port}: held by ${entry.holders.join(', ') || 'no node'}`];
 }
 
 function snapshots({ snapshots }: StatusReport): string[] {

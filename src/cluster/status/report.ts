@@ -29,6 +29,7 @@ import {
   wrongClocks,
 } from './problems.js';
 import { unfinished } from './unfinished.js';
+import { virtualIpOf, virtualIpProblems } from './virtual-ip.js';
 
 const LIVE = new Set(['active', 'standby']);
 
@@ -59,6 +60,7 @@ export function statusOf(
     failure_tolerance: Math.max(0, toleranceOf(voters.length, live.length)),
     seal: { type: spec.seal.type },
     load_balancer: loadBalancer && { ...loadBalancer, port: spec.port ?? PORTS.api },
+    ...virtualIpOf(spec, look),
     nodes,
     snapshots: snapshotsOf(look),
     paused: look.observed.paused,
@@ -78,6 +80,7 @@ export function statusOf(
     ...ghosts(voters, nodes, spec.environment),
     ...expiringCertificates(look, spec.environment, Date.now()),
     ...expiringNames(look, spec, Date.now()),
+    ...virtualIpProblems(report, look),
     ...fullDisks(look),
     ...wrongClocks(look),
     ...unshippedAudit(look),

@@ -30,6 +30,8 @@ const PLACES: Readonly<Record<string, readonly [path: string, mode?: number]>> =
   'quorate-prepare.service': [`${UNITS}/quorate-prepare.service`],
   'quorate-agent.service': [`${UNITS}/quorate-agent.service`],
   'quorate-engine.service': [`${UNITS}/quorate-engine.service`],
+  'quorate-entry.service': [`${UNITS}/quorate-entry.service`],
+  ready: [`${MACHINE_PROGRAM}/ready`, 0o755],
   'quorate-verbs.socket': [`${UNITS}/quorate-verbs.socket`],
   'quorate-verbs@.service': [`${UNITS}/quorate-verbs@.service`],
   verbs: [`${MACHINE_PROGRAM}/verbs`, 0o755],

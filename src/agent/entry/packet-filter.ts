@@ -1,0 +1,23 @@
+import type { VirtualIp } from '../../schema/index.js';
+
+/** VRRP's protocol number and multicast group (RFC 5798, section 5.1.1). */
+const VRRP = 'ip protocol 112 ip daddr 224.0.0.18';
+
+/**
+ * Commands of `nft` that pass connections for another address to a listener on the machine's own. Only the destination
+ * changes: the engine sees who the client is, and the rules for that listener say who may connect. The address need not
+ * be on a network card, so this also serves a load balancer that passes packets on unchanged.
+ */
+export function forwardingRules({ address, port, node_port }: Omit<VirtualIp, 'router_id'>, own: string): string[] {
+  return [
+    'add chain inet quorate entry { type nat hook prerouting priority -100; }',
+    `add rule inet quorate entry ip daddr ${address} tcp dport ${port} dnat ip to ${own}:${node_port}`,
+    // The SSH server listens on every address.
+    `insert rule inet quorate input ip daddr ${address} meta l4proto tcp drop`,
+  ];
+}
+
+/** Commands of `nft` for a machine that may hold a virtual IP address. VRRP has no authentication: only members count. */
+export function virtualIpRules(virtualIp: VirtualIp, own: string): string[] {
+  return [...forwardingRules(virtualIp, own), `add rule inet quorate input ip saddr @members ${VRRP} accept`];
+}
