@@ -44,7 +44,7 @@ const ARROWS = {
   image: ['channel', 'engine'],
   machines: ['channel'],
   monitoring: [],
-  'object-storage': [],
+  'object-storage': ['channel'],
   operation: ['aws', 'object-storage'],
   platforms: ['aws', 'channel', 'cluster', 'engine', 'image', 'machines', 'monitoring', 'object-storage', 'operation'],
   process: [],

@@ -4,6 +4,7 @@ import { isOurs } from './pure-sources.mjs';
 /** The libraries of each part. An agent loads none if it neither copies snapshots nor has metrics. */
 const PARTS = {
   storage: ['@aws-sdk/client-s3', '@aws-sdk/credential-provider-ini', '@aws-sdk/lib-storage'],
+  sftp: ['ssh2'],
   metrics: ['prom-client'],
 };
 

@@ -24,6 +24,8 @@ export interface AgentHome {
   /** Credentials for the key service of the seal. The engine reads Google's from here. */
   readonly sealCredentials: string;
   readonly sealServer: string;
+  /** Credentials for the storage of snapshots. */
+  readonly storageCredentials: string;
   /** How far the audit log was shipped. */
   readonly auditPosition: string;
   readonly data: string;
@@ -68,6 +70,7 @@ export function agentHome(root: string): AgentHome {
     sealKeys: join(root, 'config', 'seal-keys.json'),
     sealCredentials: join(root, 'config', 'seal-credentials'),
     sealServer: join(root, 'config', 'seal-server.json'),
+    storageCredentials: join(root, 'config', 'storage-credentials'),
     auditPosition: join(root, 'config', 'audit-position.json'),
     data: join(root, 'data'),
     diskCheck: join(root, 'data', 'disk-check'),

@@ -7,6 +7,7 @@ const SECRET_FIELDS = new Set([
   'seal_token',
   'seal_keys',
   'seal_credentials',
+  'storage_credentials',
   'minter_token',
   'client_token',
   'key',

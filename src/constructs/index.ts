@@ -29,7 +29,7 @@ export { HaCluster, type HaClusterProps } from './ha-cluster.js';
 export type { RolloutHookProps } from './hook.js';
 export type { MachineImageProps, ProvisioningStepProps } from './image.js';
 export type { LocalPlatform, LocalPlatformProps } from './local/platform.js';
-export type { ObjectStorageProps } from './object-storage.js';
+export type { ObjectStorageProps, RemoteFolderProps } from './object-storage.js';
 export { Platform } from './platform.js';
 export type { PluginProps, SealPluginProps } from './plugins.js';
 export { QuorateProvider, type QuorateProviderProps } from './provider/index.js';

@@ -1,4 +1,4 @@
-import { type ObjectStorageProps, type SnapshotStorage, storageOf } from './object-storage.js';
+import { type ObjectStorageProps, type RemoteFolderProps, type SnapshotStorage, storageOf } from './object-storage.js';
 import { secondsOf } from './period.js';
 
 /** How many scheduled snapshots to keep. At least one of the numbers has to be above 0. */
@@ -46,9 +46,12 @@ export class Snapshots {
   ) {}
 
   /**
-   * Returns the same schedule with a copy of every snapshot in object storage, encrypted there and never overwritten.
+   * Returns the same schedule with a copy of every snapshot in object storage, or in a folder on another host. A copy is
+   * never overwritten.
+   *
+   * @throws Error when a property is invalid
    */
-  copyTo(props: ObjectStorageProps): Snapshots {
+  copyTo(props: ObjectStorageProps | RemoteFolderProps): Snapshots {
     return new Snapshots(this.period, this.retention, storageOf(props));
   }
 

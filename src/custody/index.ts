@@ -42,6 +42,7 @@ export {
 } from './working/operator-identity.js';
 export { keepSealCredentials, sealCredentials } from './working/seal-credentials.js';
 export { ensureStaticSealKey, staticSealKeys } from './working/seal-keys.js';
+export { storageCredentials } from './working/storage-credentials.js';
 export { isProbe, movedError, TOMBSTONE, WorkingStore } from './working/working-store.js';
 export { selfSigned } from './x509/authority.js';
 export type { SignedCertificate } from './x509/end-certificate.js';

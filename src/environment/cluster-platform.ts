@@ -1,9 +1,9 @@
 import type { AgentClient } from '../channel/index.js';
 import { type ClusterPlatform, type MachineView, readSpec } from '../cluster/index.js';
 import { QuorateError } from '../schema/index.js';
-import { ObjectCopies } from '../snapshots/index.js';
 import type { Environment } from './environment.js';
 import { sealTokenFor } from './seal-server.js';
+import { copiesOf } from './snapshot-copies.js';
 
 /** Gives the cluster code access to the environment's machines, load balancer and transit seal. */
 export function clusterPlatform(environment: Environment): ClusterPlatform {
@@ -22,7 +22,7 @@ export function clusterPlatform(environment: Environment): ClusterPlatform {
       // Only an Instance Connect endpoint is dialled, and Amazon slows large transfers through one down.
       if ((await environment.site()).dialEngine === null) return null;
       const storage = (await readSpec(environment.store))?.snapshots?.storage ?? null;
-      return storage && new ObjectCopies(storage, clusterId);
+      return storage && copiesOf(environment, storage, clusterId);
     },
     sweep: async (id) => {
       await drain(environment, id);

@@ -28,6 +28,7 @@ import {
   type SealedEntry,
   SealedStore,
   sealCredentials,
+  storageCredentials,
 } from '../custody/index.js';
 import { credentialsIdOf } from '../schema/index.js';
 import { startAfterOutage } from './after-outage.js';
@@ -93,6 +94,7 @@ export async function convergeCluster(
   const credentialsId = credentialsIdOf(wanted);
   // Refuse before any node is touched.
   if (credentialsId !== undefined) await sealCredentials(environment.working, credentialsId);
+  await storageCredentials(environment.working, spec.snapshots?.storage);
   const look = await operate(environment, 'deploy', signal, async (operation) => {
     await renewNamesCertificate(environment, spec, progress);
     await writeSpec(environment.store, spec);

@@ -1,19 +1,22 @@
 import { type ClusterSpec, namedRecipients } from '../cluster/index.js';
-import { decideInitialization, SealedStore, sealCredentials } from '../custody/index.js';
+import { decideInitialization, SealedStore, sealCredentials, storageCredentials } from '../custody/index.js';
 import type { Environment } from './environment.js';
 
 /** The parts of a stack that decide whether its first deploy may begin. */
 export type FirstDeploy = Pick<ClusterSpec, 'name' | 'engine' | 'custody'> & {
   /** Name of the credentials that the seal needs. @default none, or not known yet */
   readonly credentialsId?: string | undefined;
+  /** Name of the credentials for the storage of snapshots. @default none, or not known yet */
+  readonly storageCredentialsId?: string | undefined;
 };
 
 /**
  * Refuses a first deploy before it creates anything, if it would fail after creating the machines: because the working
  * store is unusable, keys of an earlier cluster of this name exist, a recipient's key cannot be used for encryption, or
- * the seal's credentials were not stored.
+ * credentials were not stored.
  *
- * @throws QuorateError `QRT-WORKING-STORE`, `QRT-INIT-EXISTS`, `QRT-PGP-KEY` or `QRT-SEAL-CREDENTIALS`
+ * @throws QuorateError `QRT-WORKING-STORE`, `QRT-INIT-EXISTS`, `QRT-PGP-KEY`, `QRT-SEAL-CREDENTIALS` or
+ * `QRT-STORAGE-CREDENTIALS`
  */
 export async function assertMayBegin(environment: Environment, stack: FirstDeploy): Promise<void> {
   await environment.working.check({ erases: true });
@@ -22,6 +25,7 @@ export async function assertMayBegin(environment: Environment, stack: FirstDeplo
   if (!machines.some(({ role }) => role === 'member')) await assertNoKeys(environment, stack.name);
   if (stack.custody.type === 'pgp') await namedRecipients(stack);
   if (stack.credentialsId !== undefined) await sealCredentials(environment.working, stack.credentialsId);
+  await storageCredentials(environment.working, { credentials_id: stack.storageCredentialsId });
 }
 
 async function assertNoKeys({ store }: Environment, cluster: string): Promise<void> {

@@ -1,8 +1,14 @@
 import type { ClusterSpec } from '../cluster/index.js';
-import { SealedStore } from '../custody/index.js';
-import { QuorateError } from '../schema/index.js';
+import { SealedStore, storageCredentials } from '../custody/index.js';
+import { QuorateError, type SnapshotStorage } from '../schema/index.js';
 import { fetchCopy, newestCopy, ObjectCopies, type SnapshotCopies, type SnapshotManifest } from '../snapshots/index.js';
 import type { Environment } from './environment.js';
+
+/** The copies of a cluster's snapshots, reached with the credentials in the working store. Close them after use. */
+export function copiesOf(environment: Environment, storage: SnapshotStorage, clusterId: string): SnapshotCopies {
+  const credentials = async () => (await storageCredentials(environment.working, storage)) ?? '';
+  return new ObjectCopies(storage, clusterId, { credentials });
+}
 
 /** Works on the copies of the cluster's snapshots in object storage. @throws QuorateError `QRT-SNAPSHOT-NO-STORAGE` */
 export async function withCopies<T>(
@@ -13,7 +19,7 @@ export async function withCopies<T>(
   const entry = await new SealedStore(environment.store, name).read();
   const storage = snapshots?.storage ?? null;
   if (storage === null || entry?.state !== 'confirmed') throw noStorage(environment.name);
-  const copies = new ObjectCopies(storage, entry.cluster_id);
+  const copies = copiesOf(environment, storage, entry.cluster_id);
   try {
     return await use(copies);
   } finally {

@@ -1,9 +1,15 @@
 import type { Readable } from 'node:stream';
-import type { ObjectStorage } from '../schema/index.js';
+import type { ObjectStorage, SnapshotStorage } from '../schema/index.js';
 
 /** Where a bucket is. Without `kms_key_id`, the bucket's own settings decide how objects are encrypted. */
-export type BucketPlace = Pick<ObjectStorage, 'bucket' | 'region' | 'endpoint' | 'credentials_file'> &
-  Partial<Pick<ObjectStorage, 'kms_key_id'>>;
+export type BucketPlace = Pick<ObjectStorage, 'endpoint' | 'credentials_file'> &
+  Partial<Omit<SnapshotStorage, 'prefix' | 'thinned_by'>>;
+
+/** A place on S3, or on a server with the same API. */
+export type S3Place = BucketPlace & Pick<ObjectStorage, 'bucket' | 'region'>;
+
+/** Reads the secret that a place names by its `credentials_id`. */
+export type Credentials = () => Promise<string>;
 
 /** Write only if there is no such object, or if it still has this tag. */
 export type Condition = { readonly absent: true } | { readonly etag: string };
@@ -34,7 +40,7 @@ export interface Bucket {
   head(key: string): Promise<{ readonly size: number | undefined; readonly isVersioned: boolean }>;
   /** Returns the new object's tag. */
   put(key: string, body: Uint8Array, condition?: Condition): Promise<string | undefined>;
-  /** The storage checks that the file arrived whole. A failed upload is not repeated: that is up to the caller. */
+  /** It is checked that the file arrived whole. A failed upload is not repeated: that is up to the caller. */
   upload(key: string, file: UploadedFile, condition?: { readonly absent: true }): Promise<void>;
   /** A missing object is not an error. A bucket with versioning keeps what the object held. */
   delete(key: string): Promise<{ readonly isVersioned: boolean }>;

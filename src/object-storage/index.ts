@@ -1,15 +1,24 @@
-import type { Bucket, BucketPlace } from './bucket.js';
+import type { Bucket, BucketPlace, Credentials } from './bucket.js';
 import { S3Bucket } from './s3/bucket.js';
+import { SftpBucket } from './sftp/bucket.js';
 
-export type { Bucket } from './bucket.js';
+export type { Bucket, Credentials } from './bucket.js';
 export { bucketThere } from './s3/bucket-there.js';
 export { downloadUrl, uploadFile } from './s3/passing-files.js';
 
 /**
  * Opens the bucket at a place; it connects when it is first used. Only this function chooses the kind of storage.
  *
- * @param attempts how often a request is sent, the first time included. Not for uploads of files.
+ * @param attempts how often a request is sent, the first time included. Not for uploads of files, nor for SFTP.
+ * @param credentials needed where the place has a `credentials_id`
  */
-export function openBucket(place: BucketPlace, attempts: number): Bucket {
-  return new S3Bucket(place, attempts);
+export function openBucket(place: BucketPlace, attempts: number, credentials: Credentials = missing): Bucket {
+  const { sftp, bucket, region } = place;
+  if (sftp) return new SftpBucket(sftp, credentials);
+  if (bucket === undefined || region === undefined) throw new Error('expected a bucket and its region, or a folder');
+  return new S3Bucket({ ...place, bucket, region }, attempts, place.credentials_id ? credentials : undefined);
+}
+
+async function missing(): Promise<string> {
+  throw new Error('the storage needs credentials, and none were given');
 }

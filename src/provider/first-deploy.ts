@@ -24,7 +24,8 @@ export async function checkFirstDeploy({ prior, config, provider, warn }: Work):
   }
   if (!isKnown(stack)) return;
   try {
-    await assertMayBegin(provider.environment(stack.environment), { ...stack, credentialsId: credentialsOf(config) });
+    const credentials = { credentialsId: credentialsOf(config), storageCredentialsId: storageCredentialsOf(config) };
+    await assertMayBegin(provider.environment(stack.environment), { ...stack, ...credentials });
   } catch (error) {
     if (!isDenied(error)) throw error;
     warn(
@@ -37,6 +38,11 @@ export async function checkFirstDeploy({ prior, config, provider, warn }: Work):
 function credentialsOf({ seal }: Work['config']): string | undefined {
   const isSeal = (value: typeof seal): value is ClusterSpec['seal'] => isWhollyKnown(value);
   return isSeal(seal) ? seal.options['credentials_id'] : undefined;
+}
+
+function storageCredentialsOf({ snapshots }: Work['config']): string | undefined {
+  const isSchedule = (value: typeof snapshots): value is ClusterSpec['snapshots'] => isWhollyKnown(value);
+  return isSchedule(snapshots) ? snapshots?.storage?.credentials_id : undefined;
 }
 
 function isKnown(stack: object): stack is FirstDeploy & { readonly environment: string } {

@@ -75,10 +75,11 @@ export function credentialsIdOf({
 /**
  * Version of the runtime configuration: 1 is that of the first release, 2 adds `audit.when_full`, 3 adds `proxy`, and
  * `client_id` and `credentials_id` of seals, 4 adds `named`, 5 adds `standby_reads` and `max_entry_size`, 6 adds
- * `additions`, Azure's `environment` and `resource`, and existing transit servers. An agent ignores
+ * `additions`, Azure's `environment` and `resource`, and existing transit servers, 7 adds storage of snapshots with
+ * delivered credentials or without Amazon's defaults. An agent ignores
  * fields that it does not know, also in the digest that it reports.
  */
-export const CONFIGURATION_FORMAT = 6;
+export const CONFIGURATION_FORMAT = 7;
 
 /** Since this {@link CONFIGURATION_FORMAT} agents can keep standbys from answering reads. */
 const READS_FORMAT = 5;
@@ -103,7 +104,17 @@ export function asKeptBy(format: number | undefined, configuration: RuntimeConfi
     ...(!has(4) && { named: undefined }),
     ...(!has(READS_FORMAT) && { standby_reads: undefined, max_entry_size: undefined }),
     ...(!has(6) && { additions: undefined }),
+    ...(!has(7) && { snapshots: snapshotsBeforeSeven(configuration.snapshots) }),
   };
+}
+
+/** An agent that cannot use the storage makes no copies: failing ones would keep its machine from being replaced. */
+function snapshotsBeforeSeven(schedule: RuntimeConfiguration['snapshots']): RuntimeConfiguration['snapshots'] {
+  if (!schedule?.storage) return schedule;
+  const { credentials_id, ca_cert, server_side_encryption } = schedule.storage;
+  return (credentials_id ?? ca_cert ?? server_side_encryption) === undefined
+    ? schedule
+    : { ...schedule, storage: null };
 }
 
 function beforeSix(seal: SealConfiguration): SealConfiguration {
@@ -128,6 +139,8 @@ export const configureRequest = z.object({
   seal_keys: z.array(sealKey).optional(),
   /** Credentials for the key service of the seal, as its vendor gives them out. */
   seal_credentials: z.string().optional(),
+  /** Credentials for the storage of snapshots: an AWS credentials file, or a private key of SSH. */
+  storage_credentials: z.string().optional(),
   /** Private key and certificate of the stack's own names, with its chain: one PEM text, so that both change at once. */
   names_certificate: z.string().optional(),
 });

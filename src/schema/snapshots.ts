@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import { serverName, tcpPort } from './names.js';
+import { sealSecretId } from './seal-type.js';
 
 const count = z.number().int().min(0).max(9999);
 
@@ -11,7 +13,7 @@ export function daysKept({ hourly, daily, weekly }: Retention): number {
   return Math.max(hourly / 24, daily, weekly * 7);
 }
 
-/** Where copies of snapshots go: Amazon S3, or a server with the same API. Nothing in it is secret. */
+/** A bucket of Amazon S3, or of a server with the same API. Nothing in it is secret. */
 export const objectStorage = z.object({
   bucket: z.string().min(3).max(63),
   /** Prefix of every object's key; empty, or ends with a slash. */
@@ -27,6 +29,42 @@ export const objectStorage = z.object({
   thinned_by: z.enum(['agent', 'storage']).default('agent'),
 });
 export type ObjectStorage = z.infer<typeof objectStorage>;
+
+/** A folder on another host, reached by SFTP. Nothing in it is secret. */
+export const remoteFolder = z.object({
+  host: serverName,
+  port: tcpPort.default(22),
+  user: z.string().regex(/^\w[\w.@-]*$/, 'expected the name of a user'),
+  folder: z.string().regex(/^\/[^\0\n]*$/, 'expected an absolute path'),
+  /** The only key that the host may show. */
+  host_key: z
+    .string()
+    .regex(
+      /^ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI[A-Za-z0-9+/]{43}( .*)?$/,
+      "expected the line of the host's /etc/ssh/ssh_host_ed25519_key.pub, which begins with ssh-ed25519",
+    ),
+});
+export type RemoteFolder = z.infer<typeof remoteFolder>;
+
+/** Where copies of snapshots go: a bucket with its region, or `sftp`. Terraform knows no alternatives. */
+export const snapshotStorage = objectStorage
+  .extend({
+    bucket: objectStorage.shape.bucket.optional(),
+    prefix: objectStorage.shape.prefix.default(''),
+    region: objectStorage.shape.region.optional(),
+    /** Authorities (PEM) of the server's certificate; left out for those that Node.js trusts. */
+    ca_cert: z.string().optional(),
+    /** False: the storage is not asked to encrypt the objects. */
+    server_side_encryption: z.boolean().optional(),
+    sftp: remoteFolder.optional(),
+    /** Name of the credentials in the working store, which a deploy gives to the nodes. */
+    credentials_id: sealSecretId.optional(),
+  })
+  .refine(
+    ({ bucket, region, sftp, credentials_id: id }) => (sftp ? id && !bucket && !region : bucket && region),
+    'expected either bucket and region, or sftp and credentials_id',
+  );
+export type SnapshotStorage = z.infer<typeof snapshotStorage>;
 
 /** The object storage that holds an environment's store, when the store is not a folder. */
 export const storePlace = objectStorage.omit({ thinned_by: true }).extend({
@@ -59,7 +97,7 @@ export const snapshotSchedule = z.object({
     .max(7 * 24 * 3600),
   keep: snapshotRetention,
   /** Object storage for a copy of every snapshot; null for none. */
-  storage: objectStorage.nullable(),
+  storage: snapshotStorage.nullable(),
 });
 export type SnapshotSchedule = z.infer<typeof snapshotSchedule>;
 

@@ -1,6 +1,7 @@
 import type { RuntimeConfiguration, SnapshotSchedule, SnapshotState } from '../../schema/index.js';
-import { ObjectCopies, type SnapshotCopies } from '../../snapshots/index.js';
+import type { SnapshotCopies } from '../../snapshots/index.js';
 import type { Node } from '../node.js';
+import { copiesIn } from './copies.js';
 
 /** The snapshot schedule that the leader has to follow, and what it needs for that. */
 export interface Duty {
@@ -19,7 +20,7 @@ export async function dutyOf(node: Node): Promise<Duty | null> {
   if (configuration === null || schedule === null || !admitted || !(await leads(node))) return null;
   const { cluster_id: cluster } = await node.engine.get().sealStatus();
   if (cluster === undefined) return null;
-  const copies = schedule.storage && new ObjectCopies(schedule.storage, cluster);
+  const copies = schedule.storage && copiesIn(node.home, schedule.storage, cluster);
   return { configuration, schedule, cluster, copies };
 }
 

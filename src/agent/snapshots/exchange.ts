@@ -1,7 +1,8 @@
 import { uploadSnapshot } from '../../engine/index.js';
 import { QuorateError, type RestoreRequest, type SnapshotOrder } from '../../schema/index.js';
-import { copyAll, fetchCopy, ObjectCopies, SnapshotFolder, type SnapshotManifest } from '../../snapshots/index.js';
+import { copyAll, fetchCopy, SnapshotFolder, type SnapshotManifest } from '../../snapshots/index.js';
 import type { Node } from '../node.js';
+import { copiesIn } from './copies.js';
 import { takeSnapshot } from './take.js';
 
 /**
@@ -20,7 +21,7 @@ export function exchangedSnapshots(node: Node) {
       const { configuration, storage } = settingsOf(node);
       const manifest = await takeSnapshot(node, configuration, folder, order);
       await folder.hold(manifest);
-      const copies = new ObjectCopies(storage, manifest.cluster_id);
+      const copies = copiesIn(node.home, storage, manifest.cluster_id);
       try {
         await node.copying
           .run(() => copyAll(folder, copies, manifest.cluster_id))
@@ -41,7 +42,7 @@ export function exchangedSnapshots(node: Node) {
      * @throws QuorateError `QRT-SNAPSHOT-STORAGE`, or what is wrong with the copy
      */
     fetch: async (manifest: SnapshotManifest): Promise<void> => {
-      const copies = new ObjectCopies(settingsOf(node).storage, manifest.cluster_id);
+      const copies = copiesIn(node.home, settingsOf(node).storage, manifest.cluster_id);
       try {
         await fetchCopy(folder, copies, manifest);
       } finally {

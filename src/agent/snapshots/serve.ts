@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises';
-import { copyAll, ObjectCopies, SnapshotFolder } from '../../snapshots/index.js';
+import { copyAll, SnapshotFolder } from '../../snapshots/index.js';
 import type { Node } from '../node.js';
+import { copiesIn } from './copies.js';
 
 /** Archives are sent in pieces, because a whole one may not fit into the agent's memory. */
 const PIECE_BYTES = 1024 * 1024;
@@ -41,7 +42,7 @@ export async function drainSnapshots({ home, memory }: Node): Promise<void> {
   const folder = new SnapshotFolder(home.snapshots);
   const clusters = new Set((await folder.list()).map(({ cluster_id }) => cluster_id));
   for (const cluster of clusters) {
-    const copies = new ObjectCopies(storage, cluster);
+    const copies = copiesIn(home, storage, cluster);
     try {
       await copyAll(folder, copies, cluster);
     } finally {

@@ -7,6 +7,7 @@ import { isEnrolled, mayRun, type Node, writeConfiguration } from '../node.js';
 import { useProxy } from '../proxy.js';
 import { sealKeys } from '../seal/keys.js';
 import { sealToken } from '../seal/token.js';
+import { keepStorageCredentials } from '../snapshots/copies.js';
 import { startSignature, trustedOf } from '../state.js';
 
 /**
@@ -26,6 +27,7 @@ export async function configure(node: Node, request: ConfigureRequest): Promise<
   if (request.seal_keys) sealKeys(node.home).write({ keys: request.seal_keys });
   keepCredentials(node, request);
   keepSealAuthority(node, request);
+  keepStorageCredentials(node.home, request);
   const isNewCertificate = keepNamesCertificate(node, request);
   node.memory.update({ configuration: request.configuration, kept: await keptOptions(node, request.configuration) });
   useProxy(node);

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, Socket } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { Client } from 'ssh2';
+import type { Client, SFTPWrapper } from 'ssh2';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { nameOf, type SshTarget } from './target.js';
 
@@ -90,6 +90,11 @@ export class SshSession {
         resolve(stream);
       });
     });
+  }
+
+  /** Starts the server's SFTP subsystem. */
+  sftp(): Promise<SFTPWrapper> {
+    return new Promise((resolve, reject) => this.client.sftp((error, sftp) => (error ? reject(error) : resolve(sftp))));
   }
 
   /** Runs a command to its end, with `input` as its standard input. An exit code is a result, not an error. */

@@ -14,9 +14,9 @@ const LONGEST = 32 * 1024;
 export function credentialsCommand(shell: Shell, { stdin }: ShareInput): Command {
   const command = new Command('credentials')
     .description(
-      'store the credentials with which nodes reach the key service of their seal, from standard input: a client secret of Azure, a key file of Google, the PIN of an HSM, the token for a transit server. The next deploy gives them to the nodes',
+      'store the credentials with which nodes reach the key service of their seal, from standard input: a client secret of Azure, a key file of Google, the PIN of an HSM, the token for a transit server; or those for the copies of snapshots: an AWS credentials file, a private key of SSH. The next deploy gives them to the nodes',
     )
-    .summary("store the credentials of the seal's key service")
+    .summary("store the credentials of the seal's key service, or of the storage of snapshots")
     .argument('<environment>', 'environment, for example prod; it need not be deployed yet')
     .option('--id <name>', 'the name that the stack has as credentialsId', '1')
     .action((name: string, { id }: { id: string }) =>

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import { namesCertificate, sealCredentials, staticSealKeys } from '../../custody/index.js';
-import { credentialsIdOf } from '../../schema/index.js';
+import { namesCertificate, sealCredentials, staticSealKeys, storageCredentials } from '../../custody/index.js';
+import { asKeptBy, credentialsIdOf, type RuntimeConfiguration } from '../../schema/index.js';
 import type { Look } from '../observe/observe.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import { runtimeConfigurationOf } from '../spec/runtime.js';
@@ -23,7 +23,7 @@ export async function configure({ access, spec }: Pick<StepContext, 'access' | '
   const credentials = credentialsId && (await sealCredentials(access.working, credentialsId));
   const named = wanted.named && (await namesCertificate(access.working));
   await agent.configure({
-    configuration: wanted,
+    ...(await withStorage(access, wanted, configuration.format)),
     ...(named && { names_certificate: `${named.key}${named.certificate}` }),
     ...(token && { seal_token: token }),
     ...(keys && { seal_keys: [...keys] }),
@@ -40,7 +40,15 @@ export async function renewSealToken({ access, spec }: Pick<StepContext, 'access
   const token = await access.platform.sealToken(id).catch(() => undefined);
   if (token === undefined) return;
   const agent = await access.platform.agent(id);
-  await agent.configure({ configuration: runtimeConfigurationOf(spec), seal_token: token });
+  const { format } = (await agent.status()).configuration;
+  await agent.configure({ ...(await withStorage(access, runtimeConfigurationOf(spec), format)), seal_token: token });
+}
+
+/** The configuration with the storage of snapshots and its credentials, if an agent of this format can use that. */
+async function withStorage(access: StepContext['access'], wanted: RuntimeConfiguration, format: number | undefined) {
+  const { snapshots } = asKeptBy(format, wanted);
+  const credentials = await storageCredentials(access.working, snapshots?.storage);
+  return { configuration: { ...wanted, snapshots }, ...(credentials && { storage_credentials: credentials }) };
 }
 
 /** Gives the certificate of the stack's own names to the nodes that were seen with another one. */

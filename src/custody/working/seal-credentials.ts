@@ -26,10 +26,15 @@ export async function keepSealCredentials(working: WorkingStore, id: string, cre
   );
 }
 
+/** What is stored under this id, for a seal or for the storage of snapshots; undefined for nothing. */
+export async function storedCredentials(working: WorkingStore, id: string): Promise<string | undefined> {
+  return (await working.read(nameOf(id), document))?.credentials;
+}
+
 /** @throws QuorateError `QRT-SEAL-CREDENTIALS` when none are stored under this id */
 export async function sealCredentials(working: WorkingStore, id: string): Promise<string> {
-  const kept = await working.read(nameOf(id), document);
-  if (kept) return kept.credentials;
+  const kept = await storedCredentials(working, id);
+  if (kept !== undefined) return kept;
   throw new QuorateError(
     'QRT-SEAL-CREDENTIALS',
     `the seal needs the credentials ${id}, and none of that name are in ${working.location}`,

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import type { ListObjectVersionsCommandOutput, S3Client } from '@aws-sdk/client-s3';
-import type { Bucket, BucketPlace, Condition, Refusal, UploadedFile } from '../bucket.js';
+import type { Bucket, Condition, Credentials, Refusal, S3Place, UploadedFile } from '../bucket.js';
 import { encryptionOf, openS3, statusOf } from './client.js';
 import { uploadInParts } from './large-file.js';
 
@@ -25,8 +25,9 @@ export class S3Bucket implements Bucket {
   #client: Promise<S3Client> | undefined;
 
   constructor(
-    private readonly place: BucketPlace,
+    private readonly place: S3Place,
     private readonly attempts: number,
+    private readonly credentials?: Credentials,
   ) {
     this.url = `s3://${place.bucket}/`;
   }
@@ -112,7 +113,7 @@ export class S3Bucket implements Bucket {
   }
 
   #open(): Promise<S3Client> {
-    this.#client ??= openS3(this.place, this.attempts);
+    this.#client ??= openS3(this.place, this.attempts, this.credentials);
     return this.#client;
   }
 

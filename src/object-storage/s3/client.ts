@@ -1,6 +1,8 @@
+import { Agent } from 'node:https';
 import type { S3Client } from '@aws-sdk/client-s3';
 import { proxyAgent } from '../../process/index.js';
-import type { ObjectStorage } from '../../schema/index.js';
+import type { Credentials, S3Place } from '../bucket.js';
+import { accessKeyIn } from './access-key.js';
 
 const CONNECT_MS = 5_000;
 /** How long a connection may go without a byte in either direction. */
@@ -12,21 +14,25 @@ function silent(): void {}
  * Opens an S3 client. The SDK is loaded only here, because most programs never need it.
  *
  * @param attempts how often one request is sent, the first time included
+ * @param credentials the text of a credentials file. @default the place's file, or what the SDK finds by itself
  */
 export async function openS3(
-  { region, endpoint, credentials_file: file }: Pick<ObjectStorage, 'region' | 'endpoint' | 'credentials_file'>,
+  { region, endpoint, credentials_file: file, ca_cert: ca }: Omit<S3Place, 'bucket'>,
   attempts: number,
+  credentials?: Credentials,
 ): Promise<S3Client> {
   // Otherwise the SDK warns every user of `quorate` about the version of Node that it will need one day.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
   const { S3Client } = await import('@aws-sdk/client-s3');
   const { fromIni } = await import('@aws-sdk/credential-provider-ini');
-  const httpsAgent = proxyAgent();
+  const httpsAgent = proxyAgent() ?? (ca === undefined ? undefined : new Agent({ keepAlive: true }));
+  if (httpsAgent && ca !== undefined) httpsAgent.options.ca = ca;
   return new S3Client({
     region,
     // Servers other than Amazon's rarely have a host name for every bucket.
     ...(endpoint === null ? {} : { endpoint, forcePathStyle: true }),
     ...(file === null ? {} : { credentials: fromIni({ filepath: file }) }),
+    ...(credentials && { credentials: async () => accessKeyIn(await credentials()) }),
     requestHandler: {
       connectionTimeout: CONNECT_MS,
       // The client's `requestTimeout` would limit a whole upload, however well it goes on.
@@ -46,8 +52,9 @@ export function statusOf(error: unknown): number | undefined {
 }
 
 /** Encryption of stored objects: with the KMS key that was named; null: with S3's own keys; left out: as the bucket says. */
-export function encryptionOf({ kms_key_id: kms }: Partial<Pick<ObjectStorage, 'kms_key_id'>>) {
-  if (kms === undefined) return {};
+export function encryptionOf(place: Pick<S3Place, 'kms_key_id' | 'server_side_encryption'>) {
+  const { kms_key_id: kms, server_side_encryption: isAsked = true } = place;
+  if (kms === undefined || !isAsked) return {};
   if (kms === null) return { ServerSideEncryption: 'AES256' } as const;
   return { ServerSideEncryption: 'aws:kms', SSEKMSKeyId: kms } as const;
 }

@@ -1,11 +1,11 @@
 import type { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import { type Bucket, openBucket } from '../../object-storage/index.js';
+import { type Bucket, type Credentials, openBucket } from '../../object-storage/index.js';
 import {
-  type ObjectStorage,
   QuorateError,
   reasonOf,
   type SnapshotManifest,
+  type SnapshotStorage,
   snapshotKind,
   snapshotManifest,
 } from '../../schema/index.js';
@@ -17,25 +17,27 @@ import type { SnapshotCopies, StoredCopy } from './snapshot-copies.js';
  */
 const SMALL_REQUEST_ATTEMPTS = 2;
 
+interface CopiesOptions {
+  /** Needed where the storage has a `credentials_id`. */
+  readonly credentials?: Credentials;
+  /** Bytes that are sent in one request; larger archives go in parts. @default the storage's limit */
+  readonly largest?: number;
+}
+
 /**
- * Copies of one cluster's snapshots in object storage. Every object is encrypted by the storage, sent with its
+ * Copies of one cluster's snapshots in object storage, or in a folder on another host. Every object is checked against its
  * checksum, and written only if nothing has its key yet: a copy is never replaced.
  */
 export class ObjectCopies implements SnapshotCopies {
   private readonly bucket: Bucket;
   private readonly root: string;
+  private readonly largest: number | undefined;
   readonly place: string;
 
-  /**
-   * @param cluster id of the cluster
-   * @param largest bytes that are sent in one request; larger archives go in parts. By default the storage's limit
-   */
-  constructor(
-    storage: ObjectStorage,
-    cluster: string,
-    private readonly largest?: number,
-  ) {
-    this.bucket = openBucket(storage, SMALL_REQUEST_ATTEMPTS);
+  /** @param cluster id of the cluster */
+  constructor(storage: SnapshotStorage, cluster: string, { credentials, largest }: CopiesOptions = {}) {
+    this.bucket = openBucket(storage, SMALL_REQUEST_ATTEMPTS, credentials);
+    this.largest = largest;
     this.root = `${storage.prefix}${cluster}/`;
     this.place = `${this.bucket.url}${this.root}`;
   }

@@ -90,6 +90,7 @@ function configurationOf({ port, hostKeyFile, keys }: { port: number; hostKeyFil
     'PermitRootLogin prohibit-password',
     'StrictModes no',
     'UsePAM no',
+    'Subsystem sftp internal-sftp',
     'PidFile none',
     'LogLevel VERBOSE',
     '',

@@ -12,7 +12,7 @@ export interface Secret {
 
 /** Files in which secrets belong: the working store, the login for plans, and files of machines with mode 0600. */
 const HOMES =
-  /\/(working\/.*|review\/.*|machines\/[^/]+\/(tls\/(node|door)\.key|config\/(seal-token\.json|seal-server\.json|seal-credentials|engine\.hcl)))$/;
+  /\/(working\/.*|review\/.*|machines\/[^/]+\/(tls\/(node|door)\.key|config\/(seal-token\.json|seal-server\.json|seal-credentials|storage-credentials|engine\.hcl)))$/;
 /** Not searched: sources that were there before, links, and data that the engine encrypts. */
 const SKIPPED = /\/(node_modules|images|data|dist|src|engines|scripts|templates)$/;
 

@@ -120,7 +120,7 @@ describe.runIf(EVERYTHING)('on a real server', () => {
     const bytes = Buffer.alloc(9 * 1024 ** 2 + 1, 'parts');
     writeFileSync(file, bytes);
     const large = { ...manifest, size: bytes.length };
-    const copies = new ObjectCopies(storage(server.url), CLUSTER, 1024 ** 2);
+    const copies = new ObjectCopies(storage(server.url), CLUSTER, { largest: 1024 ** 2 });
     open.push(copies);
     await copies.put(large, file);
     const key = keyOf(`prod/${CLUSTER}/`, large);
@@ -136,7 +136,7 @@ describe.runIf(EVERYTHING)('on a real server', () => {
     const trouble = new Trouble(server.url, async (question, pass) =>
       question.path.includes('partNumber=2') ? full : await pass(question),
     );
-    const copies = new ObjectCopies(storage(await trouble.listen()), CLUSTER, 1024 ** 2);
+    const copies = new ObjectCopies(storage(await trouble.listen()), CLUSTER, { largest: 1024 ** 2 });
     open.push(copies);
     await expect(copies.put({ ...manifest, size: 9 * 1024 ** 2 }, file)).rejects.toThrow(/no room/);
     const { Uploads = [] } = await client.send(new ListMultipartUploadsCommand({ Bucket: 'snapshots' }));

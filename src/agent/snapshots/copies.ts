@@ -1,0 +1,20 @@
+import { readFile } from 'node:fs/promises';
+import type { ConfigureRequest, SnapshotStorage } from '../../schema/index.js';
+import { ObjectCopies, type SnapshotCopies } from '../../snapshots/index.js';
+import { removeDurably, writeDurably } from '../durable-file.js';
+import type { AgentHome } from '../home.js';
+
+/** The engine has no use for them. */
+const AGENT_ALONE = 0o600;
+
+/** The copies of a cluster's snapshots, reached with the credentials that a deploy delivered. Close them after use. */
+export function copiesIn(home: AgentHome, storage: SnapshotStorage, cluster: string): SnapshotCopies {
+  return new ObjectCopies(storage, cluster, { credentials: () => readFile(home.storageCredentials, 'utf8') });
+}
+
+/** Keeps the credentials for the storage of snapshots, and deletes them when the configuration names none any more. */
+export function keepStorageCredentials(home: AgentHome, request: ConfigureRequest): void {
+  const { configuration, storage_credentials: credentials } = request;
+  if (credentials) writeDurably(home.storageCredentials, credentials, AGENT_ALONE);
+  else if (configuration.snapshots?.storage?.credentials_id === undefined) removeDurably(home.storageCredentials);
+}

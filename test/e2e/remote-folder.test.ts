@@ -1,0 +1,105 @@
+import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import path from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import * as z from 'zod';
+import { HAS_SSHD, Sshd } from '../channel/support/sshd.js';
+import { until as untilSoon } from '../engine/support/until.js';
+import { temporaryFolder } from '../operation/support/temporary-folder.js';
+import { EVERYTHING } from './support/everything.js';
+import { Lab } from './support/lab.js';
+import { LabAccess, MOUNT } from './support/lab-access.js';
+import { killMachine } from './support/machines.js';
+import { mainOf } from './support/main-of.js';
+import { engineOf } from './support/openbao.js';
+import { leaks, placesBelow } from './support/secrets.js';
+
+/** A node tries storage that failed again after 15 s. */
+const until = <T>(what: string, look: () => Promise<T>) => untilSoon(what, look, 90_000);
+const listed = z.array(z.object({ id: z.string(), taken: z.string(), taken_by: z.string() }));
+
+describe.runIf(EVERYTHING && HAS_SSHD)('copies of snapshots in a folder on another host', () => {
+  test('are made, thinned out, restored, and taken over by a standby', { timeout: 900_000 }, async () => {
+    const [sshd, folder] = await Promise.all([Sshd.start('restrict,command="internal-sftp"'), temporaryFolder()]);
+    const { host, port, user, hostKey, privateKey } = sshd.target;
+    const place = JSON.stringify({ host, port, user, folder, hostKey, credentialsId: 'backup' });
+    const main = (name: string) =>
+      mainOf([{ environment: name }, { environment: `${name}-b`, standbyOf: `'${name}'` }], {
+        engine: engineOf('openbao'),
+        nodes: '1',
+        seal: 'Seal.shamir()',
+        snapshots: `Snapshots.every('3s').keep({ hourly: 1 }).copyTo(${place})`,
+      });
+    const lab = Lab.create({ label: 'sftp', main });
+    const [name, other] = [lab.environment, `${lab.environment}-b`];
+    const [here, there] = [new LabAccess(lab), new LabAccess(lab, other)];
+    onTestFinished(async () => {
+      await Promise.all([here.close(), there.close()]);
+      await lab.quorate(['down', other, '--force']);
+      await lab.remove();
+    }, 120_000);
+    const said: [string, string][] = [];
+    const quorate = async (args: string[], input = '') => {
+      const { exitCode, stdout, text } = await lab.quorate(args, { input });
+      said.push([args.join(' '), text]);
+      expect(exitCode, text).toBe(0);
+      return stdout;
+    };
+    const copies = async (of = name) => listed.parse(JSON.parse(await quorate(['snapshot', 'copies', of, '--json'])));
+    const problems = async () => (await lab.status()).problems;
+    const kv = async (access: LabAccess, of: string) =>
+      (await access.admin((await lab.status(of)).load_balancer?.address ?? '')).kv2(MOUNT);
+
+    // Without the key, nothing is created.
+    const refused = await lab.cdktf(['deploy', name, '--auto-approve']);
+    expect(refused.text).toContain('QRT-STORAGE-CREDENTIALS');
+    expect(existsSync(path.join(lab.store, 'machines'))).toBe(false);
+    for (const one of [name, other]) await quorate(['keys', 'credentials', one, '--id', 'backup'], privateKey);
+    said.push(['deploy', (await lab.deploy()).text]);
+    expect((await lab.cdktf(['diff', name])).text).toContain('No changes');
+
+    const first = await until('there is a copy', async () => (await copies())[0] ?? { not: await problems() });
+    await until('newer ones have taken its place', async () => {
+      const files = readdirSync(folder, { recursive: true }).join();
+      return (files.includes('.snap') && !files.includes(first.id)) || { not: files };
+    });
+
+    renameSync(folder, `${folder}-away`);
+    const missing = async () => (await problems()).find(({ code }) => code === 'QRT-SNAPSHOT-UNCOPIED');
+    const problem = await until('status tells', async () => (await missing()) ?? { not: null }).finally(() =>
+      renameSync(`${folder}-away`, folder),
+    );
+    expect(problem.message).toContain(`there is no folder ${folder}`);
+    await until('status is content', async () => (await problems()).length === 0 || { not: await problems() });
+
+    await here.prepareMount(await here.balancer());
+    await (await kv(here, name)).put('kept', { value: 'from the beginning' });
+    const { id } = z.object({ id: z.string() }).parse(JSON.parse(await quorate(['snapshot', 'take', name, '--json'])));
+    await until('it is copied', async () => (await copies()).some((copy) => copy.id === id) || { not: id });
+    await (await kv(here, name)).put('later', { value: 'after the snapshot' });
+    await here.environment.snapshots.remove(id);
+    await quorate(['snapshot', 'fetch', name, id]);
+    await quorate(['restore', name, '--snapshot', id]);
+    here.cluster.logins.forget();
+    expect(await (await kv(here, name)).get('later')).toBeNull();
+
+    const standby = await lab.cdktf(['deploy', other, '--auto-approve']);
+    expect(standby.exitCode, standby.text).toBe(0);
+    await (await kv(here, name)).put('last', { value: 'before the loss' });
+    const written = new Date(Date.now() + 1_000).toISOString();
+    await until('it is in a copy', async () => (await copies()).some(({ taken }) => taken > written) || { not: null });
+    for (const node of (await lab.status()).nodes) await killMachine(here, node.id);
+    rmSync(path.join(lab.store, 'snapshots'), { recursive: true });
+    await quorate(['failover', name, '--to', other, '--yes']);
+    expect((await (await kv(there, other)).get('last'))?.data).toEqual({ value: 'before the loss' });
+    const [heir] = (await lab.status(other)).nodes;
+    await until('the standby makes copies', async () => {
+      const found = await copies(other);
+      return found.some(({ taken_by }) => taken_by === heir?.id) || { not: found };
+    });
+
+    const secrets = privateKey.split('\n').slice(3, 5);
+    const places = [...said, ...(await placesBelow(lab.folder))];
+    const named = secrets.map((text) => ({ name: 'the private key', text }));
+    expect(leaks(named, places)).toEqual([]);
+  });
+});
