@@ -25,10 +25,14 @@ export type {
   UserLockoutProps,
 } from './engine-options.js';
 export { Entry, type VirtualIpProps } from './entry.js';
-export { HaCluster, type HaClusterProps } from './ha-cluster.js';
+export type { FollowersProps } from './followers.js';
+export { HaCluster } from './ha-cluster.js';
+export type { HaClusterProps } from './ha-cluster-props.js';
 export type { RolloutHookProps } from './hook.js';
 export type { MachineImageProps, ProvisioningStepProps } from './image.js';
 export type { LocalPlatform, LocalPlatformProps } from './local/platform.js';
+export type { MachinesPlatform } from './machines/platform.js';
+export type { MachineAnswer, MachineRequest, MachinesPlatformProps } from './machines/props.js';
 export type { ObjectStorageProps, RemoteFolderProps } from './object-storage.js';
 export { Platform } from './platform.js';
 export type { PluginProps, SealPluginProps } from './plugins.js';
