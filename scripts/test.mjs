@@ -14,7 +14,7 @@ const given = process.argv.slice(2);
 // Some of the tests in CI boot real machines, and some run on OpenTofu. Elsewhere developers install both themselves.
 if (isCi) {
   await installMachinePackages();
-  for (const list of isEverything ? ['qemu', 'e2e/support'] : []) {
+  for (const list of ['stock', ...(isEverything ? ['qemu', 'e2e/support'] : [])]) {
     await installMachinePackages(new URL(`../test/${list}/programs.json`, import.meta.url));
   }
   await installOpenTofu();

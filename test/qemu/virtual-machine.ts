@@ -20,7 +20,11 @@ interface Hardware {
   /** Is never written to: the machine's disk holds the differences. */
   readonly image: BootDisk;
   readonly gibibytes: number;
-  readonly network: VirtualNetwork;
+  readonly network: Pick<VirtualNetwork, 'start'>;
+  /** On a network with other machines. The machine knows it as `eth0`. */
+  readonly link?: { readonly tap: string; readonly mac: string };
+  /** Folder with the files of cloud-init's NoCloud, which the machine gets as a drive. */
+  readonly seed?: string;
   /** Fields of the SMBIOS table about the system, by which cloud-init knows the cloud. */
   readonly system: Readonly<Record<string, string>>;
 }
@@ -37,16 +41,18 @@ const KERNEL_OPTIONS = [
 
 /** A machine in QEMU with one processor. It is emulated in software, because guests hang on some nested KVMs. */
 export class VirtualMachine {
-  readonly mac = `02:${[...randomBytes(5)].map((byte) => byte.toString(16).padStart(2, '0')).join(':')}`;
+  readonly mac: string;
   readonly disk: BootDisk;
   #qemu: ReturnType<VirtualNetwork['start']> | undefined;
 
   constructor(private readonly hardware: Hardware) {
+    const random = [...randomBytes(5)].map((byte) => byte.toString(16).padStart(2, '0'));
+    this.mac = hardware.link?.mac ?? `02:${random.join(':')}`;
     this.disk = { ...hardware.image, file: join(hardware.folder, 'disk'), format: 'qcow2' };
   }
 
   async powerOn(): Promise<void> {
-    const { folder, image, gibibytes, network, system } = this.hardware;
+    const { folder, image, gibibytes, network, system, link, seed } = this.hardware;
     const { kernel, initrd, file } = this.disk;
     if (!existsSync(file))
       await execa('qemu-img', ['create', '-f', 'qcow2', '-b', image.file, '-F', image.format, file, `${gibibytes}G`]);
@@ -54,12 +60,30 @@ export class VirtualMachine {
       ...['qemu-system-x86_64', '-accel', 'tcg', '-cpu', 'Nehalem', '-smp', '1', '-m', '2048'],
       ...['-nodefaults', '-display', 'none', '-monitor', 'stdio', '-device', 'virtio-rng-pci'],
       ...['-smbios', ['type=1', ...Object.entries(system).map((field) => field.join('='))].join(',')],
-      ...['-kernel', kernel, '-initrd', initrd, '-append', KERNEL_OPTIONS.join(' ')],
+      ...[
+        '-kernel',
+        kernel,
+        '-initrd',
+        initrd,
+        '-append',
+        [...KERNEL_OPTIONS, ...(link ? ['net.ifnames=0'] : [])].join(' '),
+      ],
       ...['-drive', `id=root,if=none,format=qcow2,cache=unsafe,file=${file}`, '-device', 'nvme,drive=root,serial=root'],
-      ...['-netdev', `tap,id=net,ifname=${TAP},script=no,downscript=no`],
+      ...['-netdev', `tap,id=net,ifname=${link?.tap ?? TAP},script=no,downscript=no`],
       ...['-device', `virtio-net-pci,netdev=net,mac=${this.mac},romfile=`],
+      ...(seed ? ['-drive', `if=virtio,driver=vvfat,dir=${seed},label=cidata,read-only=on`] : []),
       ...['-serial', `file:${join(folder, 'console')}`, '-serial', `unix:${join(folder, 'shell')},server=on,wait=off`],
     ]);
+  }
+
+  get isRunning(): boolean {
+    return this.#qemu?.exitCode === null && this.#qemu.signalCode === null;
+  }
+
+  /** What the system has not written to its disk is lost. */
+  async cutPower(): Promise<void> {
+    this.#qemu?.kill('SIGKILL');
+    await this.#qemu;
   }
 
   /** Presses the power button, and waits until the system has shut down. */

@@ -1,0 +1,39 @@
+import { randomUUID } from 'node:crypto';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { RigNetwork } from './network.js';
+import type { Image } from './systems.js';
+
+/** A machine of either kind. */
+export interface Guest {
+  powerOn(): Promise<void>;
+  /** Nothing happens when it is off. */
+  cutPower(): Promise<void>;
+  isRunning(): Promise<boolean>;
+  console(): Promise<string>;
+  /** Runs a shell script as root, not through the network. @throws Error with its output when it fails */
+  run(script: string): Promise<string>;
+  /** Frees what it holds outside of its folder. It must be off. */
+  release(): Promise<void>;
+}
+
+export interface GuestOrder {
+  readonly name: string;
+  readonly userData: string;
+  readonly image: Image;
+  readonly address: string;
+  /** An empty folder for its disk and console. */
+  readonly home: string;
+  readonly network: RigNetwork;
+}
+
+/** Writes the files of cloud-init's data source NoCloud. */
+export async function writeSeed(folder: string, { name, userData }: GuestOrder): Promise<void> {
+  const files = {
+    'user-data': userData,
+    'meta-data': JSON.stringify({ 'instance-id': randomUUID(), 'local-hostname': name }),
+    'network-config': JSON.stringify({ version: 2, ethernets: { eth0: { dhcp4: true } } }),
+  };
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  for (const [file, content] of Object.entries(files)) await writeFile(join(folder, file), content, { mode: 0o600 });
+}

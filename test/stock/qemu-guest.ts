@@ -1,0 +1,37 @@
+import { join } from 'node:path';
+import { VirtualMachine } from '../qemu/virtual-machine.js';
+import { type Guest, type GuestOrder, writeSeed } from './guest.js';
+import { BRIDGE, macOf } from './network.js';
+import { stockDisk } from './systems.js';
+
+/** Stock Debian 12 with a kernel of its own. It finds its user data on a drive with the label `cidata`. */
+export async function qemuGuest(order: GuestOrder): Promise<Guest> {
+  const { home, address, network } = order;
+  if (order.image !== 'debian-12') throw new Error(`virtual machines have debian-12 only, received ${order.image}`);
+  const tap = `tap${address.split('.')[3]}`;
+  const seed = join(home, 'seed');
+  await writeSeed(seed, order);
+  const machine = new VirtualMachine({
+    folder: home,
+    image: await stockDisk(),
+    gibibytes: 10,
+    network,
+    system: { manufacturer: 'QEMU' },
+    link: { tap, mac: macOf(address) },
+    seed,
+  });
+  await network.ip(`tuntap add ${tap} mode tap`, `link set dev ${tap} master ${BRIDGE} up`);
+  return {
+    powerOn: () => machine.powerOn(),
+    cutPower: () => machine.cutPower(),
+    isRunning: async () => machine.isRunning,
+    console: () => machine.console(),
+    async run(script) {
+      const [, output = '', code] =
+        /^(.*)exit (\d+)$/s.exec(await machine.run(`(${script}\n) </dev/null; echo "exit $?"`)) ?? [];
+      if (code !== '0') throw new Error(`exit code ${code} of ${script}: ${output}`);
+      return output.trim();
+    },
+    release: () => network.ip(`link del ${tap}`),
+  };
+}
