@@ -21,6 +21,8 @@ export interface AgentHome {
   readonly initialization: string;
   readonly sealToken: string;
   readonly sealKeys: string;
+  /** Which keys of a peer seal the node had last, and who its peers are. The keys are not in it. */
+  readonly peerSeal: string;
   /** Credentials for the key service of the seal. The engine reads Google's from here. */
   readonly sealCredentials: string;
   readonly sealServer: string;
@@ -66,6 +68,7 @@ export function agentHome(root: string): AgentHome {
     initialization: join(root, 'config', 'init.json'),
     sealToken: join(root, 'config', 'seal-token.json'),
     sealKeys: join(root, 'config', 'seal-keys.json'),
+    peerSeal: join(root, 'config', 'peer-seal.json'),
     sealCredentials: join(root, 'config', 'seal-credentials'),
     sealServer: join(root, 'config', 'seal-server.json'),
     auditPosition: join(root, 'config', 'audit-position.json'),

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { socketPath } from '../process/index.js';
-import { AGENT_SOCKET, identityDocument, imageManifest, MACHINE_RUN, reasonOf } from '../schema/index.js';
+import { AGENT_SOCKET, identityDocument, imageManifest, MACHINE_KEYS, MACHINE_RUN, reasonOf } from '../schema/index.js';
 import { keepAuditBounded, keepShipping } from './audit/keep.js';
 import { AuditShipper } from './audit/ship.js';
 import { giveEngineItsRole } from './aws/engine-credentials.js';
@@ -23,6 +23,9 @@ import { ensureKeys } from './keys/keys.js';
 import { agentLog, whileWritable } from './log.js';
 import type { Node } from './node.js';
 import { ensureOperators } from './operators.js';
+import { HeldKeys } from './peers/held-keys.js';
+import { keepKeys, PeerPorts } from './peers/keep-keys.js';
+import { ProcessMemory, RamfsMemory } from './peers/key-memory.js';
 import { prepareMachine } from './prepare/prepare.js';
 import { proxyVariables, useProxy } from './proxy.js';
 import { GivenShares } from './seal/given-shares.js';
@@ -30,7 +33,7 @@ import { renewMinter, unsealServer } from './seal/transit.js';
 import { Serializer } from './serialize.js';
 import { keepCopying } from './snapshots/keep-copying.js';
 import { keepTaking } from './snapshots/keep-taking.js';
-import { AgentMemory, inForce, startSignature, trustedOf } from './state.js';
+import { AgentMemory, inForce, signatureOf } from './state.js';
 import { boot } from './verbs/lifecycle.js';
 import { NodeFaults } from './watch/faults.js';
 import { keepWatching } from './watch/keep-watching.js';
@@ -58,7 +61,11 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
   );
   const memory = new AgentMemory(home);
   const binary = join(image, manifest.engine.file);
-  const signature = () => startSignature(inForce(memory.get()), trustedOf(home));
+  // Machines that are processes share 127.0.0.1, and each has a loopback address of its own.
+  const peerKeys = ownSocket
+    ? new HeldKeys(home, new RamfsMemory(MACHINE_KEYS), '127.0.0.1')
+    : new HeldKeys(home, new ProcessMemory(), identity.address);
+  const signature = () => signatureOf(inForce(memory.get()), { home, peerKeys });
   const variables = () => proxyVariables(memory.get().configuration, identity);
   const node: Node = {
     home,
@@ -81,11 +88,14 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
     successors: [],
     audit: new AuditShipper({ home, identity, memory, log }),
     shares: new GivenShares(),
+    peerKeys,
   };
   useProxy(node);
   ensureKeys(home, identity.machine_id);
   ensureOperators(home, identity);
-  const { socket, showCertificate } = await serve(node, ownSocket);
+  const ports = new PeerPorts(node);
+  peerKeys.onArrival = () => ports.open();
+  const { socket, showCertificate } = await serve(node, ports, ownSocket);
   const refused = (reason: string) => log.warn({ reason }, 'the engine was not given its permissions');
   await giveEngineItsRole(identity, refused);
   process.once('SIGTERM', () => void shutDown(node, socket));
@@ -95,6 +105,7 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
   else {
     const disk = new DiskWatch(node, dirname(fileURLToPath(import.meta.url)));
     disk.keep();
+    keepKeys(node, ports);
     keepWatching(node, disk);
     keepPublishing(node);
     keepShipping(node);
@@ -107,9 +118,12 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
   }
 }
 
-async function serve(node: Node, ownSocket?: string) {
+async function serve(node: Node, ports: PeerPorts, ownSocket?: string) {
   const probe = probeServer(node);
-  const showCertificate = () => probe.setSecureContext(tls(node));
+  const showCertificate = () => {
+    probe.setSecureContext(tls(node));
+    ports.showCertificate();
+  };
   const enrolmentChanged = (method: string, path: string): boolean => method === 'PUT' && path === '/v1/enrolment';
   const routes = verbs(node);
   const api = createServer(async (request, response) => {

@@ -1,5 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { type IdentityDocument, type ImagePlugin, SERVING_CODES, type SnapshotState } from '../schema/index.js';
+import {
+  hasPeerSeal,
+  type IdentityDocument,
+  type ImagePlugin,
+  peerKeysNeeded,
+  SERVING_CODES,
+  type SnapshotState,
+} from '../schema/index.js';
 import type { AuditShipper } from './audit/ship.js';
 import { renderEngineConfiguration } from './configuration/render.js';
 import { writeDurably } from './durable-file.js';
@@ -7,6 +14,7 @@ import type { OwnEngine } from './engine/own-engine.js';
 import type { EngineSupervisor } from './engine/supervisor.js';
 import type { AgentHome } from './home.js';
 import type { AgentLog } from './log.js';
+import type { HeldKeys } from './peers/held-keys.js';
 import type { GivenShares } from './seal/given-shares.js';
 import { sealKeys } from './seal/keys.js';
 import { sealToken } from './seal/token.js';
@@ -43,6 +51,7 @@ export interface Node {
   successors: readonly string[];
   readonly audit: AuditShipper;
   readonly shares: GivenShares;
+  readonly peerKeys: HeldKeys;
   readonly log: AgentLog;
 }
 
@@ -62,24 +71,38 @@ export function isFitForTraffic({ memory, faults }: Node, code: number | null): 
   return memory.get().admitted && SERVING_CODES.has(code ?? 0) && !faults.keepOut(code === ACTIVE);
 }
 
-/** Whether the engine may run: the node was not told to leave, and is not halted while another node is recovered. */
-export function mayRun({ memory }: Node): boolean {
-  const { left, recovery } = memory.get();
-  return !left && recovery !== 'halted';
+/**
+ * Whether the engine may run: the node was not told to leave, is not halted while another node is recovered, and does
+ * not wait for the keys of its peer seal.
+ */
+export function mayRun(node: Node): boolean {
+  const { left, recovery } = node.memory.get();
+  return !left && recovery !== 'halted' && !lacksKeys(node);
+}
+
+/** @throws QuorateError `QRT-SEAL-KEY-NEEDED` while the node waits for the keys of its peer seal */
+export function assertHasKeys(node: Node): void {
+  if (lacksKeys(node)) throw peerKeysNeeded(node.identity.environment, node.identity.machine_id);
+}
+
+function lacksKeys({ memory, peerKeys }: Node): boolean {
+  return hasPeerSeal(memory.get().configuration) && peerKeys.held === null;
 }
 
 /**
- * Writes the engine's configuration file. Does nothing before a deploy has delivered the runtime configuration.
+ * Writes the engine's configuration file. Does nothing before a deploy has delivered the runtime configuration, nor
+ * without the keys of a peer seal.
  *
  * @param open endpoints that need no token; see `whileOpen`. @default none
  */
 export function writeConfiguration(node: Node, open: string | null = null): void {
   const { configuration, listener } = inForce(node.memory.get());
-  if (!configuration) return;
+  if (!configuration || lacksKeys(node)) return;
   const { sealCredentials } = node.home;
   const secrets = {
     sealToken: sealToken(node.home).read()?.token,
     sealKeys: sealKeys(node.home).read()?.keys ?? [],
+    peerStanza: node.peerKeys.stanza,
     sealCredentials: existsSync(sealCredentials) ? readFileSync(sealCredentials, 'utf8') : undefined,
   };
   const input = { ...node, configuration, listener, open, ...secrets };

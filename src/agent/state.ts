@@ -1,9 +1,17 @@
 import { existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { processIdentity } from '../process/index.js';
-import { digestOf, engineAdditions, listenerMode, readAtStart, runtimeConfiguration } from '../schema/index.js';
+import {
+  digestOf,
+  engineAdditions,
+  hasPeerSeal,
+  listenerMode,
+  readAtStart,
+  runtimeConfiguration,
+} from '../schema/index.js';
 import { DurableDocument } from './durable-file.js';
 import type { AgentHome } from './home.js';
+import type { HeldKeys } from './peers/held-keys.js';
 
 const agentState = z.object({
   configuration: runtimeConfiguration.nullable(),
@@ -47,6 +55,19 @@ export function startSignature({ configuration, listener }: AgentState, trusted 
   });
 }
 
+const WITH_PEER_SEAL = ' peers ';
+
+/** {@link startSignature} of a node in this state, with the keys of its peer seal. */
+export function signatureOf(state: AgentState, { home, peerKeys }: { home: AgentHome; peerKeys: HeldKeys }): string {
+  const signature = startSignature(state, trustedOf(home));
+  return hasPeerSeal(state.configuration) ? `${signature}${WITH_PEER_SEAL}${peerKeys.readAtStart}` : signature;
+}
+
+/** Whether the engine that was started with this signature has a peer seal, whatever was delivered since. */
+export function isWithPeerSeal(signature: string | null): boolean {
+  return signature?.includes(WITH_PEER_SEAL) === true;
+}
+
 /** The state with the options that the engine's file has, which may be older than those that were delivered. */
 export function inForce(state: AgentState): AgentState {
   const { configuration, kept } = state;
@@ -54,7 +75,7 @@ export function inForce(state: AgentState): AgentState {
 }
 
 /** The authorities whose servers this node trusts (PEM); empty before it is enrolled. */
-export function trustedOf({ tls }: AgentHome): string {
+function trustedOf({ tls }: AgentHome): string {
   return existsSync(tls.serverCa) ? readFileSync(tls.serverCa, 'utf8') : '';
 }
 

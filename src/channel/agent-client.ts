@@ -13,6 +13,7 @@ import {
   initReply,
   initState,
   type JoinRequest,
+  type PeerKeys,
   type PluginList,
   pluginList,
   QuorateError,
@@ -68,6 +69,11 @@ export class AgentClient {
 
   async configure(configuration: ConfigureRequest): Promise<void> {
     await this.call({ method: 'PUT', path: '/v1/configuration', body: configuration, timeoutMs: RESTART_TIMEOUT_MS });
+  }
+
+  /** Gives the node the keys of its peer seal, with which it starts an engine that has waited for them. */
+  async givePeerKeys(body: PeerKeys): Promise<void> {
+    await this.call({ method: 'PUT', path: '/v1/peer-keys', body, timeoutMs: RESTART_TIMEOUT_MS });
   }
 
   /** Initializes the engine; the encrypted reply is on the node's disk before it is returned. */

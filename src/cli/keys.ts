@@ -2,7 +2,14 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { Command } from 'commander';
 import { rotateKeyJob } from '../cluster/index.js';
-import { type KeysReport, operatorKeyJob, readKeys, readShares } from '../environment/index.js';
+import {
+  type KeptShares,
+  type KeysReport,
+  operatorKeyJob,
+  peerSealShares,
+  readKeys,
+  readShares,
+} from '../environment/index.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
 import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
@@ -68,6 +75,7 @@ function renderKeys({
   generation,
   former,
   encryption_key,
+  peer_seal: peers,
 }: KeysReport): string {
   const names = [...new Set(holders.map(({ name, fingerprint }) => `${name} (${fingerprint})`))];
   return [
@@ -86,6 +94,11 @@ function renderKeys({
     encryption_key === null
       ? 'the encryption key in use is unknown: no node is active'
       : `key ${encryption_key.term} encrypts since ${encryption_key.installed}`,
+    ...(peers === undefined
+      ? []
+      : [
+          `the seal has generation ${peers.generation} of key ${peers.fingerprint}, for ${peers.members.join(', ')}${peers.rotation_due ? '; the next deploy rotates it' : ''}`,
+        ]),
   ].join('\n');
 }
 
@@ -108,23 +121,32 @@ function exportCommand(shell: Shell): Command {
     .action((name: string, options: { to: string; new: boolean; json: boolean }) =>
       ending(shell, EXIT.failed, async () => {
         const { environment, spec } = await deployed(shell.cwd, name);
-        const { recipients, messages } = await readShares(environment, spec, options.new);
+        const kept = await readShares(environment, spec, options.new);
+        const peers = options.new ? null : await peerSealShares(environment, spec);
         const folder = resolve(shell.cwd, options.to);
         await mkdir(folder, { recursive: true, mode: 0o700 });
-        const files = await Promise.all(
-          messages.map(async (message, index) => {
-            const { name: holder = 'unknown', fingerprint = '' } = recipients[index] ?? {};
-            const file = join(folder, `share-${index + 1}-${fingerprint.slice(-16)}.pgp`);
-            await writeFile(file, Buffer.from(message, 'base64'), { mode: 0o600, flag: 'wx' });
-            return { holder, fingerprint, file };
-          }),
-        );
+        const files = [
+          ...(await writeShares(folder, 'share', kept)),
+          ...(peers ? await writeShares(folder, 'seal-share', peers.shares) : []),
+        ];
         const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
         shell.print(options.json ? JSON.stringify(files, null, 2) : lines.join('\n'));
         return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'written', 1: 'there are none, or failed' });
+}
+
+/** Writes a file for each holder. @param kind beginning of their names */
+function writeShares(folder: string, kind: string, { recipients, messages }: KeptShares) {
+  return Promise.all(
+    messages.map(async (message, index) => {
+      const { name: holder = 'unknown', fingerprint = '' } = recipients[index] ?? {};
+      const file = join(folder, `${kind}-${index + 1}-${fingerprint.slice(-16)}.pgp`);
+      await writeFile(file, Buffer.from(message, 'base64'), { mode: 0o600, flag: 'wx' });
+      return { holder, fingerprint, file };
+    }),
+  );
 }
 
 /** `quorate keys ssh ENV` */

@@ -1,28 +1,42 @@
 import { Command } from 'commander';
-import { deployCommand, type Paint, paintFor, plain } from '../schema/index.js';
+import { deployCommand, hasPeerSeal, type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { processShell, type Shell } from './shell.js';
-import { giveShare, type ShareOutcome, sealedNodes } from './unseal/give-share.js';
+import { giveShare, isBetweenSeals, type ShareOutcome, sealedNodes } from './unseal/give-share.js';
+import { type UnsealOptions, unsealPeers } from './unseal/peer-key.js';
 import { ownInput, readShare, type ShareInput } from './unseal/read-share.js';
 
 const MORE_NEEDED = 2;
 
-/** `quorate unseal ENV`: gives one key share from standard input to every sealed node. */
+/** `quorate unseal ENV`: gives one key share from standard input to every sealed node, or a peer seal its key. */
 export function unsealCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
   const command = new Command('unseal')
-    .description('read one key share from standard input and unseal every sealed node with it')
+    .description(
+      'read one key share from standard input and unseal every sealed node with it; with a peer seal, give the nodes its key',
+    )
     .summary('give one share to every sealed node')
     .argument('<environment>', 'environment, for example lab')
     .option('--node <id>', 'only to this node')
+    .option(
+      '--shares',
+      "make the key of a peer seal from its holders' shares, one a line, and not from the store",
+      false,
+    )
     .addHelpText(
       'after',
       '\nA share is typed without being shown, or piped: gpg --decrypt share.asc | quorate unseal prod',
     )
-    .action((name: string, { node }: { node?: string }) =>
+    .action((name: string, options: UnsealOptions) =>
       ending(shell, EXIT.failed, async () => {
         const { environment, spec } = await deployed(shell.cwd, name);
-        const sealed = await sealedNodes(environment, spec, node);
+        if (options.shares && !hasPeerSeal(spec)) throw noPeerSeal(name, spec.seal.type);
+        if (hasPeerSeal(spec)) {
+          const code = await unsealPeers(shell, input, { environment, spec }, options);
+          // On the way from or to Shamir, nodes also wait for the shares of that seal.
+          if (code !== EXIT.done || options.shares || !(await isBetweenSeals(environment, spec))) return code;
+        }
+        const sealed = await sealedNodes(environment, spec, options.node);
         if (sealed.length === 0) {
           shell.note(`${name}: no node is sealed`);
           return EXIT.done;
@@ -40,6 +54,14 @@ export function unsealCommand(shell: Shell = processShell, input: ShareInput = o
     1: 'wrong share, or failed',
     2: 'more shares are needed',
   });
+}
+
+function noPeerSeal(environment: string, seal: string): QuorateError {
+  return new QuorateError(
+    'QRT-SEAL',
+    `--shares is for a peer seal, and the seal of ${environment} is ${seal}`,
+    'Run the command without it.',
+  );
 }
 
 /** The exit code of the worst outcome. */

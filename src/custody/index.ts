@@ -3,6 +3,8 @@ export { roleOf } from './issue.js';
 export { type DistantKeys, KmsSigner } from './kms-signer.js';
 export { KnownAuthorities } from './known-authorities.js';
 export { clusterServerName, namesOfAll } from './node-names.js';
+export { findMasterKey, keepMasterKey, MasterKey, masterKey } from './peers/master-key.js';
+export { keepMasterShares, masterKeyFrom, readMasterShares } from './peers/master-shares.js';
 export { type Holder, nameOfKey } from './pgp/holders.js';
 export { decryptMessage, encryptMessage, generateKeyPair, type PgpKeyPair } from './pgp/key-pair.js';
 export { parseRecipients, type Recipient, type RecipientInput } from './pgp/recipient.js';

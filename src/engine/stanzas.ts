@@ -1,4 +1,5 @@
 // The parts of an engine's configuration that nodes and fenced copies have in common.
+
 import { dirname } from 'node:path';
 import {
   commandOf,
@@ -8,6 +9,7 @@ import {
   type SealConfiguration,
   type SealKey,
 } from '../schema/index.js';
+import { TRANSIT_KEY } from './transit-server.js';
 
 /** An HCL string. `${` is escaped: it would begin an interpolation, in which quotation marks do not end the string. */
 export function hclString(value: string): string {
@@ -33,6 +35,11 @@ export function pluginStanzas(plugins: readonly ImagePlugin[]): string {
   return [`plugin_directory = ${hclString(dirname(first.file))}`, ...catalogue, ...stanzas].join('\n');
 }
 
+/** How an engine gets to the keys of a peer seal: from files, the one that seals first, or through a transit server. */
+export type PeerStanza =
+  | { readonly type: 'static'; readonly keys: readonly { readonly id: string; readonly file: string }[] }
+  | { readonly type: 'transit'; readonly address: string; readonly token: string };
+
 /** What a seal needs beside its configuration. */
 interface SealSecrets {
   /** For a transit seal. */
@@ -41,6 +48,8 @@ interface SealSecrets {
   readonly serverCa: string;
   /** Of a static seal. */
   readonly keys: readonly SealKey[];
+  /** Of a peer seal. @default its keys were not delivered */
+  readonly peers?: PeerStanza | undefined;
   /** File with the `ca_cert` of an existing transit server. @default none was written */
   readonly sealCa?: string;
   /** For a key service, and the file that holds them. @default none were delivered */
@@ -54,22 +63,24 @@ const ENGINE_NAMES: Readonly<Record<string, string>> = { credentials_file: 'shar
  * The stanza of a seal; empty for Shamir.
  *
  * @param isDisabled whether the engine is migrating away from this seal
- * @throws Error when the key of a static seal is missing, or the credentials that the seal names
+ * @throws Error when the key of a static or peer seal is missing, or the credentials that the seal names
  */
 export function sealStanza(seal: SealConfiguration, secrets: SealSecrets, isDisabled = false): string {
   if (seal.type === 'shamir') return '';
   const lines = Object.entries({ ...attributesOf(seal, secrets), ...(isDisabled && { disabled: 'true' }) }).flatMap(
     ([name, value]) => (value === undefined ? [] : `  ${ENGINE_NAMES[name] ?? name} = ${hclString(value)}`),
   );
-  return [`seal ${hclString(seal.type)} {`, ...lines, '}'].join('\n');
+  const type = (seal.type === 'peers' && secrets.peers?.type) || seal.type;
+  return [`seal ${hclString(type)} {`, ...lines, '}'].join('\n');
 }
 
 type Attributes = Readonly<Record<string, string | undefined>>;
 
 function attributesOf(
   seal: Attributes & SealConfiguration,
-  { token, serverCa, sealCa, keys, credentials }: SealSecrets,
+  { token, serverCa, sealCa, keys, peers, credentials }: SealSecrets,
 ): Attributes {
+  if (seal.type === 'peers') return peerSealAttributes(peers);
   if (seal.type === 'static') return staticSealAttributes(seal.key_id, keys);
   const { type, credentials_id, ...options } = seal;
   if (isOwnTransit(seal)) return { ...options, token, tls_ca_cert: serverCa };
@@ -98,4 +109,13 @@ function staticSealAttributes(id: string, keys: readonly SealKey[]): Readonly<Re
     current_key: current.key,
     ...(previous && { previous_key_id: previous.id, previous_key: previous.key }),
   };
+}
+
+function peerSealAttributes(peers: PeerStanza | undefined): Attributes {
+  if (peers === undefined) throw new Error('the keys of the peer seal were not delivered to this node');
+  if (peers.type === 'transit') {
+    return { address: peers.address, token: peers.token, disable_renewal: 'true', ...TRANSIT_KEY };
+  }
+  const keys = peers.keys.map(({ id, file }) => ({ id, key: `file://${file}` }));
+  return staticSealAttributes(keys[0]?.id ?? '', keys);
 }

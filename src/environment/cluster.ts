@@ -4,6 +4,7 @@ import {
   type ClusterSpec,
   converge,
   deletePause,
+  deletePeerSeal,
   deleteSpec,
   FactsStore,
   joiningProblem,
@@ -13,6 +14,7 @@ import {
   NO_FACTS,
   type OperationFacts,
   observe,
+  preparePeerSeal,
   problemError,
   readSpec,
   runtimeConfigurationOf,
@@ -29,7 +31,7 @@ import {
   SealedStore,
   sealCredentials,
 } from '../custody/index.js';
-import { credentialsIdOf } from '../schema/index.js';
+import { credentialsIdOf, hasPeerSeal } from '../schema/index.js';
 import { startAfterOutage } from './after-outage.js';
 import { clusterPlatform } from './cluster-platform.js';
 import { dialOf } from './entry.js';
@@ -102,6 +104,7 @@ export async function convergeCluster(
     await startAfterOutage(environment, progress);
     const { lock, journal } = operation;
     return await withCluster(environment, spec.name, async (access) => {
+      await preparePeerSeal({ access, spec, progress });
       const converged = await measured({ environment, access, spec, operation, progress }, (follow) =>
         converge({ access, spec, lock, journal, signal: operation.signal, progress, follow }),
       );
@@ -181,6 +184,7 @@ export async function concludeDissolution(environment: Environment, signal: Abor
   if (!isOver) return;
   const conclude = async () => {
     if (await sealed.read()) await sealed.apply({ event: 'archive', reason: 'the cluster was destroyed' });
+    if (hasPeerSeal(spec)) await deletePeerSeal(store);
     await deleteSpec(store);
     await deletePause(store);
     await new FactsStore(store).write(NO_FACTS);

@@ -47,6 +47,7 @@ export { publishAuthorities } from './named-authority.js';
 export { namesCertificateDue, renewNamesCertificate } from './names-certificate.js';
 export { type Operation, operate } from './operate.js';
 export { type EnvironmentPaths, environmentPaths } from './paths.js';
+export { bringKeyBack, type KeyOutcome, peerSealShares } from './peer-seal.js';
 export { mayOnlyPlan } from './planning/access.js';
 export { lookToPlan, operatorKeyToPlan, type PlanningLook } from './planning/look.js';
 export { endRefusal, lastRefusal, noteRefusal, readStatus } from './refusal.js';

@@ -3,6 +3,7 @@ import { readKeyPair, SealedStore } from '../custody/index.js';
 import { QuorateError } from '../schema/index.js';
 import { withCluster } from './cluster.js';
 import type { Environment } from './environment.js';
+import { peerSealShares } from './peer-seal.js';
 
 /** Who holds the shares of a cluster, and which encryption key is in use. Nothing in it is secret. */
 export interface KeysReport {
@@ -26,6 +27,16 @@ export interface KeysReport {
   readonly former: readonly string[];
   /** Null while no node is active, or when the operator is not permitted to read it. */
   readonly encryption_key: { readonly term: number; readonly installed: string } | null;
+  /** Left out with any other seal. */
+  readonly peer_seal?: {
+    /** Names the master key. */
+    readonly fingerprint: string;
+    readonly generation: number;
+    /** Whether a node that is no member any more has had the present key. */
+    readonly rotation_due: boolean;
+    /** The nodes that get the key. */
+    readonly members: readonly string[];
+  };
 }
 
 /** Null before the cluster is initialized. Changes nothing. */
@@ -50,8 +61,23 @@ export async function readKeys(environment: Environment, spec: ClusterSpec): Pro
     const encryption_key = key && { term: key.term, installed: key.install_time };
     const former = entry.former.map((set) => set.generation);
     const shared = { generation, shares, threshold, holders, pending, awaits_proof, former };
-    return { cluster_id, seal, kind, ...shared, root_revoked, encryption_key };
+    return {
+      cluster_id,
+      seal,
+      kind,
+      ...shared,
+      root_revoked,
+      encryption_key,
+      ...(await peerSealOf(environment, spec)),
+    };
   });
+}
+
+async function peerSealOf(environment: Environment, spec: ClusterSpec): Promise<Pick<KeysReport, 'peer_seal'>> {
+  const kept = await peerSealShares(environment, spec);
+  if (kept === null) return {};
+  const { fingerprint, generation, exposed, members } = kept.record;
+  return { peer_seal: { fingerprint, generation, rotation_due: exposed, members: members.map(({ id }) => id) } };
 }
 
 /** Encrypted shares, one message per recipient. */

@@ -4,6 +4,7 @@ import { engineAdditions } from './engine-options.js';
 import { identityDocument } from './identity.js';
 import { engineRelease } from './names.js';
 import { nodeFault } from './node-fault.js';
+import { peerSealStatus } from './peer-seal.js';
 import { outwardProxy } from './proxy.js';
 import { type SealConfiguration, sealConfiguration, sealKey, sealType } from './seal-type.js';
 import { snapshotId, snapshotKind, snapshotManifest, snapshotSchedule, snapshotState } from './snapshots.js';
@@ -75,10 +76,10 @@ export function credentialsIdOf({
 /**
  * Version of the runtime configuration: 1 is that of the first release, 2 adds `audit.when_full`, 3 adds `proxy`, and
  * `client_id` and `credentials_id` of seals, 4 adds `named`, 5 adds `standby_reads` and `max_entry_size`, 6 adds
- * `additions`, Azure's `environment` and `resource`, and existing transit servers. An agent ignores
+ * `additions`, Azure's `environment` and `resource`, and existing transit servers, 7 adds the seal `peers`. An agent ignores
  * fields that it does not know, also in the digest that it reports.
  */
-export const CONFIGURATION_FORMAT = 6;
+export const CONFIGURATION_FORMAT = 7;
 
 /** Since this {@link CONFIGURATION_FORMAT} agents can keep standbys from answering reads. */
 const READS_FORMAT = 5;
@@ -234,6 +235,8 @@ export const agentStatus = z.object({
     .object({ serial: z.string(), not_before: z.string(), not_after: z.string() })
     .nullable()
     .optional(),
+  /** Agents of earlier versions do not send it. */
+  peer_seal: peerSealStatus.optional(),
   listener: listenerMode,
   admitted: z.boolean(),
   /** Null while the node does not lead, or no schedule is set. */

@@ -18,6 +18,7 @@ export * from './membership-plan.js';
 export * from './names.js';
 export * from './node-fault.js';
 export * from './paint.js';
+export * from './peer-seal.js';
 export * from './plugin.js';
 export * from './proxy.js';
 export * from './release-data.js';

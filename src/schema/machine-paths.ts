@@ -8,6 +8,10 @@ export const MACHINE_HOME = '/var/lib/quorate';
 export const MACHINE_IDENTITY = '/etc/quorate/identity.json';
 /** Where a machine keeps files until its next boot. To an operator's SSH session this is the root folder. */
 export const MACHINE_RUN = '/run/quorate';
+/** A ramfs with the keys of a peer seal. It is outside of {@link MACHINE_RUN}, which the engine cannot see. */
+export const MACHINE_KEYS = '/run/quorate-keys';
+/** Memory that every user of a Linux computer may write files to. */
+export const SHARED_MEMORY = '/dev/shm';
 /** The agent's socket, below {@link MACHINE_RUN}: the only thing that an operator's session can reach. */
 export const AGENT_SOCKET = '/agent/agent.sock';
 /** The target of a CONNECT request that asks an agent for a connection to its engine. */

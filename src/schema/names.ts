@@ -50,9 +50,18 @@ export type EngineRelease = z.infer<typeof engineRelease>;
 /**
  * Ports of every node. Each machine has an address of its own, so that all can use the same ports. On `named` it serves
  * clients with the certificate of the stack's own names, if the stack has one. On `redirected` it takes clients that
- * another node redirects to it.
+ * another node redirects to it. With a peer seal, members ask each other for its key on `peers`, and `transit`, on
+ * loopback, is the agent's transit server for its own engine.
  */
-export const PORTS = { api: 8200, cluster: 8201, probe: 8202, named: 8204, redirected: 8205 } as const;
+export const PORTS = {
+  api: 8200,
+  cluster: 8201,
+  probe: 8202,
+  named: 8204,
+  redirected: 8205,
+  peers: 8206,
+  transit: 8207,
+} as const;
 
 const DNS_NAME = /^(?=.{1,253}$)([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/;
 

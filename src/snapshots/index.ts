@@ -5,6 +5,7 @@ export { allCopies, fetchCopy, newestCopy } from './copies/read-copies.js';
 export type { SnapshotCopies, StoredCopy } from './copies/snapshot-copies.js';
 export { SnapshotFolder } from './folder.js';
 export { makeRoom } from './make-room.js';
+export { generationsIn } from './peer-generations.js';
 export { isOrdinary, superfluous } from './retention.js';
 export { sealInUse, sealKeyOf } from './seal-key.js';
 export { readArchive, type SnapshotFacts, verifyArchive } from './verify/archive.js';

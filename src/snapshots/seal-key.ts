@@ -41,5 +41,5 @@ export function sealInUse(
   type: string,
 ): RuntimeConfiguration['seal'] {
   if (type === 'shamir') return { type };
-  return former?.type === type ? former : seal;
+  return former?.type === type || former?.type === 'peers' ? former : seal;
 }

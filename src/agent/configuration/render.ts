@@ -1,5 +1,12 @@
 import Handlebars from 'handlebars';
-import { AUDIT_DEVICE, engineCapabilities, hclString, pluginStanzas, sealStanza } from '../../engine/index.js';
+import {
+  AUDIT_DEVICE,
+  engineCapabilities,
+  hclString,
+  type PeerStanza,
+  pluginStanzas,
+  sealStanza,
+} from '../../engine/index.js';
 import {
   type IdentityDocument,
   type ImagePlugin,
@@ -20,6 +27,8 @@ export interface EngineConfigurationInput {
   readonly sealToken: string | undefined;
   /** Of a static seal, the one in force first. */
   readonly sealKeys: readonly SealKey[];
+  /** Of a peer seal. @default its keys were not delivered */
+  readonly peerStanza?: PeerStanza | undefined;
   /** Endpoints that Vault 2 opens to callers without a token; null for none. */
   readonly open: string | null;
   /** For the key service of the seal, as the operator stored them. @default none were delivered */
@@ -112,6 +121,7 @@ function sealStanzas(input: EngineConfigurationInput): readonly string[] {
     serverCa: home.tls.serverCa,
     sealCa: home.tls.sealCa,
     keys: sealKeys,
+    peers: input.peerStanza,
     credentials,
   };
   const leaves = former !== undefined && former.type !== seal.type && (!isOwnTransit(former) || sealToken);

@@ -7,6 +7,7 @@ import {
   initWithdrawal,
   joinRequest,
   operatorsRequest,
+  peerKeys,
   QuorateError,
   recoveryRequest,
   restoreRequest,
@@ -23,6 +24,7 @@ import { builtInPlugins } from '../engine/plugins.js';
 import { certificateRequest } from '../keys/keys.js';
 import type { Node } from '../node.js';
 import { writeOperators } from '../operators.js';
+import { takeKeys } from '../peers/take-keys.js';
 import { prepareTransit, transitToken } from '../seal/transit.js';
 import { exchangedSnapshots } from '../snapshots/exchange.js';
 import { drainSnapshots, servedSnapshots } from '../snapshots/serve.js';
@@ -96,6 +98,7 @@ function memberVerbs(node: Node, change: Change): Route[] {
       answer: change((body) => withdrawInitialization(node, initWithdrawal.parse(body).operation)),
     },
     { method: 'GET', path: '/v1/plugins', answer: () => builtInPlugins(node.binary, node.home.root) },
+    { method: 'PUT', path: '/v1/peer-keys', answer: change((body) => takeKeys(node, peerKeys.parse(body))) },
     { method: 'POST', path: '/v1/join', answer: change((body) => join(node, joinRequest.parse(body))) },
     { method: 'POST', path: '/v1/open', answer: change(() => open(node)) },
     { method: 'POST', path: '/v1/ceremony', answer: change((body) => ceremony(node, ceremonyRequest.parse(body))) },

@@ -1,13 +1,19 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { type ConfigureRequest, credentialsIdOf, type Enrolment, QuorateError } from '../../schema/index.js';
+import {
+  type ConfigureRequest,
+  credentialsIdOf,
+  type Enrolment,
+  hasPeerSeal,
+  QuorateError,
+} from '../../schema/index.js';
 import { keptOptions } from '../configuration/new-options.js';
 import { removeDurably, writeDurably } from '../durable-file.js';
 import { isEnrolled, mayRun, type Node, writeConfiguration } from '../node.js';
 import { useProxy } from '../proxy.js';
 import { sealKeys } from '../seal/keys.js';
 import { sealToken } from '../seal/token.js';
-import { startSignature, trustedOf } from '../state.js';
+import { signatureOf } from '../state.js';
 
 /**
  * Stores the runtime configuration, and starts the engine if it is not running. A running engine keeps the
@@ -30,13 +36,19 @@ export async function configure(node: Node, request: ConfigureRequest): Promise<
   node.memory.update({ configuration: request.configuration, kept: await keptOptions(node, request.configuration) });
   useProxy(node);
   writeConfiguration(node);
+  if (!hasPeerSeal(request.configuration) && node.peerKeys.state) node.peerKeys.keep(null);
+  await startConfigured(node);
+  if (isNewCertificate && mayRun(node)) await node.supervisor.reload();
+}
+
+/** Starts the engine if it may run; restarts one that is still empty and has read another configuration. */
+export async function startConfigured(node: Node): Promise<void> {
   if (!mayRun(node)) return;
   const { supervisor, memory } = node;
-  const wanted = startSignature(memory.get(), trustedOf(node.home));
+  const wanted = signatureOf(memory.get(), node);
   const stale = supervisor.startedWith !== null && supervisor.startedWith !== wanted;
   if (stale && !memory.get().used && memory.get().listener === 'closed') await supervisor.restartAtOnce();
   else await supervisor.start();
-  if (isNewCertificate) await supervisor.reload();
 }
 
 /** @returns whether the certificate of the stack's own names is another one than before */

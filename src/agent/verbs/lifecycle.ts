@@ -5,7 +5,8 @@ import { restartWithNewOptions } from '../configuration/new-options.js';
 import { removeDurably, writeDurably } from '../durable-file.js';
 import { awaitAnswer, awaitEngine } from '../engine/await.js';
 import type { AgentHome } from '../home.js';
-import { isEnrolled, mayRun, type Node, writeConfiguration } from '../node.js';
+import { assertHasKeys, isEnrolled, mayRun, type Node, writeConfiguration } from '../node.js';
+import { assertMayRestart } from '../peers/ask-peers.js';
 import { noteFault } from '../watch/faults.js';
 import { closeLeftOpen } from './open-ceremony.js';
 
@@ -19,6 +20,7 @@ export async function boot(node: Node): Promise<void> {
 
 /** Restarts the engine with the present configuration. */
 export async function restart(node: Node): Promise<void> {
+  await assertMayRestart(node);
   if (node.memory.get().kept) return await restartWithNewOptions(node);
   writeConfiguration(node);
   await node.supervisor.restart();
@@ -77,6 +79,7 @@ export async function open(node: Node): Promise<void> {
 /** Stops the engine, changes how it starts, and starts it again unless it is to stay stopped. Can be repeated. */
 export async function recover(node: Node, mode: RecoveryMode): Promise<void> {
   const { memory, supervisor, home } = node;
+  if (mode !== 'halted') assertHasKeys(node);
   await supervisor.stop();
   memory.update({ recovery: mode === 'alone' ? 'off' : mode });
   if (mode === 'raw') writeDurably(home.recoveryFlag, '', home.engineReads);

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AgentStatus, CONFIGURATION_FORMAT, digestOf } from '../../schema/index.js';
 import { isEnrolled, type Node } from '../node.js';
-import { startSignature, trustedOf } from '../state.js';
+import { signatureOf } from '../state.js';
 
 /** What a node's status says of the files on its disk. */
 type OwnFiles = Pick<
@@ -31,8 +31,7 @@ function read(node: Node): OwnFiles {
     enrolled: isEnrolled(node),
     configuration: {
       digest: state.configuration && digestOf(state.configuration),
-      restart_needed:
-        supervisor.startedWith !== null && supervisor.startedWith !== startSignature(state, trustedOf(node.home)),
+      restart_needed: supervisor.startedWith !== null && supervisor.startedWith !== signatureOf(state, node),
       format: CONFIGURATION_FORMAT,
     },
     certificate: certificate(node),

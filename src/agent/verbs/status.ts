@@ -1,7 +1,8 @@
 import { type EngineClient, EngineUnreachable, engineState, type Leader, sealAhead } from '../../engine/index.js';
 import { isAlive } from '../../process/index.js';
-import type { AgentStatus } from '../../schema/index.js';
+import { type AgentStatus, asPeerSeal } from '../../schema/index.js';
 import type { Node } from '../node.js';
+import { isWithPeerSeal } from '../state.js';
 import { filesOf } from './own-files.js';
 
 type EngineView = AgentStatus['engine'];
@@ -63,6 +64,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
       time: new Date().toISOString(),
     },
     ...files,
+    peer_seal: { state: node.peerKeys.state, has_keys: node.peerKeys.held !== null },
     listener: state.listener,
     admitted: state.admitted,
     snapshots: node.snapshots,
@@ -70,6 +72,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
     faults: [...node.faults.all],
     engine: {
       ...answers,
+      ...(isPeerSealed(node) && { seal_type: asPeerSeal(answers.seal_type) }),
       release: state.configuration?.engine ?? null,
       process: supervisor.process,
       pid: supervisor.pid,
@@ -79,6 +82,11 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
       last_error: supervisor.lastError,
     },
   };
+}
+
+/** While the disk hangs it cannot be read what the engine was started with. */
+function isPeerSealed({ peerKeys, faults, supervisor }: Node): boolean {
+  return peerKeys.held !== null && (faults.has('disk') || isWithPeerSeal(supervisor.startedWith));
 }
 
 /** Asks a second time after an error, because a restart may have broken the connection, but not after a timeout. */

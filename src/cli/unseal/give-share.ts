@@ -29,6 +29,17 @@ export async function sealedNodes(
   { seal }: ClusterSpec,
   only?: string,
 ): Promise<readonly string[]> {
+  const sharing = await sharingNodes(environment, seal.type, only);
+  if (sharing.length === 0 && seal.type !== 'shamir') throw noShares(environment.name, seal.type);
+  return sharing.filter(({ engine }) => engine?.sealed !== false && engine?.initialized !== false).map(({ id }) => id);
+}
+
+/** Whether a cluster with a peer seal has nodes that take shares, because it comes from Shamir or goes there. */
+export async function isBetweenSeals(environment: Environment, { seal }: ClusterSpec): Promise<boolean> {
+  return (await sharingNodes(environment, seal.type)).length > 0;
+}
+
+async function sharingNodes(environment: Environment, seal: string, only?: string) {
   if (only !== undefined) await environment.agent(only);
   const machines = await (await environment.site()).machines();
   const ids = machines.filter(({ id, role }) => role === 'member' && (only ?? id) === id).map(({ id }) => id);
@@ -40,9 +51,7 @@ export async function sealedNodes(
     }),
   );
   // During a migration to another seal, some nodes have the old seal and some the new one.
-  const sharing = engines.flat().filter(({ engine }) => takesShares(engine, seal.type));
-  if (sharing.length === 0 && seal.type !== 'shamir') throw noShares(environment.name, seal.type);
-  return sharing.filter(({ engine }) => engine?.sealed !== false && engine?.initialized !== false).map(({ id }) => id);
+  return engines.flat().filter(({ engine }) => takesShares(engine, seal));
 }
 
 function takesShares(engine: AgentStatus['engine'] | undefined, seal: string): boolean {

@@ -65,6 +65,18 @@ export interface Observed {
   readonly missingPlugins: readonly string[];
   /** How the engine's settings differ from the declared ones; also empty while they cannot be read. */
   readonly differences: readonly string[];
+  /** Left out with any other seal. */
+  readonly peerSeal?: ObservedPeerSeal;
+}
+
+/** The record of a peer seal. */
+export interface ObservedPeerSeal {
+  readonly revision: number;
+  readonly generation: number;
+  /** Ids of the nodes that get the keys. */
+  readonly members: readonly string[];
+  /** Whether a node that is not among them any more has had the present key. */
+  readonly exposed: boolean;
 }
 
 /**
@@ -108,11 +120,13 @@ export interface NodeReport {
   readonly snapshotTime: number | null;
   /** Whether the node was asked to initialize, and whether it still holds the reply. */
   readonly init: InitState['state'];
+  /** Revision of the peer seal whose keys it has in memory, null for none; left out when that is not known. */
+  readonly keyRevision?: number | null;
 }
 
 /** Narrows an agent's answer to what planning needs. */
 export function nodeReport(status: AgentStatus, init: InitState['state']): NodeReport {
-  const { engine } = status;
+  const { engine, peer_seal: peers } = status;
   return {
     enrolled: status.enrolled,
     listener: status.listener,
@@ -135,5 +149,6 @@ export function nodeReport(status: AgentStatus, init: InitState['state']): NodeR
     faults: status.faults,
     snapshotTime: status.snapshots?.duration_ms ?? null,
     init,
+    ...(peers && { keyRevision: peers.has_keys ? (peers.state?.revision ?? null) : null }),
   };
 }

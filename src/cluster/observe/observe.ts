@@ -1,4 +1,5 @@
 import { type AutopilotConfiguration, type EngineClient, EngineError, EngineUnreachable } from '../../engine/index.js';
+import { hasPeerSeal } from '../../schema/index.js';
 import type { ClusterView } from '../access.js';
 import type {
   AutopilotSettings,
@@ -11,6 +12,7 @@ import type {
   OperationFacts,
 } from '../model/index.js';
 import { readPause } from '../pause-store.js';
+import { findPeerSeal } from '../peer-seal/record.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 import { observeNodes, type SeenNode } from './nodes.js';
 
@@ -37,10 +39,11 @@ export async function observe(
   facts: OperationFacts,
   hook: HookState | null = null,
 ): Promise<Look> {
-  const [nodes, { custody, secured }, paused] = await Promise.all([
+  const [nodes, { custody, secured }, paused, peers] = await Promise.all([
     observeNodes(access.platform, spec, facts),
     access.keys(),
     readPause(access.store),
+    hasPeerSeal(spec) ? findPeerSeal(access.store) : undefined,
   ]);
   const expected = 'clusterId' in custody ? custody.clusterId : null;
   const cluster = await observeCluster(access, nodes, expected, secured);
@@ -55,6 +58,7 @@ export async function observe(
     hook,
     missingPlugins: [],
     differences: [],
+    ...(peers && { peerSeal: { ...peers, members: peers.members.map(({ id }) => id) } }),
   };
   return { observed, nodes };
 }

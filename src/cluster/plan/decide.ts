@@ -20,6 +20,7 @@ import { join, prepareOutsiders } from './stages/join.js';
 import { moveLeadership } from './stages/leadership.js';
 import { migrateSeal } from './stages/migrate-seal.js';
 import { endOutage } from './stages/outage.js';
+import { giveSealKey, rotateSealKey } from './stages/peer-seal.js';
 import { checkPlugins } from './stages/plugins.js';
 import { promote } from './stages/promote.js';
 import { remove } from './stages/remove.js';
@@ -40,6 +41,7 @@ import { checkVersions, tryVersion } from './stages/versions.js';
 export const STAGES: readonly Stage[] = [
   checkRequest,
   checkConsistency,
+  giveSealKey,
   standBy,
   initialize,
   checkKeys,
@@ -77,6 +79,7 @@ export const STAGES: readonly Stage[] = [
   forgetNewerVersion,
   convergeConfiguration,
   sweepOrphans,
+  rotateSealKey,
   settle,
   reportRollback,
 ];

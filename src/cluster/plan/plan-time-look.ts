@@ -96,6 +96,7 @@ export function presumedLook(
       hook: null,
       missingPlugins: [],
       differences: [],
+      ...peerSealOf([], settings),
     };
   }
   const alive = prior.filter(({ slot, machine }) => machine === 'running' || kept.has(oldId(slot)));
@@ -120,7 +121,13 @@ export function presumedLook(
     hook: null,
     missingPlugins: [],
     differences: [],
+    ...peerSealOf(settings.sealBefore === 'peers' ? ids : [], settings),
   };
+}
+
+/** @param members the nodes that have its keys */
+function peerSealOf(members: readonly string[], { seal }: PlanTimeSettings): Pick<Observed, 'peerSeal'> {
+  return seal === 'peers' ? { peerSeal: { revision: 0, generation: 1, members, exposed: false } } : {};
 }
 
 function priorNode(
@@ -182,5 +189,6 @@ function emptyReport(settings: PlanTimeSettings): NodeReport {
     faults: [],
     snapshotTime: null,
     init: 'none',
+    keyRevision: 0,
   };
 }

@@ -1,6 +1,7 @@
 import type { SealType } from '../../schema/index.js';
 import type { NodeReport, Observed, Step } from '../model/index.js';
 import { changeNode, changeReport, type ProjectionContext, rereadHistory } from './projected.js';
+import { projectPeerSeal } from './projection-peer-seal.js';
 
 /** Stand-in for the id of a cluster that is not initialized yet. */
 const FUTURE_CLUSTER = 'future';
@@ -40,7 +41,7 @@ export function projectEngineStep(observed: Observed, step: Step, now: number, c
     case 'sweep':
       return { ...observed, nodes: observed.nodes.filter((node) => node.id !== step.node) };
     default:
-      return observed;
+      return projectPeerSeal(observed, step);
   }
 }
 

@@ -1,5 +1,6 @@
-import { deployCommand, OUTSIDE, type Problem, type StatusReport } from '../../schema/index.js';
+import { deployCommand, OUTSIDE, type Problem, peerKeysNeeded, type StatusReport } from '../../schema/index.js';
 import { type Observed, quorumOf } from '../model/index.js';
+import { list } from '../plan/situation.js';
 import { sharesNeeded } from '../plan/stages/unseal.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
 import { desiredOf } from '../spec/desired.js';
@@ -14,6 +15,7 @@ export function causeOf(spec: ClusterSpec, observed: Observed, nodes: Nodes): Pr
   return (
     waiting(spec, observed, nodes) ??
     loss(spec, observed, nodes) ??
+    keyless(spec, observed) ??
     rolledBack(spec, observed, nodes) ??
     sealed(spec, observed, nodes)
   );
@@ -83,6 +85,14 @@ export function quorumLost(environment: string, left: number, voters: number) {
     message: `the quorum is lost: ${left} of ${voters} voters left, ${quorumOf(voters)} needed`,
     fix: `Run \`npx quorate recover quorum ${environment}\`.`,
   } as const;
+}
+
+/** Members that wait for the key of their peer seal: all do after a power cut of everything. */
+function keyless({ environment }: ClusterSpec, { peerSeal, nodes }: Observed): Problem | null {
+  const ids = nodes.filter(({ id, report }) => peerSeal?.members.includes(id) && report?.keyRevision === null);
+  if (ids.length === 0) return null;
+  const { code, message, cure } = peerKeysNeeded(environment, list(ids.map(({ id }) => id)));
+  return { code, message, fix: cure };
 }
 
 function rolledBack(spec: ClusterSpec, { facts: { rollback } }: Observed, nodes: Nodes): Problem | null {

@@ -1,9 +1,11 @@
 import { EngineError } from '../../engine/index.js';
+import { shutOut } from '../peer-seal/give.js';
 import { activeEngine, type StepContext } from './context.js';
 
 /** Removes a peer. The engine also accepts unknown ids, so only the configuration tells whether the peer is gone. */
 export async function remove(context: StepContext, id: string): Promise<void> {
   await (await activeEngine(context)).raft.removePeer(id);
+  await shutOut(context, id);
 }
 
 export async function promote(context: StepContext, id: string): Promise<void> {

@@ -5,6 +5,7 @@ import { coreMounts } from '../execute/plugins-in-use.js';
 import { restoreSnapshot } from '../jobs/restore/restore-snapshot.js';
 import { formerSharesFor } from '../keys/shares.js';
 import type { AutopilotSettings, Step } from '../model/index.js';
+import { giveSealKey, rotateSealKey } from '../peer-seal/give.js';
 import { findKept } from '../snapshots/kept.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import { configure, renewSealToken } from './configure.js';
@@ -86,6 +87,10 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
       return;
     case 'migrate-seal':
       return await migrateSeal(context, step);
+    case 'give-seal-key':
+      return await giveSealKey(context, step.nodes);
+    case 'rotate-seal-key':
+      return await rotateSealKey(context, step.from, step.nodes);
     case 'record-seal':
       await context.access.sealed.apply({ event: 'migrated', seal: step.seal });
       return;

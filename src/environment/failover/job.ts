@@ -1,4 +1,5 @@
 import {
+  adoptPeerSeal,
   type ClusterSpec,
   discardThrowaway,
   FactsStore,
@@ -139,9 +140,11 @@ function moveSteps(origin: Origin, to: Environment, founder: string, loss: Loss)
     {
       step: { type: 'bring-keys', environment: to.name },
       reason: 'the shares stay encrypted to their holders; the snapshot is verified where it arrives',
-      run: async ({ spec }) => {
+      run: async (work) => {
+        const { spec } = work;
         loss.snapshot = await bringNewest(origin, to);
         assertOpens(loss.snapshot, spec, origin);
+        await adoptPeerSeal(work, origin.environment);
         await bringKeys(origin, to, spec);
       },
     },

@@ -1,6 +1,6 @@
 import { type ClusterSpec, type MachineView, runtimeConfigurationOf, type TargetState } from '../../cluster/index.js';
 import { type EngineClient, engineState } from '../../engine/index.js';
-import { type AgentStatus, CONFIGURATION_FORMAT, digestOf } from '../../schema/index.js';
+import { type AgentStatus, asPeerSeal, CONFIGURATION_FORMAT, digestOf, hasPeerSeal } from '../../schema/index.js';
 
 const WITHIN = { deadlineMs: 2_000 };
 
@@ -46,6 +46,7 @@ export async function statusFromOutside(
       restarts: 0,
       restarted: null,
       ...engineState(health, seal, leader),
+      ...(hasPeerSeal(spec) && { seal_type: asPeerSeal(seal.type) }),
       has_data: seal.initialized,
       last_error: null,
     },

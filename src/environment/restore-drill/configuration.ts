@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { hclString, pluginStanzas, sealStanza } from '../../engine/index.js';
+import { hclString, type PeerStanza, pluginStanzas, sealStanza } from '../../engine/index.js';
 import {
   type ImagePlugin,
   isOwnTransit,
@@ -22,6 +22,8 @@ export interface SealNeeds {
   readonly token: string | undefined;
   /** Of a static seal. */
   readonly keys: readonly SealKey[];
+  /** Of a peer seal. @default the copy has another */
+  readonly peers?: PeerStanza | undefined;
   /** Plugins of the engine, with absolute paths. @default none */
   readonly plugins?: readonly ImagePlugin[];
 }
@@ -54,12 +56,12 @@ export function copyConfiguration(
 
 /** @throws QuorateError `QRT-FENCE` for a seal that only the machines may use */
 export function assertUsable(seal: SealConfiguration): void {
-  if (seal.type === 'shamir' || isOwnTransit(seal) || seal.type === 'static') return;
+  if (seal.type === 'shamir' || isOwnTransit(seal) || seal.type === 'static' || seal.type === 'peers') return;
   if (seal.type === 'awskms' && seal.credentials_file !== undefined && existsSync(seal.credentials_file)) return;
   throw new QuorateError(
     'QRT-FENCE',
     `a copy on this computer cannot use the key of ${seal.type}: only the machines have access to it`,
-    'It can use the transit server of a lab, a static seal, and awskms with a credentialsFile that is on this computer, too. For another seal, restore the snapshot in a separate account whose network reaches only the key service.',
+    'It can use the transit server of a lab, a static or peer seal, and awskms with a credentialsFile that is on this computer, too. For another seal, restore the snapshot in a separate account whose network reaches only the key service.',
   );
 }
 

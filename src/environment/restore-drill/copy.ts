@@ -1,14 +1,16 @@
 import { mkdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { ClusterSpec } from '../../cluster/index.js';
 import { decryptMessage, generateKeyPair, operatorIdentityFor } from '../../custody/index.js';
 import { EngineClient, EngineError, EngineUnreachable } from '../../engine/index.js';
 import { assetsFolder } from '../../image/index.js';
 import { endLeftFence, type Fence, type FenceProof, openFence } from '../../machines/index.js';
 import { runtimeDirectory, waitUntil } from '../../process/index.js';
-import { CERTIFICATE_MOUNT, digestOf, PORTS, QuorateError } from '../../schema/index.js';
+import { CERTIFICATE_MOUNT, digestOf, PORTS, QuorateError, SHARED_MEMORY } from '../../schema/index.js';
+import type { SnapshotManifest } from '../../snapshots/index.js';
 import type { Environment } from '../environment.js';
 import { COPY_ADDRESS, type CopySeal } from './configuration.js';
+import { type CopyKeys, keysForCopy } from './peer-keys.js';
 import { prepare } from './prepare.js';
 
 const ACTIVE_MS = 60_000;
@@ -23,22 +25,27 @@ export class FencedCopy {
     private readonly leftovers: readonly string[],
     private readonly ca: string,
     private readonly configure: (seal: CopySeal) => Promise<void>,
+    private readonly peers: CopyKeys | undefined,
   ) {}
 
-  /** Starts an empty engine behind a fence. @throws QuorateError `QRT-FENCE` */
-  static async open(environment: Environment, spec: ClusterSpec): Promise<FencedCopy> {
+  /** Starts an empty engine behind a fence, which can open this snapshot. @throws QuorateError `QRT-FENCE` */
+  static async open(environment: Environment, spec: ClusterSpec, manifest: SnapshotManifest): Promise<FencedCopy> {
     const home = join(environment.paths.home, 'drill');
     const sockets = await drillSockets(environment);
-    const leftovers = [home, environment.snapshots.escrowDraft, sockets];
+    const keys = join(SHARED_MEMORY, `quorate-${basename(sockets)}`);
+    const leftovers = [home, environment.snapshots.escrowDraft, sockets, keys];
     // The fence of a run that was killed deletes these. After a loss of power they are still there.
     await endLeftFence(sockets);
     await removeAll(leftovers);
+    let peers: CopyKeys | undefined;
     try {
       await mkdir(sockets, { mode: 0o700 });
-      const { certificate, configure, order } = await prepare(environment, spec, home);
+      if (spec.seal.type === 'peers') peers = await keysForCopy(environment, manifest, keys);
+      const { certificate, configure, order } = await prepare(environment, spec, home, peers);
       const fence = await openFence({ ...order, program: join(assetsFolder(), 'fence.mjs'), sockets, leftovers });
-      return new FencedCopy(environment, fence, leftovers, certificate, configure);
+      return new FencedCopy(environment, fence, leftovers, certificate, configure, peers);
     } catch (error) {
+      peers?.close();
       await removeAll(leftovers);
       throw error;
     }
@@ -165,6 +172,7 @@ export class FencedCopy {
   /** Stops the engine and deletes all its files. */
   async close(): Promise<void> {
     await this.fence.close();
+    this.peers?.close();
     await removeAll(this.leftovers);
   }
 }

@@ -8,6 +8,7 @@ import { needsSealPlugin, PORTS, QuorateError } from '../../schema/index.js';
 import type { Environment } from '../environment.js';
 import { sealTokenFor } from '../seal-server.js';
 import { assertUsable, COPY_ADDRESS, type CopySeal, copyConfiguration, sealEndpoint } from './configuration.js';
+import type { CopyKeys } from './peer-keys.js';
 
 const LIFETIME_MS = 3_600_000;
 /** Under this name the copy gets its token for the transit seal. */
@@ -18,7 +19,7 @@ const NAME = 'drill';
  *
  * @throws QuorateError `QRT-FENCE` for a seal that only the machines may use
  */
-export async function prepare(environment: Environment, spec: ClusterSpec, home: string) {
+export async function prepare(environment: Environment, spec: ClusterSpec, home: string, peers?: CopyKeys) {
   const { seal } = runtimeConfigurationOf(spec);
   assertUsable(seal);
   const files = {
@@ -37,7 +38,7 @@ export async function prepare(environment: Environment, spec: ClusterSpec, home:
   const configuration = join(home, 'copy.hcl');
   const write = (path: string, content: string) => writeFile(path, content, { mode: 0o600 });
   const configure = (state: CopySeal) =>
-    write(configuration, copyConfiguration(seal, { token, keys, plugins }, PORTS, files, state));
+    write(configuration, copyConfiguration(seal, { token, keys, plugins, peers: peers?.stanza }, PORTS, files, state));
   await mkdir(files.data, { recursive: true, mode: 0o700 });
   await chmod(home, 0o700);
   await write(files.certificate, certificate);
@@ -48,7 +49,7 @@ export async function prepare(environment: Environment, spec: ClusterSpec, home:
     command: [program, 'server', `-config=${configuration}`],
     home,
     log: join(home, 'engine.log'),
-    seal: [sealEndpoint(seal) ?? []].flat(),
+    seal: peers?.endpoints ?? [sealEndpoint(seal) ?? []].flat(),
     engine: { address: COPY_ADDRESS, port: PORTS.api },
     forbidden: members.flatMap(({ address }) => [
       { address, port: PORTS.cluster },

@@ -28,7 +28,7 @@ export async function restoredCopy(
   // Verify the whole archive while the copy starts, which is mostly waiting.
   const whole = environment.snapshots.verify(manifest);
   whole.catch(() => undefined);
-  const copy = await FencedCopy.open(environment, spec);
+  const copy = await FencedCopy.open(environment, spec, manifest);
   try {
     progress(`fenced: only ${copy.proof.interfaces.join(', ')}, ${copy.proof.refused} addresses out of reach`);
     const engine = await copy.initialize(spec.seal.type, signal);

@@ -7,6 +7,7 @@ import {
   CREDENTIALS_PORT,
   ENGINE_VARIABLES,
   MACHINE_HOME,
+  MACHINE_KEYS,
   MACHINE_PROGRAM,
   MACHINE_RUN,
   MACHINE_USERS,
@@ -48,6 +49,7 @@ export async function installedFiles(assets: string, engineFile: string): Promis
     program: MACHINE_PROGRAM,
     home: MACHINE_HOME,
     run: MACHINE_RUN,
+    keys: MACHINE_KEYS,
     users: MACHINE_USERS,
     agent: {
       program: AGENT_PROGRAM,

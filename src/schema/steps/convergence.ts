@@ -99,6 +99,10 @@ export type Step =
   | { readonly type: 'migrate-seal'; readonly node: string; readonly from: string; readonly to: SealType }
   /** Records the seal of the storage, and with it whether the shares in custody are unseal or recovery shares. */
   | { readonly type: 'record-seal'; readonly seal: SealType }
+  /** Gives these nodes the keys of the peer seal, and tells the other members to answer them. */
+  | { readonly type: 'give-seal-key'; readonly nodes: readonly string[] }
+  /** Gives these nodes, and no others, the key of the peer seal's generation after `from`. */
+  | { readonly type: 'rotate-seal-key'; readonly from: number; readonly nodes: readonly string[] }
   /** Changes nothing: the executor observes again soon. */
   | { readonly type: 'wait'; readonly until: WaitReason; readonly nodes: readonly string[] };
 

@@ -39,6 +39,8 @@ const WORDS: Words = {
   'roll-back': ({ nodes }) => `roll back ${nodes.join(' ')}`,
   'migrate-seal': ({ node, to }) => `start ${node} with the seal ${to}`,
   'record-seal': ({ seal }) => `record that ${seal} is the seal`,
+  'give-seal-key': ({ nodes }) => `give the key of the seal to ${nodes.join(' ')}`,
+  'rotate-seal-key': () => 'rotate the key of the seal',
   wait: ({ until, nodes }) => ['wait for', until.replaceAll('-', ' '), ...nodes].join(' '),
 
   'declare-lost': ({ node }) => `declare ${node} lost`,

@@ -1,4 +1,6 @@
 import type { Node } from '../../../src/agent/node.js';
+import { HeldKeys } from '../../../src/agent/peers/held-keys.js';
+import { ProcessMemory } from '../../../src/agent/peers/key-memory.js';
 import { GivenShares } from '../../../src/agent/seal/given-shares.js';
 import { Serializer } from '../../../src/agent/serialize.js';
 import { AgentMemory } from '../../../src/agent/state.js';
@@ -58,6 +60,7 @@ export function fakeNode(engine: FakeEngine = {}, change: Partial<Node> = {}): {
     renewalFailure: null,
     successors: [],
     shares: new GivenShares(),
+    peerKeys: new HeldKeys(place, new ProcessMemory(), IDENTITY.address),
     log: silent,
     ...change,
   };

@@ -10,4 +10,5 @@ export const ON_MACHINES = [
   'rollout',
   'rollback',
   'power',
+  'peer-seal',
 ] as const;

@@ -17,6 +17,7 @@ import { unseal } from '../../steps/unseal.js';
 import { assertLed } from '../support/preconditions.js';
 import { situationNow, situationOnceWeighed } from '../support/situation.js';
 import type { FittingSnapshot } from './fitting.js';
+import { giveKeyOfSnapshot } from './peer-keys.js';
 import { awaitFollowing, awaitServing, proveEveryVoter } from './serving.js';
 import { sendAhead, upload } from './upload.js';
 
@@ -34,7 +35,11 @@ export async function restoreSnapshot(work: StepContext, { manifest, former }: F
   const open = openVoters(before);
   const begun = performance.now();
   const isSealedByThem = former !== null && manifest.seal.type === 'shamir';
-  await putBack(work, assertLed(before), manifest, { force: isSealedByThem });
+  assertLed(before);
+  const isMixed = await giveKeyOfSnapshot(work, manifest, { live });
+  // Restarts for the key of a peer seal have moved leadership.
+  const leader = assertLed(manifest.seal.type === 'peers' ? await situationOnceWeighed(work) : before);
+  await putBack(work, leader, manifest, { force: isSealedByThem || isMixed });
   if (isSealedByThem) await closeForThem(work, open);
   if (former !== null) await work.access.sealed.apply({ event: 'back-in-force', generation: former.generation });
   if (isSealedByThem) await openWithThem(work, open, manifest);

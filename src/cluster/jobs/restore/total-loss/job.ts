@@ -12,6 +12,7 @@ import type { Job, JobContext, JobStep } from '../../job.js';
 import { letOthersJoin } from '../../support/let-others-join.js';
 import { forgetTheLost } from '../../support/situation.js';
 import { fittingSnapshot, lossOf, recordedWith } from '../fitting.js';
+import { giveKeyOfSnapshot } from '../peer-keys.js';
 import { type Restored, restoredReport } from '../restored.js';
 import { sendAhead, upload } from '../upload.js';
 import type { LostCluster } from './lost-cluster.js';
@@ -32,9 +33,10 @@ export async function restoreAlone(
   clusterId: string | null = manifest.cluster_id,
 ): Promise<void> {
   await bringHere(work.access, manifest);
+  const isMixed = await giveKeyOfSnapshot(work, manifest, { empty: founder });
   await configure(work, founder);
   const throwaway = await foundThrowaway(work, founder);
-  await restoreInto(work, throwaway, manifest, clusterId);
+  await restoreInto(work, throwaway, manifest, clusterId, isMixed);
   for (const event of record) await work.access.sealed.apply(event);
   await work.access.snapshots.beginAnew();
   const agent = await work.access.platform.agent(founder);
@@ -129,17 +131,20 @@ const RESTORED_MS = 10 * 60_000;
  *
  * With an auto-seal, the engine checks that its key opens the snapshot before it replaces anything. With Shamir, the
  * shares of the throwaway cannot open it, so that the restore is forced; the manifest says which shares are needed.
+ *
+ * @param force forces it with an auto-seal, too. @default false
  */
 export async function restoreInto(
   context: StepContext,
   { engine, node }: Throwaway,
   manifest: SnapshotManifest,
   clusterId: string | null = manifest.cluster_id,
+  force = false,
 ): Promise<void> {
   const { signal } = context;
   const own = clusterId === null ? (await engine.sealStatus({ signal })).cluster_id : undefined;
   const agent = node === null ? null : await sendAhead(context, node, manifest);
-  await upload(context, manifest, { engine, agent, force: manifest.seal.type === 'shamir' });
+  await upload(context, manifest, { engine, agent, force: force || manifest.seal.type === 'shamir' });
   const isRestored = (id: string | undefined) =>
     clusterId === null ? id !== undefined && id !== own : id === clusterId;
   const replaced = () => isReplaced(engine, isRestored, signal);

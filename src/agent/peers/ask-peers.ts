@@ -1,0 +1,90 @@
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { request } from 'node:https';
+import { json } from 'node:stream/consumers';
+import * as z from 'zod';
+import {
+  deployCommand,
+  type Peer,
+  type PeerKeysReply,
+  PORTS,
+  peerKeysReply,
+  QuorateError,
+  reasonOf,
+} from '../../schema/index.js';
+import { assertHasKeys, type Node } from '../node.js';
+import { KEYS_VERB, peerTls } from './peer-server.js';
+
+/** The other node may ask its engine first, for up to three seconds. */
+const ANSWER_MS = 5_000;
+const refusal = z.object({ message: z.string() });
+
+/** What the other members have answered. */
+interface Answers {
+  readonly replies: readonly PeerKeysReply[];
+  /** Why each of the rest gave no keys. */
+  readonly failures: readonly string[];
+}
+
+/** Asks all other members at once. */
+export async function askPeers(node: Node): Promise<Answers> {
+  const others = node.peerKeys.state?.members.filter(({ id }) => id !== node.identity.machine_id) ?? [];
+  const answers = await Promise.all(
+    others.map((peer) => ask(node, peer).catch((error: unknown) => `${peer.id}: ${reasonOf(error)}`)),
+  );
+  return {
+    replies: answers.filter((answer) => typeof answer !== 'string'),
+    failures: answers.filter((answer) => typeof answer === 'string'),
+  };
+}
+
+async function ask(node: Node, { id, address }: Peer): Promise<PeerKeysReply> {
+  const sent = request({
+    ...KEYS_VERB,
+    ...peerTls(node),
+    host: address,
+    port: PORTS.peers,
+    servername: id,
+    localAddress: node.identity.address,
+    agent: false,
+    signal: AbortSignal.timeout(ANSWER_MS),
+  });
+  // An error after the head of the answer also ends its body.
+  sent.on('error', () => undefined).end(JSON.stringify({ revision: node.peerKeys.held?.state.revision ?? null }));
+  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+  // The messages of parsers quote the answer.
+  const body = await json(response).catch(() => null);
+  const { data } = peerKeysReply.safeParse(body);
+  if (data) return data;
+  throw new Error(refusal.safeParse(body).data?.message ?? 'its answer was not understood');
+}
+
+/**
+ * Refuses to restart an engine that serves while no other member has the key: if the machine failed over it, only an
+ * operator could open the cluster again. An engine that does not serve has nothing to lose, and a single node no choice.
+ *
+ * @throws QuorateError `QRT-SEAL-KEY-NEEDED`, `QRT-SEAL-KEY-ALONE`
+ */
+export async function assertMayRestart(node: Node): Promise<void> {
+  assertHasKeys(node);
+  const { configuration, admitted } = node.memory.get();
+  if (configuration?.seal.type !== 'peers' || !admitted || !(await isUnsealed(node))) return;
+  const { replies, failures } = await askPeers(node);
+  const own = node.peerKeys.state?.generation ?? 0;
+  if (replies.some(({ generation }) => generation >= own) || replies.length + failures.length === 0) return;
+  const { machine_id, environment } = node.identity;
+  throw new QuorateError(
+    'QRT-SEAL-KEY-ALONE',
+    `${machine_id} does not restart its engine, because no other member has the key of the seal (${failures.join('; ') || 'they have an older one'})`,
+    `Bring another member back, and let TCP port ${PORTS.peers} pass between the nodes. Then run \`${deployCommand(environment)}\`.`,
+  );
+}
+
+async function isUnsealed({ engine, supervisor }: Node): Promise<boolean> {
+  if (supervisor.process !== 'running') return false;
+  const status = await engine
+    .get()
+    .sealStatus({ deadlineMs: 1_000 })
+    .catch(() => null);
+  return status?.sealed === false;
+}

@@ -1,0 +1,72 @@
+import { once } from 'node:events';
+import type { Server as TlsServer } from 'node:https';
+import type { Server } from 'node:net';
+import { transitServer } from '../../engine/index.js';
+import { type PeerKeys, PORTS, reasonOf } from '../../schema/index.js';
+import { isEnrolled, type Node } from '../node.js';
+import { askPeers } from './ask-peers.js';
+import { peerServer, peerTls } from './peer-server.js';
+import { takeKeys } from './take-keys.js';
+
+const WITHOUT_KEYS_MS = 1_000;
+/** A node that a deploy did not reach learns within this time of a removal, and of a new key. */
+const WITH_KEYS_MS = 10_000;
+
+/** The two ports of a peer seal. They are opened when a node first has keys, so that other seals have neither. */
+export class PeerPorts {
+  #peers: TlsServer | undefined;
+  #transit: Server | undefined;
+
+  constructor(private readonly node: Node) {}
+
+  /** Opens what is not open yet. @throws Error when another program has a port */
+  async open(): Promise<void> {
+    const { peerKeys, identity } = this.node;
+    if (peerKeys.held === null || !isEnrolled(this.node)) return;
+    if (peerKeys.held.state.stanza === 'transit' && !this.#transit) {
+      const server = transitServer(peerKeys.token, () => peerKeys.held?.keys ?? []);
+      this.#transit = await listening(server, PORTS.transit, peerKeys.loopback);
+    }
+    this.#peers ??= await listening(peerServer(this.node), PORTS.peers, identity.address);
+  }
+
+  /** Takes on a renewed certificate, and other authorities. */
+  showCertificate(): void {
+    this.#peers?.setSecureContext(peerTls(this.node));
+  }
+}
+
+async function listening<S extends Server>(server: S, port: number, address: string): Promise<S> {
+  await once(server.listen(port, address), 'listening');
+  return server;
+}
+
+/** Asks the other members for the keys when this node has none, and for newer ones, for as long as the agent runs. */
+export function keepKeys(node: Node, ports: PeerPorts): void {
+  let said = '';
+  const complain = (reason: string): void => {
+    if (reason !== '' && reason !== said) node.log.warn({ reason }, 'the keys of the seal could not be exchanged');
+    said = reason;
+  };
+  const look = (): void =>
+    void exchange(node, ports)
+      .catch(reasonOf)
+      .then(complain)
+      .finally(() => setTimeout(look, node.peerKeys.held ? WITH_KEYS_MS : WITHOUT_KEYS_MS).unref());
+  look();
+}
+
+/** @returns why no member has answered; empty when one has */
+async function exchange(node: Node, ports: PeerPorts): Promise<string> {
+  const { state } = node.peerKeys;
+  if (state === null || node.faults.has('disk') || node.memory.get().left || !isEnrolled(node)) return '';
+  await node.changes.run(() => ports.open());
+  const { replies, failures } = await askPeers(node);
+  // The storage may be sealed with the generation that this node knew last.
+  const fits = ({ state: theirs }: PeerKeys) =>
+    theirs.fingerprint === state.fingerprint && theirs.generation >= state.generation;
+  const offered = replies.flatMap(({ newer }) => newer ?? []).filter(fits);
+  const [newest] = offered.toSorted((a, b) => b.state.revision - a.state.revision);
+  if (newest) await node.changes.run(async () => node.peerKeys.state && (await takeKeys(node, newest)));
+  return replies.length > 0 ? '' : failures.join('; ');
+}

@@ -1,0 +1,39 @@
+import type { ClusterSpec } from '../../cluster/index.js';
+import { bringKeyBack, type Environment, type KeyOutcome } from '../../environment/index.js';
+import { deployCommand, paintFor } from '../../schema/index.js';
+import { EXIT } from '../exit.js';
+import type { Shell } from '../shell.js';
+import { readShares, type ShareInput, sharesIn } from './read-share.js';
+
+/** Options of `quorate unseal`. */
+export interface UnsealOptions {
+  readonly node?: string;
+  readonly shares: boolean;
+}
+
+/** Brings back the key of a peer seal, and prints a line for every member. @returns the exit code */
+export async function unsealPeers(
+  shell: Shell,
+  input: ShareInput,
+  { environment, spec }: { readonly environment: Environment; readonly spec: ClusterSpec },
+  { node, shares }: UnsealOptions,
+): Promise<number> {
+  const ask = async (threshold: number) => (await readShares(input, threshold)).map((one) => sharesIn(one)[0] ?? '');
+  const source = { fromShares: shares, ask, progress: (line: string) => shell.note(line) };
+  const outcomes = await bringKeyBack(environment, spec, source, node);
+  const paint = paintFor(shell.interactive, shell.env);
+  const words: Record<KeyOutcome['state'], string> = {
+    unsealed: paint('green', 'unsealed'),
+    'has-key': 'has the key',
+    off: 'is off:',
+    failed: paint('red', 'failed:'),
+  };
+  for (const { node, state, reason } of outcomes) shell.print([node, words[state], reason ?? []].flat().join(' '));
+  const are = (state: KeyOutcome['state']) => outcomes.filter((outcome) => outcome.state === state).length;
+  if (are('off') === outcomes.length) {
+    shell.note(`no machine runs: switch them on and run this again, or run ${deployCommand(environment.name)}`);
+    return EXIT.failed;
+  }
+  if (are('off') > 0) shell.note('a node that is switched on later gets the key from the others');
+  return are('failed') > 0 ? EXIT.failed : EXIT.done;
+}

@@ -1,0 +1,72 @@
+import { isDeepStrictEqual } from 'node:util';
+import {
+  ensureKeyPair,
+  keepMasterKey,
+  keepMasterShares,
+  MasterKey,
+  masterKey,
+  nameOfKey,
+  readMasterShares,
+} from '../../custody/index.js';
+import { hasPeerSeal, isBefore } from '../../schema/index.js';
+import type { ClusterAccess } from '../access.js';
+import { shareHolders } from '../keys/shares.js';
+import type { ClusterSpec } from '../spec/cluster-spec.js';
+import type { StepContext } from '../steps/context.js';
+import { heardStates } from './give.js';
+import { caughtUp, findPeerSeal, type PeerSealRecord, readPeerSeal, recordLost, writePeerSeal } from './record.js';
+
+type Context = Pick<StepContext, 'access' | 'spec' | 'progress'>;
+
+/**
+ * Sees to it that the master key of a peer seal is in the store and with the holders that the stack names. For the
+ * holder of the lock, before any node gets a key. Does nothing with another seal, and writes nothing when all is there.
+ *
+ * @throws QuorateError `QRT-SEAL-KEY-LOST`, `QRT-PGP-KEY`, `QRT-CUSTODY-READBACK`
+ */
+export async function preparePeerSeal(context: Context): Promise<void> {
+  const { access, spec } = context;
+  if (!hasPeerSeal(spec)) return;
+  const kept = await findPeerSeal(access.store);
+  const record = caughtUp(kept, await heardStates(access.platform)) ?? (await firstRecord(access, spec));
+  await keepWithHolders(context, await masterKey(access.working, record.fingerprint));
+  if (record !== kept) await writePeerSeal(access.store, record);
+}
+
+/** Lets the waiting machines of an environment go on with the key of the one whose cluster they take over. */
+export async function adoptPeerSeal(context: Context, from: Pick<ClusterAccess, 'store' | 'working'>): Promise<void> {
+  const { access, spec } = context;
+  if (spec.seal.type !== 'peers') return;
+  const [theirs, own] = await Promise.all([readPeerSeal(from.store), readPeerSeal(access.store)]);
+  if (theirs.fingerprint === own.fingerprint) return;
+  const master = await masterKey(from.working, theirs.fingerprint);
+  await keepMasterKey(access.working, master);
+  await keepWithHolders(context, master);
+  await writePeerSeal(access.store, { ...theirs, revision: own.revision + 1, members: own.members, exposed: true });
+}
+
+async function firstRecord({ store, working, sealed }: ClusterAccess, spec: ClusterSpec): Promise<PeerSealRecord> {
+  const entry = await sealed.read();
+  if (entry?.state !== 'archived' && entry?.seal === 'peers') throw recordLost(store);
+  const master = new MasterKey();
+  await keepMasterKey(working, master);
+  const { name, version } = spec.engine;
+  const stanza = name === 'openbao' && !isBefore(version, '2.4', 2) ? 'static' : 'transit';
+  const { fingerprint } = master;
+  return { fingerprint, stanza, revision: 0, generation: 1, previous: null, members: [], exposed: false };
+}
+
+async function keepWithHolders({ access: { store, working }, spec, progress }: Context, master: MasterKey) {
+  const { type, shares, threshold, recipients } = spec.custody;
+  const named =
+    type === 'lab'
+      ? Array(shares).fill((await ensureKeyPair(working, 'lab')).fingerprint)
+      : recipients.map((key) => nameOfKey(key)?.fingerprint);
+  const kept = await readMasterShares(store, master.fingerprint);
+  const holding = kept?.recipients.map(({ fingerprint }) => fingerprint);
+  if (kept?.threshold === threshold && isDeepStrictEqual(holding?.toSorted(), named.toSorted())) return;
+  await keepMasterShares(store, master, await shareHolders(spec, working), threshold);
+  progress(
+    `the key of the seal is split into ${shares} shares, of which ${threshold} are needed: \`quorate keys export ${spec.environment}\` hands them out`,
+  );
+}

@@ -1,0 +1,78 @@
+import { combine, split } from 'shamir-secret-sharing';
+import * as z from 'zod';
+import { decodeJson, type EnvironmentStore, encodeJson } from '../../operation/index.js';
+import { QuorateError } from '../../schema/index.js';
+import { encryptMessage } from '../pgp/key-pair.js';
+import type { Recipient } from '../pgp/recipient.js';
+import { MasterKey } from './master-key.js';
+
+const masterShares = z.object({
+  threshold: z.number().int().min(1),
+  recipients: z.array(z.object({ name: z.string(), fingerprint: z.string() })),
+  /** Base64 of binary PGP messages, one per recipient, each with a share in hexadecimal. */
+  messages: z.array(z.string()),
+});
+/** The shares of a peer seal's master key, encrypted to their holders. Recovery shares unseal nothing; these do. */
+type MasterShares = z.infer<typeof masterShares>;
+
+const keyOf = (fingerprint: string) => `custody/peers/${fingerprint}`;
+
+/** Undefined when the store has none for this key. */
+export async function readMasterShares(
+  store: EnvironmentStore,
+  fingerprint: string,
+): Promise<MasterShares | undefined> {
+  const value = await store.get(keyOf(fingerprint));
+  return value && decodeJson(masterShares, value.body, keyOf(fingerprint));
+}
+
+/**
+ * Splits the key, proves that every share helps to make it again, encrypts each to its holder, stores them and reads
+ * them back.
+ *
+ * @throws QuorateError `QRT-CUSTODY-READBACK`
+ */
+export async function keepMasterShares(
+  store: EnvironmentStore,
+  key: MasterKey,
+  holders: readonly Recipient[],
+  threshold: number,
+): Promise<void> {
+  const parts = holders.length === 1 ? [key.bytes()] : await split(key.bytes(), holders.length, threshold);
+  const shares = parts.map((part) => Buffer.from(part).toString('hex'));
+  for (const first of shares.keys()) {
+    await masterKeyFrom([...shares, ...shares].slice(first, first + threshold), key.fingerprint);
+  }
+  const kept: MasterShares = {
+    threshold,
+    recipients: holders.map(({ name, fingerprint }) => ({ name, fingerprint })),
+    messages: await Promise.all(holders.map((one, index) => encryptMessage(shares[index] ?? '', { public: one.key }))),
+  };
+  const [name, body] = [keyOf(key.fingerprint), encodeJson(kept)];
+  await store.put(name, body);
+  const read = await store.get(name);
+  if (read && Buffer.from(read.body).equals(body)) return;
+  throw new QuorateError(
+    'QRT-CUSTODY-READBACK',
+    `${name} was written to ${store.location}, but reading it back gave other content`,
+    'Repair the store, then run the command again. No node was changed.',
+  );
+}
+
+/**
+ * Makes the key with this fingerprint from enough of its shares.
+ *
+ * @param shares hexadecimal
+ * @throws QuorateError `QRT-WRONG-SHARE`, whose message has none of them
+ */
+export async function masterKeyFrom(shares: readonly string[], fingerprint: string): Promise<MasterKey> {
+  const parts = shares.map((share) => Uint8Array.from(Buffer.from(share, 'hex')));
+  const bytes = parts.length === 1 ? parts[0] : await combine(parts).catch(() => undefined);
+  const key = bytes && new MasterKey(bytes);
+  if (key?.fingerprint === fingerprint) return key;
+  throw new QuorateError(
+    'QRT-WRONG-SHARE',
+    `these shares do not make the key ${fingerprint} of the peer seal: one is wrong, was given twice, or is a recovery share`,
+    'Give the shares from the files `seal-share-…` of one run of `quorate keys export`. Nothing was changed.',
+  );
+}

@@ -1,0 +1,43 @@
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { execa } from 'execa';
+import { readPeerSeal } from '../../../src/cluster/index.js';
+import { decryptMessage, masterKey, readKeyPair } from '../../../src/custody/index.js';
+import type { LabAccess } from './lab-access.js';
+
+/** The keys of every generation so far and the master key, as base64 and in hexadecimal. */
+export async function keyTexts({ environment: { store, working } }: LabAccess) {
+  const { fingerprint, generation } = await readPeerSeal(store);
+  const master = await masterKey(working, fingerprint);
+  const texts = (key: Buffer) => [key.toString('base64'), key.toString('hex')];
+  const keys = Array.from({ length: generation }, (_, index) => Buffer.from(master.keyOf(index + 1).key, 'base64'));
+  return { master: texts(Buffer.from(master.bytes())), derived: keys.flatMap(texts) };
+}
+
+/** The files below a folder that have one of these texts, relative to it. */
+export async function filesWith(folder: string, texts: readonly string[]): Promise<string[]> {
+  const flags = ['-rlF', '-D', 'skip', '--exclude-dir=images', '--exclude-dir=dist', '--exclude-dir=usr', '-f', '-'];
+  const { stdout, stderr, exitCode } = await execa('grep', [...flags, '-s', '.'], {
+    cwd: folder,
+    input: texts.join('\n'),
+    reject: false,
+  });
+  if (exitCode === undefined) throw new Error(stderr);
+  return stdout.split('\n').filter(Boolean);
+}
+
+/** What the holders of a lab would decrypt from the exported files. */
+export async function exportedShares(access: LabAccess, to: string) {
+  const { lab, environment } = access;
+  const { stdout } = await lab.quorate(['keys', 'export', environment.name, '--to', to, '--json']);
+  const files = (JSON.parse(stdout) as { file: string }[]).map(({ file }) => file);
+  const pair = await readKeyPair(environment.working, 'lab');
+  if (!pair) throw new Error('people hold the shares');
+  const opened = (kind: string) =>
+    Promise.all(
+      files
+        .filter((file) => path.basename(file).startsWith(kind))
+        .map((file) => decryptMessage(readFileSync(file, 'base64'), pair)),
+    );
+  return { recovery: await opened('share-'), seal: await opened('seal-share-') };
+}
