@@ -18,6 +18,16 @@ const asked = (engine: string, seal: Seal | undefined, more: Partial<Stack> = {}
   return () => assertSealPossible({ engine: Engine.parse(engine), platform: LOCAL, seal, ...more });
 };
 
+describe('a peer seal', () => {
+  it.each(['vault@1.21.4', 'openbao@2.7.2'])(
+    'is taken with %s, but not on AWS, whose network it cannot pass',
+    (engine) => {
+      expect(asked(engine, Seal.peers(), { platform: MACHINES })).not.toThrow();
+      expect(asked(engine, Seal.peers(), { platform: AWS })).toThrow('on AWS leave the seal out');
+    },
+  );
+});
+
 describe('a seal of a key service', () => {
   it.each([
     ['awskms', KMS, 'aws'],

@@ -13,7 +13,7 @@ import { killMachine } from './support/machines.js';
 import { mainOf } from './support/main-of.js';
 import { ENGINES, engineOf } from './support/openbao.js';
 import { changeImage } from './support/other-image.js';
-import { exportedShares, filesWith, keyTexts } from './support/peer-seal.js';
+import { filesWith, keyTexts, sharesBelow } from './support/peer-seal.js';
 import { MACHINES, REAL } from './support/platform.js';
 
 const BACK_MS = 120_000;
@@ -166,7 +166,9 @@ describe.runIf(EVERYTHING).each(ENGINES)('a peer seal of %s', (engine) => {
   });
 
   test('opens a snapshot from before both rotations, in a copy and in the cluster', async () => {
-    await succeeds('drill', 'restore', lab.environment, '--snapshot', firstSnapshot);
+    await (await secrets()).remove('kept');
+    await succeeds('secret', 'restore', lab.environment, `${MOUNT}/kept`, '--snapshot', firstSnapshot);
+    await whole();
     await (await secrets()).put('later', { value: 'not in the snapshot' });
     await succeeds('restore', lab.environment, '--snapshot', firstSnapshot);
     await whole();
@@ -175,7 +177,8 @@ describe.runIf(EVERYTHING).each(ENGINES)('a peer seal of %s', (engine) => {
   });
 
   test('comes back from the shares of its holders when the store has lost it, and not from recovery shares', async () => {
-    const { recovery, seal } = await exportedShares(access, 'shares');
+    await succeeds('keys', 'export', lab.environment, '--to', 'shares');
+    const { recovery, seal } = await sharesBelow(path.join(lab.folder, 'shares'), access.environment.working);
     rmSync(path.join(lab.store, 'working/keys', `peers-${(await record()).fingerprint}`));
     await cutAllPower();
     for (const wrong of [recovery.slice(0, 3), seal.slice(0, 2)]) {

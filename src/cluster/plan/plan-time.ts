@@ -46,9 +46,9 @@ export function planAtPlanTime(
   }));
 }
 
-/** New machines restart before they vote. */
+/** New machines get another seal before they vote; they restart as voters only for a new key of a peer seal. */
 function restartsVoter(step: PlannedStep['step']): boolean {
-  return (step.type === 'restart' || step.type === 'migrate-seal') && step.node.endsWith(oldId(''));
+  return step.type === 'restart' || (step.type === 'migrate-seal' && step.node.endsWith(oldId('')));
 }
 
 /**

@@ -1,8 +1,11 @@
+import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { openEnvironment } from '../../../src/environment/index.js';
 import { freePort } from '../../aws/aws-server.js';
 import { HAS_MACHINES } from '../../machines/nspawn/support/has-machines.js';
 import { EVERYTHING } from '../support/everything.js';
 import { ForeignCluster } from '../support/foreign-cluster.js';
+import { sharesBelow } from '../support/peer-seal.js';
 import { blocksOf } from './support/pages.js';
 import { Reader } from './support/reader.js';
 
@@ -141,6 +144,23 @@ describe.runIf(EVERYTHING)('the guides, typed in a new project', { timeout: 1_80
         await reader.next(/Lost for good/);
         await reader.next(/leads alone and takes writes/);
         expect(await reader.next(/gets its voters back/)).not.toContain('quorum kept');
+        await hasSecret();
+      }));
+  });
+
+  describe('without a key service', () => {
+    withCluster(`${OPENBAO}, seal: Seal.peers()`);
+
+    test('a peer seal', () =>
+      reader.page('guides/peer-seal', async () => {
+        await reader.next(/seal-share-5-/);
+        const { site, working } = openEnvironment(reader.folder, 'prod');
+        for (const id of await reader.lose('prod', 3, 'power')) await (await site()).faults.start(id);
+        await reader.next(/(\S+ unsealed ?){3}/);
+        const { seal } = await sharesBelow(path.join(reader.folder, 'shares'), working);
+        await reader.next(/the shares make the key/, { shares: seal });
+        await reader.next(/the seal has generation 1/);
+        await reader.type('until npx quorate status prod; do sleep 1; done');
         await hasSecret();
       }));
   });

@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
 import { readPeerSeal } from '../../../src/cluster/index.js';
-import { decryptMessage, masterKey, readKeyPair } from '../../../src/custody/index.js';
+import { decryptMessage, masterKey, readKeyPair, type WorkingStore } from '../../../src/custody/index.js';
 import type { LabAccess } from './lab-access.js';
 
 /** The keys of every generation so far and the master key, as base64 and in hexadecimal. */
@@ -26,18 +26,15 @@ export async function filesWith(folder: string, texts: readonly string[]): Promi
   return stdout.split('\n').filter(Boolean);
 }
 
-/** What the holders of a lab would decrypt from the exported files. */
-export async function exportedShares(access: LabAccess, to: string) {
-  const { lab, environment } = access;
-  const { stdout } = await lab.quorate(['keys', 'export', environment.name, '--to', to, '--json']);
-  const files = (JSON.parse(stdout) as { file: string }[]).map(({ file }) => file);
-  const pair = await readKeyPair(environment.working, 'lab');
+/** What the holders of a lab would decrypt from the files that were exported to this folder. */
+export async function sharesBelow(folder: string, working: WorkingStore) {
+  const pair = await readKeyPair(working, 'lab');
   if (!pair) throw new Error('people hold the shares');
   const opened = (kind: string) =>
     Promise.all(
-      files
-        .filter((file) => path.basename(file).startsWith(kind))
-        .map((file) => decryptMessage(readFileSync(file, 'base64'), pair)),
+      readdirSync(folder)
+        .filter((name) => name.startsWith(kind))
+        .map((name) => decryptMessage(readFileSync(path.join(folder, name), 'base64'), pair)),
     );
   return { recovery: await opened('share-'), seal: await opened('seal-share-') };
 }
