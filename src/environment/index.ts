@@ -48,6 +48,7 @@ export { namesCertificateDue, renewNamesCertificate } from './names-certificate.
 export { type Operation, operate } from './operate.js';
 export { operatorKey } from './operator-key.js';
 export { type EnvironmentPaths, environmentPaths } from './paths.js';
+export { bringKeyBack, type KeyOutcome, peerSealShares } from './peer-seal.js';
 export { mayOnlyPlan } from './planning/access.js';
 export { lookToPlan, operatorKeyToPlan, type PlanningLook } from './planning/look.js';
 export { endRefusal, lastRefusal, noteRefusal, readStatus } from './refusal.js';
