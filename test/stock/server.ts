@@ -44,11 +44,9 @@ class RigServer extends TerraformResource {
       },
     };
     const destroy = { when: 'destroy', command: `${rig} destroy ${self('id')}` };
-    return {
-      input,
-      ...(inPlace ? {} : { triggers_replace: input }),
-      provisioner: [{ 'local-exec': create }, { 'local-exec': destroy }],
-    };
+    // Among the attributes, CDKTF would drop it.
+    this.addOverride('provisioner', [{ 'local-exec': create }, { 'local-exec': destroy }]);
+    return { input, ...(inPlace ? {} : { triggers_replace: input }) };
   }
 }
 
