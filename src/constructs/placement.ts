@@ -26,7 +26,10 @@ export type ImageProps = Pick<
 export interface PlacementRequest {
   readonly environment: string;
   readonly clusterName: string;
+  /** One machine each: first the voters, then the followers. */
   readonly slots: readonly string[];
+  /** The zone of every slot. A platform that places its machines by it can have followers. */
+  readonly zones: Readonly<Record<string, string>>;
   readonly image: ImageProps;
   readonly engineVersion: string;
   /** Names of the stack's own, which every node certificate carries. */
@@ -66,10 +69,15 @@ export interface Placement {
 export interface Platform {
   /** Names of the zones. The slots are spread over them in turn. */
   readonly zones: readonly string[];
+  /**
+   * Whether the platform puts every slot into the zone that the request names, which followers need.
+   * @internal
+   */
+  readonly placesFollowers?: boolean;
   /** Type of the seal of clusters whose stack names none. */
-  readonly ownSeal: 'transit' | 'awskms';
+  readonly ownSeal: 'transit' | 'awskms' | 'peers';
   /** Kind of image that the machines need. */
-  readonly imageForm: 'process' | 'machine' | 'ami';
+  readonly imageForm: 'process' | 'machine' | 'ami' | 'stock';
   /** Processor architecture of the machines. @default 'amd64' */
   readonly architecture?: 'amd64' | 'arm64';
   /** AMI from which images are baked; undefined for Debian's own. */
