@@ -8,10 +8,15 @@ const PARTS = {
   metrics: ['prom-client'],
 };
 
+/** Libraries that are used by their default export, which `export *` leaves out. */
+const BY_DEFAULT = ['ssh2'];
+
 /** The source of every part, by its name. */
 export const partSources = Object.entries(PARTS).map(([name, libraries]) => [
   name,
-  libraries.map((library) => `export * from '${library}';`).join('\n'),
+  libraries
+    .map((library) => `export ${BY_DEFAULT.includes(library) ? '{ default }' : '*'} from '${library}';`)
+    .join('\n'),
 ]);
 
 /** Even a library that never runs costs the memory of its source: 5 MB in an idle agent. */

@@ -14,7 +14,11 @@ async function served(command = 'internal-sftp') {
   const [sshd, folder] = await Promise.all([Sshd.start(`restrict,command="${command}"`), temporaryFolder()]);
   const { host, port = 22, user, hostKey, privateKey } = sshd.target;
   const open = (other: Partial<RemoteFolder> = {}, key = privateKey, silenceMs?: number) => {
-    const bucket = new SftpBucket({ host, port, user, folder, host_key: hostKey, ...other }, async () => key, silenceMs);
+    const bucket = new SftpBucket(
+      { host, port, user, folder, host_key: hostKey, ...other },
+      async () => key,
+      silenceMs,
+    );
     onTestFinished(() => bucket.close());
     return bucket;
   };

@@ -8,7 +8,7 @@ const VRRP = 'ip protocol 112 ip daddr 224.0.0.18';
  * changes: the engine sees who the client is, and the rules for that listener say who may connect. The address need not
  * be on a network card, so this also serves a load balancer that passes packets on unchanged.
  */
-export function forwardingRules({ address, port, node_port }: Omit<VirtualIp, 'router_id'>, own: string): string[] {
+function forwardingRules({ address, port, node_port }: Omit<VirtualIp, 'router_id'>, own: string): string[] {
   return [
     'add chain inet quorate entry { type nat hook prerouting priority -100; }',
     `add rule inet quorate entry ip daddr ${address} tcp dport ${port} dnat ip to ${own}:${node_port}`,
@@ -19,5 +19,7 @@ export function forwardingRules({ address, port, node_port }: Omit<VirtualIp, 'r
 
 /** Commands of `nft` for a machine that may hold a virtual IP address. VRRP has no authentication: only members count. */
 export function virtualIpRules(virtualIp: VirtualIp, own: string): string[] {
-  return [...forwardingRules(virtualIp, own), `add rule inet quorate input ip saddr @members ${VRRP} accept`];
+  // An announcement has its first address 64 bits after its start. Those of other clusters stay out, whatever their id.
+  const ours = `@th,64,32 0x${Buffer.from(virtualIp.address.split('.').map(Number)).toString('hex')}`;
+  return [...forwardingRules(virtualIp, own), `add rule inet quorate input ip saddr @members ${VRRP} ${ours} accept`];
 }

@@ -30,7 +30,7 @@ export function virtualIpProblems({ virtual_ip: entry }: Pick<StatusReport, 'vir
     ];
   }
   // A node that does not answer may hold it, and where none serves, their own problems say why.
-  const isSilent = nodes.some(({ machine, status }) => machine.state === 'running' && status === null);
+  const isSilent = nodes.some(({ machine, status }) => status === null && !['stopped', 'gone'].includes(machine.state));
   const couldHold = nodes.some(({ status }) => status?.admitted && SERVING_CODES.has(status.engine.health_code ?? 0));
   if (isSilent || !couldHold) return [];
   return [
