@@ -1,5 +1,6 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Listed } from './ask.js';
 import type { Guest } from './guest.js';
 import { LEASES, type RigNetwork } from './network.js';
 import { nspawnGuest } from './nspawn-guest.js';
@@ -51,9 +52,6 @@ export class Hypervisor {
       const guest = await make({ name, userData, image, address, home, network: this.network });
       this.#machines.set(name, { id, address, home, guest });
       await guest.powerOn();
-      // It outlasts the machine, as an attribute in Terraform's state does.
-      await mkdir(join(this.folder, 'addresses'), { recursive: true });
-      if (id) await writeFile(join(this.folder, 'addresses', id), address);
       return address;
     });
   }
@@ -91,8 +89,8 @@ export class Hypervisor {
     return (await machine.guest.isRunning()) ? 'running' : 'off';
   }
 
-  list(): { name: string; address: string }[] {
-    return [...this.#machines].map(([name, { address }]) => ({ name, address }));
+  list(): Listed[] {
+    return [...this.#machines].map(([name, { address, id }]) => ({ name, address, id }));
   }
 
   machine(name: string): Machine {

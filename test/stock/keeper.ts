@@ -15,10 +15,10 @@ const ended = Promise.race([once(process.stdin.resume(), 'close'), once(process,
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 
 const COMMAND = `#!/bin/sh
-# rig create NAME [IMAGE [ID]] <USER-DATA | rig run NAME <SCRIPT | rig destroy|cut-power|power-on|state|console NAME | rig list
+# rig create NAME [IMAGE] <USER-DATA | rig run NAME <SCRIPT | rig destroy|cut-power|power-on|state|console NAME | rig list
 case $1 in create | run) body=@- ;; *) body= ;; esac
 exec curl --silent --show-error --fail-with-body --noproxy '*' --unix-socket '${socket}' --data-binary "$body" \\
-  --header "name: $2" --header "image: $3" --header "id: $4" "http://localhost/$1"
+  --header "name: $2" --header "image: $3" "http://localhost/$1"
 `;
 
 const network = await RigNetwork.open(folder);

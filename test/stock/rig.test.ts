@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { App, TerraformIterator, TerraformOutput, TerraformStack, Testing } from 'cdktf';
+import { App, LocalBackend, TerraformIterator, TerraformOutput, TerraformStack } from 'cdktf';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { EVERYTHING } from '../e2e/support/everything.js';
@@ -81,27 +81,34 @@ for (const kind of ['nspawn', 'qemu'] as const) {
       });
 
       it.runIf(kind === 'nspawn')('makes and removes machines for Terraform, under for_each', async () => {
-        const terraform = async (...words: string[]) => (await execa('terraform', words, { cwd: folder })).stdout;
+        const terraform = async (...words: string[]) =>
+          (await execa('terraform', words, { cwd: join(folder, 'stacks/test') })).stdout;
         const apply = async (names: string[]) => {
-          const stack = new TerraformStack(new App({ outdir: folder }), 'test');
+          const app = new App({ outdir: folder });
+          const stack = new TerraformStack(app, 'test');
           const each = TerraformIterator.fromList(names);
           const userData = `#!/bin/sh\necho "it's ${each.key}" > /root/said\n`;
           const { resource } = rig.server(stack, 'many', { name: each.key, zone: 'a', userData });
           resource.forEach = each;
           resource.lifecycle = { createBeforeDestroy: true };
-          const single = rig.server(stack, 'single', { name: 'single', zone: 'a', userData: '' });
+          const single = rig.server(stack, 'single', { name: `after-${names[0]}`, zone: 'a', userData: '' });
+          single.resource.lifecycle = { createBeforeDestroy: true };
           new TerraformOutput(stack, 'address', { value: single.address });
-          await writeFile(join(folder, 'main.tf.json'), Testing.synth(stack));
+          new LocalBackend(stack, { path: join(folder, 'state') });
+          app.synth();
           await terraform('init');
           await terraform('apply', '-auto-approve');
           return (await rig.list()).map(({ name }) => name).sort();
         };
-        expect(await apply(['a', 'b'])).toEqual(['a', 'b', 'single']);
+        expect(await apply(['a', 'b'])).toEqual(['a', 'after-a', 'b']);
         expect(await rig.list()).toContainEqual({
-          name: 'single',
+          id: expect.any(String),
+          name: 'after-a',
           address: await terraform('output', '-raw', 'address'),
         });
-        expect(await apply(['b', 'c'])).toEqual(['b', 'c', 'single']);
+        expect(await apply(['b', 'c'])).toEqual(['after-b', 'b', 'c']);
+        await rig.destroy('c');
+        expect(await apply(['b', 'c'])).toContain('c');
         await rig.booted('c');
         expect(await rig.run('c', 'cat /root/said')).toBe("it's c");
         await terraform('destroy', '-auto-approve');

@@ -1,15 +1,15 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
-import { type IncomingMessage, request } from 'node:http';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { build } from 'esbuild';
 import { execa } from 'execa';
 import { until } from '../engine/support/until.js';
 import { HAS_MACHINES } from '../machines/nspawn/support/has-machines.js';
+import { askingAt, type Listed } from './ask.js';
 import type { Kind, State } from './hypervisor.js';
 import { LEASES } from './network.js';
 import programs from './programs.json' with { type: 'json' };
@@ -33,6 +33,7 @@ interface Order {
 }
 
 const KEEPER = fileURLToPath(new URL('keeper.ts', import.meta.url));
+const PROVIDER = fileURLToPath(new URL('provider.ts', import.meta.url));
 const TSX = pathToFileURL(createRequire(import.meta.url).resolve('tsx')).href;
 const BOOT_MS = 900_000;
 
@@ -45,15 +46,16 @@ export async function startRig({ kind }: { readonly kind: Kind }) {
   const keeper = execa(process.execPath, ['--import', TSX, KEEPER, kind, folder], { detached: true });
   const [line] = await Promise.race([once(keeper.stdout, 'data'), keeper.then(() => ['the rig has ended'])]);
   const addresses = JSON.parse(String(line)) as Record<'network' | 'gateway' | 'operator', string>;
+  await build({
+    entryPoints: [PROVIDER],
+    outfile: join(folder, 'provider.cjs'),
+    bundle: true,
+    platform: 'node',
+    minify: true,
+  });
   let lastFree = LEASES.last;
 
-  async function ask(verb: string, headers: Record<string, string> = {}, body = ''): Promise<string> {
-    const asked = request({ socketPath: join(folder, 'api'), method: 'POST', path: `/${verb}`, headers, agent: false });
-    const [response] = (await once(asked.end(body), 'response')) as [IncomingMessage];
-    const answer = (await text(response)).slice(0, -1);
-    if (response.statusCode !== 200) throw new Error(answer);
-    return answer;
-  }
+  const ask = askingAt(folder);
 
   return {
     ...rigAt(folder),
@@ -67,7 +69,7 @@ export async function startRig({ kind }: { readonly kind: Kind }) {
     powerOn: async (name: string) => void (await ask('power-on', { name })),
     state: async (name: string) => (await ask('state', { name })) as State,
     console: (name: string) => ask('console', { name }),
-    list: async () => JSON.parse(await ask('list')) as { name: string; address: string }[],
+    list: async () => JSON.parse(await ask('list')) as Listed[],
     /** Runs a shell script as root, not through the network. @throws Error with its output when it fails */
     run: (name: string, script: string) => ask('run', { name }, script),
     /** Waits until cloud-init has finished in this boot. */

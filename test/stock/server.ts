@@ -1,6 +1,10 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Fn, TerraformResource } from 'cdktf';
+import { type ISynthesisSession, TerraformProvider, TerraformResource, TerraformStack } from 'cdktf';
 import type { Construct } from 'constructs';
+
+const SOURCE = 'example.com/somebody/rig';
+const VERSION = '1.0.0';
 
 /** Every text may be an expression of Terraform. */
 export interface ServerProps {
@@ -9,44 +13,43 @@ export interface ServerProps {
   readonly userData: string;
   /** @default 'debian-12' */
   readonly image?: string;
-  /** Plans every change as an update in place, as some providers do. The machine stays as it is. @default false */
+  /** Plans every change as an update in place, which wipes the disk, as some providers do. @default false */
   readonly inPlace?: boolean;
 }
 
-/** A machine of a rig as a resource of Terraform's built-in provider. */
+/** Puts the provider of the rig in `folder` where Terraform finds it when it runs in `module`. */
+export function offerProvider(folder: string, module: string): void {
+  const mirror = join(module, 'terraform.d/plugins', SOURCE, VERSION, `linux_${process.arch.replace('x64', 'amd64')}`);
+  const launcher = `#!/bin/sh\nRIG_FOLDER='${folder}' exec node '${folder}/provider.cjs' "$@"\n`;
+  mkdirSync(mirror, { recursive: true });
+  writeFileSync(join(mirror, `terraform-provider-rig_v${VERSION}`), launcher, { mode: 0o755 });
+}
+
+class RigProvider extends TerraformProvider {
+  constructor(stack: TerraformStack, folder: string) {
+    super(stack, 'rig', {
+      terraformResourceType: 'rig',
+      terraformProviderSource: SOURCE,
+      terraformGeneratorMetadata: { providerName: 'rig', providerVersionConstraint: VERSION },
+    });
+    const onSynthesize = ({ outdir, manifest }: ISynthesisSession) =>
+      offerProvider(folder, join(outdir, manifest.forStack(stack).workingDirectory));
+    Object.defineProperty(this, Symbol.for('cdktf/customSynthesis'), { value: { onSynthesize } });
+  }
+}
+
 class RigServer extends TerraformResource {
   constructor(
     scope: Construct,
     id: string,
-    private readonly folder: string,
     private readonly props: ServerProps,
   ) {
-    super(scope, id, { terraformResourceType: 'terraform_data' });
-  }
-
-  /** The file is named by the id, so Terraform does not know the address until the machine is made. */
-  get address(): string {
-    return Fn.file(`${join(this.folder, 'addresses')}/${this.getStringAttribute('id')}`);
+    super(scope, id, { terraformResourceType: 'rig_server' });
   }
 
   protected override synthesizeAttributes(): Record<string, unknown> {
-    const { name, zone, userData, image = 'debian-12', inPlace } = this.props;
-    const input = { name, zone, image, user_data: userData };
-    const self = (attribute: string) => `\${self.${attribute}}`;
-    const rig = join(this.folder, 'rig');
-    const create = {
-      command: `printf %s "$USER_DATA" | ${rig} create "$NAME" "$IMAGE" "$ID"`,
-      environment: {
-        NAME: self('input.name'),
-        IMAGE: self('input.image'),
-        USER_DATA: self('input.user_data'),
-        ID: self('id'),
-      },
-    };
-    const destroy = { when: 'destroy', command: `${rig} destroy ${self('id')}` };
-    // Among the attributes, CDKTF would drop it.
-    this.addOverride('provisioner', [{ 'local-exec': create }, { 'local-exec': destroy }]);
-    return { input, ...(inPlace ? {} : { triggers_replace: input }) };
+    const { name, zone, userData, image, inPlace } = this.props;
+    return { name, zone, image, user_data: userData, in_place: inPlace };
   }
 }
 
@@ -57,14 +60,12 @@ export function rigAt(folder: string) {
     command: join(folder, 'rig'),
     /** With a name after it, prints `running`, `off` or `gone`. It fails when the rig does not answer. */
     stateCommand: `${join(folder, 'rig')} state`,
+    /** Declares a `rig_server`, and its provider unless the stack has it. */
     server(scope: Construct, id: string, props: ServerProps): { resource: TerraformResource; address: string } {
-      const resource = new RigServer(scope, id, folder, props);
-      return {
-        resource,
-        get address() {
-          return resource.address;
-        },
-      };
+      const stack = TerraformStack.of(scope);
+      if (!stack.node.tryFindChild('rig')) new RigProvider(stack, folder);
+      const resource = new RigServer(scope, id, props);
+      return { resource, address: resource.getStringAttribute('address') };
     },
   };
 }

@@ -13,17 +13,13 @@ const DEBIAN = ['http://deb.debian.org/debian'];
 const SYSTEMS = {
   'debian-12': ['bookworm', '-', ...DEBIAN],
   'debian-13': ['trixie', '-', ...DEBIAN],
-  'ubuntu-24.04': [
-    'noble',
-    '-',
-    'deb [signed-by=/usr/share/keyrings/ubuntu-archive-keyring.gpg] http://archive.ubuntu.com/ubuntu noble main',
-  ],
+  'ubuntu-24.04': ['noble', '-', 'http://archive.ubuntu.com/ubuntu'],
 } as const;
 
 export type Image = keyof typeof SYSTEMS;
 export const IMAGES = Object.keys(SYSTEMS) as Image[];
 
-/** What the cloud images of all three have, without kernel and tools for people. None has nftables for sure. */
+/** What the cloud images of all three have, without kernel and tools for people. It has no nftables. */
 const PACKAGES = [
   ...['cloud-init', 'init', 'dbus', 'libpam-systemd', 'systemd-resolved', 'netplan.io', 'netbase', 'iproute2'],
   ...['openssh-server', 'sudo', 'ca-certificates', 'curl', 'procps', 'udev'],
@@ -47,9 +43,11 @@ export async function stockRoot(image: Image): Promise<string> {
   await mkdir(roots, { recursive: true });
   await removeAbandonedDrafts(roots);
   const draft = draftOf(root);
+  const keys = image === 'ubuntu-24.04' ? [`--keyring=${await ubuntuKeyring(draftOf(root))}`] : [];
   // With mounts of its own, so that a killed run leaves no /dev or /proc mounted in its draft.
   await execa('unshare', [
     ...['--mount', 'mmdebstrap', '--variant=minbase', '--format=directory', `--include=${PACKAGES.join(',')}`],
+    ...keys,
     ...HOOKS.map((hook) => `--customize-hook=${hook}`),
     ...SYSTEMS[image].map((word) => (word === '-' ? draft : word)),
   ]);
@@ -62,4 +60,17 @@ export async function stockRoot(image: Image): Promise<string> {
     await rm(draft, { recursive: true });
   });
   return root;
+}
+
+/** Ubuntu's keys as Debian 13 packages them: Debian 12 does not. Its draft goes with the next system that is made. */
+async function ubuntuKeyring(draft: string): Promise<string> {
+  await execa('mmdebstrap', [
+    '--variant=extract',
+    '--format=directory',
+    '--include=ubuntu-keyring',
+    'trixie',
+    draft,
+    ...DEBIAN,
+  ]);
+  return join(draft, 'usr/share/keyrings/ubuntu-archive-keyring.gpg');
 }
