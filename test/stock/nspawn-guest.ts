@@ -9,13 +9,17 @@ import { type Guest, type GuestOrder, writeSeed } from './guest.js';
 import { BRIDGE, macOf } from './network.js';
 import { stockRoot } from './systems.js';
 
-/** A server can mount an image. A container has no udev that would make the devices for that. */
-const LOOP_DEVICES = `[Unit]
+/**
+ * A server can mount an image, and a container has no udev that would make the devices for that. nspawn shows it this
+ * computer's links in /sys, by which cloud-init would configure its own.
+ */
+const DEVICES = `[Unit]
 DefaultDependencies=no
-Before=sysinit.target local-fs-pre.target
+Before=sysinit.target local-fs-pre.target cloud-init-local.service cloud-init-main.service systemd-networkd.service
 [Service]
 Type=oneshot
 ExecStart=sh -ec 'mknod /dev/loop-control c 10 237; for n in $$(seq 0 127); do mknod /dev/loop$$n b 7 $$n; done'
+ExecStart=sh -ec 'mount --mkdir -t sysfs -o ro sysfs /run/sys; for d in class devices; do mount --bind /run/sys/$$d /sys/$$d; done'
 `;
 
 /** A stock system in systemd-nspawn, in which systemd-nspawn can run again. */
@@ -74,9 +78,9 @@ async function makeRoot(order: GuestOrder): Promise<string> {
   await writeSeed(join(root, 'var/lib/cloud/seed/nocloud'), order);
   await writeFile(join(root, 'etc/cloud/cloud.cfg.d/90_hypervisor.cfg'), 'datasource_list: [NoCloud, None]\n');
   const units = join(root, 'etc/systemd/system');
-  await writeFile(join(units, 'loop-devices.service'), LOOP_DEVICES);
+  await writeFile(join(units, 'devices.service'), DEVICES);
   await mkdir(join(units, 'sysinit.target.wants'), { recursive: true });
-  await symlink('../loop-devices.service', join(units, 'sysinit.target.wants/loop-devices.service'));
+  await symlink('../devices.service', join(units, 'sysinit.target.wants/devices.service'));
   return root;
 }
 
