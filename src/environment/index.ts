@@ -46,6 +46,7 @@ export { moveStore, type StoreMoved } from './move-store.js';
 export { publishAuthorities } from './named-authority.js';
 export { namesCertificateDue, renewNamesCertificate } from './names-certificate.js';
 export { type Operation, operate } from './operate.js';
+export { operatorKey } from './operator-key.js';
 export { type EnvironmentPaths, environmentPaths } from './paths.js';
 export { bringKeyBack, type KeyOutcome, peerSealShares } from './peer-seal.js';
 export { mayOnlyPlan } from './planning/access.js';

@@ -13,6 +13,7 @@ import { isEnrolled, mayRun, type Node, writeConfiguration } from '../node.js';
 import { useProxy } from '../proxy.js';
 import { sealKeys } from '../seal/keys.js';
 import { sealToken } from '../seal/token.js';
+import { keepStorageCredentials } from '../snapshots/copies.js';
 import { signatureOf } from '../state.js';
 
 /**
@@ -32,6 +33,7 @@ export async function configure(node: Node, request: ConfigureRequest): Promise<
   if (request.seal_keys) sealKeys(node.home).write({ keys: request.seal_keys });
   keepCredentials(node, request);
   keepSealAuthority(node, request);
+  keepStorageCredentials(node.home, request);
   const isNewCertificate = keepNamesCertificate(node, request);
   node.memory.update({ configuration: request.configuration, kept: await keptOptions(node, request.configuration) });
   useProxy(node);
