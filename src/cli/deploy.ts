@@ -14,7 +14,7 @@ import {
 import { QuorateError, reasonOf } from '../schema/index.js';
 import { ask } from './confirm.js';
 import { type Applied, type ApplyView, applyPlan, outputsOf } from './deploy/apply.js';
-import { newCustodyOf, noteHolders } from './deploy/new-custody.js';
+import { isOnThisComputer, newCustodyOf, noteHolders } from './deploy/new-custody.js';
 import { type DeployResult, tell } from './deploy/result.js';
 import { EXIT, ending, printError, withExitCodes } from './exit.js';
 import { noteDeletedServers } from './generations.js';
@@ -99,7 +99,7 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
       name,
       review,
       result,
-      isLab: newCustodyOf(plan)?.type === 'lab',
+      isLab: newCustodyOf(plan)?.type === 'lab' && isOnThisComputer(plan),
       applied,
       outputs: applied?.outputs ?? outputsOf(plan),
     });

@@ -48,7 +48,7 @@ async function doorOf(
   const port = wanted ?? PORTS.api;
   if (isIP(name) !== 0 || (await addressesOf(name)).length > 0) return { host: name, port, by: 'balancer' };
   const address = (await site.balancer())?.address;
-  return address ? { host: address, port, servername: name, by: 'balancer' } : direct;
+  return address && address !== name ? { host: address, port, servername: name, by: 'balancer' } : direct;
 }
 
 /**

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { quorateCluster } from '../../schema/resources/index.js';
+import { quorateCluster, quorateOperator } from '../../schema/resources/index.js';
 import type { Shell } from '../shell.js';
 import type { StackPlan } from '../stack-plan.js';
 
@@ -16,6 +16,12 @@ const newCluster = z.object({
 export function newCustodyOf({ json }: Pick<StackPlan, 'json'>) {
   const changes = plan.safeParse(json).data?.resource_changes ?? [];
   return changes.map((change) => newCluster.safeParse(change).data?.change.after.custody).find(Boolean);
+}
+
+/** Whether the plan's machines run on this computer: others need the operator's key. */
+export function isOnThisComputer({ json }: Pick<StackPlan, 'json'>): boolean {
+  const operator = z.object({ type: z.literal(quorateOperator.type) });
+  return !plan.safeParse(json).data?.resource_changes.some((change) => operator.safeParse(change).success);
 }
 
 /** Lists the people who get the shares of a new cluster. The review for a terminal is too short to show them. */

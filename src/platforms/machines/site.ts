@@ -1,8 +1,15 @@
 import { dirname } from 'node:path';
 import { type AgentChannel, AgentClient, SshPool } from '../../channel/index.js';
-import type { Faults, MachineState, TargetState } from '../../cluster/index.js';
+import { type Faults, type MachineState, readSpec } from '../../cluster/index.js';
 import { waitUntil } from '../../process/index.js';
-import { AGENT_SOCKET, MACHINE_USERS, type ProviderSite, QuorateError, reasonOf } from '../../schema/index.js';
+import {
+  AGENT_SOCKET,
+  MACHINE_USERS,
+  type ProviderSite,
+  QuorateError,
+  reasonOf,
+  type StatusReport,
+} from '../../schema/index.js';
 import type { SiteOwner } from '../platform.js';
 import { type ListedMachine, type Machine, noMachine, type Site } from '../site.js';
 import { askProvider, isReady, stateIn } from './ask.js';
@@ -128,14 +135,16 @@ export class StockSite implements Site {
   }
 
   /** The balancer is not ours to ask: these are the answers that it gets. */
-  async targets(): Promise<ReadonlyMap<string, TargetState>> {
+  async targets(): Promise<ReadonlyMap<string, 'healthy' | 'unhealthy'>> {
     const all = await this.#records.machines();
     const target = async (one: SetUp) => [one.id, (await this.#probe(one, all)) ? 'healthy' : 'unhealthy'] as const;
     return new Map(await Promise.all(all.map(target)));
   }
 
-  async balancer(): Promise<null> {
-    return null;
+  async balancer(): Promise<StatusReport['load_balancer']> {
+    const address = (await readSpec(this.owner.store))?.balancer_address ?? null;
+    if (address === null) return null;
+    return { address, failing_open: false, targets: [...(await this.targets())].map(([id, state]) => ({ id, state })) };
   }
 
   /** A provider may give the address of a deleted server to the next one: an answer there is that of the newest. */
