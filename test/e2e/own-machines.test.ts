@@ -1,0 +1,72 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { HAS_QEMU } from '../qemu/virtual-machine.js';
+import { HAS_RIG } from '../stock/rig.js';
+import { EVERYTHING } from './support/everything.js';
+import { OwnMachines } from './support/own-machines.js';
+
+const KINDS = [
+  { kind: 'nspawn', runs: HAS_RIG, timeout: 900_000 },
+  { kind: 'qemu', runs: EVERYTHING && HAS_RIG && HAS_QEMU, timeout: 3_600_000 },
+] as const;
+
+for (const { kind, runs, timeout } of KINDS) {
+  describe.runIf(runs)(`a cluster on stock ${kind} machines of another provider`, { timeout }, () => {
+    let own: OwnMachines;
+    let nodes: string[];
+    beforeAll(async () => {
+      own = await OwnMachines.start(kind);
+    }, timeout);
+    afterAll(() => own.end(), timeout);
+
+    test('is founded by cdktf deploy, and a second deploy has nothing to do', async () => {
+      await own.lab.deploy();
+      nodes = await own.whole();
+      expect(await own.deploy()).toMatch(/no changes/i);
+    });
+
+    test('has no login, no word and no cloud-init left on a machine, and a packet filter', async () => {
+      const state = readFileSync(join(own.lab.store, 'terraform.tfstate'), 'utf8');
+      const words = [...new Set([...state.matchAll(/content\\":\\"([0-9a-f]{64})/g)].map(([, word]) => word))];
+      expect(words).toHaveLength(3);
+      const look = `getent passwd quorate-set-up || echo no login
+        grep -rlF ${words.map((word) => `-e ${word}`).join(' ')} /etc /root /home /var/lib/cloud /var/log /run 2>/dev/null || echo no word
+        ls /etc/cloud/cloud-init.disabled /etc/sudoers.d/*cloud* 2>/dev/null
+        nft list chain inet quorate input | grep -o 'policy drop'`;
+      expect((await own.rig.run(own.nameOf(nodes[0]), look)).trim().split('\n')).toEqual([
+        'no login',
+        'no word',
+        '/etc/cloud/cloud-init.disabled',
+        'policy drop',
+      ]);
+    });
+
+    test('replaces the leader when it has lost its power, and loses no write', async () => {
+      const { leader } = await own.lab.status();
+      await own.whileCounting(async () => {
+        await own.rig.cutPower(own.nameOf(leader));
+        expect(await own.deploy()).toContain(`${leader} is stopped`);
+      });
+      const after = await own.whole();
+      expect(nodes.filter((id) => !after.includes(id))).toEqual([leader]);
+      nodes = after;
+    });
+
+    test('would replace servers that their provider changes in place', async () => {
+      const text = await own.quorate(['diff'], { LABEL: '-larger' }, 2);
+      expect(text.match(/(?:replace|update) rig_server/g), text).toEqual(Array(3).fill('replace rig_server'));
+    });
+
+    test('is upgraded blue/green, and loses no write', async () => {
+      await own.whileCounting(() => own.deploy({ ENGINE: 'openbao@2.7.2' }));
+      expect((await own.whole()).filter((id) => nodes.includes(id))).toEqual([]);
+      expect((await own.lab.status()).nodes.map(({ version }) => version)).toEqual(['2.7.2', '2.7.2', '2.7.2']);
+    });
+
+    test('is destroyed with all of its servers', async () => {
+      await own.quorate(['destroy', '--auto-approve'], { ENGINE: 'openbao@2.7.2' });
+      expect(await own.rig.list()).toEqual([]);
+    });
+  });
+}
