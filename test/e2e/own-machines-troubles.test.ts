@@ -37,7 +37,7 @@ describe.runIf(EVERYTHING && HAS_RIG)('troubles on the machines of another provi
     const { text } = await own.lab.quorate(['diff', own.lab.environment], { variables: SILENT });
     expect(text).toContain(`${node} does not answer`);
     expect(text).not.toContain('rig_server');
-    await own.quorate(['remove', node, '--lost', '--yes']);
+    await own.quorate(['remove', node, '--lost']);
     await own.deploy(SILENT);
     expect(await left()).toEqual([node]);
   });
@@ -53,7 +53,7 @@ describe.runIf(EVERYTHING && HAS_RIG)('troubles on the machines of another provi
     const node = await follower();
     await own.rig.destroy(own.nameOf(node));
     await expect(own.lab.deploy(SILENT)).rejects.toThrow('QRT-SERVER-TWIN');
-    await own.quorate(['remove', node, '--lost', '--yes']);
+    await own.quorate(['remove', node, '--lost']);
     await own.lab.deploy(VAULT);
     expect(await left()).toEqual([node]);
   });
