@@ -8,7 +8,7 @@ export function openstack(stack: TerraformStack) {
   new Provider(stack, 'terraform-provider-openstack/openstack', '~> 3.4');
   const group = new Resource(stack, 'openstack_networking_secgroup_v2', 'group', { name: 'vault' });
   // The machines' own packet filter narrows this to members, operators and clients.
-  for (const [id, [from, to]] of Object.entries({ ssh: [22, 22], vault: [8200, 8209] })) {
+  for (const [id, [from, to]] of Object.entries({ ssh: [22, 22], cluster: [8200, 8206] })) {
     new Resource(stack, 'openstack_networking_secgroup_rule_v2', id, {
       security_group_id: group.getStringAttribute('id'),
       direction: 'ingress',

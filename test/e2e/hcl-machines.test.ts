@@ -5,6 +5,7 @@ import { generateKey } from 'openpgp';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { HAS_RIG, type Rig, startRig } from '../stock/rig.js';
 import { offerProvider } from '../stock/server.js';
+import { IMAGES, stockRoot } from '../stock/systems.js';
 import { EVERYTHING } from './support/everything.js';
 import { Lab } from './support/lab.js';
 
@@ -38,6 +39,7 @@ locals {
   entry         = { address = "${entry}", virtual = ${isVirtual} }
   members       = ["${network}"]
   state_command = "${rig?.stateCommand ?? 'ask'} $QUORATE_MACHINE_NAME | sed s/off/stopped/"
+  images        = { a = "debian-12", b = "debian-13", c = "ubuntu-24.04" }
   server        = { label = var.label }
   resources     = ["${type}.vm"]
   servers = {
@@ -50,7 +52,7 @@ locals {
 }
 resource "${type}" "vm" {
   for_each = local.zones
-  ${rig ? `${given}\nin_place = true` : `input = {${given}\n}`}
+  ${rig ? `${given}\nimage = local.images[each.key]\nin_place = true` : `input = {${given}\n}`}
   ${/lifecycle \{.*?\}/s.exec(readFileSync(join(EXAMPLES, 'hetzner/servers.tf'), 'utf8'))}
 }
 `;
@@ -106,6 +108,12 @@ async function project(place: Place, edit = (main: string) => main) {
   return { lab, example, terraform };
 }
 
+/** What the systems of a rig's machines have complained of. */
+async function warningsOf(rig: Rig): Promise<string> {
+  const look = 'systemctl --failed; journalctl --priority=warning --lines=20; journalctl --unit="quorate*" --lines=20';
+  return (await Promise.all((await rig.list()).map(({ name }) => rig.run(name, look)))).join('\n');
+}
+
 interface Change {
   readonly type: string;
   readonly change: { readonly after: Record<string, unknown> };
@@ -144,9 +152,10 @@ describe("the module for another provider's servers", () => {
   });
 
   test.runIf(EVERYTHING && HAS_RIG)(
-    'founds a cluster, replaces its servers, and destroys it',
+    'founds a cluster on all three systems, replaces its servers, and destroys it',
     { timeout: 1_800_000 },
     async () => {
+      for (const image of IMAGES) await stockRoot(image);
       const rig = await startRig({ kind: 'nspawn' });
       onTestFinished(() => rig.stop());
       const place = { entry: rig.freeAddress(), isVirtual: true, network: rig.network, rig };
@@ -155,7 +164,10 @@ describe("the module for another provider's servers", () => {
         main.replace(/custody = \{.*?\n {2}\}/s, trial),
       );
       const applied = async (label: string) => {
-        await terraform(example, 'apply', '-auto-approve', `-var=label=${label}`);
+        const { exitCode, text } = await lab.run('terraform', ['apply', '-auto-approve', `-var=label=${label}`], {
+          cwd: example,
+        });
+        expect(exitCode, `${text.slice(-6_000)}\n${await warningsOf(rig)}`).toBe(0);
         const status = async () =>
           JSON.parse((await lab.quorate(['status', lab.environment, '--json'], { cwd: example })).stdout);
         await expect.poll(status, { timeout: 120_000, interval: 1_000 }).toMatchObject({ healthy: true, voters: 3 });
