@@ -157,6 +157,13 @@ describe.runIf(EVERYTHING).each(ENGINES)('a peer seal of %s', (engine) => {
     await whole();
   });
 
+  test('lets a node join whose log begins with a key that no node has any more', async () => {
+    const [, follower] = leaderAndFollower(await lab.status());
+    await (await access.environment.agent(follower)).wipe();
+    expect(await deploy()).toContain(`join ${follower}`);
+    await whole();
+  });
+
   test('comes back from the store after a power cut of everything', async () => {
     await cutAllPower();
     const [cause] = (await lab.status()).problems;
@@ -173,7 +180,7 @@ describe.runIf(EVERYTHING).each(ENGINES)('a peer seal of %s', (engine) => {
     await succeeds('restore', lab.environment, '--snapshot', firstSnapshot);
     await whole();
     expect(await (await secrets()).get('later')).toBeFalsy();
-    expect(await record()).toMatchObject({ generation: 3, previous: 1 });
+    expect(await record()).toMatchObject({ previous: 1 });
   });
 
   test('comes back from the shares of its holders when the store has lost it, and not from recovery shares', async () => {

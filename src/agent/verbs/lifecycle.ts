@@ -63,7 +63,8 @@ export async function open(node: Node): Promise<void> {
       // One unauthenticated GET of `sys/leader`, even a refused one, makes a joiner echo at once instead of seconds
       // later.
       await engine.leader().catch(() => undefined);
-      return (await engine.sealStatus()).n > 0 ? (await engine.health()).code : undefined;
+      const { n, sealed } = await engine.sealStatus();
+      return n > 0 && !(sealed && mayLackOldKey(node)) ? (await engine.health()).code : undefined;
     },
     { deadlineMs: FIRST_LOG_DEADLINE_MS },
   );
@@ -74,6 +75,15 @@ export async function open(node: Node): Promise<void> {
   // A leader whose listener is still closed was initialized a moment ago: no other node is there to take leadership.
   await (founds ? node.supervisor.restartAtOnce() : node.supervisor.restart());
   await awaitAnswer(node);
+}
+
+/**
+ * A joiner replays the log from its beginning, when the storage had a key of the peer seal that nodes no longer get.
+ * Restarted then, it would stay sealed and get no more log. It unseals itself once it has come to one of its keys.
+ */
+function mayLackOldKey({ memory, peerKeys }: Node): boolean {
+  const { held } = peerKeys;
+  return memory.get().configuration?.seal.type === 'peers' && held !== null && held.state.generation > held.keys.length;
 }
 
 /** Stops the engine, changes how it starts, and starts it again unless it is to stay stopped. Can be repeated. */

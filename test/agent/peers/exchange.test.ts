@@ -10,7 +10,7 @@ import { RamfsMemory } from '../../../src/agent/peers/key-memory.js';
 import { peerServer } from '../../../src/agent/peers/peer-server.js';
 import { takeKeys } from '../../../src/agent/peers/take-keys.js';
 import { configure, enrol } from '../../../src/agent/verbs/configure.js';
-import { restart } from '../../../src/agent/verbs/lifecycle.js';
+import { restart, open } from '../../../src/agent/verbs/lifecycle.js';
 import { keysOf } from '../../../src/cluster/index.js';
 import { bundle, FileSigner, MasterKey, WorkingStore } from '../../../src/custody/index.js';
 import { PORTS } from '../../../src/schema/index.js';
@@ -142,6 +142,15 @@ describe('a node with a peer seal', () => {
     await expect(restart(a)).rejects.toMatchObject({ code: 'QRT-SEAL-KEY-ALONE' });
     await takeKeys(a, keysFor([a], 3));
     await expect(restart(a)).resolves.toBeUndefined();
+  });
+
+  test('is not restarted after a join before it has come to a key that it has', async () => {
+    const { node, calls } = await nodeOf(await authority(), 'a');
+    await takeKeys(node, keysFor([node], 3));
+    const sealStatus = async () => ({ n: 5, sealed: calls.push('asked') < 4 });
+    Object.assign(node.engine, { get: () => ({ ...UNSEALED, sealStatus, leader: async () => ({}) }) });
+    await open(node);
+    expect(calls).toEqual(['start', 'asked', 'asked', 'asked', 'restart']);
   });
 
   test('takes no key into a folder that is no ramfs', () => {
