@@ -37,7 +37,9 @@ function stackOf(rig: Rig, environment: string, { entry, generation = 'one', pro
 
 /** A project whose cluster runs on the stock machines of a rig, and a way to change its stack. */
 export function labOn(rig: Rig, stack: Stack): { readonly lab: Lab; change(next: Stack): void } {
-  const lab = Lab.create({ label: 'entry', main: (environment) => stackOf(rig, environment, stack) });
+  // The store is a folder, as on somebody's own computer.
+  const variables = { CI: '' };
+  const lab = Lab.create({ label: 'entry', variables, main: (environment) => stackOf(rig, environment, stack) });
   const file = path.join(lab.folder, 'stacks', 'main.ts');
   return { lab, change: (next) => writeFileSync(file, stackOf(rig, lab.environment, next)) };
 }
