@@ -110,8 +110,8 @@ function tolerance({ failure_tolerance, desired, voters, environment }: Facts): 
   ];
 }
 
-function balancer({ load_balancer, balancer_address, virtual_ip, environment }: Facts): Problem[] {
-  if (balancer_address !== null && !load_balancer && !virtual_ip) {
+function balancer({ load_balancer, balancer_address, environment }: Facts): Problem[] {
+  if (balancer_address !== null && !load_balancer) {
     return [
       {
         code: 'QRT-BALANCER-DOWN',
