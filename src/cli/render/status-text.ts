@@ -65,7 +65,7 @@ function nodes(report: StatusReport, paint: Paint): string[] {
 
 function balancer(report: StatusReport, paint: Paint): string[] {
   const { load_balancer } = report;
-  if (!load_balancer) return [];
+  if (!load_balancer || report.virtual_ip) return [];
   const { address, port = PORTS.api, failing_open, targets } = load_balancer;
   const colours = { healthy: 'green', unhealthy: 'red', draining: 'yellow' } as const;
   const shown = targets.map(({ id, state }) => `${id} ${paint(colours[state], state)}`).join(', ');

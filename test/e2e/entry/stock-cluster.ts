@@ -29,7 +29,9 @@ function stackOf(rig: Rig, environment: string, { entry, generation = 'one', pro
     clients: ['${rig.operator}/32'],
     stateCommand: '${rig.stateCommand} "$QUORATE_MACHINE_NAME" | sed s/off/stopped/',
   })`;
-  const all = { engine: engineOf('openbao'), seal: 'Seal.static()', custody: 'Custody.lab()', ...props };
+  // A load balancer of the test listens on the operator's address.
+  const names = `['${rig.operator}']`;
+  const all = { engine: engineOf('openbao'), seal: 'Seal.static()', custody: 'Custody.lab()', names, ...props };
   return mainOf([{ environment }], all)
     .replace('Platform.local()', () => platform)
     .replace('import { Custody', `import { rigAt } from '${SERVER}';\nimport { Certificate, Entry, Custody`);

@@ -10,9 +10,11 @@ import { CountingClient, whileCounting } from '../support/counting-client.js';
 import { EVERYTHING } from '../support/everything.js';
 import type { Lab } from '../support/lab.js';
 import { LabAccess } from '../support/lab-access.js';
+import { startHaproxy, startStorages } from './neighbours.js';
 import { labOn, longestGap, type Stack } from './stock-cluster.js';
 
 const NAME = 'vault.example.com';
+const CREDENTIALS = '/var/lib/quorate/config/storage-credentials';
 const DEPLOY = { timeout: 1_200_000 };
 
 describe.runIf(EVERYTHING && HAS_RIG)('a cluster behind a virtual IP address', () => {
@@ -87,6 +89,19 @@ describe.runIf(EVERYTHING && HAS_RIG)('a cluster behind a virtual IP address', (
     expect(await holders()).toEqual([heir]);
   });
 
+  test('goes from old machines to new ones, as the HAProxy of the guide does', DEPLOY, async () => {
+    await startHaproxy(rig);
+    const old = (await rig.list()).map(({ name }) => name);
+    change({ generation: 'two' });
+    const client = await until('HAProxy serves', () =>
+      CountingClient.start(access, rig.operator, 200).catch((error: unknown) => ({ not: error })),
+    );
+    await whileCounting(client, () => counted('blue/green', () => lab.deploy()));
+    await healthy();
+    expect(old).not.toContain(await holder());
+    expect(await rig.list()).toHaveLength(3);
+  });
+
   test('moves when the engine of the holder ends, or its keepalived is killed', async () => {
     const first = await holder();
     await counted('engine stopped', () => rig.run(first, 'systemctl stop quorate-engine').then(() => holder(first)));
@@ -121,19 +136,29 @@ describe.runIf(EVERYTHING && HAS_RIG)('a cluster behind a virtual IP address', (
     await healthy();
   });
 
-  test('leaves each node before its engine restarts', DEPLOY, async () => {
-    change({ props: { ui: 'true' } });
-    await counted('restart of all engines', () => lab.deploy());
-    await healthy();
+  test('has machines that get the credentials for each storage of snapshots, without a restart', DEPLOY, async () => {
+    const [name, engine] = [await holder(), 'cat /run/quorate/engine.pid'];
+    const before = await rig.run(name, engine);
+    for (const { credentials: input, place } of await startStorages(rig)) {
+      await lab.quorate(['keys', 'credentials', lab.environment, '--id', place.credentialsId], { input });
+      change({ generation: 'two', props: { snapshots: `Snapshots.every('10s').copyTo(${JSON.stringify(place)})` } });
+      await lab.deploy();
+      await until('a copy can be fetched', async () => {
+        const { exitCode, text } = await lab.quorate(['snapshot', 'fetch', lab.environment, 'latest']);
+        return exitCode === 0 || { not: [text, (await lab.status()).problems] };
+      });
+      expect(await rig.run(name, `stat -c '%a %U' ${CREDENTIALS}`)).toContain('600 quorate-agent');
+    }
+    expect(await rig.run(name, engine)).toBe(before);
+    change({ generation: 'two' });
+    await lab.deploy();
+    expect(await rig.run(name, `test -e ${CREDENTIALS} || echo deleted`)).toContain('deleted');
   });
 
-  test('goes from old machines to new ones', DEPLOY, async () => {
-    const old = (await rig.list()).map(({ name }) => name);
-    change({ generation: 'two' });
-    await counted('blue/green', () => lab.deploy());
+  test('leaves each node before its engine restarts', DEPLOY, async () => {
+    change({ generation: 'two', props: { ui: 'true' } });
+    await counted('restart of all engines', () => lab.deploy());
     await healthy();
-    expect(old).not.toContain(await holder());
-    expect(await rig.list()).toHaveLength(3);
   });
 
   test('serves the port and the certificate of the stack', DEPLOY, async () => {
