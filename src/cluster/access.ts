@@ -25,6 +25,8 @@ export interface MachineView {
    * @default false: it keeps them in the environment's folder
    */
   readonly ownDisk?: boolean;
+  /** The server that it runs in. @default none that it shares with another machine */
+  readonly host?: string;
 }
 
 /** What the cluster needs from its platform. The interface is small, so that clouds and tests can implement it. */

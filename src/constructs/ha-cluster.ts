@@ -130,6 +130,7 @@ export class HaCluster extends Construct {
       ...(props.standbyOf !== undefined && { standbyOf: standbyOf(props.standbyOf, environment) }),
       allowUnknownVersionPair: props.allowUnknownVersionPair ?? false,
       members: {},
+      ...(placement.hosts && { hosts: placement.hosts }),
       deletionProtection: !rehearsal && (props.deletionProtection ?? true),
       dependsOn: placement.dependsOn,
     });
@@ -142,12 +143,18 @@ export class HaCluster extends Construct {
 function imageOf(
   assets: string,
   { engine: { file, release }, image }: HaClusterProps,
-  { imageForm: form, baseImageId, imageRecipe: recipe, architecture = USUAL_ARCHITECTURE }: Platform,
+  {
+    imageForm: form,
+    baseImageId,
+    imageRecipe: recipe,
+    imagePackages: packages = [],
+    architecture = USUAL_ARCHITECTURE,
+  }: Platform,
   lab: boolean,
 ): ImageProps {
   const sha256 = file?.sha256 ?? null;
   const { base, provision, plugins, signers } = imageOptions(image ?? {}, form);
-  const custom = { base, recipe, provision, plugins };
+  const custom = { base, recipe, packages, provision, plugins };
   const digest = imageDigestOf(readImageInputs(assets, form, { ...release, sha256, architecture }, custom));
   const policy = file ? 'file' : lab ? 'lab' : 'vendor';
   return {
@@ -157,6 +164,7 @@ function imageOf(
     ...(architecture !== USUAL_ARCHITECTURE && { architecture }),
     ...(base && { base }),
     ...(baseImageId !== undefined && { baseImageId }),
+    ...(packages.length > 0 && { packages }),
     ...(provision.length > 0 && { provision }),
     ...(plugins.length > 0 && { plugins }),
     ...(signers.length > 0 && { signers }),

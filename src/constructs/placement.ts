@@ -16,7 +16,7 @@ type ClusterProps = ConstructorParameters<typeof QuorateCluster>[2];
  */
 export type ImageProps = Pick<
   ConstructorParameters<typeof QuorateImage>[2],
-  'form' | 'engine' | 'architecture' | 'base' | 'baseImageId' | 'provision' | 'plugins' | 'signers'
+  'form' | 'engine' | 'architecture' | 'base' | 'baseImageId' | 'packages' | 'provision' | 'plugins' | 'signers'
 > & { readonly digest: string };
 
 /**
@@ -61,6 +61,8 @@ export interface Placement {
   readonly storage: SnapshotStorage | null;
   /** Where audit logs go unless the stack sets `audit`; undefined for nowhere. */
   readonly audit?: Audit | undefined;
+  /** The server of each slot, where nodes run in servers that exist. */
+  readonly hosts?: ClusterProps['hosts'];
   /** Resources that have to exist before the cluster can be set up. */
   readonly dependsOn: TerraformResource[];
 }
@@ -87,6 +89,11 @@ export interface Platform {
    * @internal
    */
   readonly imageRecipe?: string | undefined;
+  /**
+   * Debian packages that its machines need beside those of every machine.
+   * @internal
+   */
+  readonly imagePackages?: readonly string[];
   /** Returns the given custody, or the platform's default. @throws Error when the platform does not accept it. */
   custodyOf(asked: Custody | undefined): Custody;
   /** @internal */

@@ -1,4 +1,6 @@
 import { AwsPlatform, type AwsPlatformProps } from './aws/index.js';
+import { HostsPlatform } from './hosts/platform.js';
+import type { HostProps, HostsPlatformProps } from './hosts/props.js';
 import { LocalPlatform, type LocalPlatformProps } from './local/platform.js';
 import type * as placement from './placement.js';
 
@@ -17,4 +19,15 @@ export const Platform = {
   local: (props: LocalPlatformProps = {}): LocalPlatform => new LocalPlatform(props),
   /** Amazon Web Services: EC2 instances in one region, spread over its availability zones. */
   aws: (props: AwsPlatformProps): AwsPlatform => new AwsPlatform(props),
+  /**
+   * Servers that exist already, one for each node, reached by SSH. Nothing is installed on them.
+   *
+   * @throws Error when a property is wrong, or an address is named twice
+   * @example
+   * Platform.hosts(
+   *   [1, 2, 3].map((n) => ({ address: `10.0.0.1${n}`, nodeAddresses: [`10.0.0.2${n}`, `10.0.0.3${n}`] })),
+   *   { entry: Entry.at('vault.example.com') },
+   * );
+   */
+  hosts: (hosts: readonly HostProps[], props: HostsPlatformProps): HostsPlatform => new HostsPlatform(hosts, props),
 } as const;

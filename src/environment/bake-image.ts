@@ -25,15 +25,15 @@ export interface ImageWork {
 /** The attributes of an image that determine its digest. */
 type Contents = Pick<
   DeclaredImage,
-  'form' | 'engine' | 'architecture' | 'base' | 'base_image_id' | 'provision' | 'plugins'
+  'form' | 'engine' | 'architecture' | 'base' | 'base_image_id' | 'packages' | 'provision' | 'plugins'
 >;
 
 /** The inputs of a declared image, with those of the assets in this folder. */
 export async function imageInputsOf(declared: Contents, assets: string): Promise<ImageInputs> {
-  const { form, engine, base, base_image_id, provision, plugins } = declared;
+  const { form, engine, base, base_image_id, packages, provision, plugins } = declared;
   const architecture = declared.architecture ?? USUAL_ARCHITECTURE;
   const recipe = (await imagesOf(form)).recipe(base_image_id, architecture);
-  return readImageInputs(assets, form, { ...engine, architecture }, { base, recipe, provision, plugins });
+  return readImageInputs(assets, form, { ...engine, architecture }, { base, recipe, packages, provision, plugins });
 }
 
 /**

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import {
   type ClusterAccess,
   type ClusterSpec,
+  type Convergence,
   converge,
   deletePause,
   deleteSpec,
@@ -81,12 +82,17 @@ export async function withCluster<T>(
   }
 }
 
-/** Converges the cluster to what the stack declares, under the environment's lock. */
+/**
+ * Converges the cluster to what the stack declares, under the environment's lock.
+ *
+ * @param until ends the convergence early; see {@link Convergence.until}
+ */
 export async function convergeCluster(
   environment: Environment,
   spec: ClusterSpec,
   signal: AbortSignal,
   progress: (line: string) => void,
+  until?: Convergence['until'],
 ): Promise<Look> {
   await environment.working.check();
   const wanted = runtimeConfigurationOf(spec);
@@ -103,7 +109,7 @@ export async function convergeCluster(
     const { lock, journal } = operation;
     return await withCluster(environment, spec.name, async (access) => {
       const converged = await measured({ environment, access, spec, operation, progress }, (follow) =>
-        converge({ access, spec, lock, journal, signal: operation.signal, progress, follow }),
+        converge({ access, spec, lock, journal, signal: operation.signal, progress, follow, until }),
       );
       await shareNamesCertificate({ access, spec }, converged);
       return converged;

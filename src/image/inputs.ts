@@ -49,6 +49,8 @@ export interface Customization {
    * @default that of the Debian which this computer installs from packages
    */
   readonly recipe?: string | undefined;
+  /** Debian packages beside those of every machine. @default none */
+  readonly packages?: readonly string[] | null;
   readonly provision: readonly ProvisioningStep[];
   /** @default none */
   readonly plugins?: readonly ImagePlugin[] | null;
@@ -98,7 +100,7 @@ export function agentOfInputs({ agent }: Pick<ImageInputs, 'agent'>): { file: st
 
 function machineInputs(
   architecture: Architecture,
-  { base, recipe = baseRecipe(architecture), provision }: Customization,
+  { base, packages, recipe = baseRecipe(architecture, packages ?? []), provision }: Customization,
 ): ImageInputs['machine'] {
   return {
     base: base ? `sha256:${base.sha256}` : recipe,

@@ -15,9 +15,12 @@ export {
 export type { MachineDriver, MachineState } from './driver.js';
 export { endLeftFence, type Fence, openFence } from './fence/fence.js';
 export { ENDED, type Endpoint, type FenceProof } from './fence/order.js';
+export { HostedMachine } from './hosted/machine.js';
+export { assertHostFit, lackedByHost } from './hosted/requirements.js';
+export { HostShell } from './hosted/shell.js';
 export { LocalDriver } from './local-driver.js';
 export { balancerAddress } from './loopback.js';
-export type { MachineRecord, MachineSpec } from './machine-record.js';
+export { type MachineRecord, type MachineSpec, newMachineId } from './machine-record.js';
 export { nspawnBuilders } from './nspawn/builders.js';
 export { assertMachinesPossible, lackedForMachines } from './nspawn/requirements.js';
 export { ProcessDriver } from './process-driver/process-driver.js';

@@ -2,11 +2,12 @@ import * as z from 'zod';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../operation/index.js';
 import type { ImageForm } from '../schema/index.js';
 import { aws } from './aws/platform.js';
+import { hosts } from './hosts/platform.js';
 import { local } from './local/platform.js';
 import type { Account, Images, Place, Platform } from './platform.js';
 
 /** All platforms. Only this file chooses between them. */
-export const PLATFORMS: readonly Platform[] = [local, aws];
+export const PLATFORMS: readonly Platform[] = [local, aws, hosts];
 
 const KEY = 'site';
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from '../operation/index.js';
-import { imageDigest, machineId } from '../schema/index.js';
+import { host, imageDigest, machineId } from '../schema/index.js';
 
 const FOLDER = 'machines/';
 
@@ -21,6 +21,10 @@ const pin = z.object({
   claimed: z.boolean(),
   /** Whether it is not a member any more, and may be destroyed. */
   released: z.boolean(),
+  /** Only for a machine in a server that exists: that server. */
+  host: host.optional(),
+  /** Only for such a machine. `waiting`: an older one still has its address. `wiped`: its host has nothing of it. */
+  phase: z.enum(['waiting', 'started', 'wiped']).optional(),
 });
 export type Pin = z.infer<typeof pin>;
 
@@ -48,7 +52,7 @@ export class Pins {
     }
   }
 
-  async change(id: string, change: Partial<Pick<Pin, 'claimed' | 'released'>>): Promise<void> {
+  async change(id: string, change: Partial<Pick<Pin, 'claimed' | 'released' | 'host' | 'phase'>>): Promise<void> {
     const known = await this.get(id);
     if (known) await this.store.put(keyOf(id), encodeJson({ ...known, ...change }));
   }

@@ -2,10 +2,16 @@ import type { Duplex } from 'node:stream';
 import type { AgentChannel } from '../channel/index.js';
 import type { Faults, MachineState, TargetState } from '../cluster/index.js';
 import type { MachineRecord } from '../machines/index.js';
-import { QuorateError, type StatusReport } from '../schema/index.js';
+import { type Architecture, type Host, QuorateError, type StatusReport } from '../schema/index.js';
 
 /** A machine of an environment, on any site. */
-export type Machine = Pick<MachineRecord, 'id' | 'role' | 'slot' | 'zone' | 'image' | 'address' | 'claimed'>;
+export interface Machine
+  extends Pick<MachineRecord, 'id' | 'role' | 'slot' | 'zone' | 'image' | 'address' | 'claimed'> {
+  /** The server that it runs in, if other machines of the cluster may run there too. */
+  readonly host?: string;
+  /** Whether it has never run, because the member that it replaces still has its address. @default false */
+  readonly waits?: boolean;
+}
 
 /** A machine in the list of all machines. */
 export interface ListedMachine extends Machine {
@@ -44,6 +50,39 @@ export interface Site {
   /** Connects to the engine on this address; null if it can only be reached directly over the network. */
   readonly dialEngine: ((address: string) => Promise<Duplex>) | null;
   readonly faults: Faults;
+  /** Only where Quorate itself makes machines in servers that exist. */
+  readonly hosting?: Hosting;
+}
+
+/** A machine that is to be made in a server. */
+export interface HostedOrder extends Pick<Machine, 'slot' | 'zone' | 'image' | 'address'> {
+  readonly host: Host;
+  /** Whether it is not started, because another machine still has its address. */
+  readonly waits: boolean;
+  readonly gateway: string | null;
+  readonly architecture: Architecture;
+  /** Folder of its image on this computer. */
+  readonly imagePath: string;
+  /** The parts of its identity that all machines share. */
+  readonly seed: object;
+  readonly signal: AbortSignal;
+  readonly progress: (line: string) => void;
+}
+
+/** Makes machines in servers that exist, and removes them. */
+export interface Hosting {
+  /** Makes a machine and returns its id. Unless it waits, its agent answers by then. A failure leaves nothing. */
+  create(order: HostedOrder): Promise<string>;
+  /** Starts a machine that is off or waits, and waits for its agent. */
+  start(id: string, signal?: AbortSignal): Promise<void>;
+  /** The machines that have an address, or wait for one. */
+  holders(): Promise<readonly Pick<Machine, 'id' | 'slot' | 'address'>[]>;
+  /** Records another login to the machine's server. */
+  logIn(id: string, host: Host): Promise<void>;
+  /** Deletes all that its server has of a machine. The caller has to know that this is safe. */
+  wipe(id: string): Promise<void>;
+  /** Wipes the machines that were released. Returns those whose server is not there, which the next call tries again. */
+  tidy(signal: AbortSignal): Promise<readonly { readonly id: string; readonly reason: string }[]>;
 }
 
 export function noMachine(environment: string, machineId: string): QuorateError {

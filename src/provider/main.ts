@@ -4,6 +4,7 @@ import { defineProvider } from './framework/index.js';
 import { serveProvider } from './protocol/index.js';
 import { attachment } from './resources/attachment.js';
 import { cluster } from './resources/cluster.js';
+import { hostedMachine } from './resources/hosted-machine.js';
 import { image } from './resources/image.js';
 import { loadBalancer } from './resources/load-balancer.js';
 import { machine } from './resources/machine.js';
@@ -19,6 +20,6 @@ void serveProvider(
     attributes: providerAttributes,
     configure: async ({ project_dir }) => Deployment.from(project_dir),
     heard: (deployment, what, refusal) => deployment.heard(what, refusal),
-    resources: [preflight, image, machine, operator, seal, member, loadBalancer, attachment, cluster],
+    resources: [preflight, image, machine, hostedMachine, operator, seal, member, loadBalancer, attachment, cluster],
   }),
 );

@@ -17,6 +17,7 @@ import type { quorateCluster, StateOf } from '../schema/resources/index.js';
 import { isOnlyDrift } from './convergence.js';
 import type { Deployment } from './deployment.js';
 import type { PlanWork } from './framework/index.js';
+import { hostsWarning, planInTurn } from './hosts-plan.js';
 import { isQuorumLost, type Voters } from './outage.js';
 import { isUnknown, isWhollyKnown } from './protocol/index.js';
 
@@ -62,10 +63,15 @@ export function planMembership(
   const capabilities = request && engineCapabilities(prior?.engine ?? request.settings.engine);
   const problem = request && capabilities && problemAtPlanTime(before, request.members, request.settings, capabilities);
   if (problem) tell(work, { ...problem, cure: problem.cure.replaceAll(/\bENV\b/g, prior?.environment ?? 'ENV') });
+  const hosts = hostsOf(config);
+  const inTurn =
+    hosts && prior && request && planInTurn({ hosts, members: prior.members, before, wanted: request.members });
   const steps =
     request && capabilities
-      ? planAtPlanTime(before, request.members, request.settings, capabilities, holders)
+      ? (inTurn ?? planAtPlanTime(before, request.members, request.settings, capabilities, holders))
       : 'unknown';
+  const weakest = hosts && steps !== 'unknown' ? hostsWarning(steps, Boolean(inTurn)) : null;
+  if (weakest) work.warn(...weakest);
   // Neither members nor settings explain why the cluster differs.
   const isUnexplained = prior?.converged === false && steps.length === 0 && !isOnlyDrift(prior.drift);
   if (steps === 'unknown' || isUnexplained) giveUp(work);
@@ -106,7 +112,12 @@ function requestOf({ prior, config }: Work, returnTo: PlanTimeSettings['returnTo
     returnTo,
     restarts,
   };
-  return { members: wanted, settings };
+  const hosts = hostsOf(config);
+  return { members: wanted.map((one) => ({ ...one, host: hosts?.[one.slot]?.address })), settings };
+}
+
+function hostsOf({ hosts }: Work['config']): ClusterSpec['hosts'] {
+  return isWhollyKnown(hosts) ? (hosts as ClusterSpec['hosts']) : null;
 }
 
 /** Whether running engines have to restart for this configuration; undefined when that is only known after apply. */
@@ -185,6 +196,7 @@ function priorMembers(
     slot,
     image,
     version,
+    host: prior.hosts?.[slot]?.address,
     machine:
       !prior.down.includes(slot) || restarted.includes(machine_id) ? 'running' : kept.has(slot) ? 'stopped' : 'gone',
   }));

@@ -9,6 +9,7 @@ export * from './engine-options.js';
 export * from './engine-settings.js';
 export * from './engine-support.js';
 export * from './errors.js';
+export * from './host.js';
 export * from './identity.js';
 export * from './image.js';
 export * from './line-ends.js';

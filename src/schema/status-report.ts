@@ -51,6 +51,8 @@ export const statusReport = z.object({
       slot: z.string(),
       zone: z.string(),
       address: z.string(),
+      /** The server that it runs in; only on hosts. */
+      host: z.string().optional(),
       version: z.string().nullable(),
       image: z.string().nullable(),
       state: nodeState,

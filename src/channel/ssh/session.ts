@@ -58,8 +58,9 @@ export class SshSession {
       client.connect({
         sock: socket,
         username: target.user,
-        privateKey: target.privateKey,
-        authHandler: ['publickey'],
+        ...(target.agent === undefined
+          ? { privateKey: target.privateKey, authHandler: ['publickey'] }
+          : { agent: target.agent, authHandler: ['agent'] }),
         algorithms: { serverHostKey: [HOST_KEY_TYPE] },
         readyTimeout: CONNECT_TIMEOUT_MS,
         hostVerifier,

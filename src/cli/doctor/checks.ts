@@ -9,6 +9,7 @@ import { runtimeDirectory } from '../../process/index.js';
 import { PORTS, QuorateError, reasonOf } from '../../schema/index.js';
 import { checkAccount } from './account.js';
 import { type Check, type Finding, fail, ok, outputOf, type Surroundings, warn } from './finding.js';
+import { checkHosts } from './hosts.js';
 import { checkSupport } from './support.js';
 import { checkTerraform } from './terraform.js';
 
@@ -133,7 +134,8 @@ const CHECKS: readonly Check[] = [
 
 /** Runs all checks. The findings are in the order in which to fix them. */
 export async function examine(surroundings: Surroundings): Promise<readonly Finding[]> {
-  return await Promise.all(
+  const hosts = checkHosts(surroundings);
+  const findings = await Promise.all(
     CHECKS.map(async (check) => {
       try {
         return await check(surroundings);
@@ -142,6 +144,7 @@ export async function examine(surroundings: Surroundings): Promise<readonly Find
       }
     }),
   );
+  return [...findings, ...(await hosts)];
 }
 
 const GIGABYTE = 1e9;

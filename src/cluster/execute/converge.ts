@@ -79,6 +79,10 @@ async function untilConverged(convergence: Running): Promise<Look> {
       throw problemError(next.problem);
     }
     const head = headOf(next);
+    if (head.some(({ step }) => convergence.until?.(look, step))) {
+      await memory.write(facts);
+      return look;
+    }
     const repeated = convergence.repetition.judge(
       look.observed,
       head.map(({ step }) => step),

@@ -20,6 +20,7 @@ export { joinJob, type RejoinedMember, rejoinJob } from './members/rejoin.js';
 export { type RemovedMember, removeJob } from './members/remove.js';
 export { type Repaired, repairJob } from './members/repair.js';
 export { type LeadershipMove, stepDownJob } from './members/step-down.js';
+export { vacateJob } from './members/vacate.js';
 export { type FinishedRecovery, finishRecoveryJob } from './recovery/finish.js';
 export { quorumLoss, type RecoveredQuorum, recoverQuorumJob } from './recovery/quorum.js';
 export { type StartedRecovery, startRecoveryJob } from './recovery/start.js';

@@ -22,6 +22,8 @@ export interface ObservedNode {
   readonly id: string;
   readonly slot: string;
   readonly machine: MachineState;
+  /** The server that its machine runs in. @default none that it shares with another node */
+  readonly host?: string | undefined;
   /** Whether Terraform's state has the machine, so that Terraform destroys it. The convergence sweeps the others. */
   readonly known: boolean;
   /** Null when the agent cannot be reached. */

@@ -44,6 +44,7 @@ export async function observeNodes(
         id: machine.id,
         slot: machine.slot,
         machine: machine.state,
+        ...(machine.host !== undefined && { host: machine.host }),
         known: machine.claimed || desired.has(machine.id),
         report: status && nodeReport(status, init),
         configuration: status ? configurationState(status, wanted, desired.has(machine.id)) : 'none',

@@ -20,6 +20,8 @@ export interface PriorMember {
   /** Engine version of that image. */
   readonly version: string;
   readonly machine: MachineState;
+  /** The server that it runs in, on hosts. */
+  readonly host?: string | undefined;
 }
 
 /** A member as the configuration wants it, with what is known when the plan is made. */
@@ -28,6 +30,8 @@ export interface PlannedMember {
   readonly image: string;
   /** Whether Terraform replaces the machine although its image stays the same (taint, -replace). */
   readonly replaced: boolean;
+  /** The server that it is to run in, on hosts. */
+  readonly host?: string | undefined;
 }
 
 /** The settings that decide which steps there are. */

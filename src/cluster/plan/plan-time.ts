@@ -90,7 +90,11 @@ function foresee(
     kept,
     settings,
   );
-  return { ids, foreseen: plan(desiredLook(ids, settings), observed, capabilities, NOW) };
+  const nodes = observed.nodes.map((node) => ({
+    ...node,
+    host: (node.id === newId(node.slot) ? members : prior).find(({ slot }) => slot === node.slot)?.host,
+  }));
+  return { ids, foreseen: plan(desiredLook(ids, settings), { ...observed, nodes }, capabilities, NOW) };
 }
 
 /** Whether the slot keeps its machine. The platform restarts a stopped machine, but replaces one that is gone. */

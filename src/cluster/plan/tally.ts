@@ -5,7 +5,7 @@ import {
   type PlanProblem,
   type Quorum,
   quorumOf,
-  toleranceOf,
+  toleranceInHosts,
 } from '../model/index.js';
 import { isInSync } from './gate.js';
 import { joiningProblem } from './joining.js';
@@ -18,8 +18,8 @@ const FLOOR = 3;
 export function tally(situation: Situation): Quorum {
   const { voters, live, observed } = situation;
   if (observed.cluster !== null && observed.cluster.membership === null) return { voters: 1, quorum: 1, tolerance: 0 };
-  const alive = voters.filter((id) => live.has(id)).length;
-  return { voters: voters.length, quorum: quorumOf(voters.length), tolerance: toleranceOf(voters.length, alive) };
+  const hosts = voters.filter((id) => live.has(id)).map((id) => nodeOf(situation, id).host);
+  return { voters: voters.length, quorum: quorumOf(voters.length), tolerance: toleranceInHosts(voters.length, hosts) };
 }
 
 /** How many live voters law 1 demands once the raft configuration has only `voters` voters. */

@@ -10,7 +10,7 @@ import {
   type SnapshotState,
   type StatusReport,
 } from '../../schema/index.js';
-import { hasLeft, type JoiningFact, quorumOf, toleranceOf } from '../model/index.js';
+import { hasLeft, type JoiningFact, quorumOf, toleranceInHosts } from '../model/index.js';
 import { faultProblem } from '../node-faults.js';
 import type { SeenNode } from '../observe/nodes.js';
 import { type Look, leaderOf } from '../observe/observe.js';
@@ -56,7 +56,13 @@ export function statusOf(
     leader: look.observed.cluster?.active ?? null,
     voters: voters.length,
     quorum: quorumOf(voters.length),
-    failure_tolerance: Math.max(0, toleranceOf(voters.length, live.length)),
+    failure_tolerance: Math.max(
+      0,
+      toleranceInHosts(
+        voters.length,
+        live.map(({ host }) => host),
+      ),
+    ),
     seal: { type: spec.seal.type },
     load_balancer: loadBalancer && { ...loadBalancer, port: spec.port ?? PORTS.api },
     nodes,
@@ -74,6 +80,7 @@ export function statusOf(
     ...recoveryProblems(look, spec.environment),
     // Who leads and votes in a foreign cluster is not known here.
     ...(joining === null ? problemsOf({ ...report, ...context }) : [joiningReport(joining, spec.environment)]),
+    ...silentHosts(look, spec.environment),
     ...nodeFaults(look, spec.environment),
     ...ghosts(voters, nodes, spec.environment),
     ...expiringCertificates(look, spec.environment, Date.now()),
@@ -104,6 +111,17 @@ function nodeFaults({ nodes, observed }: Look, environment: string): Problem[] {
   );
 }
 
+/** No platform says that a host is dead: only the operator can (law 9). */
+function silentHosts({ nodes }: Look, environment: string): Problem[] {
+  return nodes
+    .filter(({ machine }) => machine.host !== undefined && machine.state === 'unknown')
+    .map(({ machine: { id, host } }) => ({
+      code: 'QRT-HOST-UNREACHABLE',
+      message: `neither ${id} nor its host ${host} answers`,
+      fix: `Switch the host on: its node starts by itself. If it is dead, run \`quorate remove ${environment} ${id} --lost\`, put another host in its place in the stack, and deploy.`,
+    }));
+}
+
 function nodesOf(look: Look, voters: ReadonlySet<string>): StatusReport['nodes'] {
   const leaderIndex = look.observed.cluster?.appliedIndex ?? null;
   return look.nodes.map((node) => {
@@ -113,6 +131,7 @@ function nodesOf(look: Look, voters: ReadonlySet<string>): StatusReport['nodes']
       slot: node.machine.slot,
       zone: node.machine.zone,
       address: node.machine.address,
+      ...(node.machine.host !== undefined && { host: node.machine.host }),
       version: node.status?.engine.version ?? null,
       image: node.machine.image,
       state: stateOf(node, hasLeft(look.observed.facts, node.machine.id) && !voters.has(node.machine.id)),

@@ -4,6 +4,7 @@ import type { HeldLock, Journal } from '../../operation/index.js';
 import { type EngineRelease, QuorateError } from '../../schema/index.js';
 import type { ClusterAccess } from '../access.js';
 import type { Step } from '../model/index.js';
+import type { Look } from '../observe/observe.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
 /** What a step works with. */
@@ -20,6 +21,8 @@ export interface Convergence extends StepContext {
   readonly journal: Journal;
   /** Called with every step before it is run. @default does nothing */
   readonly follow?: (step: Step) => void;
+  /** Asked before every step: true ends the convergence there. @default it ends when nothing is left to do */
+  readonly until?: ((look: Look, next: Step) => boolean) | undefined;
 }
 
 /** Address of a machine of this environment. */

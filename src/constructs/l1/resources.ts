@@ -1,6 +1,7 @@
 import {
   quorateAttachment,
   quorateCluster,
+  quorateHostedMachine,
   quorateImage,
   quorateLoadBalancer,
   quorateMachine,
@@ -18,6 +19,9 @@ export class QuorateAttachment extends resourceClass(quorateAttachment) {}
 
 /** `quorate_cluster`: the cluster. Its update brings the members to the desired state. */
 export class QuorateCluster extends resourceClass(quorateCluster) {}
+
+/** `quorate_hosted_machine`: a machine in a server that exists already. */
+export class QuorateHostedMachine extends resourceClass(quorateHostedMachine) {}
 
 /** `quorate_image`: an image, baked unless one with its digest exists. */
 export class QuorateImage extends resourceClass(quorateImage) {}

@@ -41,6 +41,8 @@ export interface MachineBake {
   readonly inputs: ImageInputs;
   /** @default Debian 12, made from its packages */
   readonly base?: OwnBase | null;
+  /** Debian packages beside those of every machine. A base of the user's own has to have them. @default none */
+  readonly packages?: readonly string[] | null;
   /** The user's own steps, those that the inputs name. @default none */
   readonly provision?: readonly ProvisioningStep[];
   /** Called only when the image has to be baked. */
@@ -110,11 +112,11 @@ class Bake {
   }
 
   private async collect(signal: AbortSignal): Promise<void> {
-    const { cache, acquire, base, inputs } = this.bake;
+    const { cache, acquire, base, inputs, packages } = this.bake;
     const architecture = architectureOf(inputs);
     const bases = join(cache, 'bases');
     [this.base, this.node, this.engine] = await Promise.all([
-      base ? unpackedBase(bases, base, signal) : debianBase(bases, signal, architecture),
+      base ? unpackedBase(bases, base, signal) : debianBase(bases, signal, architecture, packages ?? []),
       nodeProgram(join(cache, 'node'), signal, architecture),
       acquire(),
     ]);

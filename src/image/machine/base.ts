@@ -31,11 +31,13 @@ const BASE = {
 export const EPOCH = 1_700_000_000;
 
 /** Digest of how the base is made; part of each image's own digest. */
-export function baseRecipe(architecture: Architecture): string {
-  return digestOf(architecture === USUAL_ARCHITECTURE ? BASE : { ...BASE, architecture });
+export function baseRecipe(architecture: Architecture, more: readonly string[] = []): string {
+  const base = { ...BASE, packages: [...BASE.packages, ...more] };
+  return digestOf(architecture === USUAL_ARCHITECTURE ? base : { ...base, architecture });
 }
 
-const nameOf = (architecture: Architecture): string => baseRecipe(architecture).slice('sha256:'.length);
+const nameOf = (architecture: Architecture, more?: readonly string[]): string =>
+  baseRecipe(architecture, more).slice('sha256:'.length);
 
 const record = z.object({ sha256: z.string(), packages: z.record(z.string(), z.string()) });
 
@@ -53,16 +55,18 @@ export interface Base {
  * The base in this cache folder, made from Debian's packages if it is missing. It is kept with its versions: two bakes
  * from the same base have the same packages.
  *
+ * @param more packages beside {@link BASE_PACKAGES}
  * @throws QuorateError `QRT-BAKE-PROGRAM` when mmdebstrap is not installed.
  */
 export async function debianBase(
   cache: string,
   signal?: AbortSignal,
   architecture: Architecture = USUAL_ARCHITECTURE,
+  more: readonly string[] = [],
 ): Promise<Base> {
-  return await kept(cache, nameOf(architecture), async (draft) => {
+  return await kept(cache, nameOf(architecture, more), async (draft) => {
     const archive = join(draft, 'base.tar');
-    await debootstrap(archive, architecture, signal);
+    await debootstrap(archive, architecture, more, signal);
     await unpack(archive, draft, await sha256Of(archive), signal);
     await rm(archive);
   });
@@ -128,13 +132,18 @@ async function kept(cache: string, name: string, make: (draft: string) => Promis
   throw new Error(`the base in ${folder} vanished while it was made`);
 }
 
-async function debootstrap(archive: string, architecture: Architecture, signal?: AbortSignal): Promise<void> {
+async function debootstrap(
+  archive: string,
+  architecture: Architecture,
+  more: readonly string[],
+  signal?: AbortSignal,
+): Promise<void> {
   await program(
     'mmdebstrap',
     [
       `--architectures=${architecture}`,
       `--variant=${BASE.variant}`,
-      `--include=${BASE.packages.join(',')}`,
+      `--include=${[...BASE.packages, ...more].join(',')}`,
       '--aptopt=APT::Install-Recommends "false"',
       ...BASE.excluded.map((path) => `--dpkgopt=path-exclude=${path}`),
       // Every machine makes its own host keys.

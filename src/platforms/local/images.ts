@@ -17,7 +17,7 @@ import type { Images, SiteOwner } from '../platform.js';
 export const localImages: Images = {
   assignsIds: false,
   recipe: () => undefined,
-  bake: async ({ form, base, provision }, given) => {
+  bake: async ({ form, base, packages, provision }, given) => {
     const acquire = async () => {
       const engine = await given.acquire();
       await assertRunsHere(engine.path, architectureOf(given.inputs), given.signal);
@@ -26,7 +26,14 @@ export const localImages: Images = {
     const work = { ...given, acquire };
     if (form === 'process') return await bakeProcessImage(work);
     const own = base && { ...base, file: resolve(work.projectDir, base.file) };
-    return await bakeMachineImage({ ...work, base: own, provision, cache: bakeCache(), builders: nspawnBuilders });
+    return await bakeMachineImage({
+      ...work,
+      base: own,
+      packages,
+      provision,
+      cache: bakeCache(),
+      builders: nspawnBuilders,
+    });
   },
   find: async (image, folder) => {
     const { condition } = await inspectImage(imageFolder(folder, image.digest), { thorough: false });

@@ -1,5 +1,6 @@
 // A second surface of plain data: reviews load nothing else of platforms.
 import { awsResources } from '../aws/resources.js';
+import { hostsResources } from '../hosts/resources.js';
 import { localResources } from '../local/resources.js';
 
 /** What a Terraform resource is to a cluster. */
@@ -15,7 +16,7 @@ export interface PlatformResources {
   readonly alike: Readonly<Record<string, ResourceRole>>;
 }
 
-const ALL: readonly PlatformResources[] = [localResources, awsResources];
+const ALL: readonly PlatformResources[] = [localResources, awsResources, hostsResources];
 
 /** Types of clouds that are not a platform yet. Reviews know them all the same. */
 const OTHER_CLOUDS: PlatformResources['alike'] = {

@@ -17,6 +17,7 @@ import { driftOf, isConverged, markedDrift, restoredFromEscrow, restoredSince } 
 import { defineResource } from '../deployment.js';
 import { refuseOptions, refuseOtherTransit } from '../engine-options.js';
 import { checkFirstDeploy } from '../first-deploy.js';
+import { replaceInTurn } from '../in-turn.js';
 import { planMembership } from '../membership-plan.js';
 import { readVoters } from '../outage.js';
 import { pauseNotice } from '../pause.js';
@@ -54,12 +55,14 @@ export const cluster = defineResource(quorateCluster).handledBy({
   create: async ({ provider, config, planned, signal, progress }) => {
     const environment = provider.environment(config.environment);
     await disownOthers(environment, config);
+    await replaceInTurn(environment, config, { signal, progress });
     const look = await convergeCluster(environment, config, signal, progress);
     await keepFor(environment, progress);
     return { id: config.environment, cluster_id: clusterIdOf(look, config), ...unplanned(planned) };
   },
   update: async ({ provider, config, planned, signal, progress }) => {
     const environment = provider.environment(config.environment);
+    await replaceInTurn(environment, config, { signal, progress });
     const look = await convergeCluster(environment, config, signal, progress);
     await keepFor(environment, progress);
     return { cluster_id: clusterIdOf(look, config), ...unplanned(planned) };

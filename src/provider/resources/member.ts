@@ -13,6 +13,8 @@ export const member = defineResource(quorateMember).handledBy({
   create: async ({ provider, config, signal }) => {
     const environment = provider.environment(config.environment);
     const site = await environment.site();
+    // The cluster starts and enrols it when it is its turn.
+    if ((await site.machine(config.machine_id))?.waits) return { id: config.machine_id };
     try {
       await site.meet(config.machine_id, signal);
       await enrol(environment, config);
@@ -27,6 +29,7 @@ export const member = defineResource(quorateMember).handledBy({
   update: async ({ provider, config, signal }) => {
     const environment = provider.environment(config.environment);
     const site = await environment.site();
+    if ((await site.machine(config.machine_id))?.waits) return {};
     if (site.start !== null && (await mayStart(environment, config.machine_id))) {
       await site.start(config.machine_id, signal);
     }

@@ -24,7 +24,7 @@ export interface MachineFact extends Fact {
 
 /** True for a machine of a Quorate cluster. Machines of clouds count only if they carry Quorate's labels. */
 export function isMachine(raw: ResourceChange): boolean {
-  if (raw.type === 'quorate_machine') return true;
+  if (raw.type === 'quorate_machine' || raw.type === 'quorate_hosted_machine') return true;
   return (
     RESOURCE_ROLES.get(raw.type) === 'machine' &&
     (labelIn(raw, 'role') !== undefined || labelIn(raw, 'slot') !== undefined)

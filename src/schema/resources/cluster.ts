@@ -118,6 +118,10 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
   members: required(z.record(z.string(), clusterMember), {
     description: 'Desired nodes by slot: `a` to `g` for voters, `fa` to `fg` for followers.',
   }),
+  hosts: optional(z.record(z.string(), z.object({ address: z.string(), node_addresses: z.array(z.string()) })), {
+    description:
+      'The server of each slot, where nodes run in servers of your own: tolerance is then counted in servers.',
+  }),
   snapshots: optional(snapshotSchedule, { description: 'When the leader takes scheduled snapshots.' }),
   audit: optional(auditShipping, { description: 'Where the nodes ship their audit logs to.' }),
   proxy: optional(outwardProxy, {

@@ -33,6 +33,9 @@ export const quorateImage = resourceSchema('quorate_image', 'A machine image, id
   base_image_id: optional(z.string(), {
     description: "AMI that the builder of an image on EC2 starts from, in place of Debian's own.",
   }),
+  packages: optional(z.array(z.string().regex(/^[a-z0-9][a-z0-9+.-]+$/)), {
+    description: 'Debian packages that the platform needs in its machines, beside those of every machine.',
+  }),
   provision: optional(z.array(provisioningStep), {
     default: [],
     anyLineEnds: true,

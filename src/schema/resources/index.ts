@@ -12,6 +12,7 @@ export {
   resourceSchema,
 } from './attributes.js';
 export * from './cluster.js';
+export * from './hosted-machine.js';
 export * from './image.js';
 export * from './load-balancer.js';
 export * from './machine.js';

@@ -26,33 +26,46 @@ export const stepDownJob: Preparation<LeadershipMove> = async (context): Promise
   assertOneVersion(situation);
   assertSuccessor(situation, from);
   let move: LeadershipMove | undefined;
+  const reason = 'the operator asked for it; the voter with the newest log takes over, and cannot be chosen';
   return {
-    steps: [
-      ...spacing(situation),
-      {
-        step: { type: 'step-down', node: from },
-        reason: 'the operator asked for it; the voter with the newest log takes over, and cannot be chosen',
-        run: async (work) => {
-          await assertSecretsSaved(work);
-          await remember(work, (facts) => ({ ...facts, lastLeadershipMoveAt: Date.now() }));
-          const asked = performance.now();
-          await stepDown(work, from);
-          const to = await awaitSituation(work, {
-            what: `have another leader than ${from}`,
-            deadlineMs: SUCCESSION_MS,
-            seen: ({ leader }) => (leader !== null && leader !== from ? leader : undefined),
-            last: whoServes,
-          });
-          move = { from, to, duration_ms: Math.round(performance.now() - asked) };
-        },
-      },
-    ],
+    steps: leadershipMove(situation, from, reason, (made) => {
+      move = made;
+    }),
     conclude: async () => {
       if (move) return move;
       throw new Error('leadership has moved once the step has run');
     },
   };
 };
+
+/** The steps with which the leader gives up leadership. @param moved is told who leads after them */
+export function leadershipMove(
+  situation: Situation,
+  from: string,
+  reason: string,
+  moved?: (move: LeadershipMove) => void,
+): JobStep[] {
+  return [
+    ...spacing(situation),
+    {
+      step: { type: 'step-down', node: from },
+      reason,
+      run: async (work) => {
+        await assertSecretsSaved(work);
+        await remember(work, (facts) => ({ ...facts, lastLeadershipMoveAt: Date.now() }));
+        const asked = performance.now();
+        await stepDown(work, from);
+        const to = await awaitSituation(work, {
+          what: `have another leader than ${from}`,
+          deadlineMs: SUCCESSION_MS,
+          seen: ({ leader }) => (leader !== null && leader !== from ? leader : undefined),
+          last: whoServes,
+        });
+        moved?.({ from, to, duration_ms: Math.round(performance.now() - asked) });
+      },
+    },
+  ];
+}
 
 /** A node that stepped down sleeps for ten seconds: a second move meanwhile leaves the cluster without a leader. */
 function spacing({ facts, now }: Situation): JobStep[] {

@@ -1,0 +1,47 @@
+import * as z from 'zod';
+import { HostShell, lackedByHost } from '../../machines/index.js';
+import { architecture, hostLogin, QuorateError, reasonOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { type Finding, fail, ok, type Surroundings, warn } from './finding.js';
+
+const declared = z.object({
+  address: z.string(),
+  node_addresses: z.array(z.ipv4()),
+  login: hostLogin.extend({
+    host_key: hostLogin.shape.host_key.default(null),
+    identity_file: hostLogin.shape.identity_file.default(null),
+  }),
+});
+const synthesised = z.object({
+  resource: z.object({
+    quorate_hosted_machine: z.object({
+      machines: z.object({
+        for_each: z.record(z.string(), declared),
+        architecture: architecture.default(USUAL_ARCHITECTURE),
+      }),
+    }),
+  }),
+});
+
+/** Logs in to every host of the stack and finds what it lacks, as a deploy does. Empty for a stack without hosts. */
+export async function checkHosts({ configuration, project }: Surroundings): Promise<readonly Finding[]> {
+  const machines = synthesised.safeParse(configuration).data?.resource.quorate_hosted_machine.machines;
+  if (machines === undefined) return [];
+  const check = async ({ address, login, node_addresses: addresses }: z.infer<typeof declared>): Promise<Finding[]> => {
+    const name = `host ${address}`;
+    try {
+      const needs = { architecture: machines.architecture, addresses };
+      const lacked = await HostShell.on({ ...login, address }, { project }, (shell) => lackedByHost(shell, needs));
+      if (lacked.length > 0) return lacked.map(({ lacks, cure }) => fail(name, lacks, cure));
+      const fit = `can run a node on ${addresses.join(' and ')}`;
+      if (addresses.length > 1) return [ok(name, fit)];
+      return [warn(name, `${fit}, and no new one beside it`, 'A second address in `nodeAddresses` gives blue/green.')];
+    } catch (error) {
+      return [
+        error instanceof QuorateError
+          ? fail(name, error.message, error.cure)
+          : fail(name, reasonOf(error), 'Try it with ssh.'),
+      ];
+    }
+  };
+  return (await Promise.all(Object.values(machines.for_each).map(check))).flat();
+}

@@ -1,0 +1,141 @@
+import type { TerraformResource } from 'cdktf';
+import type { Construct } from 'constructs';
+import { PORTS, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { architectureNamed } from '../architecture.js';
+import type { Custody } from '../custody.js';
+import { Entry } from '../entry.js';
+import { QuorateHostedMachine, QuorateImage, QuorateMember, QuorateOperator } from '../l1/index.js';
+import { pinned } from '../pinned.js';
+import type { Placement, PlacementRequest, Platform } from '../placement.js';
+import { Seal } from '../seal.js';
+import { accessOf, type CheckedHost, checkedHosts, type HostProps, type HostsPlatformProps } from './props.js';
+
+/** Debian's package of systemd-nspawn. A host runs that of the image, so that nothing has to be installed on it. */
+const NSPAWN = 'systemd-container';
+
+/** Terraform creates a new machine, and all that belongs to it, before it changes anything about the old one. */
+const REPLACED = { lifecycle: { createBeforeDestroy: true } };
+
+/** A cluster on servers that exist already. Each has one node, as a systemd-nspawn machine with an address of its own. */
+export class HostsPlatform implements Platform {
+  readonly ownSeal = 'peers';
+  readonly imageForm = 'machine';
+  readonly zones: readonly string[];
+  readonly architecture: 'amd64' | 'arm64';
+  /** @internal */
+  readonly imagePackages: readonly string[];
+  readonly #hosts: readonly CheckedHost[];
+  readonly #entry: Entry;
+  readonly #seed: string;
+
+  /** @throws Error when a property is wrong, with what to write instead */
+  constructor(hosts: readonly HostProps[], props: HostsPlatformProps) {
+    if (!(props?.entry instanceof Entry)) {
+      throw new Error(
+        "Platform.hosts needs an entry for clients, for example { entry: Entry.at('vault.example.com') }",
+      );
+    }
+    this.#entry = props.entry;
+    this.#hosts = checkedHosts(hosts, props.entry);
+    this.zones = this.#hosts.map(({ zone }) => zone);
+    this.architecture = architectureNamed(props.architecture ?? USUAL_ARCHITECTURE);
+    this.imagePackages = [NSPAWN, ...props.entry.packages];
+    this.#seed = JSON.stringify({ ...props.entry.seed, access: accessOf(this.#hosts, props) });
+  }
+
+  custodyOf(asked: Custody | undefined): Custody {
+    if (asked !== undefined) return asked;
+    throw new Error('On hosts the stack has to say who holds the shares: Custody.pgp(…), or Custody.lab() for a trial');
+  }
+
+  /** @internal */
+  place(scope: Construct, request: PlacementRequest): Placement {
+    const { environment, slots } = request;
+    const hosts = this.#hostsOf(slots);
+    if (request.port !== PORTS.api && this.#entry.packages.length > 0) {
+      throw new Error(`Nodes serve a virtual address on port ${PORTS.api}, received the port ${request.port}`);
+    }
+    const image = pinned(new QuorateImage(scope, 'image', { ...request.image, environment }), 'image');
+    const operator = pinned(
+      new QuorateOperator(scope, 'operator', { environment, site: { type: 'hosts' } }),
+      'operator',
+    );
+    const members = this.#machines(scope, request, hosts, [image, operator]);
+    const same = ['machine_id', 'address', 'slot', 'zone', 'image'].map((name) => `${name} = m.${name}`).join(', ');
+    return {
+      address: this.#entry.address,
+      members: `\${{ for slot, m in quorate_member.members : slot => { ${same}, version = m.engine_version } }}`,
+      hosts: Object.fromEntries(hosts.map(([slot, { address, nodeAddresses }]) => [slot, { address, nodeAddresses }])),
+      seal: stanzaOf(request.seal ?? Seal.peers()),
+      formerSeal: request.seal?.former && stanzaOf(request.seal.former),
+      storage: request.snapshots?.storage ?? null,
+      dependsOn: [members],
+    };
+  }
+
+  #hostsOf(slots: readonly string[]): readonly (readonly [slot: string, host: CheckedHost])[] {
+    const { length } = this.#hosts;
+    if (slots.length !== length) {
+      throw new Error(
+        `Every host runs one node, and the stack has ${length} hosts for ${slots.length} nodes: name 1, 3, 5 or 7 hosts, and set \`nodes\` to their number`,
+      );
+    }
+    if (length === 1 && this.#hosts[0]?.nodeAddresses.length === 1) {
+      throw new Error('A single node with a single address could never be replaced: give its host two nodeAddresses');
+    }
+    return this.#hosts.map((host, index) => [slots[index] ?? '', host]);
+  }
+
+  /** One machine and one enrolment per slot, each a block with `for_each`. Returns that of the enrolments. */
+  #machines(
+    scope: Construct,
+    { environment, image, engineVersion, clusterName, names }: PlacementRequest,
+    hosts: readonly (readonly [slot: string, host: CheckedHost])[],
+    dependsOn: TerraformResource[],
+  ): QuorateMember {
+    const machines = new QuorateHostedMachine(scope, 'machines', {
+      environment,
+      slot: '${each.key}',
+      zone: '${each.value.zone}',
+      host: '${each.value.address}',
+      login: { user: '', port: 0 },
+      nodeAddresses: [],
+      gateway: '${try(each.value.gateway, null)}',
+      image: image.digest,
+      ...(image.architecture && { architecture: image.architecture }),
+      seed: this.#seed,
+      dependsOn,
+      ...REPLACED,
+    });
+    const values = hosts.map(([slot, { address, zone, nodeAddresses, gateway, ...login }]) => [
+      slot,
+      { address, zone, node_addresses: nodeAddresses, gateway, login },
+    ]);
+    pinned(machines, 'machines').addOverride('for_each', Object.fromEntries(values));
+    for (const name of ['login', 'node_addresses']) machines.addOverride(name, `\${each.value.${name}}`);
+
+    const own = (attribute: string) => `\${quorate_hosted_machine.machines[each.key].${attribute}}`;
+    const members = new QuorateMember(scope, 'members', {
+      environment,
+      machineId: own('id'),
+      address: own('address'),
+      slot: own('slot'),
+      zone: own('zone'),
+      image: own('image'),
+      engineVersion,
+      clusterName,
+      balancerAddress: this.#entry.address,
+      ...(names.length > 0 && { names: [...names] }),
+      ...REPLACED,
+    });
+    pinned(members, 'members').addOverride('for_each', '${quorate_hosted_machine.machines}');
+    return members;
+  }
+}
+
+function stanzaOf({ type, options }: Seal): Placement['seal'] {
+  if (type === 'transit' && !('address' in options)) {
+    throw new Error('Seal.transit() without an address only works on the local platform; on hosts leave the seal out');
+  }
+  return Object.keys(options).length === 0 ? { type } : { type, options };
+}

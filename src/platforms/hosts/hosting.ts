@@ -1,0 +1,82 @@
+import { dirname, join } from 'node:path';
+import { ROOT_FILE, readManifest } from '../../image/index.js';
+import { assertHostFit, HostedMachine, HostShell, newMachineId } from '../../machines/index.js';
+import { type Host, identityDocument, QuorateError } from '../../schema/index.js';
+import type { Pin, Pins } from '../pins.js';
+import type { SiteOwner } from '../platform.js';
+import type { HostedOrder, Hosting } from '../site.js';
+
+/** Makes machines in hosts and removes them. The store has a machine before its host has more than a key of it. */
+export function hostingOf({ name: environment, paths }: SiteOwner, pins: Pins, start: Hosting['start']): Hosting {
+  const on = <T>(host: Host, signal: AbortSignal | undefined, work: (shell: HostShell) => Promise<T>) =>
+    HostShell.on(host, { project: dirname(paths.root), signal }, work);
+
+  async function wipeIn(shell: HostShell, id: string): Promise<void> {
+    await new HostedMachine(shell, { environment, id }).wipe();
+    await pins.change(id, { phase: 'wiped' });
+  }
+
+  /** Machines that left the cluster while their host did not answer. */
+  const leftBehind = async () => (await pins.all()).filter(({ released, phase }) => released && phase !== 'wiped');
+
+  async function make(shell: HostShell, order: HostedOrder): Promise<string> {
+    const { host, slot, zone, image, address, waits, progress } = order;
+    for (const { id } of (await leftBehind()).filter(({ instance }) => instance === host.address)) {
+      await wipeIn(shell, id);
+      progress(`machine ${id} had stayed on ${host.address} with old data, and is wiped`);
+    }
+    const { machine: baked, files } = await readManifest(order.imagePath);
+    await assertHostFit(shell, { architecture: order.architecture, addresses: [address] }, waits ? null : address);
+    const id = newMachineId({ role: 'member', slot });
+    const machine = new HostedMachine(shell, { environment, id });
+    const told = { ...order.seed, environment, role: 'member', slot, zone, image, address, machine_id: id };
+    const host_key = await machine.prepare(identityDocument.parse(told), order.gateway);
+    const about = { id, instance: host.address, slot, zone, image, address, host_key, host };
+    const phase = waits ? 'waiting' : 'started';
+    await pins.add({ ...about, pinned_at: new Date().toISOString(), claimed: waits, released: false, phase });
+    try {
+      progress(`machine ${id}: ${host.address} gets its image of ${Math.round((baked?.size ?? 0) / 1e6)} MB`);
+      await machine.receive(join(order.imagePath, ROOT_FILE), files[ROOT_FILE] ?? '');
+      if (!waits) await start(id, order.signal);
+      return id;
+    } catch (error) {
+      await pins.change(id, { released: true });
+      await wipeIn(shell, id).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  async function wipe({ id, host, phase }: Pin, signal?: AbortSignal): Promise<void> {
+    if (host !== undefined && phase !== 'wiped') await on(host, signal, (shell) => wipeIn(shell, id));
+  }
+
+  return {
+    start,
+    create: (order) => on(order.host, order.signal, (shell) => make(shell, order)),
+    holders: async () =>
+      (await pins.all())
+        .filter(({ released, phase }) => !released && phase !== 'wiped')
+        .map(({ id, slot, address }) => ({ id, slot, address })),
+    logIn: async (id, host) => await pins.change(id, { host }),
+    wipe: async (id) => {
+      const pin = await pins.get(id);
+      if (pin) await wipe(pin);
+    },
+    tidy: async (signal) => {
+      const tried = (await leftBehind()).map(async (pin) => {
+        try {
+          await wipe(pin, signal);
+          return [];
+        } catch (error) {
+          // Of a host that answers, any other error is one that the next deploy may get over.
+          if (!(error instanceof QuorateError && ABSENT.includes(error.code))) throw error;
+          return [{ id: pin.id, reason: error.message }];
+        }
+      });
+      return (await Promise.all(tried)).flat();
+    },
+  };
+}
+
+/** Errors that say that the host is not there any more, or is another one now. */
+const ABSENT = ['QRT-HOST-UNREACHABLE', 'QRT-HOST-KEY', 'QRT-HOST-UNKNOWN', 'QRT-HOST-LOGIN'];

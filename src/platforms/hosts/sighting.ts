@@ -1,0 +1,55 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import type { MachineState, TargetState } from '../../cluster/index.js';
+import { PORTS } from '../../schema/index.js';
+
+const ANSWER_MS = 1_000;
+/** How long silence is believed. To ask a dead host takes seconds, and a convergence looks before every step. */
+const SILENT_MS = 10_000;
+
+/** Whether the agent on this address takes connections. That needs no key, so that plans and monitors can ask. */
+export async function listens(address: string): Promise<boolean> {
+  const socket = connect({ host: address, port: PORTS.probe });
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(ANSWER_MS) });
+    return true;
+  } catch {
+    return false;
+  } finally {
+    socket.destroy();
+  }
+}
+
+/** What the health check of the user's load balancer, or of the virtual address, finds on this address. */
+export async function targetAt(address: string): Promise<TargetState> {
+  const { get } = await import('node:http');
+  const options = { agent: false, signal: AbortSignal.timeout(5 * ANSWER_MS) };
+  return await new Promise((resolve) => {
+    get(`http://${address}:${PORTS.probe}/ready`, options, (answer) => {
+      resolve(answer.resume().statusCode === 200 ? 'healthy' : 'unhealthy');
+    }).on('error', () => resolve('unhealthy'));
+  });
+}
+
+/** Shares looks that are under way, and remembers those that found nothing out. */
+export class Sightings {
+  readonly #looks = new Map<string, { readonly state: Promise<MachineState>; until: number }>();
+
+  /** @param look returns the state, and whether it is all that silence allows to say */
+  async of(id: string, look: () => Promise<readonly [MachineState, silent: boolean]>): Promise<MachineState> {
+    const known = this.#looks.get(id);
+    if (known && Date.now() < known.until) return await known.state;
+    const found = look();
+    const entry = { state: found.then(([state]) => state), until: Number.POSITIVE_INFINITY };
+    this.#looks.set(id, entry);
+    void found.then(
+      ([, silent]) => (entry.until = silent ? Date.now() + SILENT_MS : 0),
+      () => (entry.until = 0),
+    );
+    return await entry.state;
+  }
+
+  forget(id: string): void {
+    this.#looks.delete(id);
+  }
+}

@@ -1,0 +1,174 @@
+import { dirname } from 'node:path';
+import { type AgentChannel, AgentClient, SshPool } from '../../channel/index.js';
+import { FactsStore, type Faults, type MachineState, readSpec, type TargetState } from '../../cluster/index.js';
+import { HostedMachine, HostShell } from '../../machines/index.js';
+import { waitUntil } from '../../process/index.js';
+import { AGENT_SOCKET, MACHINE_USERS, QuorateError, reasonOf, type StatusReport } from '../../schema/index.js';
+import { type Pin, Pins } from '../pins.js';
+import type { SiteOwner } from '../platform.js';
+import { type Hosting, type ListedMachine, noMachine, type Site } from '../site.js';
+import { hostingOf } from './hosting.js';
+import { listens, Sightings, targetAt } from './sighting.js';
+
+/** A machine boots in a second, and in minutes on an emulated processor. */
+const AGENT_MS = 300_000;
+const ANSWER_MS = 10_000;
+const POLL_MS = 250;
+/** While a machine boots, its host is asked at this interval whether it has failed. */
+const FAILED_MS = 10_000;
+
+/** Machines in servers that exist. The store lists them, their hosts say whether they run, SSH reaches their agents. */
+export class HostsSite implements Site {
+  readonly dialEngine = null;
+  /** `quorate_hosted_machine` starts a machine that is off. */
+  readonly start = null;
+  readonly hosting: Hosting;
+  readonly faults: Faults;
+  readonly #pins: Pins;
+  readonly #pool = new SshPool();
+  readonly #sightings = new Sightings();
+
+  constructor(private readonly owner: SiteOwner) {
+    this.#pins = new Pins(owner.store);
+    const start = async (id: string, signal?: AbortSignal) => {
+      await this.#change(id, (machine) => machine.start(), signal);
+      await this.meet(id, signal);
+    };
+    this.hosting = hostingOf(owner, this.#pins, start);
+    this.faults = {
+      cutPower: (id) => this.#change(id, (machine) => machine.stop({ power: true })),
+      reboot: (id) => this.#change(id, (machine) => machine.stop({ power: false })).then(() => start(id)),
+      start,
+      cutOff: noPartition,
+      reconnect: noPartition,
+    };
+  }
+
+  async machines(): Promise<readonly ListedMachine[]> {
+    return (await this.#pins.all()).filter(({ released }) => !released).map(listed);
+  }
+
+  async machine(id: string): Promise<ListedMachine | null> {
+    const pin = await this.#pins.get(id);
+    return pin && !pin.released ? listed(pin) : null;
+  }
+
+  async state(id: string): Promise<MachineState> {
+    const pin = await this.#pins.get(id);
+    if (pin === undefined) return 'unknown';
+    // Whatever answers on its address is another machine.
+    if (pin.phase !== 'started') return pin.phase === 'waiting' ? 'stopped' : 'gone';
+    return await this.#sightings.of(id, async () => {
+      if (await listens(pin.address)) return ['running', false];
+      // A silent host proves nothing (law 9), but the operator's word does.
+      if ((await new FactsStore(this.owner.store).read()).declaredLost.includes(id)) return ['stopped', true];
+      const state = await this.#on(pin, (machine) => machine.state()).catch(() => null);
+      return [state ?? 'unknown', state === null];
+    });
+  }
+
+  async channel(id: string): Promise<AgentChannel> {
+    const { address: host, host_key: hostKey } = await this.#known(id);
+    const target = { host, user: MACHINE_USERS.operator, privateKey: await this.owner.sshKey(), hostKey };
+    return this.#pool.channel(target, AGENT_SOCKET);
+  }
+
+  /** The machine's host key is known already: it was read on its host, before the first boot. */
+  async meet(id: string, signal?: AbortSignal): Promise<void> {
+    const [pin, agent] = [await this.#known(id), new AgentClient(await this.channel(id))];
+    let [reason, asked] = ['', Date.now()];
+    const answers = async () => {
+      try {
+        await agent.status({ signal: AbortSignal.any([AbortSignal.timeout(ANSWER_MS), ...(signal ? [signal] : [])]) });
+        return true;
+      } catch (error) {
+        if (error instanceof QuorateError && error.code === 'QRT-HOST-KEY') throw error;
+        reason = reasonOf(error);
+        if (Date.now() - asked < FAILED_MS) return undefined;
+        asked = Date.now();
+        const state = await this.#on(pin, (machine) => machine.state(), signal).catch(() => 'running');
+        return state === 'running' ? undefined : false;
+      }
+    };
+    if (await waitUntil(answers, { deadlineMs: AGENT_MS, intervalMs: POLL_MS, signal })) return;
+    const written = await this.#on(pin, (machine) => machine.console(), signal).catch(reasonOf);
+    throw new QuorateError(
+      'QRT-MACHINE-START',
+      `the agent of ${id} in ${pin.instance} does not answer: ${reason}. End of its console:\n${written}`,
+      "If it has booted: this computer has to be in `operators` and must not be the host itself, and the host's network has to carry more hardware addresses than the host's own. Then deploy again.",
+    );
+  }
+
+  async claim(id: string): Promise<void> {
+    await this.#pins.change(id, { claimed: true, phase: 'started' });
+  }
+
+  async abandon(): Promise<void> {
+    // Nothing protects a machine from its end but the guard of `quorate_hosted_machine`.
+  }
+
+  async release(id: string): Promise<void> {
+    await this.#pins.change(id, { released: true });
+  }
+
+  async disown(id: string): Promise<void> {
+    await this.#pins.change(id, { claimed: false });
+  }
+
+  /** A machine that Terraform's state has stays listed, as gone, until Terraform releases it. */
+  async sweep(id: string): Promise<void> {
+    const { claimed } = await this.#known(id);
+    await this.hosting.wipe(id);
+    if (!claimed) await this.release(id);
+  }
+
+  async targets(): Promise<ReadonlyMap<string, TargetState>> {
+    const look = async ({ id, address }: ListedMachine): Promise<[string, TargetState]> => [
+      id,
+      (await this.state(id)) === 'running' ? await targetAt(address) : 'unhealthy',
+    ];
+    return new Map(await Promise.all((await this.machines()).map(look)));
+  }
+
+  /** The entry is the user's own, or an address that the nodes share: the nodes say which of them it may lead to. */
+  async balancer(): Promise<StatusReport['load_balancer']> {
+    const address = (await readSpec(this.owner.store))?.balancer_address ?? null;
+    if (address === null) return null;
+    const targets = [...(await this.targets())].map(([id, state]) => ({
+      id,
+      state: state === 'healthy' ? state : ('unhealthy' as const),
+    }));
+    return { address, failing_open: false, targets };
+  }
+
+  async #known(id: string): Promise<Pin> {
+    const pin = await this.#pins.get(id);
+    if (pin === undefined) throw noMachine(this.owner.name, id);
+    return pin;
+  }
+
+  async #change(id: string, work: (machine: HostedMachine) => Promise<void>, signal?: AbortSignal): Promise<void> {
+    await this.#on(await this.#known(id), work, signal);
+    this.#sightings.forget(id);
+  }
+
+  async #on<T>({ id, host }: Pin, work: (machine: HostedMachine) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    const { name: environment, paths } = this.owner;
+    if (host === undefined) throw noMachine(environment, id);
+    const way = { project: dirname(paths.root), signal };
+    return await HostShell.on(host, way, (shell) => work(new HostedMachine(shell, { environment, id })));
+  }
+}
+
+function listed({ id, slot, zone, image, address, claimed, instance, phase }: Pin): ListedMachine {
+  const about = { id, slot, zone, image, address, claimed };
+  return { ...about, role: 'member', ownDisk: true, host: instance, waits: phase === 'waiting' };
+}
+
+async function noPartition(): Promise<never> {
+  throw new QuorateError(
+    'QRT-NO-FAULTS',
+    'drills cannot cut the network of a host: Quorate leaves its packet filter alone',
+    'Exercise that on the local platform.',
+  );
+}

@@ -1,0 +1,63 @@
+import { type ClusterSpec, type PlannedMember, type PriorMember, quorumOf } from '../cluster/index.js';
+import type { MembershipStep } from '../schema/index.js';
+
+type Hosts = NonNullable<ClusterSpec['hosts']>;
+
+/** What Terraform knows of a cluster on hosts when it plans. */
+export interface HostsChange {
+  /** The hosts that the stack names, and the members of the prior state. */
+  readonly hosts: Hosts;
+  readonly members: ClusterSpec['members'];
+  readonly before: readonly PriorMember[];
+  readonly wanted: readonly PlannedMember[];
+}
+
+/**
+ * The steps of a deploy that replaces the nodes one after the other, because a host has one address only; null when
+ * every new node can run beside the old one. Like every membership plan it names nodes by slot.
+ */
+export function planInTurn({ hosts, members, before, wanted }: HostsChange): readonly MembershipStep[] | null {
+  const replaced = before.filter(({ slot }) => wanted.some((one) => one.slot === slot && one.replaced));
+  const waits = (slot: string) => hosts[slot]?.node_addresses.join() === members[slot]?.address;
+  if (!replaced.some(({ slot }) => waits(slot))) return null;
+  const isLive = ({ machine }: PriorMember) => machine === 'running';
+  const all = before.length;
+  let live = before.filter(isLive).length;
+  const after = (step: string, reason: string, voters: number, alive: number, shared = 0): MembershipStep => {
+    const spare = alive - quorumOf(voters);
+    return { step, reason, voters, quorum: quorumOf(voters), tolerance: spare > 0 ? spare - shared : spare };
+  };
+  const inOrder = replaced.toSorted((one, other) => Number(isLive(one)) - Number(isLive(other)));
+  return inOrder.flatMap((old) => {
+    const [{ slot, host }, others] = [old, live - Number(isLive(old))];
+    live = others + 1;
+    if (waits(slot)) {
+      const reason = `${host} has one address, which new ${slot} needs; the leader has its turn last`;
+      return [
+        after(`remove old ${slot}`, reason, all - 1, others),
+        after(`join new ${slot}`, `it starts once old ${slot} is wiped, and votes once it is trusted`, all, live),
+      ];
+    }
+    const shared = Number(isLive(old) && hosts[slot]?.address === host);
+    return [
+      after(`join new ${slot}`, 'it votes once it is trusted', all + 1, live + Number(isLive(old)), shared),
+      after(`remove old ${slot}`, `old ${slot} is not wanted`, all, live),
+    ];
+  });
+}
+
+/** What the plan says of its weakest moment, as summary and detail; null when a host may fail at every step. */
+export function hostsWarning(steps: readonly MembershipStep[], inTurn: boolean): [string, string] | null {
+  if (inTurn) {
+    return [
+      'the nodes are replaced one after the other, because a host has one address only',
+      `Each old node is wiped before its replacement starts${steps.some(({ tolerance }) => tolerance < 1) ? ', and no further loss can be borne meanwhile' : ''}. Nothing rolls back by itself, and no hook runs. A second address in \`nodeAddresses\` gives blue/green.`,
+    ];
+  }
+  const weak = steps.find(({ voters, quorum, tolerance }) => voters > quorum && voters > 3 && tolerance === 0);
+  if (weak === undefined) return null;
+  return [
+    'for a moment no host may fail',
+    `Tolerance is counted in hosts. After "${weak.step}" there are ${weak.voters} voters, and the loss of one host can take the quorum of ${weak.quorum}.`,
+  ];
+}

@@ -1,0 +1,134 @@
+import * as z from 'zod';
+import { FactsStore } from '../../cluster/index.js';
+import { concludeDissolution, drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
+import type { Hosting } from '../../platforms/index.js';
+import { QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { type ConfigOf, quorateHostedMachine } from '../../schema/resources/index.js';
+import { bootable } from '../bootable.js';
+import { defineResource } from '../deployment.js';
+import { isWhollyKnown } from '../protocol/index.js';
+import { assertMayStop } from '../stop-guard.js';
+
+type Config = ConfigOf<(typeof quorateHostedMachine)['attributes']>;
+
+const seed = z.looseObject({ access: z.looseObject({}) });
+
+/** A machine in a server that exists. One that is off is started; one whose host does not answer is kept (law 9). */
+export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
+  plan: async ({ prior, provider, config, set, replace, warn }) => {
+    if (prior === null) return set('status', 'running');
+    const addresses = config.node_addresses;
+    if (isWhollyKnown(addresses) && Array.isArray(addresses) && !addresses.includes(prior.address)) {
+      replace('node_addresses');
+    }
+    if (prior.status === 'running') return;
+    const { movedTo } = await new FactsStore(provider.environment(prior.environment).store).read();
+    if (movedTo !== null) {
+      return warn(
+        `${prior.id} stays as it is`,
+        `Its cluster was taken over by ${movedTo}, and must not run beside it.`,
+      );
+    }
+    if (prior.status === 'unknown') {
+      return warn(
+        `neither ${prior.id} nor its host ${prior.host} answers`,
+        `It may still run, so it stays a member. If the host is dead, say so first: quorate remove ${prior.environment} ${prior.id} --lost`,
+      );
+    }
+    set('status', 'running');
+    if (prior.status === 'stopped') replace('status');
+  },
+  create: async ({ provider, config, signal, progress }) => {
+    const environment = await provider.usable(config.environment);
+    const hosting = await hostingOf(environment);
+    const { imagePath } = await bootable(environment.paths.images, config.image);
+    const told = seed.parse(JSON.parse(config.seed));
+    const { address, waits } = await addressFor(environment, config, progress);
+    const id = await hosting.create({
+      ...config,
+      host: { ...config.login, address: config.host },
+      architecture: config.architecture ?? USUAL_ARCHITECTURE,
+      seed: { ...told, access: { ...told.access, operator_key: await environment.operatorKey() } },
+      ...{ imagePath, address, waits, signal, progress },
+    });
+    await noteImage(environment.paths, config.image);
+    progress(`machine ${id} in ${config.host} ${waits ? 'waits for' : 'answers on'} ${address}`);
+    return { id, address };
+  },
+  update: async ({ provider, prior, config, planned, signal }) => {
+    const hosting = await hostingOf(provider.environment(prior.environment));
+    await hosting.logIn(prior.id, { ...config.login, address: config.host });
+    if (prior.status === 'halted' && planned.status === 'running') await hosting.start(prior.id, signal);
+    return {};
+  },
+  read: async ({ provider, prior }) => {
+    const environment = provider.environment(prior.environment);
+    const site = await environment.site();
+    // The convergence starts it when it is its turn.
+    if ((await site.machine(prior.id))?.waits) return { status: 'running' };
+    const state = await site.state(prior.id);
+    if (state === 'gone') return null;
+    // The cluster has gone on without it: also when its host is back, it must never count again with its old data.
+    if ((await new FactsStore(environment.store).read()).declaredLost.includes(prior.id)) return { status: 'stopped' };
+    return { status: state === 'stopped' ? 'halted' : state };
+  },
+  delete: async ({ provider, prior, signal, progress, warn }) => {
+    const environment = provider.environment(prior.environment);
+    const [site, hosting] = [await environment.site(), await hostingOf(environment)];
+    // `quorate_member` has released it, unless it was never enrolled.
+    if ((await site.machine(prior.id)) !== null) {
+      await assertMayStop(environment, prior.id);
+      await drain(environment, prior.id);
+      await site.release(prior.id);
+      await concludeDissolution(environment, signal);
+    }
+    const left = (await hosting.tidy(signal)).find(({ id }) => id === prior.id);
+    await updateMonitoring(environment).catch(() => undefined);
+    if (left === undefined) return progress(`machine ${prior.id} is gone`);
+    warn(
+      `${prior.id} is no member any more, and its data is still on ${prior.host}`,
+      `${left.reason}. Once the host answers, the next deploy that makes a machine on it or removes any machine wipes that data.`,
+    );
+  },
+});
+
+async function hostingOf({ name, site }: Environment): Promise<Hosting> {
+  const { hosting } = await site();
+  if (hosting) return hosting;
+  throw new Error(`${name} is not on hosts: expected a quorate_operator with the site { type = "hosts" } before it`);
+}
+
+/**
+ * An address for a new machine: a free one, else that of a machine that is no member, which is wiped. On a host with
+ * one address the new machine waits for that of the member that it replaces.
+ *
+ * @throws QuorateError `QRT-NO-ADDRESS`
+ */
+async function addressFor(
+  environment: Environment,
+  { host, slot, node_addresses: addresses }: Config,
+  progress: (line: string) => void,
+): Promise<{ readonly address: string; readonly waits: boolean }> {
+  const [site, hosting] = [await environment.site(), await hostingOf(environment)];
+  const { lastServers } = await new FactsStore(environment.store).read();
+  let holders = (await hosting.holders()).filter(({ address }) => addresses.includes(address));
+  const free = () => addresses.find((one) => holders.every(({ address }) => address !== one));
+  const spare = holders.filter((one) => one.slot === slot && lastServers.every(({ id }) => id !== one.id));
+  for (const { id } of spare) {
+    if (free() !== undefined) break;
+    await assertMayStop(environment, id);
+    await drain(environment, id);
+    await site.sweep(id);
+    progress(`machine ${id} is no member, and is wiped to free its address`);
+    holders = holders.filter((one) => one.id !== id);
+  }
+  const address = free();
+  if (address !== undefined) return { address, waits: false };
+  const [only] = holders;
+  if (only?.slot === slot && holders.length === 1) return { address: only.address, waits: true };
+  throw new QuorateError(
+    'QRT-NO-ADDRESS',
+    `${host} has no address for a new node of slot ${slot}: ${holders.map((one) => `${one.id} has ${one.address}`).join(', ')}`,
+    'Give it one more in `nodeAddresses`. Keep the hosts in their order: a new host takes the place of the one that it replaces.',
+  );
+}

@@ -1,0 +1,21 @@
+import * as z from 'zod';
+import { serverName, tcpPort } from './names.js';
+
+/** A public SSH host key, as in a server's `ssh_host_ed25519_key.pub`. */
+export const sshHostKey = z
+  .string()
+  .regex(/^ssh-ed25519 [A-Za-z0-9+/]{68}( .*)?$/, 'a host key is a line that begins with ssh-ed25519');
+
+/** How deploys log in to a server that runs nodes. Nothing in it is secret. */
+export const hostLogin = z.object({
+  user: z.string().regex(/^[a-z_][\w.@-]*$/i, 'expected the name of a user'),
+  port: tcpPort,
+  /** The only key that the server may show; null for those in the operator's `known_hosts`. */
+  host_key: sshHostKey.nullable(),
+  /** File of the private key, relative to the project or to `~/`; null for the SSH agent and the usual files. */
+  identity_file: z.string().min(1).nullable(),
+});
+
+/** A server that runs nodes. */
+export const host = hostLogin.extend({ address: serverName });
+export type Host = z.infer<typeof host>;

@@ -1,0 +1,30 @@
+import * as z from 'zod';
+import { architecture } from '../architecture.js';
+import { hostLogin } from '../host.js';
+import { environmentName, imageDigest, machineId, serverName } from '../names.js';
+import { computed, optional, required, resourceSchema } from './attributes.js';
+import { machineStatus } from './machine.js';
+
+const fixed = { requiresReplace: true };
+
+/** A machine inside a server that exists already. Only the login to the server can change during its life. */
+export const quorateHostedMachine = resourceSchema('quorate_hosted_machine', 'A machine in a server of your own.', {
+  environment: required(environmentName, { ...fixed, description: 'Name of the environment that it belongs to.' }),
+  slot: required(z.string(), { ...fixed, description: 'Place in the cluster; a machine is replaced, its slot stays.' }),
+  zone: required(z.string(), { ...fixed, description: 'Name of the zone that its host is in.' }),
+  image: required(imageDigest, { ...fixed, description: 'Digest of the image that it boots from.' }),
+  architecture: optional(architecture, { ...fixed, description: 'That of its image; without it, amd64.' }),
+  host: required(serverName, { ...fixed, description: 'Address or name of the server that runs it.' }),
+  login: required(hostLogin, { description: 'How deploys log in to the server with SSH.' }),
+  node_addresses: required(z.array(z.ipv4()).min(1), {
+    description: 'Addresses of which it takes a free one. It is replaced when its own leaves the list.',
+  }),
+  gateway: optional(z.ipv4(), { ...fixed, description: 'Its default gateway; without it, that of the server.' }),
+  seed: required(z.string(), {
+    ...fixed,
+    description: 'JSON with the networks that may connect (`access`), and what else it has to know when it boots.',
+  }),
+  id: computed(machineId, { description: 'Identity of this machine object, never used again.' }),
+  address: computed(z.string(), { description: 'Its own address.' }),
+  status: computed(machineStatus, { description: 'Planned as running: one that is off is started or replaced.' }),
+});
