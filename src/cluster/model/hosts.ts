@@ -1,4 +1,4 @@
-import { quorumOf, toleranceOf } from './plan.js';
+import { quorumOf, toleranceOf } from './desired.js';
 
 /**
  * How many losses a cluster can bear, where one loss is a host with all of its voters.

@@ -25,7 +25,7 @@ export function hostingOf({ name: environment, paths }: SiteOwner, pins: Pins, s
       await wipeIn(shell, id);
       progress(`machine ${id} had stayed on ${host.address} with old data, and is wiped`);
     }
-    const { machine: baked, files } = await readManifest(order.imagePath);
+    const manifest = await readManifest(order.imagePath);
     await assertHostFit(shell, { architecture: order.architecture, addresses: [address] }, waits ? null : address);
     const id = newMachineId({ role: 'member', slot });
     const machine = new HostedMachine(shell, { environment, id });
@@ -35,8 +35,8 @@ export function hostingOf({ name: environment, paths }: SiteOwner, pins: Pins, s
     const phase = waits ? 'waiting' : 'started';
     await pins.add({ ...about, pinned_at: new Date().toISOString(), claimed: waits, released: false, phase });
     try {
-      progress(`machine ${id}: ${host.address} gets its image of ${Math.round((baked?.size ?? 0) / 1e6)} MB`);
-      await machine.receive(join(order.imagePath, ROOT_FILE), files[ROOT_FILE] ?? '');
+      progress(`machine ${id}: ${host.address} gets its image of ${Math.round((manifest?.machine?.size ?? 0) / 1e6)} MB`);
+      await machine.receive(join(order.imagePath, ROOT_FILE), manifest?.files[ROOT_FILE] ?? '');
       if (!waits) await start(id, order.signal);
       return id;
     } catch (error) {

@@ -38,6 +38,7 @@ export function spec(ids: readonly string[], change: Partial<ClusterSpec> = {}):
     max_entry_size: null,
     image_plugins: null,
     members: Object.fromEntries(members),
+    hosts: null,
     snapshots: null,
     audit: null,
     proxy: null,
