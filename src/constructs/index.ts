@@ -24,7 +24,7 @@ export type {
   TelemetryProps,
   UserLockoutProps,
 } from './engine-options.js';
-export { Entry } from './entry.js';
+export { Entry, type VirtualIpProps } from './entry.js';
 export type { FollowersProps } from './followers.js';
 export { HaCluster } from './ha-cluster.js';
 export type { HaClusterProps } from './ha-cluster-props.js';

@@ -29,6 +29,7 @@ import {
   wrongClocks,
 } from './problems.js';
 import { unfinished } from './unfinished.js';
+import { virtualIpOf, virtualIpProblems } from './virtual-ip.js';
 
 const LIVE = new Set(['active', 'standby']);
 
@@ -65,6 +66,7 @@ export function statusOf(
     ),
     seal: { type: spec.seal.type },
     load_balancer: loadBalancer && { ...loadBalancer, port: spec.port ?? PORTS.api },
+    ...virtualIpOf(spec, look),
     nodes,
     snapshots: snapshotsOf(look),
     paused: look.observed.paused,
@@ -85,6 +87,7 @@ export function statusOf(
     ...ghosts(voters, nodes, spec.environment),
     ...expiringCertificates(look, spec.environment, Date.now()),
     ...expiringNames(look, spec, Date.now()),
+    ...virtualIpProblems(report, look),
     ...fullDisks(look),
     ...wrongClocks(look),
     ...unshippedAudit(look),

@@ -1,6 +1,6 @@
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
-import { PORTS, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
 import type { Custody } from '../custody.js';
 import { Entry } from '../entry.js';
@@ -26,7 +26,7 @@ export class HostsPlatform implements Platform {
   readonly imagePackages: readonly string[];
   readonly #hosts: readonly CheckedHost[];
   readonly #entry: Entry;
-  readonly #seed: string;
+  readonly #access: ReturnType<typeof accessOf>;
 
   /** @throws Error when a property is wrong, with what to write instead */
   constructor(hosts: readonly HostProps[], props: HostsPlatformProps) {
@@ -40,7 +40,7 @@ export class HostsPlatform implements Platform {
     this.zones = this.#hosts.map(({ zone }) => zone);
     this.architecture = architectureNamed(props.architecture ?? USUAL_ARCHITECTURE);
     this.imagePackages = [NSPAWN, ...props.entry.packages];
-    this.#seed = JSON.stringify({ ...props.entry.seed, access: accessOf(this.#hosts, props) });
+    this.#access = accessOf(this.#hosts, props);
   }
 
   custodyOf(asked: Custody | undefined): Custody {
@@ -52,9 +52,6 @@ export class HostsPlatform implements Platform {
   place(scope: Construct, request: PlacementRequest): Placement {
     const { environment, slots } = request;
     const hosts = this.#hostsOf(slots);
-    if (request.port !== PORTS.api && this.#entry.packages.length > 0) {
-      throw new Error(`Nodes serve a virtual address on port ${PORTS.api}, received the port ${request.port}`);
-    }
     const image = pinned(new QuorateImage(scope, 'image', { ...request.image, environment }), 'image');
     const operator = pinned(
       new QuorateOperator(scope, 'operator', { environment, site: { type: 'hosts' } }),
@@ -89,7 +86,7 @@ export class HostsPlatform implements Platform {
   /** One machine and one enrolment per slot, each a block with `for_each`. Returns that of the enrolments. */
   #machines(
     scope: Construct,
-    { environment, image, engineVersion, clusterName, names }: PlacementRequest,
+    { environment, image, engineVersion, clusterName, names, port, isNamed }: PlacementRequest,
     hosts: readonly (readonly [slot: string, host: CheckedHost])[],
     dependsOn: TerraformResource[],
   ): QuorateMember {
@@ -103,7 +100,7 @@ export class HostsPlatform implements Platform {
       gateway: '${try(each.value.gateway, null)}',
       image: image.digest,
       ...(image.architecture && { architecture: image.architecture }),
-      seed: this.#seed,
+      seed: JSON.stringify({ ...this.#entry.seedFor({ port, isNamed }), access: this.#access }),
       dependsOn,
       ...REPLACED,
     });

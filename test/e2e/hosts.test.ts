@@ -1,0 +1,193 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { StatusReport } from '../../src/schema/index.js';
+import { footprintOf, makeServers, type Server } from '../platforms/hosts/support/servers.js';
+import { HAS_QEMU } from '../qemu/virtual-machine.js';
+import { HAS_RIG, type Rig, startRig } from '../stock/rig.js';
+import { CountingClient, whileCounting } from './support/counting-client.js';
+import { ENGINE } from './support/engine.js';
+import { EVERYTHING } from './support/everything.js';
+import { Lab } from './support/lab.js';
+import { LabAccess } from './support/lab-access.js';
+
+const STACK = (environment: string) => `import { readFileSync } from 'node:fs';
+import { App, LocalBackend, TerraformStack } from 'cdktf';
+import { Custody, Engine, Entry, HaCluster, Platform, Seal } from 'quorate';
+const { hosts, entry, networks, engine, performanceMultiplier } = JSON.parse(readFileSync('hosts.json', 'utf8'));
+const app = new App();
+const stack = new TerraformStack(app, '${environment}');
+new LocalBackend(stack, { path: '../../../.quorate/${environment}/terraform.tfstate' });
+new HaCluster(stack, 'vault', {
+  engine: Engine.parse(engine),
+  platform: Platform.hosts(hosts, { entry: Entry.virtualIp(entry), operators: networks, clients: networks }),
+  custody: Custody.lab(),
+  seal: Seal.shamir(),
+  performanceMultiplier,
+  deletionProtection: false,
+});
+app.synth();
+`;
+
+const KINDS = [
+  { kind: 'nspawn', possible: HAS_RIG, timeout: 900_000, performanceMultiplier: 1 },
+  // An emulated processor misses heartbeats.
+  { kind: 'qemu', possible: HAS_RIG && HAS_QEMU, timeout: 3_600_000, performanceMultiplier: 10 },
+] as const;
+
+for (const { kind, possible, timeout, performanceMultiplier } of KINDS) {
+  describe.runIf(EVERYTHING && possible)(`a cluster on stock servers of the kind ${kind}`, { timeout }, () => {
+    let rig: Rig;
+    let lab: Lab;
+    let access: LabAccess;
+    let entry: string;
+    let one: Server;
+    let two: Server;
+    let three: Server;
+    let spare: Server;
+    const footprints = new Map<Server, string>();
+
+    const quorate = (command: string, ...more: string[]) =>
+      lab.quorate([command, lab.environment, ...more], { onLine: (line) => process.stdout.write(`${line}\n`) });
+
+    function declare(servers: readonly Server[], version: string): void {
+      const hosts = servers.map(({ name: _, ...host }) => host);
+      const [networks, engine] = [[`${rig.operator}/32`], `${ENGINE.name}@${version}`];
+      const settings = { hosts, entry, networks, engine, performanceMultiplier };
+      writeFileSync(join(lab.folder, 'hosts.json'), JSON.stringify(settings));
+    }
+
+    /** Deploys, and expects a healthy cluster with one voter of this version on each server, and no other machine. */
+    async function deploy(servers: readonly Server[], version: string): Promise<string> {
+      declare(servers, version);
+      const { exitCode, text } = await quorate('deploy', '--auto-approve');
+      expect(exitCode, text).toBe(0);
+      await whole(servers, version);
+      for (const { name } of servers) expect(await rig.run(name, 'ls /var/lib/quorate-nodes | wc -l')).toBe('1');
+      return text;
+    }
+
+    async function whole(servers: readonly Server[], version: string): Promise<void> {
+      const nodes = servers.map(({ address }) => ({ host: address, version, voter: true }));
+      const expected = { problems: [], healthy: true, voters: 3, failure_tolerance: 1, nodes };
+      await expect.poll(() => lab.status(), { timeout: timeout / 10, interval: 1_000 }).toMatchObject(expected);
+    }
+
+    async function counting<T>(work: () => Promise<T>): Promise<T> {
+      await access.prepareMount(entry);
+      return await whileCounting(await CountingClient.start(access, entry, 200), work);
+    }
+
+    async function makeServer(...names: string[]): Promise<Server[]> {
+      const servers = await makeServers(rig, names);
+      for (const server of servers) footprints.set(server, await footprintOf(rig, server));
+      return servers;
+    }
+
+    const nodeOn = ({ nodes }: StatusReport, { address }: Server) => nodes.find(({ host }) => host === address);
+
+    beforeAll(async () => {
+      rig = await startRig({ kind });
+      entry = rig.freeAddress();
+      [one, two, three] = (await makeServer('one', 'two', 'three')) as [Server, Server, Server];
+      // This computer keeps the store, as that of an operator does.
+      lab = Lab.create({ label: 'hosts', main: STACK, variables: { CI: '' } });
+      access = new LabAccess(lab);
+    }, timeout);
+
+    afterAll(async () => {
+      await access?.close();
+      await rig?.stop();
+      await lab?.remove();
+    });
+
+    test('the doctor says what is wrong with each host, and changes none', async () => {
+      const { hostKey: _, ...unknown } = two;
+      const wrong = [{ ...one, hostKey: two.hostKey }, unknown as Server, { ...three, nodeAddresses: ['192.0.2.1'] }];
+      declare(wrong, ENGINE.older);
+      const { exitCode, text } = await quorate('doctor', '--quiet');
+      expect(exitCode).toBe(1);
+      expect(text).toMatch(new RegExp(`host ${one.address} .* is not the machine that it should be`));
+      expect(text).toMatch(new RegExp(`host ${two.address} .* has no hostKey in the stack`));
+      expect(text).toMatch(new RegExp(`host ${three.address} +192.0.2.1 is in none of its networks`));
+
+      const known = 'mkdir -p ~/.ssh && cat > ~/.ssh/known_hosts && ssh-keygen -q -H -f ~/.ssh/known_hosts';
+      await lab.run('sh', ['-c', known], { input: `${two.address} ${two.hostKey}\n` });
+      declare([one, unknown as Server, three], ENGINE.older);
+      expect((await quorate('doctor')).text.match(/^ok +host .* can run a node/gm)).toHaveLength(3);
+      for (const server of [one, two, three]) expect(await footprintOf(rig, server)).toBe(footprints.get(server));
+    });
+
+    test('three nodes are founded, and a second deploy has nothing to do', async () => {
+      await deploy([one, two, three], ENGINE.older);
+      expect(JSON.parse((await quorate('deploy', '--auto-approve', '--json')).stdout).result).toBe('nothing');
+    });
+
+    test('heal starts a node that was stopped on its host', async () => {
+      await rig.run(three.name, "systemctl stop 'quorate-*.service'");
+      expect(nodeOn(await lab.status(), three)?.state).toBe('down');
+      expect((await quorate('heal', '--patience', '0')).exitCode).toBe(0);
+      await whole([one, two, three], ENGINE.older);
+    });
+
+    test('a host that loses its power stays a member until the operator gives it up, and another takes its place', async () => {
+      await counting(async () => {
+        const lost = nodeOn(await lab.status(), two)?.id ?? '';
+        await rig.cutPower(two.name);
+        [spare] = (await makeServer('spare')) as [Server];
+        const silent = await lab.status();
+        expect(nodeOn(silent, two)).toMatchObject({ state: 'unknown', voter: true });
+        expect(silent.problems.find(({ code }) => code === 'QRT-HOST-UNREACHABLE')?.fix).toContain(`${lost} --lost`);
+        expect((await quorate('remove', lost, '--lost')).exitCode).toBe(0);
+        expect(await deploy([one, spare, three], ENGINE.older)).toContain(`its data is still on ${two.address}`);
+      });
+    });
+
+    test('blue/green to another version on the same hosts loses no write, and its plan counts in hosts', async () => {
+      const text = await counting(() => deploy([one, spare, three], ENGINE.version));
+      expect(text).toContain('for a moment no host may fail');
+      expect(text).toContain('QRV-QUORUM-TOLERANCE');
+    });
+
+    test('after a power cut of all hosts the nodes start by themselves, and one command makes the cluster whole', async () => {
+      const servers = [one, spare, three];
+      await counting(async () => {
+        await Promise.all(servers.map(({ name }) => rig.cutPower(name)));
+        await Promise.all(servers.map(({ name }) => rig.powerOn(name)));
+        const states = async () => (await lab.status()).nodes.map(({ state }) => state);
+        await expect.poll(states, { timeout: timeout / 3, interval: 1_000 }).toEqual(['sealed', 'sealed', 'sealed']);
+        expect((await quorate('unseal')).exitCode).toBe(0);
+        await whole(servers, ENGINE.version);
+      });
+    });
+
+    test('a host that comes back with old data is wiped and joined', async () => {
+      await rig.powerOn(two.name);
+      await rig.booted(two.name);
+      const text = await counting(() => deploy([one, two, three], ENGINE.version));
+      expect(text).toContain(`had stayed on ${two.address} with old data, and is wiped`);
+      expect(await footprintOf(rig, spare)).toBe(footprints.get(spare));
+    });
+
+    test.runIf(kind === 'nspawn' && ENGINE.name === 'vault')(
+      'with one address a host, an upgrade replaces one node after the other and loses no write',
+      async () => {
+        const before = await lab.status();
+        const narrow = [one, two, three].map((server) => ({
+          ...server,
+          nodeAddresses: [nodeOn(before, server)?.address ?? ''],
+        }));
+        const text = await counting(() => deploy(narrow, '2.0.1'));
+        expect(text).toContain('no further loss can be borne meanwhile');
+        expect(text).toContain('QRV-QUORUM-TOLERANCE');
+        const { nodes } = await lab.status();
+        expect(nodes.map(({ address }) => address)).toEqual(before.nodes.map(({ address }) => address));
+      },
+    );
+
+    test('destroy leaves every host as it was', async () => {
+      expect((await quorate('destroy', '--auto-approve')).exitCode).toBe(0);
+      for (const [server, footprint] of footprints) expect(await footprintOf(rig, server)).toBe(footprint);
+    });
+  });
+}
