@@ -152,7 +152,9 @@ async function shutDown(node: Node, socket: string): Promise<void> {
 
 const where = process.argv[2];
 if (!where) {
-  process.stderr.write('The node agent is started by its machine: agent.cjs FOLDER | prepare | entry FOLDER | machine\n');
+  process.stderr.write(
+    'The node agent is started by its machine: agent.cjs FOLDER | prepare | entry FOLDER | machine\n',
+  );
   process.exit(1);
 }
 // This script is CommonJS and cannot await here; a failure ends it all the same, as an unhandled rejection.

@@ -14,7 +14,9 @@ type Holder = Pick<Node, 'identity' | 'memory' | 'log'>;
 /** Whether the cluster's virtual IP address is on this machine now; undefined where there is none. */
 export function holdsVirtualIp({ virtual_ip: virtualIp }: IdentityDocument): boolean | undefined {
   if (!virtualIp) return undefined;
-  return Object.values(networkInterfaces()).some((card) => card?.some(({ cidr }) => cidr === `${virtualIp.address}/32`));
+  return Object.values(networkInterfaces()).some((card) =>
+    card?.some(({ cidr }) => cidr === `${virtualIp.address}/32`),
+  );
 }
 
 /**

@@ -8,7 +8,8 @@ import { QuorateHostedMachine, QuorateImage, QuorateMember, QuorateOperator } fr
 import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
 import { Seal } from '../seal.js';
-import { accessOf, type CheckedHost, checkedHosts, type HostProps, type HostsPlatformProps } from './props.js';
+import { type Access, accessOf, type CheckedHost, checkedHosts } from './checks.js';
+import type { HostProps, HostsPlatformProps } from './props.js';
 
 /** Debian's package of systemd-nspawn. A host runs that of the image, so that nothing has to be installed on it. */
 const NSPAWN = 'systemd-container';
@@ -26,7 +27,7 @@ export class HostsPlatform implements Platform {
   readonly imagePackages: readonly string[];
   readonly #hosts: readonly CheckedHost[];
   readonly #entry: Entry;
-  readonly #access: ReturnType<typeof accessOf>;
+  readonly #access: Access;
 
   /** @throws Error when a property is wrong, with what to write instead */
   constructor(hosts: readonly HostProps[], props: HostsPlatformProps) {

@@ -35,7 +35,9 @@ export function hostingOf({ name: environment, paths }: SiteOwner, pins: Pins, s
     const phase = waits ? 'waiting' : 'started';
     await pins.add({ ...about, pinned_at: new Date().toISOString(), claimed: waits, released: false, phase });
     try {
-      progress(`machine ${id}: ${host.address} gets its image of ${Math.round((manifest?.machine?.size ?? 0) / 1e6)} MB`);
+      progress(
+        `machine ${id}: ${host.address} gets its image of ${Math.round((manifest?.machine?.size ?? 0) / 1e6)} MB`,
+      );
       await machine.receive(join(order.imagePath, ROOT_FILE), manifest?.files[ROOT_FILE] ?? '');
       if (!waits) await start(id, order.signal);
       return id;
