@@ -33,6 +33,8 @@ export type { HostsPlatform } from './hosts/platform.js';
 export type { HostProps, HostsPlatformProps } from './hosts/props.js';
 export type { MachineImageProps, ProvisioningStepProps } from './image.js';
 export type { LocalPlatform, LocalPlatformProps } from './local/platform.js';
+export type { MachinesPlatform } from './machines/platform.js';
+export type { MachineAnswer, MachineRequest, MachinesPlatformProps } from './machines/props.js';
 export type { ObjectStorageProps } from './object-storage.js';
 export { Platform } from './platform.js';
 export type { PluginProps, SealPluginProps } from './plugins.js';

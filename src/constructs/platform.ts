@@ -2,6 +2,8 @@ import { AwsPlatform, type AwsPlatformProps } from './aws/index.js';
 import { HostsPlatform } from './hosts/platform.js';
 import type { HostProps, HostsPlatformProps } from './hosts/props.js';
 import { LocalPlatform, type LocalPlatformProps } from './local/platform.js';
+import { MachinesPlatform } from './machines/platform.js';
+import type { MachinesPlatformProps } from './machines/props.js';
 import type * as placement from './placement.js';
 
 /** Where the machines run. Create one with `Platform.local()` or `Platform.aws()`. */
@@ -19,6 +21,8 @@ export const Platform = {
   local: (props: LocalPlatformProps = {}): LocalPlatform => new LocalPlatform(props),
   /** Amazon Web Services: EC2 instances in one region, spread over its availability zones. */
   aws: (props: AwsPlatformProps): AwsPlatform => new AwsPlatform(props),
+  /** Servers that any Terraform provider creates: Hetzner, Proxmox, OpenStack, libvirt, vSphere … */
+  machines: (props: MachinesPlatformProps): MachinesPlatform => new MachinesPlatform(props),
   /**
    * Servers that exist already, one for each node, reached by SSH. Nothing is installed on them.
    *

@@ -4,10 +4,14 @@ import type { ImageForm } from '../schema/index.js';
 import { aws } from './aws/platform.js';
 import { hosts } from './hosts/platform.js';
 import { local } from './local/platform.js';
+import { machines } from './machines/platform.js';
 import type { Account, Images, Place, Platform } from './platform.js';
 
 /** All platforms. Only this file chooses between them. */
-export const PLATFORMS: readonly Platform[] = [local, aws, hosts];
+export const PLATFORMS: readonly Platform[] = [local, aws, machines, hosts];
+
+/** What the resources of `Platform.machines` do. Loaded on demand. */
+export const stockMachines = () => import('./machines/life.js');
 
 const KEY = 'site';
 

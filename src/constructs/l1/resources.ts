@@ -1,6 +1,7 @@
 import {
   quorateAttachment,
   quorateCluster,
+  quorateGeneration,
   quorateHostedMachine,
   quorateImage,
   quorateLoadBalancer,
@@ -9,6 +10,7 @@ import {
   quorateOperator,
   quoratePreflight,
   quorateSeal,
+  quorateStockMachine,
 } from '../../schema/resources/index.js';
 import { resourceClass } from './resource-class.js';
 
@@ -19,6 +21,9 @@ export class QuorateAttachment extends resourceClass(quorateAttachment) {}
 
 /** `quorate_cluster`: the cluster. Its update brings the members to the desired state. */
 export class QuorateCluster extends resourceClass(quorateCluster) {}
+
+/** `quorate_generation`: name and user data for one machine of another provider. */
+export class QuorateGeneration extends resourceClass(quorateGeneration) {}
 
 /** `quorate_hosted_machine`: a machine in a server that exists already. */
 export class QuorateHostedMachine extends resourceClass(quorateHostedMachine) {}
@@ -43,3 +48,6 @@ export class QuoratePreflight extends resourceClass(quoratePreflight) {}
 
 /** `quorate_seal`: the transit seal server of the local platform. */
 export class QuorateSeal extends resourceClass(quorateSeal) {}
+
+/** `quorate_stock_machine`: a server of another provider, set up as a machine. */
+export class QuorateStockMachine extends resourceClass(quorateStockMachine) {}

@@ -2,6 +2,7 @@
 import { awsResources } from '../aws/resources.js';
 import { hostsResources } from '../hosts/resources.js';
 import { localResources } from '../local/resources.js';
+import { machinesResources } from '../machines/resources.js';
 
 /** What a Terraform resource is to a cluster. */
 export type ResourceRole = 'machine' | 'member' | 'attachment' | 'balancer' | 'seal' | 'store';
@@ -16,7 +17,7 @@ export interface PlatformResources {
   readonly alike: Readonly<Record<string, ResourceRole>>;
 }
 
-const ALL: readonly PlatformResources[] = [localResources, awsResources, hostsResources];
+const ALL: readonly PlatformResources[] = [localResources, awsResources, machinesResources, hostsResources];
 
 /** Types of clouds that are not a platform yet. Reviews know them all the same. */
 const OTHER_CLOUDS: PlatformResources['alike'] = {

@@ -12,6 +12,7 @@ export {
   resourceSchema,
 } from './attributes.js';
 export * from './cluster.js';
+export * from './generation.js';
 export * from './hosted-machine.js';
 export * from './image.js';
 export * from './load-balancer.js';
@@ -21,3 +22,4 @@ export * from './operator.js';
 export * from './preflight.js';
 export * from './provider.js';
 export * from './seal.js';
+export * from './stock-machine.js';
