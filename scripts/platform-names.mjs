@@ -6,7 +6,10 @@ import { join } from 'node:path';
  * By the name of a platform's folders: the type of its places, the form of its images, its resource types. Union types,
  * and attributes that a plan sets, decide nothing.
  */
-const NAMES = { aws: /(?<![^|]\| |\b(?:set|unknown)\()'(ec2|ami|aws_\w*)'|(?:===|!==|case) 'aws'/ };
+const NAMES = {
+  aws: /(?<![^|]\| |\b(?:set|unknown)\()'(ec2|ami|aws_\w*)'|(?:===|!==|case) 'aws'/,
+  hosts: /(?:===|!==|case) 'hosts'/,
+};
 /** Schemas list all names, and reviews judge the resources of every provider. */
 const FREE = /^(schema|review)\//;
 

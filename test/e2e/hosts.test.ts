@@ -20,7 +20,7 @@ const stack = new TerraformStack(app, '${environment}');
 new LocalBackend(stack, { path: '../../../.quorate/${environment}/terraform.tfstate' });
 new HaCluster(stack, 'vault', {
   engine: Engine.parse(engine),
-  platform: Platform.hosts(hosts, { entry: Entry.virtualIp(entry), operators: networks, clients: networks }),
+  platform: Platform.hosts(hosts, { entry: Entry.virtualIp(entry), ...networks }),
   custody: Custody.lab(),
   seal: Seal.shamir(),
   performanceMultiplier,
@@ -52,7 +52,9 @@ for (const { kind, possible, timeout, performanceMultiplier } of KINDS) {
 
     function declare(servers: readonly Server[], version: string): void {
       const hosts = servers.map(({ name: _, ...host }) => host);
-      const [networks, engine] = [[`${rig.operator}/32`], `${ENGINE.name}@${version}`];
+      const operators = [`${rig.operator}/32`];
+      const networks = { operators, clients: operators, members: [rig.network] };
+      const engine = `${ENGINE.name}@${version}`;
       const settings = { hosts, entry, networks, engine, performanceMultiplier };
       writeFileSync(join(lab.folder, 'hosts.json'), JSON.stringify(settings));
     }
@@ -103,13 +105,13 @@ for (const { kind, possible, timeout, performanceMultiplier } of KINDS) {
 
     test('the doctor says what is wrong with each host, and changes none', async () => {
       const { hostKey: _, ...unknown } = two;
-      const wrong = [{ ...one, hostKey: two.hostKey }, unknown as Server, { ...three, nodeAddresses: ['192.0.2.1'] }];
+      const wrong = [{ ...one, hostKey: two.hostKey }, unknown as Server, { ...three, user: 'nobody' }];
       declare(wrong, ENGINE.older);
       const { exitCode, text } = await quorate('doctor', '--quiet');
       expect(exitCode).toBe(1);
       expect(text).toMatch(new RegExp(`host ${one.address} .* is not the machine that it should be`));
       expect(text).toMatch(new RegExp(`host ${two.address} .* has no hostKey in the stack`));
-      expect(text).toMatch(new RegExp(`host ${three.address} +192.0.2.1 is in none of its networks`));
+      expect(text).toMatch(new RegExp(`host ${three.address} .* accepts no key of`));
 
       const known = 'mkdir -p ~/.ssh && cat > ~/.ssh/known_hosts && ssh-keygen -q -H -f ~/.ssh/known_hosts';
       await lab.run('sh', ['-c', known], { input: `${two.address} ${two.hostKey}\n` });

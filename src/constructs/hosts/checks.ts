@@ -54,8 +54,7 @@ function checkedHost({ address, zone = address, nodeAddresses, gateway, ...login
 /** The networks that the packet filter of a node lets in. @throws Error when one is no CIDR, or leaves a node out */
 export function accessOf(hosts: readonly CheckedHost[], props: HostsPlatformProps): Access {
   const addresses = hosts.flatMap(({ nodeAddresses }) => nodeAddresses);
-  const around = [...new Set(addresses.map((address) => address.replace(/\d+$/, '0/24')))].sort();
-  const { operators = PRIVATE, clients = PRIVATE, members = around } = props;
+  const { operators = PRIVATE, clients = PRIVATE, members = PRIVATE } = props;
   for (const [name, networks] of Object.entries({ operators, clients, members })) {
     if (z.array(z.cidrv4()).min(1).safeParse(networks).success) continue;
     throw new Error(`${name} lists networks like 10.1.0.0/16, received ${JSON.stringify(networks)}`);

@@ -51,7 +51,7 @@ export interface HostsPlatformProps {
   readonly clients?: readonly string[];
   /**
    * Networks (CIDR) from which nodes accept other nodes. Add a new network in a deploy before that of its first host.
-   * @default the /24 of every node address
+   * @default the private networks
    */
   readonly members?: readonly string[];
   /** Processor architecture of the servers. @default 'amd64' */
