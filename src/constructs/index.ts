@@ -35,7 +35,7 @@ export type { MachineImageProps, ProvisioningStepProps } from './image.js';
 export type { LocalPlatform, LocalPlatformProps } from './local/platform.js';
 export type { MachinesPlatform } from './machines/platform.js';
 export type { MachineAnswer, MachineRequest, MachinesPlatformProps } from './machines/props.js';
-export type { ObjectStorageProps } from './object-storage.js';
+export type { ObjectStorageProps, RemoteFolderProps } from './object-storage.js';
 export { Platform } from './platform.js';
 export type { PluginProps, SealPluginProps } from './plugins.js';
 export { QuorateProvider, type QuorateProviderProps } from './provider/index.js';

@@ -103,7 +103,7 @@ export class MachinesPlatform implements Platform {
     const { entry, members = PRIVATE, operators = PRIVATE, clients = PRIVATE } = this.props;
     const zone = request.zones[slot] ?? '';
     const scope = new Construct(parent, slot);
-    const identity = Fn.jsonencode({ ...entry.seed, access: { operators, members, balancers: clients } });
+    const identity = Fn.jsonencode({ ...entry.seedFor(request), access: { operators, members, balancers: clients } });
     const settings = new TerraformLocal(parent, `settings-${slot}`, {
       identity,
       packages: entry.packages,
