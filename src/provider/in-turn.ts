@@ -21,8 +21,7 @@ export async function replaceInTurn(environment: Environment, wanted: ClusterSpe
     return membersOf(wanted).filter(({ machine_id }) => ids.includes(machine_id));
   };
   for (let left = await waiting(); left.length > 0; left = await waiting()) {
-    const before = (await readSpec(environment.store))?.members ?? {};
-    const members = Object.fromEntries(membersOf(wanted).map((one) => [one.slot, before[one.slot] ?? one]));
+    const members = await presentMembers(environment, wanted);
     const look = (await lookAtCluster(environment))?.look;
     const changed = membersOf(wanted).filter(
       (one) => left.includes(one) || members[one.slot]?.machine_id !== one.machine_id || !serves(look, one.machine_id),
@@ -38,6 +37,19 @@ export async function replaceInTurn(environment: Environment, wanted: ClusterSpe
     const isDone = (seen: Look) => serves(seen, next.machine_id) && serversOf(seen, next.slot).length === 1;
     await convergeCluster(environment, spec, work.signal, work.progress, isDone);
   }
+}
+
+/** The members of the last convergence, without new machines that a broken-off turn has named and not started. */
+async function presentMembers(environment: Environment, wanted: ClusterSpec): Promise<ClusterSpec['members']> {
+  const before = (await readSpec(environment.store))?.members ?? {};
+  const site = await environment.site();
+  const holders = ((await site.hosting?.holders()) ?? []).map(({ id }) => id);
+  const started = (await site.machines()).filter(({ id, waits }) => !waits && holders.includes(id));
+  const present = (member: Member): Member => {
+    const machine = started.find(({ address }) => address === member.address);
+    return machine ? { ...member, machine_id: machine.id, image: machine.image } : member;
+  };
+  return Object.fromEntries(membersOf(wanted).map((one) => [one.slot, present(before[one.slot] ?? one)]));
 }
 
 /** Has the old node leave, wipes it, and starts the new one on its address. */

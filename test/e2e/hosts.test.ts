@@ -13,7 +13,7 @@ import { LabAccess } from './support/lab-access.js';
 
 const STACK = (environment: string) => `import { readFileSync } from 'node:fs';
 import { App, LocalBackend, TerraformStack } from 'cdktf';
-import { Custody, Engine, Entry, HaCluster, Platform, Seal } from 'quorate';
+import { Custody, Engine, Entry, HaCluster, Platform } from 'quorate';
 const { hosts, entry, networks, engine, performanceMultiplier } = JSON.parse(readFileSync('hosts.json', 'utf8'));
 const app = new App();
 const stack = new TerraformStack(app, '${environment}');
@@ -22,7 +22,6 @@ new HaCluster(stack, 'vault', {
   engine: Engine.parse(engine),
   platform: Platform.hosts(hosts, { entry: Entry.virtualIp(entry), ...networks }),
   custody: Custody.lab(),
-  seal: Seal.shamir(),
   performanceMultiplier,
   deletionProtection: false,
 });

@@ -9,9 +9,19 @@ import { hostKeysOf } from './known-hosts.js';
 
 /** The files that OpenSSH tries, below `~/.ssh`. */
 const USUAL_KEYS = ['id_ed25519', 'id_ecdsa', 'id_rsa'];
+const ATTEMPTS = 4;
 const PRELUDE = 'export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C; umask 022\n';
 
 type Credential = Pick<SshTarget, 'privateKey' | 'agent'>;
+
+/** How a host is reached. */
+interface Way {
+  /** Folder to which the host's `identity_file` is relative. */
+  readonly project: string;
+  readonly signal?: AbortSignal | undefined;
+  /** Whether a login that took too long is tried again: a busy host is not a dead one. @default false */
+  readonly patient?: boolean;
+}
 
 /** Root's shell on a host, over SSH with the operator's own login. */
 export class HostShell {
@@ -24,15 +34,19 @@ export class HostShell {
   /**
    * Logs in, runs `work`, and logs out.
    *
-   * @param project folder to which the host's `identity_file` is relative
    * @throws QuorateError `QRT-HOST-UNKNOWN`, `QRT-HOST-KEY`, `QRT-HOST-LOGIN` or `QRT-HOST-UNREACHABLE`
    */
   static async on<T>(
     host: Host,
-    { project, signal }: { readonly project: string; readonly signal?: AbortSignal | undefined },
+    { project, signal, patient = false }: Way,
     work: (shell: HostShell) => Promise<T>,
   ): Promise<T> {
-    const session = await logIn(host, await hostKeysOf(host), await credentialsOf(host, project), signal);
+    const [hostKeys, credentials] = [await hostKeysOf(host), await credentialsOf(host, project)];
+    const attempt = (left: number): Promise<SshSession> =>
+      logIn(host, hostKeys, credentials, signal).catch((error: unknown) =>
+        left > 1 && isSlow(error) ? attempt(left - 1) : Promise.reject(error),
+      );
+    const session = await attempt(patient ? ATTEMPTS : 1);
     try {
       return await work(new HostShell(host, session, signal));
     } finally {
@@ -98,6 +112,10 @@ async function logIn(
 function isRefusal(error: unknown): boolean {
   if (error instanceof QuorateError) return error.code === 'QRT-SSH-REFUSED';
   return error instanceof Error && (Reflect.get(error, 'level') === 'agent' || /privateKey/.test(error.message));
+}
+
+function isSlow(error: unknown): boolean {
+  return error instanceof Error && error.cause instanceof Error && Reflect.get(error.cause, 'level') === 'client-timeout';
 }
 
 function unreachable({ address, port }: Host, cause: unknown): QuorateError {

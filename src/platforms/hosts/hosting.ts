@@ -9,7 +9,7 @@ import type { HostedOrder, Hosting } from '../site.js';
 /** Makes machines in hosts and removes them. The store has a machine before its host has more than a key of it. */
 export function hostingOf({ name: environment, paths }: SiteOwner, pins: Pins, start: Hosting['start']): Hosting {
   const on = <T>(host: Host, signal: AbortSignal | undefined, work: (shell: HostShell) => Promise<T>) =>
-    HostShell.on(host, { project: dirname(paths.root), signal }, work);
+    HostShell.on(host, { project: dirname(paths.root), signal, patient: true }, work);
 
   async function wipeIn(shell: HostShell, id: string): Promise<void> {
     await new HostedMachine(shell, { environment, id }).wipe();
@@ -48,8 +48,14 @@ export function hostingOf({ name: environment, paths }: SiteOwner, pins: Pins, s
     }
   }
 
+  /** Terraform destroys the machines of all slots at once, and each of them tidies up. */
+  const wiping = new Map<string, Promise<void>>();
+
   async function wipe({ id, host, phase }: Pin, signal?: AbortSignal): Promise<void> {
-    if (host !== undefined && phase !== 'wiped') await on(host, signal, (shell) => wipeIn(shell, id));
+    if (host === undefined || phase === 'wiped') return;
+    const work = wiping.get(id) ?? on(host, signal, (shell) => wipeIn(shell, id)).finally(() => wiping.delete(id));
+    wiping.set(id, work);
+    await work;
   }
 
   return {

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { get } from 'node:http';
 import { connect } from 'node:net';
 import type { MachineState, TargetState } from '../../cluster/index.js';
 import { PORTS } from '../../schema/index.js';
@@ -22,7 +23,6 @@ export async function listens(address: string): Promise<boolean> {
 
 /** What the health check of the user's load balancer, or of the virtual address, finds on this address. */
 export async function targetAt(address: string): Promise<TargetState> {
-  const { get } = await import('node:http');
   const options = { agent: false, signal: AbortSignal.timeout(5 * ANSWER_MS) };
   return await new Promise((resolve) => {
     get(`http://${address}:${PORTS.probe}/ready`, options, (answer) => {

@@ -148,14 +148,14 @@ export class HostsSite implements Site {
   }
 
   async #change(id: string, work: (machine: HostedMachine) => Promise<void>, signal?: AbortSignal): Promise<void> {
-    await this.#on(await this.#known(id), work, signal);
+    await this.#on(await this.#known(id), work, signal, true);
     this.#sightings.forget(id);
   }
 
-  async #on<T>({ id, host }: Pin, work: (machine: HostedMachine) => Promise<T>, signal?: AbortSignal): Promise<T> {
+  async #on<T>({ id, host }: Pin, work: (machine: HostedMachine) => Promise<T>, signal?: AbortSignal, patient = false): Promise<T> {
     const { name: environment, paths } = this.owner;
     if (host === undefined) throw noMachine(environment, id);
-    const way = { project: dirname(paths.root), signal };
+    const way = { project: dirname(paths.root), signal, patient };
     return await HostShell.on(host, way, (shell) => work(new HostedMachine(shell, { environment, id })));
   }
 }

@@ -43,10 +43,14 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     const hosting = await hostingOf(environment);
     const { imagePath } = await bootable(environment.paths.images, config.image);
     const told = seed.parse(JSON.parse(config.seed));
+    const host = { ...config.login, address: config.host };
+    // Terraform does not tell the machine that is replaced of a new login or host key.
+    const beside = (await (await environment.site()).machines()).filter((one) => one.host === config.host);
+    await Promise.all(beside.map(({ id }) => hosting.logIn(id, host)));
     const { address, waits } = await addressFor(environment, config, progress);
     const id = await hosting.create({
       ...config,
-      host: { ...config.login, address: config.host },
+      host,
       architecture: config.architecture ?? USUAL_ARCHITECTURE,
       seed: { ...told, access: { ...told.access, operator_key: await environment.operatorKey() } },
       ...{ imagePath, address, waits, signal, progress },
