@@ -5,6 +5,7 @@ import {
   type Convergence,
   converge,
   deletePause,
+  deletePeerSeal,
   deleteSpec,
   FactsStore,
   joiningProblem,
@@ -14,6 +15,7 @@ import {
   NO_FACTS,
   type OperationFacts,
   observe,
+  preparePeerSeal,
   problemError,
   readSpec,
   runtimeConfigurationOf,
@@ -31,7 +33,7 @@ import {
   sealCredentials,
   storageCredentials,
 } from '../custody/index.js';
-import { credentialsIdOf } from '../schema/index.js';
+import { credentialsIdOf, hasPeerSeal } from '../schema/index.js';
 import { startAfterOutage } from './after-outage.js';
 import { clusterPlatform } from './cluster-platform.js';
 import { dialOf } from './entry.js';
@@ -110,6 +112,7 @@ export async function convergeCluster(
     await startAfterOutage(environment, progress);
     const { lock, journal } = operation;
     return await withCluster(environment, spec.name, async (access) => {
+      await preparePeerSeal({ access, spec, progress });
       const converged = await measured({ environment, access, spec, operation, progress }, (follow) =>
         converge({ access, spec, lock, journal, signal: operation.signal, progress, follow, until }),
       );
@@ -189,6 +192,7 @@ export async function concludeDissolution(environment: Environment, signal: Abor
   if (!isOver) return;
   const conclude = async () => {
     if (await sealed.read()) await sealed.apply({ event: 'archive', reason: 'the cluster was destroyed' });
+    if (hasPeerSeal(spec)) await deletePeerSeal(store);
     await deleteSpec(store);
     await deletePause(store);
     await new FactsStore(store).write(NO_FACTS);

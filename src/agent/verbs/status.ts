@@ -1,8 +1,9 @@
 import { type EngineClient, EngineUnreachable, engineState, type Leader, sealAhead } from '../../engine/index.js';
 import { isAlive } from '../../process/index.js';
-import type { AgentStatus } from '../../schema/index.js';
+import { type AgentStatus, asPeerSeal } from '../../schema/index.js';
 import { holdsVirtualIp } from '../entry/holding.js';
 import type { Node } from '../node.js';
+import { isWithPeerSeal } from '../state.js';
 import { filesOf } from './own-files.js';
 
 type EngineView = AgentStatus['engine'];
@@ -64,6 +65,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
       time: new Date().toISOString(),
     },
     ...files,
+    peer_seal: { state: node.peerKeys.state, has_keys: node.peerKeys.held !== null },
     listener: state.listener,
     admitted: state.admitted,
     holds_virtual_ip: holdsVirtualIp(node.identity),
@@ -72,6 +74,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
     faults: [...node.faults.all],
     engine: {
       ...answers,
+      ...(isPeerSealed(node) && { seal_type: asPeerSeal(answers.seal_type) }),
       release: state.configuration?.engine ?? null,
       process: supervisor.process,
       pid: supervisor.pid,
@@ -81,6 +84,11 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
       last_error: supervisor.lastError,
     },
   };
+}
+
+/** While the disk hangs it cannot be read what the engine was started with. */
+function isPeerSealed({ peerKeys, faults, supervisor }: Node): boolean {
+  return peerKeys.held !== null && (faults.has('disk') || isWithPeerSeal(supervisor.startedWith));
 }
 
 /** Asks a second time after an error, because a restart may have broken the connection, but not after a timeout. */
