@@ -46,6 +46,11 @@ export function planInTurn({ hosts, members, before, wanted }: HostsChange): rea
   });
 }
 
+/** The steps of a blue/green plan that follow its last removal: they follow the last turn as well. */
+export function afterRemovals(steps: readonly MembershipStep[]): readonly MembershipStep[] {
+  return steps.slice(steps.findLastIndex(({ step }) => step.startsWith('remove ')) + 1);
+}
+
 /** What the plan says of its weakest moment, as summary and detail; null when a host may fail at every step. */
 export function hostsWarning(steps: readonly MembershipStep[], inTurn: boolean): [string, string] | null {
   if (inTurn) {

@@ -17,7 +17,7 @@ import type { quorateCluster, StateOf } from '../schema/resources/index.js';
 import { isOnlyDrift } from './convergence.js';
 import type { Deployment } from './deployment.js';
 import type { PlanWork } from './framework/index.js';
-import { hostsWarning, planInTurn } from './hosts-plan.js';
+import { afterRemovals, hostsWarning, planInTurn } from './hosts-plan.js';
 import { isQuorumLost, type Voters } from './outage.js';
 import { isUnknown, isWhollyKnown } from './protocol/index.js';
 
@@ -66,10 +66,11 @@ export function planMembership(
   const hosts = hostsOf(config);
   const inTurn =
     hosts && prior && request && planInTurn({ hosts, members: prior.members, before, wanted: request.members });
-  const steps =
+  const usual =
     request && capabilities
-      ? (inTurn ?? planAtPlanTime(before, request.members, request.settings, capabilities, holders))
+      ? planAtPlanTime(before, request.members, request.settings, capabilities, holders)
       : 'unknown';
+  const steps = inTurn && usual !== 'unknown' ? [...inTurn, ...afterRemovals(usual)] : usual;
   const weakest = hosts && steps !== 'unknown' ? hostsWarning(steps, Boolean(inTurn)) : null;
   if (weakest) work.warn(...weakest);
   // Neither members nor settings explain why the cluster differs.
