@@ -1,4 +1,6 @@
 import { AwsPlatform, type AwsPlatformProps } from './aws/index.js';
+import { HostsPlatform } from './hosts/platform.js';
+import type { HostProps, HostsPlatformProps } from './hosts/props.js';
 import { LocalPlatform, type LocalPlatformProps } from './local/platform.js';
 import { MachinesPlatform } from './machines/platform.js';
 import type { MachinesPlatformProps } from './machines/props.js';
@@ -21,4 +23,15 @@ export const Platform = {
   aws: (props: AwsPlatformProps): AwsPlatform => new AwsPlatform(props),
   /** Servers that any Terraform provider creates: Hetzner, Proxmox, OpenStack, libvirt, vSphere … */
   machines: (props: MachinesPlatformProps): MachinesPlatform => new MachinesPlatform(props),
+  /**
+   * Servers that exist already, one for each node, reached by SSH. Nothing is installed on them.
+   *
+   * @throws Error when a property is wrong, or an address is named twice
+   * @example
+   * Platform.hosts(
+   *   [1, 2, 3].map((n) => ({ address: `10.0.0.1${n}`, nodeAddresses: [`10.0.0.2${n}`, `10.0.0.3${n}`] })),
+   *   { entry: Entry.at('vault.example.com') },
+   * );
+   */
+  hosts: (hosts: readonly HostProps[], props: HostsPlatformProps): HostsPlatform => new HostsPlatform(hosts, props),
 } as const;

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import {
   type ClusterAccess,
   type ClusterSpec,
+  type Convergence,
   converge,
   deletePause,
   deletePeerSeal,
@@ -84,12 +85,17 @@ export async function withCluster<T>(
   }
 }
 
-/** Converges the cluster to what the stack declares, under the environment's lock. */
+/**
+ * Converges the cluster to what the stack declares, under the environment's lock.
+ *
+ * @param until ends the convergence early; see {@link Convergence.until}
+ */
 export async function convergeCluster(
   environment: Environment,
   spec: ClusterSpec,
   signal: AbortSignal,
   progress: (line: string) => void,
+  until?: Convergence['until'],
 ): Promise<Look> {
   await environment.working.check();
   const wanted = runtimeConfigurationOf(spec);
@@ -108,7 +114,7 @@ export async function convergeCluster(
     return await withCluster(environment, spec.name, async (access) => {
       await preparePeerSeal({ access, spec, progress });
       const converged = await measured({ environment, access, spec, operation, progress }, (follow) =>
-        converge({ access, spec, lock, journal, signal: operation.signal, progress, follow }),
+        converge({ access, spec, lock, journal, signal: operation.signal, progress, follow, until }),
       );
       await shareNamesCertificate({ access, spec }, converged);
       return converged;

@@ -2,6 +2,7 @@ import {
   quorateAttachment,
   quorateCluster,
   quorateGeneration,
+  quorateHostedMachine,
   quorateImage,
   quorateLoadBalancer,
   quorateMachine,
@@ -23,6 +24,9 @@ export class QuorateCluster extends resourceClass(quorateCluster) {}
 
 /** `quorate_generation`: name and user data for one machine of another provider. */
 export class QuorateGeneration extends resourceClass(quorateGeneration) {}
+
+/** `quorate_hosted_machine`: a machine in a server that exists already. */
+export class QuorateHostedMachine extends resourceClass(quorateHostedMachine) {}
 
 /** `quorate_image`: an image, baked unless one with its digest exists. */
 export class QuorateImage extends resourceClass(quorateImage) {}

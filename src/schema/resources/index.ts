@@ -13,6 +13,7 @@ export {
 } from './attributes.js';
 export * from './cluster.js';
 export * from './generation.js';
+export * from './hosted-machine.js';
 export * from './image.js';
 export * from './load-balancer.js';
 export * from './machine.js';
