@@ -34,6 +34,7 @@ import { AgentMemory, inForce, startSignature, trustedOf } from './state.js';
 import { boot } from './verbs/lifecycle.js';
 import { NodeFaults } from './watch/faults.js';
 import { keepWatching } from './watch/keep-watching.js';
+import { haltIfSuperseded, keepWatchingPlaces } from './watch/places.js';
 
 const SEAL_WATCH_MS = 2_000;
 /** A token lasts for 32 days. */
@@ -89,6 +90,7 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
   const refused = (reason: string) => log.warn({ reason }, 'the engine was not given its permissions');
   await giveEngineItsRole(identity, refused);
   process.once('SIGTERM', () => void shutDown(node, socket));
+  await haltIfSuperseded(node);
   await boot(node);
   keepAuditBounded(node);
   if (identity.role === 'seal') keepUnsealed(node);
@@ -96,6 +98,7 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
     const disk = new DiskWatch(node, dirname(fileURLToPath(import.meta.url)));
     disk.keep();
     keepWatching(node, disk);
+    keepWatchingPlaces(node);
     keepPublishing(node);
     keepShipping(node);
     keepRenewing(node, async () => {

@@ -1,5 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { type IdentityDocument, type ImagePlugin, SERVING_CODES, type SnapshotState } from '../schema/index.js';
+import {
+  type Followed,
+  type IdentityDocument,
+  type ImagePlugin,
+  SERVING_CODES,
+  type SnapshotState,
+} from '../schema/index.js';
 import type { AuditShipper } from './audit/ship.js';
 import { renderEngineConfiguration } from './configuration/render.js';
 import { writeDurably } from './durable-file.js';
@@ -41,6 +47,8 @@ export interface Node {
    * redirected here have to.
    */
   successors: readonly string[];
+  /** What this node heard last of its leader, while it is a follower. */
+  followed?: Followed | undefined;
   readonly audit: AuditShipper;
   readonly shares: GivenShares;
   readonly log: AgentLog;
@@ -54,12 +62,13 @@ export function isEnrolled(node: Node): boolean {
 const ACTIVE = 200;
 
 /**
- * Whether the node may get traffic: it passed the trust gate, its engine serves, and it gets what others write.
+ * Whether the node may get traffic: it passed the trust gate, is no follower, its engine serves, and it gets what others write.
  *
  * @param code health code of its engine; null when it does not answer
  */
 export function isFitForTraffic({ memory, faults }: Node, code: number | null): boolean {
-  return memory.get().admitted && SERVING_CODES.has(code ?? 0) && !faults.keepOut(code === ACTIVE);
+  const { admitted, follows } = memory.get();
+  return admitted && !follows && SERVING_CODES.has(code ?? 0) && !faults.keepOut(code === ACTIVE);
 }
 
 /** Whether the engine may run: the node was not told to leave, and is not halted while another node is recovered. */
@@ -74,7 +83,7 @@ export function mayRun({ memory }: Node): boolean {
  * @param open endpoints that need no token; see `whileOpen`. @default none
  */
 export function writeConfiguration(node: Node, open: string | null = null): void {
-  const { configuration, listener } = inForce(node.memory.get());
+  const { configuration, listener, recovery } = inForce(node.memory.get());
   if (!configuration) return;
   const { sealCredentials } = node.home;
   const secrets = {
@@ -82,6 +91,6 @@ export function writeConfiguration(node: Node, open: string | null = null): void
     sealKeys: sealKeys(node.home).read()?.keys ?? [],
     sealCredentials: existsSync(sealCredentials) ? readFileSync(sealCredentials, 'utf8') : undefined,
   };
-  const input = { ...node, configuration, listener, open, ...secrets };
+  const input = { ...node, configuration, listener, open, apart: recovery === 'apart', ...secrets };
   writeDurably(node.home.configuration, renderEngineConfiguration(node.template, input), node.home.engineReads);
 }

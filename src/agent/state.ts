@@ -12,14 +12,21 @@ const agentState = z.object({
   listener: listenerMode,
   /** Whether the load balancer may send traffic here. Set after the trust gate, cleared before the node is removed. */
   admitted: z.boolean(),
+  /** Whether the node is a follower, which takes no traffic although it is admitted. */
+  follows: z.boolean().default(false),
+  /** How many failovers to followers its data has been through. A leader with more has superseded that data. */
+  takeovers: z.number().int().default(0),
   /** Whether the engine may hold a cluster's data. Set before it is asked to initialize or join, cleared by `wipe`. */
   used: z.boolean(),
   /** The engine process that was asked to join. One that is restarted too early never gets the rest of the data. */
   joiner: processIdentity.nullable().default(null),
   /** Set by `leave`: the engine stays stopped. */
   left: z.boolean(),
-  /** `halted`: the engine stays stopped while another node is recovered; `raw`: it runs in recovery mode. */
-  recovery: z.enum(['off', 'halted', 'raw']).default('off'),
+  /**
+   * `halted`: the engine stays stopped while another node is recovered, or after a failover; `raw`: it runs in recovery
+   * mode; `apart`: it runs without its cluster port.
+   */
+  recovery: z.enum(['off', 'halted', 'raw', 'apart']).default('off'),
 });
 export type AgentState = z.infer<typeof agentState>;
 
@@ -27,6 +34,8 @@ const FIRST: AgentState = {
   configuration: null,
   listener: 'closed',
   admitted: false,
+  follows: false,
+  takeovers: 0,
   used: false,
   joiner: null,
   left: false,

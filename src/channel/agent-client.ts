@@ -125,6 +125,11 @@ export class AgentClient {
     await this.call({ method: 'PUT', path: '/v1/admitted', body: { admitted } });
   }
 
+  /** Admits the node as a follower, which takes no traffic. */
+  async follow(): Promise<void> {
+    await this.call({ method: 'PUT', path: '/v1/admitted', body: { admitted: true, follows: true } });
+  }
+
   /** Tells a node that is about to give up leadership where its clients go. Agents of earlier versions do not know it. */
   async setSuccessors(addresses: readonly string[]): Promise<void> {
     await this.callIfKnown({ method: 'PUT', path: '/v1/successors', body: { addresses } });
@@ -216,9 +221,9 @@ export class AgentClient {
     await this.call({ method: 'POST', path: '/v1/wipe', timeoutMs: RESTART_TIMEOUT_MS });
   }
 
-  /** Takes the engine out of service for a recovery, or back in. */
-  async recover(mode: RecoveryMode): Promise<void> {
-    await this.call({ method: 'PUT', path: '/v1/recovery', body: { mode }, timeoutMs: RESTART_TIMEOUT_MS });
+  /** Takes the engine out of service for a recovery, or back in. @param takeovers the node's number from now on */
+  async recover(mode: RecoveryMode, takeovers?: number): Promise<void> {
+    await this.call({ method: 'PUT', path: '/v1/recovery', body: { mode, takeovers }, timeoutMs: RESTART_TIMEOUT_MS });
   }
 
   /** Seal role only: makes the transit key ready. Idempotent. */

@@ -1,44 +1,74 @@
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { type FailedOver, failoverJob } from '../environment/index.js';
 import { seconds } from '../schema/index.js';
 import { confirm } from './confirm.js';
 import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
+import { back, toFollowers } from './failover-followers.js';
 import { processShell, type Shell } from './shell.js';
 import { ownInput, personalShare, type ShareInput } from './unseal/read-share.js';
 
 interface Options {
   readonly plan: boolean;
   readonly json: boolean;
-  readonly to: string;
+  readonly to?: string;
+  readonly toFollowers?: true;
+  readonly back?: true;
   readonly stop: boolean;
   readonly lost: readonly string[];
   readonly yes: boolean;
 }
 
-/** `quorate failover ENV --to ENV2`: restores the cluster of ENV into the standby machines of ENV2. */
+/** `quorate failover ENV`: moves the cluster of ENV to the standby machines of another environment, or to its followers. */
 export function failoverCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
   const command = new Command('failover')
     .description(
-      'restore the newest snapshot of a cluster into its standby machines elsewhere; what was written after it is lost',
+      'move a cluster to another place: to standby machines, which loses what was written after the newest snapshot, or to its followers, which loses what had not reached them',
     )
-    .summary('have a standby environment take a cluster over')
+    .summary('have a standby environment, or the followers, take a cluster over')
     .argument('<environment>', 'environment whose cluster is lost, or is to move')
-    .requiredOption('--to <environment>', 'environment of the standby machines')
-    .option('--stop', 'if the cluster still serves: take a last snapshot, then stop it', false)
-    .option('--lost <nodes...>', 'machines of the failed cluster that cannot be reached and will not come back', [])
+    .option('--to <environment>', 'environment of the standby machines')
+    .addOption(
+      new Option('--to-followers', 'make the followers the cluster: the place of its voters is lost').conflicts([
+        'to',
+        'stop',
+      ]),
+    )
+    .addOption(
+      new Option('--back', 'after --to-followers: let the first place lead again').conflicts([
+        'to',
+        'toFollowers',
+        'stop',
+        'lost',
+      ]),
+    )
+    .option('--stop', 'with --to, if the cluster still serves: take a last snapshot, then stop it', false)
+    .option('--lost <nodes...>', 'machines of the failed cluster that cannot be reached and do not serve any more', [])
     .option('--yes', 'do not ask', false);
-  return dayTwoOptions(command).action((name: string, { to, stop, lost, yes, ...options }: Options) =>
-    runDayTwo(shell, to, options, {
-      kind: 'failover',
-      prepare: async (environment) => {
-        const origin = await deployed(shell.cwd, name);
-        if (!options.plan && !yes) await confirm(shell, name, `the failover of ${name} to ${to}`);
-        const share = options.plan ? null : await personalShare(origin.environment, origin.spec, input);
-        return failoverJob(origin.environment, origin.spec, environment, share, { stop, lost });
-      },
-      render,
-    }),
-  );
+  return dayTwoOptions(command).action((name: string, options: Options) => {
+    if (options.toFollowers) return toFollowers(shell, name, options);
+    if (options.back) return back(shell, name, options);
+    if (options.to !== undefined) return toStandby(shell, input, name, options.to, options);
+    return command.error("error: one of the options '--to <environment>', '--to-followers' and '--back' is required");
+  });
+}
+
+function toStandby(
+  shell: Shell,
+  input: ShareInput,
+  name: string,
+  to: string,
+  { stop, lost, yes, ...options }: Options,
+) {
+  return runDayTwo(shell, to, options, {
+    kind: 'failover',
+    prepare: async (environment) => {
+      const origin = await deployed(shell.cwd, name);
+      if (!options.plan && !yes) await confirm(shell, name, `the failover of ${name} to ${to}`);
+      const share = options.plan ? null : await personalShare(origin.environment, origin.spec, input);
+      return failoverJob(origin.environment, origin.spec, environment, share, { stop, lost });
+    },
+    render,
+  });
 }
 
 function render({ from, to, snapshot, leader, voters, rpo_seconds, rto_ms }: FailedOver): string {

@@ -36,7 +36,7 @@ export { SettingsCheck } from './settings/check.js';
 export { bringHere, copyKept, findKept, type KeptSnapshot, keptSnapshots, verifyKept } from './snapshots/kept.js';
 export { type ClusterSpec, membersOf } from './spec/cluster-spec.js';
 export { capabilitiesNow, desiredOf } from './spec/desired.js';
-export { AUTOPILOT_INTERVAL_MS, runtimeConfigurationOf } from './spec/runtime.js';
+export { AUTOPILOT_INTERVAL_MS, nodeConfigurationOf, runtimeConfigurationOf } from './spec/runtime.js';
 export { deleteSpec, deployedBefore, readSpec, writeSpec } from './spec/spec-store.js';
 export { quorumLost } from './status/cause.js';
 export { lostSlots } from './status/lost-slots.js';

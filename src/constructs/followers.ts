@@ -1,4 +1,4 @@
-import { FOLLOWER_SLOTS } from '../schema/index.js';
+import { FOLLOWER_SLOTS, OUTSIDE } from '../schema/index.js';
 import type { Engine } from './engine.js';
 import type { Platform } from './placement.js';
 
@@ -31,6 +31,7 @@ interface Cluster {
   readonly engine: Engine;
   readonly platform: Platform;
   readonly nodes?: number;
+  readonly standbyOf?: string;
 }
 
 const COUNTS = [1, 3, 5, 7];
@@ -43,12 +44,23 @@ const INSTEAD =
  *
  * @throws Error when the engine or the platform cannot have followers, or on a wrong count or zone
  */
-export function followerZonesOf({ followers, engine, platform, nodes = 3 }: Cluster): Readonly<Record<string, string>> {
+export function followerZonesOf({
+  followers,
+  engine,
+  platform,
+  nodes = 3,
+  standbyOf,
+}: Cluster): Readonly<Record<string, string>> {
   if (followers === undefined) return {};
   if (engine.release.name !== 'openbao') {
     throw new Error(`Followers need OpenBao: Vault Community has no non-voters. With Vault, ${INSTEAD}`);
   }
   if (!platform.placesFollowers) throw new Error(`This platform cannot place followers yet. Instead ${INSTEAD}`);
+  if (standbyOf === OUTSIDE) {
+    throw new Error(
+      `Machines that wait for \`quorate adopt\` have no followers: add them after it, and remove standbyOf`,
+    );
+  }
   const { zones, count = 1 } = followers;
   if (!Array.isArray(zones) || zones.length === 0 || zones.some((zone) => typeof zone !== 'string' || zone === '')) {
     throw new Error(`followers.zones names one or more zones, for example ['dc-2']; received ${JSON.stringify(zones)}`);

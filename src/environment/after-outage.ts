@@ -11,7 +11,7 @@ export async function startAfterOutage(environment: Environment, progress: (line
   const { store } = environment;
   // Elsewhere `quorate_member` starts machines.
   if (await isElsewhere(environment)) return;
-  const { lastServers, declaredLost, movedTo } = await new FactsStore(store).read();
+  const { lastServers, declaredLost, movedTo, stale } = await new FactsStore(store).read();
   // The cluster goes on in another environment, and must not run twice.
   if (movedTo !== null) return;
   const voters = lastServers.filter(({ voter }) => voter).map(({ id }) => id);
@@ -19,7 +19,7 @@ export async function startAfterOutage(environment: Environment, progress: (line
   const states = await Promise.all(voters.map((id) => site.state(id)));
   const stopped = voters.filter((_, index) => states[index] === 'stopped');
   if (stopped.length <= voters.length / 2) return;
-  const data = stopped.filter((id) => !declaredLost.includes(id));
+  const data = stopped.filter((id) => !declaredLost.includes(id) && !stale.includes(id));
   await Promise.all(
     data.map(async (id) => {
       await site.faults.start(id);

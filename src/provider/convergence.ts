@@ -19,7 +19,10 @@ export function isConverged(spec: ClusterSpec, { observed }: Look): boolean | 'u
   const noted = { ...observed, paused: null, facts: noteObservation(observed, now) };
   const { kind } = plan(desiredOf(spec), noted, capabilitiesNow(spec, noted), now);
   // After `quorate rollback --restore` the next deploy has work: it restores the snapshot or cancels the return.
-  if (kind === 'nothing') return observed.facts.returnTo === null;
+  // So it has when it starts machines that a failover has left behind.
+  const { returnTo, stale } = observed.facts;
+  if (kind === 'nothing')
+    return returnTo === null && !Object.values(spec.members).some(({ machine_id }) => stale.includes(machine_id));
   const unseen = observed.nodes.some(
     ({ machine, report }) => machine === 'unknown' || (machine === 'running' && !report),
   );

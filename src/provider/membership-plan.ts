@@ -10,6 +10,7 @@ import {
   quorumLost,
   quorumOf,
   runtimeConfigurationOf,
+  votingOf,
 } from '../cluster/index.js';
 import { engineCapabilities } from '../engine/index.js';
 import { readAtStart } from '../schema/index.js';
@@ -36,6 +37,7 @@ interface Request {
  * @param returnTo the return to an older version that an operator asked for; the apply carries it out
  * @param holders the people who get the shares of a new cluster; null when no person does
  * @param voters null while the cluster is converged, or does not exist
+ * @param secondLeads whether the followers have taken the cluster over
  *
  * @returns whether there is anything to do
  */
@@ -44,6 +46,7 @@ export function planMembership(
   returnTo: PlanTimeSettings['returnTo'],
   holders: string | null,
   voters: Voters | null,
+  secondLeads = false,
 ): boolean {
   const { prior, config } = work;
   if (prior?.converged && isUnchanged(prior, config)) return false;
@@ -56,8 +59,8 @@ export function planMembership(
     planNoQuorum(work, prior, voters);
     return true;
   }
-  const request = requestOf(work, returnTo);
-  const before = priorMembers(prior, request?.members ?? [], voters);
+  const request = requestOf(work, returnTo, secondLeads);
+  const before = priorMembers(prior, request?.members ?? [], voters, secondLeads);
   // The engine that runs now decides how membership can change, not the new one.
   const capabilities = request && engineCapabilities(prior?.engine ?? request.settings.engine);
   const problem = request && capabilities && problemAtPlanTime(before, request.members, request.settings, capabilities);
@@ -74,7 +77,11 @@ export function planMembership(
 }
 
 /** The desired members and settings for the planner; undefined while a part of them is only known after apply. */
-function requestOf({ prior, config }: Work, returnTo: PlanTimeSettings['returnTo']): Request | undefined {
+function requestOf(
+  { prior, config }: Work,
+  returnTo: PlanTimeSettings['returnTo'],
+  secondLeads: boolean,
+): Request | undefined {
   const { engine, seal, former_seal: former, custody, members } = config;
   if (isUnknown(members) || isUnknown(engine) || isUnknown(seal) || isUnknown(former) || isUnknown(custody))
     return undefined;
@@ -105,6 +112,7 @@ function requestOf({ prior, config }: Work, returnTo: PlanTimeSettings['returnTo
     balancer: config.balancer_address !== null,
     returnTo,
     restarts,
+    secondLeads,
   };
   return { members: wanted, settings };
 }
@@ -113,7 +121,8 @@ function requestOf({ prior, config }: Work, returnTo: PlanTimeSettings['returnTo
 function restartsFor(prior: StateOf<ClusterAttributes>, config: Work['config']): boolean | undefined {
   const { seal, settings, proxy, names_certificate, standby_reads, max_entry_size, engine_options } = config;
   const changed = { seal, settings, proxy, names_certificate, standby_reads, max_entry_size, engine_options };
-  if (!isWhollyKnown(changed)) return undefined;
+  // Only followers restart for their reads, which `quorate plan` shows.
+  if (!isWhollyKnown(changed) || (prior.follower_reads ?? null) !== config.follower_reads) return undefined;
   const [before, after] = [prior, { ...prior, ...changed } as ClusterSpec].map((spec) =>
     readAtStart(runtimeConfigurationOf(spec)),
   );
@@ -175,12 +184,14 @@ function priorMembers(
   prior: StateOf<ClusterAttributes> | null,
   wanted: readonly PlannedMember[],
   voters: Voters | null,
+  secondLeads: boolean,
 ): PriorMember[] {
   if (!prior || prior.cluster_id === '') return [];
   const kept = new Set(wanted.filter(({ replaced }) => !replaced).map(({ slot }) => slot));
   const members = Object.values(prior.members).filter(({ machine_id }) => !voters?.givenUp.includes(machine_id));
   // When most have stopped, the deploy starts them first, even those that it replaces.
-  const restarted = prior.down.length > members.length / 2 ? (voters?.left ?? []) : [];
+  const count = (slots: readonly string[]) => votingOf(slots, { secondLeads }).length;
+  const restarted = count(prior.down) > count(members.map(({ slot }) => slot)) / 2 ? (voters?.left ?? []) : [];
   return members.map(({ machine_id, slot, image, version }) => ({
     slot,
     image,

@@ -10,16 +10,16 @@ export interface Voters {
   readonly all: readonly string[];
   /** Those whose machines still exist. */
   readonly left: readonly string[];
-  /** Former voters that a quorum recovery has given up. */
+  /** Former members that a quorum recovery or a failover has given up. */
   readonly givenUp: readonly string[];
 }
 
 export async function readVoters(environment: Environment): Promise<Voters> {
-  const { lastServers, declaredLost } = await new FactsStore(environment.store).read();
+  const { lastServers, declaredLost, stale } = await new FactsStore(environment.store).read();
   const all = lastServers.filter(({ id, voter }) => voter && !declaredLost.includes(id)).map(({ id }) => id);
   const site = await environment.site();
   const states = await Promise.all(all.map((id) => site.state(id)));
-  return { all, left: all.filter((_, index) => states[index] !== 'gone'), givenUp: declaredLost };
+  return { all, left: all.filter((_, index) => states[index] !== 'gone'), givenUp: [...declaredLost, ...stale] };
 }
 
 /** Whether only a quorum recovery helps. After a total loss a deploy does: it creates the machines for the restore. */

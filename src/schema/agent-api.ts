@@ -176,6 +176,8 @@ export type InitState = z.infer<typeof initState>;
 export const joinRequest = z.object({
   leader: peer,
   non_voter: z.boolean(),
+  /** The leader's `takeovers`; left out for none. */
+  takeovers: z.number().int().optional(),
   /** For a leader that Quorate did not create: its API address, and the authority of its certificate (PEM). */
   outside: z.object({ api_addr: z.string(), ca: z.string() }).optional(),
 });
@@ -202,6 +204,19 @@ export type CeremonyRequest = z.infer<typeof ceremonyRequest>;
 /** The engine's answer; null when the engine cannot be closed to strangers, so that its own port takes ceremonies. */
 export const ceremonyReply = z.object({ status: z.number(), text: z.string() }).nullable();
 export type CeremonyReply = NonNullable<z.infer<typeof ceremonyReply>>;
+
+/** What a follower has heard of its leader. Times are ISO 8601, by the follower's clock. */
+export const followed = z.object({
+  /** The newest committed entry of the leader's log, and when it was asked for. */
+  leader_index: z.number(),
+  heard_at: z.string(),
+  /** The follower has everything that was committed before this time; null while no such time is known. */
+  complete_at: z.string().nullable(),
+});
+export type Followed = z.infer<typeof followed>;
+
+/** Where the engine keeps the TLS key of its cluster port. The path exists only on a node that is `apart`. */
+export const RAFT_KEYS_PATH = 'sys/raw/core/raft/tls';
 
 /** `GET /v1/status`: the node as its own agent sees it. Fields are null while the engine does not answer. */
 export const agentStatus = z.object({
@@ -236,6 +251,13 @@ export const agentStatus = z.object({
     .optional(),
   listener: listenerMode,
   admitted: z.boolean(),
+  /** Set on a follower that has passed the trust gate: it is admitted, and takes no traffic. */
+  follows: z.literal(true).optional(),
+  followed: followed.optional(),
+  /** How many failovers to followers the node's data has been through; left out for none. */
+  takeovers: z.number().int().optional(),
+  /** Set while the engine runs in that {@link recoveryMode}. */
+  recovery: z.literal('apart').optional(),
   /** Null while the node does not lead, or no schedule is set. */
   snapshots: snapshotState.nullable().default(null),
   /** State of the shipping of the audit log; null when it is not shipped. */
@@ -278,13 +300,14 @@ export type PluginList = z.infer<typeof pluginList>;
 /**
  * `PUT /v1/recovery`: `halted` stops the engine and keeps it stopped; `raw` runs it in recovery mode, where it serves
  * only its storage; `alone` makes it forget every other member at its next start; `off` starts it normally.
+ * `apart` is `alone` without a cluster port, and with {@link RAFT_KEYS_PATH}: the first half of a failover to a follower.
  */
-export const recoveryMode = z.enum(['off', 'halted', 'raw', 'alone']);
+export const recoveryMode = z.enum(['off', 'halted', 'raw', 'alone', 'apart']);
 export type RecoveryMode = z.infer<typeof recoveryMode>;
-export const recoveryRequest = z.object({ mode: recoveryMode });
+export const recoveryRequest = z.object({ mode: recoveryMode, takeovers: z.number().int().optional() });
 
-/** `PUT /v1/admitted`: whether the node may get traffic. Until then `/ready` says no. */
-export const admission = z.object({ admitted: z.boolean() });
+/** `PUT /v1/admitted`: whether the node may get traffic. Until then `/ready` says no, as it does on a follower. */
+export const admission = z.object({ admitted: z.boolean(), follows: z.boolean().default(false) });
 
 /** `PUT /v1/successors`: addresses of nodes with another engine, one of which leads next. */
 export const successorsRequest = z.object({ addresses: z.array(z.string()) });

@@ -23,6 +23,11 @@ export function isInSecondPlace(slotOrId: string): boolean {
   return FOLLOWER_SLOTS.includes(slotOrId.split('-')[0] ?? '');
 }
 
+/** Whether any of these slots, or of the nodes with these ids, is in the second place. */
+export function hasSecondPlace(slotsOrIds: readonly string[]): boolean {
+  return slotsOrIds.some(isInSecondPlace);
+}
+
 /** A node's id is its slot and this many of the last characters of the id that the platform gave its machine. */
 export const OWN_DIGITS = 8;
 

@@ -11,6 +11,8 @@ describe('the state of an agent', () => {
       admitted: false,
       used: false,
       joiner: null,
+      follows: false,
+      takeovers: 0,
       left: false,
       recovery: 'off',
     });
@@ -35,6 +37,8 @@ describe('the start signature', () => {
     admitted: false,
     used: false,
     joiner: null,
+    follows: false,
+    takeovers: 0,
     left: false,
     recovery: 'off' as const,
   };

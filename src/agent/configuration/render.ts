@@ -24,6 +24,8 @@ export interface EngineConfigurationInput {
   readonly open: string | null;
   /** For the key service of the seal, as the operator stored them. @default none were delivered */
   readonly sealCredentials?: string | undefined;
+  /** Whether no other node may reach the engine's cluster port, and `sys/raw` exists. @default false */
+  readonly apart?: boolean;
   /** The plugins in the machine's image, with absolute paths. @default none */
   readonly plugins?: readonly ImagePlugin[];
 }
@@ -60,7 +62,8 @@ function context(input: EngineConfigurationInput): Record<string, unknown> {
     added: additions,
     cluster_addr: `https://${identity.address}:${PORTS.cluster}`,
     listen: `${identity.address}:${PORTS.api}`,
-    cluster_listen: `${identity.address}:${PORTS.cluster}`,
+    cluster_listen: input.apart ? '127.0.0.1:0' : `${identity.address}:${PORTS.cluster}`,
+    apart: input.apart,
     ui: configuration.ui,
     forward_reads: configuration.standby_reads === false,
     max_entry_size: size,

@@ -1,4 +1,5 @@
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import { hasSecondPlace, isInSecondPlace } from '../../schema/index.js';
 import { leaderCounts } from '../leader-counts.js';
 import { isFitForTraffic, type Node } from '../node.js';
 import { status } from '../verbs/status.js';
@@ -88,7 +89,12 @@ export async function metrics(node: Node): Promise<string> {
   ready.set(isFitForTraffic(node, engine.health_code) ? 1 : 0);
   fault.reset();
   for (const { kind } of rest.faults) fault.set({ kind }, 1);
-  setKnown(wanted, configuration?.peers.length);
+  // Only the place that leads takes traffic.
+  const beside = configuration?.peers.filter(
+    ({ id }) => isInSecondPlace(id) === isInSecondPlace(rest.identity.machine_id),
+  );
+  const isCounted = !hasSecondPlace(configuration?.peers.map(({ id }) => id) ?? []) || (rest.admitted && !rest.follows);
+  setKnown(wanted, isCounted ? beside?.length : null);
   const counted = engine.is_leader ? await leaderCounts(node) : null;
   setKnown(leases, counted?.leases);
   setKnown(failures, counted?.failures);

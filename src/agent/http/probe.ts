@@ -2,12 +2,14 @@ import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:https';
 import { PORTS } from '../../schema/index.js';
 import { isEnrolled, isFitForTraffic, type Node } from '../node.js';
+import { takeoversToTell } from '../watch/places.js';
 
 const HEALTH_DEADLINE_MS = 1_000;
 
 /**
  * Endpoints for load balancers and monitors, without a token: `/live`, `/ready`, `/metrics`. `/live` does not depend on
- * the engine: an unreachable seal key makes nodes unready, but must not get them replaced.
+ * the engine: an unreachable seal key makes nodes unready, but must not get them replaced. Other members ask
+ * `/takeovers`.
  */
 export function probeServer(node: Node): Server {
   const server = createServer(tls(node), async (request, response) => {
@@ -15,6 +17,7 @@ export function probeServer(node: Node): Server {
     if (path === '/live') return response.writeHead(200).end('live\n');
     if (path === '/ready') return await answerReady(node, response);
     if (path === '/metrics') return await answerMetrics(node, response);
+    if (path === '/takeovers') return response.writeHead(200).end(JSON.stringify(await takeoversToTell(node)));
     return response.writeHead(404).end();
   });
   server.listen(PORTS.probe, node.identity.address);

@@ -112,7 +112,14 @@ function memberVerbs(node: Node, change: Change): Route[] {
         node.successors = successorsRequest.parse(body).addresses;
       }),
     },
-    { method: 'PUT', path: '/v1/recovery', answer: change((body) => recover(node, recoveryRequest.parse(body).mode)) },
+    {
+      method: 'PUT',
+      path: '/v1/recovery',
+      answer: change((body) => {
+        const { mode, takeovers } = recoveryRequest.parse(body);
+        return recover(node, mode, takeovers);
+      }),
+    },
     { method: 'POST', path: '/v1/audit/drain', answer: () => node.audit.drain() },
     { method: 'POST', path: '/v1/snapshots/drain', answer: () => drainSnapshots(node) },
     { method: 'POST', path: '/v1/wipe', answer: change(() => wipe(node)) },

@@ -18,7 +18,11 @@ export async function join(node: Node, request: JoinRequest): Promise<void> {
   const join = async (engine: EngineClient): Promise<true> => {
     if ((await engine.health()).code !== UNINITIALIZED) return true;
     const { pid } = node.supervisor;
-    node.memory.update({ used: true, joiner: pid === null ? null : identityOf(pid) });
+    node.memory.update({
+      used: true,
+      takeovers: request.takeovers ?? 0,
+      joiner: pid === null ? null : identityOf(pid),
+    });
     await engine.raft.join({
       leader_api_addr: request.outside?.api_addr ?? `https://${request.leader.address}:${PORTS.api}`,
       leader_ca_cert: request.outside?.ca ?? readFileSync(node.home.tls.serverCa, 'utf8'),

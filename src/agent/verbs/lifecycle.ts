@@ -35,7 +35,7 @@ export async function leave(node: Node): Promise<void> {
  * Stops the engine, wipes its data and starts it again, empty and with a closed listener, so that it can join afresh.
  */
 export async function wipe(node: Node): Promise<void> {
-  node.memory.update({ admitted: false, left: false, listener: 'closed', recovery: 'off' });
+  node.memory.update({ admitted: false, follows: false, left: false, listener: 'closed', recovery: 'off' });
   removeDurably(node.home.recoveryFlag);
   await node.supervisor.wipe();
   noteFault(node, 'data', null);
@@ -75,19 +75,20 @@ export async function open(node: Node): Promise<void> {
 }
 
 /** Stops the engine, changes how it starts, and starts it again unless it is to stay stopped. Can be repeated. */
-export async function recover(node: Node, mode: RecoveryMode): Promise<void> {
+export async function recover(node: Node, mode: RecoveryMode, takeovers?: number): Promise<void> {
   const { memory, supervisor, home } = node;
   await supervisor.stop();
-  memory.update({ recovery: mode === 'alone' ? 'off' : mode });
+  const isAlone = mode === 'alone' || mode === 'apart';
+  memory.update({ recovery: mode === 'alone' ? 'off' : mode, ...(takeovers !== undefined && { takeovers }) });
   if (mode === 'raw') writeDurably(home.recoveryFlag, '', home.engineReads);
   else removeDurably(home.recoveryFlag);
   removeDurably(home.peers);
   if (mode === 'halted') return;
-  if (mode === 'alone') writeDurably(home.peers, onlyMe(node), home.engineReads);
+  if (isAlone) writeDurably(home.peers, onlyMe(node), home.engineReads);
   writeConfiguration(node);
   await supervisor.start();
   await awaitAnswer(node);
-  if (mode !== 'alone') return;
+  if (!isAlone) return;
   // A sealed engine reads `peers.json` only when it is unsealed, for which people may take their time, and then deletes
   // it.
   if (isItsOwn(home) && (await node.engine.get().sealStatus()).sealed) return;

@@ -53,7 +53,7 @@ function nodes(report: StatusReport, paint: Paint): string[] {
   const rows = report.nodes.map((node) => [
     node.id,
     stateCell(node.state),
-    node.voter ? 'voter' : 'no vote',
+    node.voter ? 'voter' : node.follower ? 'follower' : 'no vote',
     node.version ?? '-',
     node.address,
     node.zone,
@@ -67,7 +67,11 @@ function balancer(report: StatusReport, paint: Paint): string[] {
   if (!load_balancer) return [];
   const { address, port = PORTS.api, failing_open, targets } = load_balancer;
   const colours = { healthy: 'green', unhealthy: 'red', draining: 'yellow' } as const;
-  const shown = targets.map(({ id, state }) => `${id} ${paint(colours[state], state)}`).join(', ');
+  const followers = report.nodes.filter(({ follower }) => follower).map(({ id }) => id);
+  const shown = targets
+    .filter(({ id, state }) => state !== 'unhealthy' || !followers.includes(id))
+    .map(({ id, state }) => `${id} ${paint(colours[state], state)}`)
+    .join(', ');
   const open = failing_open && !isWaiting(report) ? ` ${paint('red', 'FAILING OPEN')}` : '';
   return ['', `load balancer https://${address}:${port}${open}: ${shown || 'no targets'}`];
 }

@@ -10,7 +10,9 @@ export {
 export type { DrillReport } from './drills/drill.js';
 export { failoverDrill, healJob, partitionDrill, rebootDrill } from './drills/drills.js';
 export type { DrillTools, Faults, Writes } from './drills/tools.js';
+export { backJob, type MovedBack } from './failover/back.js';
 export { takeOver } from './failover/take-over.js';
+export { followersLoss, type TakenOver, toFollowersJob } from './failover/to-followers.js';
 export { type Job, type JobContext, type JobStep, type Preparation, runJob } from './job.js';
 export { cancelRekeyJob, type RekeyTurn, rekeyJob } from './keys/rekey.js';
 export { rootTokenJob } from './keys/root-token.js';

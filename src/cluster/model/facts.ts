@@ -69,6 +69,22 @@ export interface RecoveryFact {
   };
 }
 
+/** A failover to a follower. */
+export interface TakeoverFact {
+  /** `user@host` of the operator. */
+  readonly by: string;
+  /** ISO 8601. */
+  readonly since: string;
+  /** The follower whose data the cluster goes on with. */
+  readonly node: string;
+  /** 1 for the first failover of this cluster. */
+  readonly number: number;
+  /** `apart`: the follower leads alone, and the key of its cluster port is deleted. `done`: it serves. */
+  readonly state: 'chosen' | 'apart' | 'done';
+  /** The follower's last entry, how many more the leader was heard to have, and until when nothing is missing. */
+  readonly loss: { readonly index: number; readonly entries: number; readonly completeAt: string | null };
+}
+
 /**
  * A running cluster that Quorate did not create and that the machines of this environment join. While this is set, no
  * deploy changes them, and nothing is initialized.
@@ -143,6 +159,12 @@ export interface OperationFacts {
   readonly movedTo: string | null;
   /** The foreign cluster that our machines are members of, or are about to join. */
   readonly joining: JoiningFact | null;
+  /** Whether the nodes of the second place are to vote, and those of the first to follow: after a failover. */
+  readonly secondLeads: boolean;
+  /** Nodes that may have data from before a failover. Nothing that they say counts until they are wiped. */
+  readonly stale: readonly string[];
+  /** The last failover to a follower. */
+  readonly takeover: TakeoverFact | null;
 }
 
 /** What is remembered of a node before anything has happened to it. */
@@ -187,6 +209,9 @@ export const NO_FACTS: OperationFacts = {
   dissolved: false,
   movedTo: null,
   joining: null,
+  secondLeads: false,
+  stale: [],
+  takeover: null,
 };
 
 /** An operator's request that nothing changes until somebody resumes the environment. */
@@ -206,4 +231,9 @@ export type HookState =
 export function hasLeft(facts: OperationFacts, id: string): boolean {
   const { removeAskedAt, absentSince } = facts.nodes[id] ?? NO_NODE_FACTS;
   return removeAskedAt !== null && absentSince !== null;
+}
+
+/** Whether a failover to a follower has begun, and that follower does not serve yet. */
+export function isTakingOver({ takeover }: OperationFacts): boolean {
+  return takeover !== null && takeover.state !== 'done';
 }

@@ -1,5 +1,6 @@
 export * from './desired.js';
 export * from './facts.js';
 export * from './observed.js';
+export * from './places.js';
 export * from './plan.js';
 export * from './step.js';

@@ -84,6 +84,8 @@ export interface NodeReport {
   readonly enrolled: boolean;
   readonly listener: ListenerMode;
   readonly admitted: boolean;
+  /** Whether it is admitted as a follower, and so takes no traffic. @default false */
+  readonly follows?: boolean;
   readonly release: EngineRelease | null;
   readonly process: 'running' | 'stopped' | 'backing-off';
   readonly healthCode: number | null;
@@ -117,6 +119,7 @@ export function nodeReport(status: AgentStatus, init: InitState['state']): NodeR
     enrolled: status.enrolled,
     listener: status.listener,
     admitted: status.admitted,
+    ...(status.follows && { follows: true }),
     release: engine.release,
     process: engine.process,
     healthCode: engine.health_code,

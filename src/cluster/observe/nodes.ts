@@ -10,7 +10,7 @@ import {
   type TargetState,
 } from '../model/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
-import { runtimeConfigurationOf } from '../spec/runtime.js';
+import { nodeConfigurationOf } from '../spec/runtime.js';
 
 /** One node with the full status from its agent: `quorate status` shows more than planning needs. */
 export interface SeenNode {
@@ -31,7 +31,6 @@ export async function observeNodes(
   facts: OperationFacts = NO_FACTS,
 ): Promise<readonly SeenNode[]> {
   const [machines, targets] = await Promise.all([platform.machines(), platform.targets()]);
-  const wanted = runtimeConfigurationOf(spec);
   const desired = new Set(Object.values(spec.members).map(({ machine_id }) => machine_id));
   return await Promise.all(
     machines.map(async (machine) => {
@@ -40,6 +39,7 @@ export async function observeNodes(
         machine,
         desired.has(machine.id) || !hasLeft(facts, machine.id),
       );
+      const wanted = nodeConfigurationOf(spec, machine.id, facts);
       const observed: ObservedNode = {
         id: machine.id,
         slot: machine.slot,

@@ -43,7 +43,8 @@ export async function observe(
     readPause(access.store),
   ]);
   const expected = 'clusterId' in custody ? custody.clusterId : null;
-  const cluster = await observeCluster(access, nodes, expected, secured);
+  const current = nodes.filter(({ machine }) => !facts.stale.includes(machine.id));
+  const cluster = await observeCluster(access, current, expected, secured);
   const seen = nodes.map((node) => node.observed);
   const observed = {
     nodes: [...seen, ...goneInitializer(seen, custody)],

@@ -28,7 +28,8 @@ export function findingOf(situation: Situation, id: string): string | null {
 function hasArrived(situation: Situation, id: string): boolean {
   const { report } = nodeOf(situation, id);
   const proven = factsOf(situation, id).writeProvenAt !== null;
-  return situation.voters.includes(id) && proven && report?.admitted === true;
+  const isPlaced = situation.voters.includes(id) || (situation.following.includes(id) && situation.members.has(id));
+  return isPlaced && proven && report?.admitted === true;
 }
 
 /** How a node differs from the image and the cluster that the stack asks for; checked before the join and after it. */

@@ -52,6 +52,7 @@ export function noteAfterStep(facts: OperationFacts, step: Step, outcome: StepOu
       return noteNode(facts, step.node, { promoteAskedAt: now, demoteAskedAt: null });
     case 'demote':
       return noteNode(facts, step.node, { demoteAskedAt: now, promoteAskedAt: null });
+    case 'follow':
     case 'withdraw':
       return noteNode(facts, step.node, { withdrawnAt: now });
     case 'admit':
@@ -98,5 +99,6 @@ function withoutTrust(facts: OperationFacts, node: string): OperationFacts {
 /** Forgets what was known of a node that was wiped: earlier proofs mean nothing for its new data. */
 function forgetLife(facts: OperationFacts, id: string): OperationFacts {
   const resetAskedAt = facts.nodes[id]?.resetAskedAt ?? null;
-  return { ...facts, nodes: { ...facts.nodes, [id]: { ...NO_NODE_FACTS, resetAskedAt } } };
+  const stale = facts.stale.filter((other) => other !== id);
+  return { ...facts, stale, nodes: { ...facts.nodes, [id]: { ...NO_NODE_FACTS, resetAskedAt } } };
 }

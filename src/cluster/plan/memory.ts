@@ -71,7 +71,8 @@ function isSilent(node: ObservedNode | undefined): boolean {
 /** How many nodes say that they lead this cluster: two until the old leader notices that it was replaced. */
 export function countActive(observed: Observed): number {
   const clusterId = observed.cluster?.clusterId;
-  return observed.nodes.filter(({ report }) => report?.healthCode === 200 && report.clusterId === clusterId).length;
+  const current = observed.nodes.filter(({ id }) => !observed.facts.stale.includes(id));
+  return current.filter(({ report }) => report?.healthCode === 200 && report.clusterId === clusterId).length;
 }
 
 /** Notes a decision before its steps run: since when the plan waits for the same thing, and which nodes converged. */
@@ -80,7 +81,7 @@ export function noteDecision(situation: Situation, decision: Decision): Operatio
   const known = founding || observed.cluster?.membership == null ? situation.facts.established : oldSet(situation);
   const facts = { ...situation.facts, established: known };
   if (decision.kind === 'nothing') {
-    const peakVoters = Math.max(facts.peakVoters, wanted.length);
+    const peakVoters = Math.max(facts.peakVoters, situation.voting.length);
     return { ...facts, waiting: null, established: wanted, peakVoters, rollback: null, returnTo: null };
   }
   // The operator has been told that the roll-back is impossible, and has to decide again.

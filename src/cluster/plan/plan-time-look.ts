@@ -1,6 +1,7 @@
 import type { EngineName, EngineRelease, SealType } from '../../schema/index.js';
 import {
   type Desired,
+  isFollower,
   type MachineState,
   NO_FACTS,
   type NodeReport,
@@ -48,6 +49,8 @@ export interface PlanTimeSettings {
   readonly returnTo: ReturnFact | null;
   /** Whether the configuration changes in a way that engines read only when they start. @default false */
   readonly restarts?: boolean;
+  /** Whether the second place leads, after a failover. @default false */
+  readonly secondLeads?: boolean;
 }
 
 const LONG_AGO = 0;
@@ -99,12 +102,15 @@ export function presumedLook(
     };
   }
   const alive = prior.filter(({ slot, machine }) => machine === 'running' || kept.has(oldId(slot)));
-  const active = oldId(alive[0]?.slot ?? '');
+  const { secondLeads = false } = settings;
+  const voters = prior.filter(({ slot }) => !isFollower(slot, { secondLeads }));
+  const leading = alive.find((member) => voters.includes(member));
+  const active = oldId(leading?.slot ?? '');
   const ids = prior.map(({ slot }) => oldId(slot));
   const servers: readonly RaftServer[] = prior.map((member) => ({
     id: oldId(member.slot),
     address: '',
-    voter: true,
+    voter: voters.includes(member),
     healthy: alive.includes(member),
   }));
   const versionHistory = [...new Set(prior.map(({ version }) => version))];
@@ -112,10 +118,10 @@ export function presumedLook(
   const cluster = { clusterId: CLUSTER, active, activeSince: LONG_AGO, appliedIndex: 1, membership };
   return {
     nodes: [...prior.map((member) => priorNode(member, active, alive.includes(member), settings)), ...booted],
-    cluster: alive.length === 0 ? null : cluster,
+    cluster: leading === undefined ? null : cluster,
     custody: { state: 'confirmed', clusterId: CLUSTER, seal: settings.sealBefore ?? settings.seal },
     secured: true,
-    facts: { ...NO_FACTS, established: ids, peakVoters: ids.length, returnTo: settings.returnTo },
+    facts: { ...NO_FACTS, established: ids, peakVoters: voters.length, returnTo: settings.returnTo, secondLeads },
     paused: null,
     hook: null,
     missingPlugins: [],
@@ -134,6 +140,7 @@ function priorNode(
     ...emptyReport(settings),
     listener: 'public',
     admitted: true,
+    follows: isFollower(slot, { secondLeads: settings.secondLeads ?? false }),
     release: { name: settings.engineBefore, version },
     healthCode: id === active ? 200 : 429,
     initialized: true,

@@ -1,6 +1,6 @@
 import type { EngineCapabilities } from '../../engine/index.js';
 import { describeForeseen, type MembershipStep } from '../../schema/index.js';
-import { isMutating, type Plan, type PlannedStep, type PlanProblem } from '../model/index.js';
+import { isFollower, isMutating, type Plan, type PlannedStep, type PlanProblem } from '../model/index.js';
 import { plan } from './plan.js';
 import {
   desiredLook,
@@ -37,30 +37,33 @@ export function planAtPlanTime(
   if (foreseen.kind === 'nothing') return [];
   if (foreseen.kind !== 'steps') return 'unknown';
   const both = new Set(prior.filter(({ slot }) => ids.includes(newId(slot))).map(({ slot }) => slot));
-  return afterTheWaits(foreseen.steps).map(({ step, reason, voters, quorum, tolerance }) => ({
-    step: bySlot(describeForeseen(step), both),
-    reason: `${bySlot(reason, both)}${step.type === 'initialize' && holders !== null ? `; its shares go to ${holders}` : ''}`,
-    voters,
-    quorum,
-    tolerance,
-  }));
+  return afterTheWaits(foreseen.steps, settings.secondLeads ?? false).map(
+    ({ step, reason, voters, quorum, tolerance }) => ({
+      step: bySlot(describeForeseen(step), both),
+      reason: `${bySlot(reason, both)}${step.type === 'initialize' && holders !== null ? `; its shares go to ${holders}` : ''}`,
+      voters,
+      quorum,
+      tolerance,
+    }),
+  );
 }
 
 /** New machines restart before they vote. */
-function restartsVoter(step: PlannedStep['step']): boolean {
-  return (step.type === 'restart' || step.type === 'migrate-seal') && step.node.endsWith(oldId(''));
+function restartsVoter(step: PlannedStep['step'], secondLeads: boolean): boolean {
+  if (step.type !== 'restart' && step.type !== 'migrate-seal') return false;
+  return step.node.endsWith(oldId('')) && !isFollower(step.node, { secondLeads });
 }
 
 /**
  * Leaves out the waits. Each other step gets the quorum figures that hold once the waits after it are over; a restart
  * gets the tolerance while its voter is away.
  */
-function afterTheWaits(steps: readonly PlannedStep[]): readonly PlannedStep[] {
+function afterTheWaits(steps: readonly PlannedStep[], secondLeads: boolean): readonly PlannedStep[] {
   return steps.flatMap((planned, index) => {
     if (!isMutating(planned.step)) return [];
     const next = steps.findIndex(({ step }, later) => later > index && isMutating(step));
     const last = steps[(next === -1 ? steps.length : next) - 1] ?? planned;
-    const away = restartsVoter(planned.step) ? 1 : 0;
+    const away = restartsVoter(planned.step, secondLeads) ? 1 : 0;
     return [{ ...planned, voters: last.voters, quorum: last.quorum, tolerance: last.tolerance - away }];
   });
 }

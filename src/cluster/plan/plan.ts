@@ -95,7 +95,7 @@ function risksOf(situation: Situation): readonly Risk[] {
       message: `${list(down)} does not serve: tolerance is ${voters.length - down.length - (Math.floor(voters.length / 2) + 1)}.`,
     });
   }
-  if (desired.nodes.length === 1) {
+  if (situation.voting.length === 1) {
     risks.push({ code: 'QRT-RISK-SINGLE-NODE', message: 'One node tolerates no loss.' });
   }
   return risks;

@@ -32,7 +32,9 @@ export function projectEngineStep(observed: Observed, step: Step, now: number, c
       return changeReport(observed, step.node, { ...EMPTY, process: 'stopped', listener: 'closed', admitted: false });
     case 'admit':
     case 'withdraw':
-      return changeReport(observed, step.node, { admitted: step.type === 'admit' });
+      return changeReport(observed, step.node, { admitted: step.type === 'admit', follows: false });
+    case 'follow':
+      return changeReport(observed, step.node, { admitted: true, follows: true });
     case 'keep-settings':
       return { ...observed, differences: [] };
     case 'hook':
@@ -53,6 +55,7 @@ const EMPTY: Partial<NodeReport> = {
   clusterId: null,
   appliedIndex: null,
   hasData: false,
+  follows: false,
 };
 
 /** The node does not lead yet after this step: its election takes longer than the next step. */

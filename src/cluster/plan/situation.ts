@@ -1,12 +1,14 @@
 import type { EngineCapabilities } from '../../engine/index.js';
 import {
   type Desired,
+  isFollower,
   NO_NODE_FACTS,
   type NodeFacts,
   type Observed,
   type ObservedNode,
   type OperationFacts,
   type RaftServer,
+  votingOf,
 } from '../model/index.js';
 import { isLive } from './node-state.js';
 import { wayBackOf } from './way-back.js';
@@ -14,12 +16,18 @@ import { wayBackOf } from './way-back.js';
 /** Everything that the stages look at, derived once from what is desired and observed. */
 export interface Situation {
   readonly desired: Desired;
+  /** Without the nodes that may have data from before a failover. */
   readonly observed: Observed;
   readonly capabilities: EngineCapabilities;
   readonly now: number;
   readonly facts: OperationFacts;
-  /** Ids of the nodes that are to be members, in slot order: the old ones in a roll-back, else the desired ones. */
+  /** Ids of the nodes that are to be members, voters first: the old ones in a roll-back, else the desired ones. */
   readonly wanted: readonly string[];
+  /** Wanted ids that are to vote, and those that must not (law 13). */
+  readonly voting: readonly string[];
+  readonly following: readonly string[];
+  /** Nodes that answer again, with data from before a failover. */
+  readonly returned: readonly string[];
   /** Wanted ids that were in no converged plan yet. */
   readonly newcomers: readonly string[];
   /** The nodes that a roll-back would return to. */
@@ -33,6 +41,8 @@ export interface Situation {
   readonly live: ReadonlySet<string>;
   /** Members that are not wanted, in the order of the raft configuration. */
   readonly retirees: readonly string[];
+  /** Members that are not wanted, and followers that vote: none of them may keep a vote, or lead. */
+  readonly outgoing: readonly string[];
   readonly leader: string | null;
   readonly rollingBack: boolean;
   /** Why a roll-back that was decided cannot be carried out any more. */
@@ -42,11 +52,13 @@ export interface Situation {
 /** Derives the situation; pure. */
 export function situationOf(
   desired: Desired,
-  observed: Observed,
+  seen: Observed,
   capabilities: EngineCapabilities,
   now: number,
 ): Situation {
-  const { facts, cluster } = observed;
+  const { facts, cluster } = seen;
+  const isStale = (id: string) => facts.stale.includes(id);
+  const observed = facts.stale.length === 0 ? seen : { ...seen, nodes: seen.nodes.filter(({ id }) => !isStale(id)) };
   const servers = cluster?.membership?.servers ?? [];
   const members = new Set(servers.map((server) => server.id));
   const live = new Set(observed.nodes.filter((node) => members.has(node.id) && isLive(node, observed)).map(idOf));
@@ -54,7 +66,11 @@ export function situationOf(
   const founding = facts.established === null && servers.every((server) => asked.includes(server.id));
   const established = facts.established ?? (founding ? [] : presumablyEstablished(observed, servers, asked));
   const back = wayBackOf(desired, observed, established);
-  const wanted = back.kind === 'open' ? back.nodes : asked;
+  const ids = (back.kind === 'open' ? back.nodes : asked).filter((id) => !isStale(id));
+  const voting = votingOf(ids, facts);
+  // While Vault leads a move to OpenBao, it would give followers a vote: they join when OpenBao leads.
+  const following = capabilities.nonVoters ? ids.filter((id) => isFollower(id, facts)) : [];
+  const wanted = [...voting, ...following];
   return {
     desired,
     observed,
@@ -62,6 +78,9 @@ export function situationOf(
     now,
     facts,
     wanted,
+    voting,
+    following,
+    returned: seen.nodes.filter(({ id, report }) => isStale(id) && report !== null).map(idOf),
     newcomers: wanted.filter((id) => !established.includes(id)),
     established,
     founding,
@@ -70,6 +89,7 @@ export function situationOf(
     members,
     live,
     retirees: servers.filter((server) => !wanted.includes(server.id)).map(idOf),
+    outgoing: servers.filter(({ id, voter }) => !wanted.includes(id) || (voter && following.includes(id))).map(idOf),
     leader: cluster?.active ?? null,
     rollingBack: back.kind === 'open',
     noWayBack: back.kind === 'closed' ? back.reason : null,
@@ -111,7 +131,7 @@ function presumablyEstablished(
 ): readonly string[] {
   const admitted = observed.nodes.filter(({ report }) => report?.admitted === true).map(idOf);
   return servers
-    .filter((server) => server.voter)
+    .filter(({ id, voter }) => voter || (isFollower(id, observed.facts) && admitted.includes(id)))
     .map(idOf)
     .filter((id) => !asked.includes(id) || admitted.includes(id));
 }

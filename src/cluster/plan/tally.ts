@@ -6,6 +6,7 @@ import {
   type Quorum,
   quorumOf,
   toleranceOf,
+  votingOf,
 } from '../model/index.js';
 import { isInSync } from './gate.js';
 import { joiningProblem } from './joining.js';
@@ -25,7 +26,16 @@ export function tally(situation: Situation): Quorum {
 /** How many live voters law 1 demands once the raft configuration has only `voters` voters. */
 function leastLive(situation: Situation, voters: number): number {
   const { facts, desired } = situation;
-  const meant = Math.max(facts.peakVoters, Math.min(desired.nodes.length, situation.voters.length));
+  const meant = Math.max(
+    facts.peakVoters,
+    Math.min(
+      votingOf(
+        desired.nodes.map(({ id }) => id),
+        facts,
+      ).length,
+      situation.voters.length,
+    ),
+  );
   return Math.max(meant >= FLOOR ? FLOOR : 1, quorumOf(voters));
 }
 

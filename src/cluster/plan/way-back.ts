@@ -1,4 +1,4 @@
-import type { Desired, Observed } from '../model/index.js';
+import { type Desired, type Observed, votingOf } from '../model/index.js';
 import { compareVersions } from '../versions.js';
 import { isProvenDead } from './node-state.js';
 
@@ -64,9 +64,10 @@ export function wayBackOf(desired: Desired, observed: Observed, established: rea
   if (isPastReturn({ desired, observed })) return { kind: 'closed', reason: `${desired.engine.version} has led` };
   const members = new Set(observed.cluster?.membership?.servers.map(({ id }) => id));
   const left = established.filter((id) => members.has(id) && !rollback.nodes.includes(id) && !isDead(observed, id));
-  const least = leastToGoBackTo(asked, peakVoters);
-  if (left.length >= least) return { kind: 'open', nodes: [...left].sort() };
-  return { kind: 'closed', reason: `${left.length} of the old nodes are left, expected at least ${least}` };
+  const least = leastToGoBackTo(votingOf(asked, observed.facts), peakVoters);
+  const { length: voters } = votingOf(left, observed.facts);
+  if (voters >= least) return { kind: 'open', nodes: [...left].sort() };
+  return { kind: 'closed', reason: `${voters} of the old nodes are left, expected at least ${least}` };
 }
 
 /** How many old nodes a roll-back needs: three, unless the cluster is meant to be smaller. */

@@ -1,5 +1,6 @@
 import { additionsOf, engineCapabilities } from '../../engine/index.js';
-import { type RuntimeConfiguration, sealConfiguration } from '../../schema/index.js';
+import { isInSecondPlace, type RuntimeConfiguration, sealConfiguration } from '../../schema/index.js';
+import type { OperationFacts } from '../model/index.js';
 import { type ClusterSpec, membersOf } from './cluster-spec.js';
 
 /**
@@ -8,7 +9,7 @@ import { type ClusterSpec, membersOf } from './cluster-spec.js';
  */
 export const AUTOPILOT_INTERVAL_MS = 200;
 
-/** The runtime configuration of every node. It is the same for all, so that one digest tells which are up to date. */
+/** The runtime configuration that all nodes have in common. */
 export function runtimeConfigurationOf(spec: ClusterSpec): RuntimeConfiguration {
   const { max_entry_size, engine_options: options } = spec;
   const additions = options && additionsOf(options, spec.engine);
@@ -30,6 +31,19 @@ export function runtimeConfigurationOf(spec: ClusterSpec): RuntimeConfiguration 
     ...(max_entry_size !== null && { max_entry_size }),
     ...(additions && { additions }),
   };
+}
+
+/**
+ * The runtime configuration of one node. Only followers in the second place may answer reads in the leader's stead: those
+ * in the first place are about to take traffic again, and would have to restart for it.
+ */
+export function nodeConfigurationOf(
+  spec: ClusterSpec,
+  id: string,
+  { secondLeads }: Pick<OperationFacts, 'secondLeads'>,
+): RuntimeConfiguration {
+  const reads = spec.follower_reads === true && isInSecondPlace(id) && !secondLeads;
+  return runtimeConfigurationOf(reads ? { ...spec, standby_reads: true } : spec);
 }
 
 /** Whether standbys have to be told to forward reads: only those of some engines answer them from their own state. */

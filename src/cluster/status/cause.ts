@@ -1,5 +1,5 @@
 import { deployCommand, OUTSIDE, type Problem, type StatusReport } from '../../schema/index.js';
-import { type Observed, quorumOf } from '../model/index.js';
+import { isTakingOver, type Observed, quorumOf } from '../model/index.js';
 import { sharesNeeded } from '../plan/stages/unseal.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
 import { desiredOf } from '../spec/desired.js';
@@ -10,9 +10,11 @@ type Nodes = StatusReport['nodes'];
 export function causeOf(spec: ClusterSpec, observed: Observed, nodes: Nodes): Problem | null {
   const { recovery, movedTo, joining } = observed.facts;
   if (recovery?.quorum) return recovering(spec, recovery.node, nodes);
+  if (isTakingOver(observed.facts)) return takingOver(spec);
   if (recovery !== null || movedTo !== null || joining !== null) return null;
   return (
     waiting(spec, observed, nodes) ??
+    lostPlace(spec, observed, nodes) ??
     loss(spec, observed, nodes) ??
     rolledBack(spec, observed, nodes) ??
     sealed(spec, observed, nodes)
@@ -30,6 +32,31 @@ function recovering(spec: ClusterSpec, survivor: string, nodes: Nodes): Problem 
     code: 'QRT-RECOVERY-UNDERWAY',
     message: `the recovery of the quorum with ${survivor} is not finished`,
     fix: `${first}Finish it with \`npx quorate recover quorum ${environment}\`.`,
+  };
+}
+
+function takingOver({ environment }: ClusterSpec): Problem {
+  return {
+    code: 'QRT-FAILOVER-UNDERWAY',
+    message: 'the failover to the followers is not finished',
+    fix: `Finish it with \`npx quorate failover ${environment} --to-followers\`.`,
+  };
+}
+
+/** No voter answers with data, and a follower does. */
+function lostPlace(
+  { environment }: ClusterSpec,
+  { cluster, nodes: seen, facts }: Observed,
+  nodes: Nodes,
+): Problem | null {
+  const holders = nodes.filter(
+    ({ id }) => !facts.stale.includes(id) && seen.some((node) => node.id === id && node.report?.hasData),
+  );
+  if (cluster !== null || holders.length === 0 || holders.some(({ follower }) => !follower)) return null;
+  return {
+    code: 'QRT-PLACE-LOST',
+    message: 'no voter answers, and only followers are left',
+    fix: `If their machines are only switched off, \`${deployCommand(environment)}\` starts them and loses nothing. If their place is lost, run \`npx quorate failover ${environment} --to-followers\`.`,
   };
 }
 
@@ -120,6 +147,7 @@ const OF_SURVIVORS = new Set(['QRT-UNREACHABLE', 'QRT-CUT-OFF']);
 /** Puts the cause first. Its symptoms stay for scripts that know their codes, and get its cure. */
 export function withCause(cause: Problem | null, problems: readonly Problem[]): Problem[] {
   if (cause === null) return [...problems];
-  const follows = (code: string) => SYMPTOMS.has(code) || (cause.code === 'QRT-QUORUM-LOST' && OF_SURVIVORS.has(code));
+  const follows = (code: string) =>
+    SYMPTOMS.has(code) || (['QRT-QUORUM-LOST', 'QRT-PLACE-LOST'].includes(cause.code) && OF_SURVIVORS.has(code));
   return [cause, ...problems.map((problem) => (follows(problem.code) ? { ...problem, fix: cause.fix } : problem))];
 }

@@ -17,6 +17,7 @@ export interface SealServerView {
 }
 
 type Facts = Omit<StatusReport, 'problems' | 'healthy'> & {
+  /** The nodes that are to vote. */
   readonly desired: readonly string[];
   readonly balancer_address: string | null;
   readonly seal_server: SealServerView | null;

@@ -10,7 +10,7 @@ import {
   type SnapshotState,
   type StatusReport,
 } from '../../schema/index.js';
-import { hasLeft, type JoiningFact, quorumOf, toleranceOf } from '../model/index.js';
+import { hasLeft, isFollower, type JoiningFact, quorumOf, toleranceOf, votingOf } from '../model/index.js';
 import { faultProblem } from '../node-faults.js';
 import type { SeenNode } from '../observe/nodes.js';
 import { type Look, leaderOf } from '../observe/observe.js';
@@ -64,16 +64,23 @@ export function statusOf(
     paused: look.observed.paused,
   };
   const context = {
-    desired: membersOf(spec).map(({ machine_id }) => machine_id),
+    desired: votingOf(
+      membersOf(spec).map(({ machine_id }) => machine_id),
+      look.observed.facts,
+    ),
     balancer_address: spec.balancer_address,
     seal_server: sealServer,
-    explained: look.nodes.filter(({ status }) => faultsOf(status).length > 0).map(({ machine }) => machine.id),
+    explained: [
+      ...look.nodes.filter(({ status }) => faultsOf(status).length > 0).map(({ machine }) => machine.id),
+      ...look.observed.facts.stale,
+    ],
   };
   const { joining } = look.observed.facts;
   const problems = withCause(causeOf(spec, look.observed, nodes), [
     ...recoveryProblems(look, spec.environment),
     // Who leads and votes in a foreign cluster is not known here.
     ...(joining === null ? problemsOf({ ...report, ...context }) : [joiningReport(joining, spec.environment)]),
+    ...staleNodes(look, spec.environment),
     ...nodeFaults(look, spec.environment),
     ...ghosts(voters, nodes, spec.environment),
     ...expiringCertificates(look, spec.environment, Date.now()),
@@ -104,6 +111,18 @@ function nodeFaults({ nodes, observed }: Look, environment: string): Problem[] {
   );
 }
 
+function staleNodes({ nodes, observed }: Look, environment: string): Problem[] {
+  const ids = nodes.map(({ machine }) => machine.id).filter((id) => observed.facts.stale.includes(id));
+  if (ids.length === 0) return [];
+  return [
+    {
+      code: 'QRT-STALE',
+      message: `the cluster went on without ${ids.join(', ')} in a failover: the data there is out of date`,
+      fix: `When the machines can be reached, run \`${deployCommand(environment)}\`: it wipes them and lets them join.`,
+    },
+  ];
+}
+
 function nodesOf(look: Look, voters: ReadonlySet<string>): StatusReport['nodes'] {
   const leaderIndex = look.observed.cluster?.appliedIndex ?? null;
   return look.nodes.map((node) => {
@@ -117,6 +136,7 @@ function nodesOf(look: Look, voters: ReadonlySet<string>): StatusReport['nodes']
       image: node.machine.image,
       state: stateOf(node, hasLeft(look.observed.facts, node.machine.id) && !voters.has(node.machine.id)),
       voter: voters.has(node.machine.id),
+      ...(isFollower(node.machine.id, look.observed.facts) && { follower: true as const }),
       applied_index: index,
       lag: index === null || leaderIndex === null ? null : Math.max(0, leaderIndex - index),
     };

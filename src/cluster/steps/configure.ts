@@ -1,9 +1,11 @@
 import { X509Certificate } from 'node:crypto';
 import { namesCertificate, sealCredentials, staticSealKeys } from '../../custody/index.js';
 import { credentialsIdOf } from '../../schema/index.js';
+import { FactsStore } from '../facts-store.js';
+import { NO_FACTS } from '../model/index.js';
 import type { Look } from '../observe/observe.js';
 import { membersOf } from '../spec/cluster-spec.js';
-import { runtimeConfigurationOf } from '../spec/runtime.js';
+import { nodeConfigurationOf } from '../spec/runtime.js';
 import type { StepContext } from './context.js';
 
 /**
@@ -16,7 +18,7 @@ export async function configure({ access, spec }: Pick<StepContext, 'access' | '
   const { configuration, engine } = await agent.status();
   const needs = configuration.digest === null || (spec.seal.type === 'transit' && engine.seal_type !== 'transit');
   const token = needs ? await access.platform.sealToken(id) : undefined;
-  const wanted = runtimeConfigurationOf(spec);
+  const wanted = await configurationOf({ access, spec }, id);
   const fixed = [wanted.seal, wanted.former_seal].find((seal) => seal?.type === 'static');
   const keys = fixed && (await staticSealKeys(access.working, fixed.key_id));
   const credentialsId = credentialsIdOf(wanted);
@@ -40,7 +42,11 @@ export async function renewSealToken({ access, spec }: Pick<StepContext, 'access
   const token = await access.platform.sealToken(id).catch(() => undefined);
   if (token === undefined) return;
   const agent = await access.platform.agent(id);
-  await agent.configure({ configuration: runtimeConfigurationOf(spec), seal_token: token });
+  await agent.configure({ configuration: await configurationOf({ access, spec }, id), seal_token: token });
+}
+
+async function configurationOf({ access, spec }: Pick<StepContext, 'access' | 'spec'>, id: string) {
+  return nodeConfigurationOf(spec, id, spec.follower_reads ? await new FactsStore(access.store).read() : NO_FACTS);
 }
 
 /** Gives the certificate of the stack's own names to the nodes that were seen with another one. */

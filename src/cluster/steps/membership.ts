@@ -1,4 +1,4 @@
-import { EngineError } from '../../engine/index.js';
+import { type EngineClient, EngineError } from '../../engine/index.js';
 import { activeEngine, type StepContext } from './context.js';
 
 /** Removes a peer. The engine also accepts unknown ids, so only the configuration tells whether the peer is gone. */
@@ -12,6 +12,14 @@ export async function promote(context: StepContext, id: string): Promise<void> {
 
 export async function demote(context: StepContext, id: string): Promise<void> {
   await (await activeEngine(context)).raft.demote(id).catch(ifAlready(context, id, false));
+}
+
+/** Takes a member off the engine's list of permanent non-voters, or puts it there. Autopilot acts on that list. */
+export async function listAs({ raft }: EngineClient, id: string, role: 'voter' | 'follower'): Promise<void> {
+  await (role === 'voter' ? raft.promote(id) : raft.demote(id)).catch((error: unknown) => {
+    const already = role === 'voter' ? 'not a non-voter' : 'already a non-voter';
+    if (!(error instanceof EngineError && error.says(already))) throw error;
+  });
 }
 
 /** Makes this node step down if it still leads, so that a repeated step never moves leadership twice. */
@@ -28,6 +36,8 @@ function ifAlready(context: StepContext, id: string, voter: boolean): (error: un
   return async (error) => {
     if (!(error instanceof EngineError) || error.status !== 500) throw error;
     const servers = await (await activeEngine(context)).raft.configuration();
-    if (servers.find((server) => server.node_id === id)?.voter !== voter) throw error;
+    const server = servers.find(({ node_id }) => node_id === id);
+    // A leader keeps its vote until the next one takes it.
+    if (server?.voter !== voter && !(server?.leader && error.says('already a non-voter'))) throw error;
   };
 }

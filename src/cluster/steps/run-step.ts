@@ -8,7 +8,7 @@ import type { AutopilotSettings, Step } from '../model/index.js';
 import { findKept } from '../snapshots/kept.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import { configure, renewSealToken } from './configure.js';
-import { activeEngine, addressOf, releaseAt, type StepContext } from './context.js';
+import { activeEngine, addressOf, type StepContext } from './context.js';
 import { confirmKeys, initialize } from './initialize.js';
 import { keepSettings } from './keep-settings.js';
 import { demote, promote, remove, stepDown } from './membership.js';
@@ -58,6 +58,8 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
       return await prove(context, step.node);
     case 'admit':
       return await (await platform.agent(step.node)).setAdmitted(true);
+    case 'follow':
+      return await (await platform.agent(step.node)).follow();
     case 'withdraw':
       return await (await platform.agent(step.node)).setAdmitted(false);
     case 'promote':
@@ -159,13 +161,14 @@ function variablesOf(spec: StepContext['spec']): Readonly<Record<string, string>
 async function join(context: StepContext, id: string, leader: string, nonVoter: boolean): Promise<void> {
   const { platform, logins } = context.access;
   const address = await addressOf(context, leader);
-  const leading = await releaseAt(platform, address);
+  const { engine, takeovers } = await (await platform.agent(leader)).status();
+  const leading = engine.release;
   const { auditByApi } = engineCapabilities(context.spec.engine);
   if (leading !== null && engineCapabilities(leading).auditByApi && !auditByApi) {
     await makeWayForConfigured(await logins.as('configure', address));
   }
   const agent = await platform.agent(id);
-  await agent.join({ leader: { id: leader, address }, non_voter: nonVoter });
+  await agent.join({ leader: { id: leader, address }, non_voter: nonVoter, ...(takeovers && { takeovers }) });
 }
 
 /**

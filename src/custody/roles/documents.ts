@@ -1,4 +1,4 @@
-import { type CataloguePlugin, CERTIFICATE_MOUNT, RENEWAL_MOUNT } from '../../schema/index.js';
+import { type CataloguePlugin, CERTIFICATE_MOUNT, RAFT_KEYS_PATH, RENEWAL_MOUNT } from '../../schema/index.js';
 import { catalogueReadingRules, registeringRules } from './plugins.js';
 import { type PolicyDocument, type PolicyRules, policyDocument } from './policy.js';
 import type { LoginRole } from './role.js';
@@ -6,7 +6,7 @@ import type { LoginRole } from './role.js';
 const rules: Readonly<Record<LoginRole, (names: ConfigurableNames) => PolicyRules>> = {
   observer: observerRules,
   configure: configureRules,
-  operator: () => operatorRules,
+  operator: ({ followers }) => ({ ...operatorRules, ...(followers && failoverRules) }),
   gate: () => gateRules,
   restore: () => restoreRules,
   agent: () => agentRules,
@@ -115,6 +115,9 @@ const operatorRules: PolicyRules = {
   'sys/rotate': ['update', 'sudo'],
 };
 
+/** Deletes the key of the cluster port. The path exists only for a moment, on a follower that takes the cluster over. */
+const failoverRules: PolicyRules = { [RAFT_KEYS_PATH]: ['delete', 'sudo'] };
+
 /**
  * Restores a snapshot. That also restores old policies and tokens, so this is a separate role, for people and not for
  * CI. Its use is in the audit log.
@@ -132,6 +135,8 @@ interface ConfigurableNames {
   readonly auth_methods: readonly string[];
   /** Those of the image, which it may register. @default none */
   readonly plugins?: readonly CataloguePlugin[];
+  /** Whether the stack has followers. @default false */
+  readonly followers?: boolean;
 }
 
 /**

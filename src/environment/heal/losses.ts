@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { type ClusterSpec, type Look, lostSlots, quorumOf } from '../../cluster/index.js';
+import { type ClusterSpec, type Look, lostSlots, quorumOf, votingOf } from '../../cluster/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../../operation/index.js';
 
 const KEY = 'heal';
@@ -64,10 +64,11 @@ export function decideHealing(
   const replaced = before.replaced.filter((when) => now - Date.parse(when) < HOUR_MS);
   const decide = (): HealingDecision => {
     if (slots.length === 0) return begun.length === 0 ? { kind: 'nothing' } : { kind: 'replace', slots: begun };
-    const all = Object.keys(spec.members).length;
-    const spare = all - slots.length - quorumOf(all);
+    const { facts } = look.observed;
+    const [all, down] = [votingOf(Object.keys(spec.members), facts).length, votingOf(slots, facts).length];
+    const spare = all - down - quorumOf(all);
     if (spare < 0) {
-      const reason = `${slots.length} of ${all} machines are lost: no quorum is left, and a person has to decide`;
+      const reason = `${down} of ${all} machines are lost: no quorum is left, and a person has to decide`;
       return { kind: 'refuse', reason };
     }
     const newest = Math.max(...Object.values(present).map((when) => Date.parse(when)));

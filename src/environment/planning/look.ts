@@ -127,12 +127,13 @@ async function platformFromOutside(
 ): Promise<ClusterView['platform']> {
   const platform = clusterPlatform(environment);
   const [machines, targets] = await Promise.all([platform.machines(), platform.targets()]);
+  const facts = await new FactsStore(environment.store).read();
   const agent = async (id: string) => {
     const machine = machines.find((one) => one.id === id);
     if (!machine) throw new Error(`there is no machine ${id}`);
     const engine = await logins.connect('observer', machine.address);
     return {
-      status: () => statusFromOutside(machine, spec, engine, targets?.get(id)),
+      status: () => statusFromOutside(machine, spec, engine, targets?.get(id), facts),
       initialization: async () => ({ state: 'none' }) as const,
     };
   };

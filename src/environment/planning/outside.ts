@@ -1,4 +1,12 @@
-import { type ClusterSpec, type MachineView, runtimeConfigurationOf, type TargetState } from '../../cluster/index.js';
+import {
+  type ClusterSpec,
+  isFollower,
+  type MachineView,
+  NO_FACTS,
+  nodeConfigurationOf,
+  type OperationFacts,
+  type TargetState,
+} from '../../cluster/index.js';
 import { type EngineClient, engineState } from '../../engine/index.js';
 import { type AgentStatus, CONFIGURATION_FORMAT, digestOf } from '../../schema/index.js';
 
@@ -15,6 +23,7 @@ export async function statusFromOutside(
   spec: ClusterSpec,
   engine: EngineClient,
   target: TargetState | undefined,
+  facts: Pick<OperationFacts, 'secondLeads'> = NO_FACTS,
 ): Promise<AgentStatus> {
   const [health, seal, leader] = await Promise.all([
     engine.health(WITHIN),
@@ -28,7 +37,7 @@ export async function statusFromOutside(
     disk: null,
     enrolled: true,
     configuration: {
-      digest: digestOf(runtimeConfigurationOf(spec)),
+      digest: digestOf(nodeConfigurationOf(spec, id, facts)),
       restart_needed: false,
       format: CONFIGURATION_FORMAT,
     },
@@ -36,6 +45,7 @@ export async function statusFromOutside(
     listener: 'public',
     // The load balancer's health check asks the agent whether the node is admitted.
     admitted: target !== 'unhealthy',
+    ...(isFollower(id, facts) && target !== 'healthy' && { admitted: true, follows: true }),
     snapshots: null,
     audit: null,
     faults: [],

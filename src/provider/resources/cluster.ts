@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type ClusterSpec, describeHolders, type Look, lostSlots } from '../../cluster/index.js';
+import { type ClusterSpec, describeHolders, FactsStore, type Look, lostSlots } from '../../cluster/index.js';
 import {
   assertSameName,
   convergeCluster,
@@ -11,7 +11,7 @@ import {
   type PlanningLook,
   wantedReturn,
 } from '../../environment/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { hasSecondPlace, QuorateError } from '../../schema/index.js';
 import { quorateCluster } from '../../schema/resources/index.js';
 import { driftOf, isConverged, markedDrift, restoredFromEscrow, restoredSince } from '../convergence.js';
 import { defineResource } from '../deployment.js';
@@ -44,7 +44,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     const holders = holdersOf(work.config.custody);
     const voters =
       work.prior?.converged === false ? await readVoters(work.provider.environment(work.prior.environment)) : null;
-    if (planMembership(work, returnTo, holders, voters)) await warnIfPaused(work);
+    if (planMembership(work, returnTo, holders, voters, await secondLeads(work))) await warnIfPaused(work);
     warnOfOtherHolders(work, holders);
     await warnOfMovedReads(work);
     await checkFirstDeploy(work);
@@ -165,6 +165,11 @@ function warnOfOtherHolders({ prior, config, warn }: PlanWork, holders: string |
     `the stack of ${prior.environment} names other share holders: ${holders}`,
     `The present shares stay in force until their holders make new ones: quorate keys rekey ${prior.environment}`,
   );
+}
+
+async function secondLeads({ prior, provider }: PlanWork): Promise<boolean> {
+  if (prior === null || !hasSecondPlace(Object.keys(prior.members))) return false;
+  return (await new FactsStore(provider.environment(prior.environment).store).read()).secondLeads;
 }
 
 async function returnOf({ config, provider }: PlanWork) {

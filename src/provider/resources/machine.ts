@@ -1,4 +1,4 @@
-import { FactsStore, readSpec } from '../../cluster/index.js';
+import { FactsStore, isFollower, readSpec } from '../../cluster/index.js';
 import {
   concludeDissolution,
   drain,
@@ -94,9 +94,10 @@ async function isWorthStarting(environment: Environment, id: string): Promise<bo
   return (await isInitializing(environment, id)) || (await isOutage(environment));
 }
 
-/** Whether most members have stopped or are gone. Then the quorum needs the stopped ones: none may be replaced. */
+/** Whether most voters have stopped or are gone. Then the quorum needs the stopped ones: none may be replaced. */
 async function isOutage({ driver, store }: Environment): Promise<boolean> {
-  const members = Object.values((await readSpec(store))?.members ?? {});
+  const facts = await new FactsStore(store).read();
+  const members = Object.values((await readSpec(store))?.members ?? {}).filter(({ slot }) => !isFollower(slot, facts));
   const states = await Promise.all(members.map(({ machine_id }) => driver.state(machine_id)));
   return states.filter((state) => state === 'stopped' || state === 'gone').length > members.length / 2;
 }

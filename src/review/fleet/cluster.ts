@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { membershipStep } from '../../schema/index.js';
+import { isInSecondPlace, membershipStep } from '../../schema/index.js';
 import { field, isRecord, type JsonRecord, listField, stringField } from '../value/json.js';
 import { anyMarked, markOf } from '../value/marks.js';
 import type { Fact } from './fact.js';
@@ -49,7 +49,9 @@ export function clusterFact(fact: Fact): ClusterFact | undefined {
 function membersOf(values: unknown, unknown: unknown): Members | null {
   const members = field(values, 'members');
   if (markOf(unknown, 'members') === true || !isRecord(members)) return null;
-  return new Map(Object.keys(members).map((slot) => [slot, memberOf(members, slot)]));
+  // Followers never vote. Only a cluster that they have taken over can be without a first place.
+  const first = Object.keys(members).filter((slot) => !isInSecondPlace(slot));
+  return new Map((first.length > 0 ? first : Object.keys(members)).map((slot) => [slot, memberOf(members, slot)]));
 }
 
 function memberOf(members: JsonRecord, slot: string) {

@@ -74,6 +74,12 @@ export type CommandStep =
   | { readonly type: 'stop-rest'; readonly environment: string }
   | { readonly type: 'bring-keys'; readonly environment: string }
   | { readonly type: 'give-operators-logins'; readonly environment: string }
+  // Failover to followers, and back
+  | { readonly type: 'lead-alone'; readonly node: string }
+  | { readonly type: 'let-first-place-follow' }
+  | { readonly type: 'note-first-place' }
+  | { readonly type: 'move-to-first-place' }
+  | { readonly type: 'list-followers' }
   // Adoption of a cluster that Quorate did not make
   | { readonly type: 'take-in-snapshot'; readonly file: string; readonly environment: string }
   | { readonly type: 'open-with-shares'; readonly threshold: number; readonly of: number; readonly recovery: boolean }

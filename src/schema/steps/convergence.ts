@@ -73,6 +73,8 @@ export type Step =
   | { readonly type: 'prove'; readonly node: string }
   /** Makes the agent's `/ready` succeed, so that the load balancer sends traffic. */
   | { readonly type: 'admit'; readonly node: string }
+  /** Admits a follower: its agent treats it as a member, and `/ready` fails. */
+  | { readonly type: 'follow'; readonly node: string }
   /** Makes the agent's `/ready` fail, so that the load balancer drains the node. */
   | { readonly type: 'withdraw'; readonly node: string }
   | { readonly type: 'promote'; readonly node: string }

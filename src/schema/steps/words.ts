@@ -25,6 +25,7 @@ const WORDS: Words = {
   settle: () => 'set production autopilot settings',
   prove: ({ node }) => `prove ${node}`,
   admit: ({ node }) => `admit ${node}`,
+  follow: ({ node }) => `keep ${node} as a follower`,
   withdraw: ({ node }) => `withdraw ${node}`,
   promote: ({ node }) => `promote ${node}`,
   demote: ({ node }) => `demote ${node}`,
@@ -107,6 +108,12 @@ const WORDS: Words = {
   'stop-rest': ({ environment }) => `stop what is left of ${environment}`,
   'bring-keys': ({ environment }) => `bring keys and newest snapshot to ${environment}`,
   'give-operators-logins': ({ environment }) => `give the operators of ${environment} their logins`,
+
+  'lead-alone': ({ node }) => `let ${node} serve`,
+  'let-first-place-follow': () => 'let the first place follow',
+  'note-first-place': () => 'note that the first place is to lead',
+  'move-to-first-place': () => 'move the cluster to the first place',
+  'list-followers': () => 'tell the engine again which nodes are followers',
 
   'take-in-snapshot': ({ file, environment }) => `take ${file} into the snapshots of ${environment}`,
   'open-with-shares': ({ threshold, of, recovery }) =>

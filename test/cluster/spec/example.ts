@@ -34,6 +34,7 @@ export function spec(ids: readonly string[], change: Partial<ClusterSpec> = {}):
     port: null,
     settings: clusterSettings.parse({}),
     standby_reads: null,
+    follower_reads: null,
     engine_options: null,
     max_entry_size: null,
     image_plugins: null,

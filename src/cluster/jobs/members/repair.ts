@@ -20,6 +20,7 @@ const REPAIRS: readonly StepType[] = [
   'open',
   'prove',
   'admit',
+  'follow',
   'promote',
   'settle',
 ];

@@ -50,7 +50,8 @@ export async function goOnAlone(work: StepContext, node: string): Promise<void> 
   await proveEveryVoter(work, [node]);
 }
 
-async function awaitUnsealed(work: StepContext, node: string): Promise<void> {
+/** @throws QuorateError `QRT-UNSEAL-NEEDED` when people have to unseal the node, `QRT-NOT-REACHED` */
+export async function awaitUnsealed(work: StepContext, node: string): Promise<void> {
   const { access, spec, signal } = work;
   const agent = await access.platform.agent(node);
   const isUnsealed = async () => ((await agent.status()).engine.sealed === false ? (true as const) : undefined);

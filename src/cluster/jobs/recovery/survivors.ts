@@ -44,10 +44,11 @@ export function lostQuorum(situation: Situation, declaredLost: readonly string[]
     .filter(({ report }) => report?.appliedIndex != null)
     .sort((a, b) => (b.report?.appliedIndex ?? 0) - (a.report?.appliedIndex ?? 0));
   if (newest === undefined) {
+    const orFollowers = situation.following.length > 0 ? `run quorate failover ${environment} --to-followers, ` : '';
     throw new QuorateError(
       'QRT-NO-SURVIVOR',
       `none of ${list(voters)} has an unsealed engine that reports its log index`,
-      `Unseal what is left (quorate unseal ${environment}), or restore a snapshot: quorate restore ${environment} --snapshot latest.`,
+      `Unseal what is left (quorate unseal ${environment}), ${orFollowers}or restore a snapshot: quorate restore ${environment} --snapshot latest.`,
     );
   }
   const others = holders.filter(({ id }) => id !== newest.id).map(({ id }) => id);

@@ -1,9 +1,11 @@
-import type { StepRecord } from '../../../schema/index.js';
+import { hasSecondPlace, type StepRecord } from '../../../schema/index.js';
 import type { SnapshotManifest } from '../../../snapshots/index.js';
 import type { ClusterAccess } from '../../access.js';
 import { holdersOf } from '../../keys/shares.js';
 import type { Situation } from '../../plan/index.js';
 import { bringHere, keptSnapshots } from '../../snapshots/kept.js';
+import { activeEngine } from '../../steps/context.js';
+import { listAs } from '../../steps/membership.js';
 import { snapshot } from '../../steps/snapshot.js';
 import type { Job, JobStep, Preparation } from '../job.js';
 import { assertLed, assertOneVersion } from '../support/preconditions.js';
@@ -60,6 +62,7 @@ function ofTheRunning(situation: Situation, leader: string, fitting: FittingSnap
         recovery = await restoreSnapshot(work, fitting);
       },
     },
+    ...(hasSecondPlace(situation.wanted) ? [listFollowers(situation)] : []),
   ];
   return {
     steps,
@@ -69,6 +72,18 @@ function ofTheRunning(situation: Situation, leader: string, fitting: FittingSnap
         lost,
         recovery_ms: recovery ?? 0,
       }),
+  };
+}
+
+function listFollowers({ voting, following, members }: Situation): JobStep {
+  return {
+    step: { type: 'list-followers' },
+    reason: 'the snapshot has the list of non-voters of its own time, and autopilot acts on it',
+    run: async (work) => {
+      const engine = await activeEngine(work);
+      for (const id of voting.filter((one) => members.has(one))) await listAs(engine, id, 'voter');
+      for (const id of following.filter((one) => members.has(one))) await listAs(engine, id, 'follower');
+    },
   };
 }
 

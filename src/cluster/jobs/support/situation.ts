@@ -160,10 +160,10 @@ export async function leaderAddress(context: Pick<StepContext, 'access' | 'signa
   return found || (await activeAddress(context));
 }
 
-/** Whether a node is fully back: it votes, is live, and takes traffic. */
-export function isBack({ observed, voters, live }: Situation, id: string): boolean {
+/** Whether a node is fully back: it is live and admitted, and votes unless it is a follower. */
+export function isBack({ observed, voters, following, live }: Situation, id: string): boolean {
   const report = observed.nodes.find((node) => node.id === id)?.report;
-  return report?.admitted === true && voters.includes(id) && live.has(id);
+  return report?.admitted === true && (voters.includes(id) || following.includes(id)) && live.has(id);
 }
 
 /**
@@ -177,10 +177,12 @@ export async function forgetTheLost(
   given: readonly string[] = [],
 ): Promise<void> {
   const memory = new FactsStore(access.store, () => lock.assertHeld());
-  const { nodes, lastServers, declaredLost } = await memory.read();
+  const { nodes, lastServers, declaredLost, secondLeads, stale } = await memory.read();
   const ids = [...Object.keys(nodes), ...lastServers.map(({ id }) => id)];
   await memory.write({
     ...NO_FACTS,
+    secondLeads,
+    stale,
     nodes: Object.fromEntries(ids.map((id) => [id, NO_NODE_FACTS])),
     declaredLost: [...new Set([...declaredLost, ...given])],
   });

@@ -4,17 +4,27 @@ import { isRollout } from '../rollout.js';
 import { list, nodeOf, type Situation } from '../situation.js';
 import { turnDown } from './roll-back.js';
 
-/** Gives traffic to trusted nodes. They get a vote only once the load balancer finds them healthy. */
+/** Gives traffic to trusted nodes but followers. They get a vote only once the load balancer finds them healthy. */
 export const admit: Stage = (situation) => {
-  const { wanted, live, desired } = situation;
-  const serving = wanted.filter((id) => live.has(id) && isTrusted(situation, id));
+  const { voting, following, voters, live, desired } = situation;
+  const isReady = (id: string) => live.has(id) && isTrusted(situation, id);
+  const serving = voting.filter(isReady);
   const admitted = together(
     'admit',
-    serving.filter((id) => nodeOf(situation, id).report?.admitted === false),
+    serving.filter((id) => {
+      const { report } = nodeOf(situation, id);
+      return report?.admitted === false || report?.follows === true;
+    }),
     (node) => ({ type: 'admit', node }),
     (node) => `${node} is trusted and may take traffic`,
   );
-  if (admitted !== null || !desired.balancer) return admitted;
+  const kept = together(
+    'admit',
+    following.filter((id) => isReady(id) && !voters.includes(id) && nodeOf(situation, id).report?.follows !== true),
+    (node) => ({ type: 'follow', node }),
+    (node) => `${node} is trusted; as a follower it gets neither traffic nor a vote`,
+  );
+  if (admitted !== null || kept !== null || !desired.balancer) return admitted ?? kept;
   const unseen = serving.filter((id) => nodeOf(situation, id).target !== 'healthy');
   if (unseen.length === 0) return null;
   return waitFor(situation, {

@@ -5,12 +5,12 @@ import { canLoseVote } from '../tally.js';
 import { confirmRemovals } from './confirm.js';
 
 /**
- * Removes dead voters as soon as every wanted node votes, even if new ones are not trusted yet. Dead voters count in
+ * Removes dead voters as soon as every wanted voter votes, even if new ones are not trusted yet. Dead voters count in
  * the quorum, which has to bear the restart that a new node may need before it can be trusted.
  */
 export const buryDead: Stage = (situation) => {
-  const { wanted, voters, live, retirees, observed } = situation;
-  if (!wanted.every((id) => voters.includes(id) && live.has(id))) return null;
+  const { voting, voters, live, retirees, observed } = situation;
+  if (!voting.every((id) => voters.includes(id) && live.has(id))) return null;
   const dead = retirees.find((id) => voters.includes(id) && isProvenDead(nodeOf(situation, id), observed));
   if (dead === undefined || !canLoseVote(situation, dead)) return null;
   const removal = step('retire', { type: 'remove', node: dead }, `${dead} is not wanted and its machine is down`);

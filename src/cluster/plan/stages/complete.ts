@@ -6,10 +6,10 @@ import { list, nodeOf, type Situation } from '../situation.js';
 import { turnDown } from './roll-back.js';
 import { awaitDisks, hasFault, wakeStandingStill } from './wake.js';
 
-/** Waits until every wanted node is a live voter, because nothing is removed before that (law 3). */
+/** Waits until every wanted node is a live voter or follower, because nothing is removed before that (law 3). */
 export const complete: Stage = (situation) => {
-  const { wanted, voters, live } = situation;
-  const missing = wanted.filter((id) => !voters.includes(id) || !live.has(id));
+  const { wanted, voting, voters, live } = situation;
+  const missing = wanted.filter((id) => (voting.includes(id) && !voters.includes(id)) || !live.has(id));
   if (missing.length === 0) return null;
   const woken = awaitDisks(situation, missing) ?? wakeStandingStill(situation, missing);
   if (woken !== null) return woken;
@@ -29,7 +29,8 @@ function late(situation: Situation, missing: readonly string[]): Decision {
   const found = missing.map((id) => describe(situation, id)).join('; ');
   const failed = missing.some((id) => situation.newcomers.includes(id) && nodeOf(situation, id).report !== null);
   if (failed && isRollout(situation)) return turnDown(situation, found);
-  return held('QRT-NODE-DOWN', `${found}. Every wanted node has to be a live voter.`, cureOf(situation, missing));
+  const role = situation.following.length > 0 ? 'voter or follower' : 'voter';
+  return held('QRT-NODE-DOWN', `${found}. Every wanted node has to be a live ${role}.`, cureOf(situation, missing));
 }
 
 /** Names a command for each of these nodes. A node that answers is not replaced by a deploy, however often it is run. */

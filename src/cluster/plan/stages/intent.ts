@@ -9,7 +9,7 @@ export const recordIntent: Stage = (situation) => {
   const { version } = desired.engine;
   if (rollingBack || !isVersionChange(situation) || facts.noReturnIntent === version) return null;
   const joining = !capabilities.nonVoters && wanted.some((id) => !members.has(id) && isReadyToJoin(situation, id));
-  const voting = wanted.some((id) => members.has(id) && !voters.includes(id) && situation.live.has(id));
+  const voting = situation.voting.some((id) => members.has(id) && !voters.includes(id) && situation.live.has(id));
   if (!joining && !(voting && isTimeToVote(situation))) return null;
   const reason = isLedByOther(situation)
     ? `once ${desired.engine.name} has led, the only way back is the snapshot: the old engine cannot read what it writes`

@@ -8,16 +8,16 @@ import { hasFault } from './wake.js';
  * the others cannot reach.
  */
 export const moveLeadership: Stage = (situation) => {
-  const { leader, retirees, voters } = situation;
-  if (leader !== null && retirees.length === 0 && hasFault(situation, leader, 'port-taken') && voters.length > 1) {
+  const { leader, outgoing, voters } = situation;
+  if (leader !== null && outgoing.length === 0 && hasFault(situation, leader, 'port-taken') && voters.length > 1) {
     return moveFrom(
       situation,
       leader,
       `another program uses the cluster port of ${leader}: standbys cannot forward writes to it`,
     );
   }
-  if (leader === null || !retirees.includes(leader) || !canLoseVote(situation, leader)) return null;
-  if (retirees.some((id) => id !== leader && voters.includes(id))) return null;
+  if (leader === null || !outgoing.includes(leader) || !canLoseVote(situation, leader)) return null;
+  if (outgoing.some((id) => id !== leader && voters.includes(id))) return null;
   return moveFrom(situation, leader, `${leader} is the last old voter and leads`);
 };
 

@@ -48,7 +48,7 @@ export const endOutage: Stage = (situation) => {
       held(
         'QRT-NO-LEADER',
         `No node of ${list(nodes)} became active: ${describe(observed.nodes)}.`,
-        `Bring back enough of these nodes for a majority. If they are lost, run \`npx quorate recover quorum ${situation.desired.environment}\`.`,
+        `Bring back enough of these nodes for a majority. If they are lost, run \`npx quorate recover quorum ${situation.desired.environment}\`.${orFailOver(situation)}`,
       ),
   });
 };
@@ -71,6 +71,11 @@ function followSeal(situation: Situation, node: string): Decision {
   const from = nodeOf(situation, node).report?.sealType ?? '';
   const reason = `${node} waits for the seal ${from}, and the cluster is sealed by ${to}`;
   return step('initialize', { type: 'migrate-seal', node, from, to }, reason);
+}
+
+function orFailOver({ following, desired }: Situation): string {
+  if (following.length === 0) return '';
+  return ` If their whole place is lost, run \`npx quorate failover ${desired.environment} --to-followers\`.`;
 }
 
 function idsOf(nodes: readonly ObservedNode[]): readonly string[] {

@@ -5,10 +5,10 @@ import { inTurn } from './join.js';
 /** How long a promotion or demotion may take to be carried out before it is asked for again, milliseconds. */
 export const RECONCILE_TIME = 15_000;
 
-/** Gives wanted nodes their votes. */
+/** Gives wanted nodes their votes, and followers none. */
 export const promote: Stage = (situation) => {
-  const { wanted, members, voters, live, capabilities } = situation;
-  const waiting = wanted.filter((id) => members.has(id) && !voters.includes(id) && live.has(id));
+  const { voting, members, voters, live, capabilities } = situation;
+  const waiting = voting.filter((id) => members.has(id) && !voters.includes(id) && live.has(id));
   if (waiting.length === 0) return null;
   return capabilities.nonVoters ? promoteByName(situation, waiting) : releaseHold(situation, waiting);
 };

@@ -5,9 +5,12 @@ import { isLedByOther } from '../way-back.js';
 import { RECONCILE_TIME } from './promote.js';
 import { isStillborn, resetStillborn } from './stillborn.js';
 
-/** Removes members that are not wanted, one at a time: the dead first, the leader last (law 3). */
+/**
+ * Removes members that are not wanted, one at a time: the dead first, the leader last (law 3). Followers that
+ * vote lose their votes in the same order, and stay.
+ */
 export const remove: Stage = (situation) => {
-  const { retirees, live, voters, leader, capabilities } = situation;
+  const { retirees, outgoing, live, voters, leader, capabilities } = situation;
   const stillborn = retirees.find((id) => isStillborn(situation, id));
   if (stillborn !== undefined) return resetStillborn(stillborn);
   const dead = retirees.find((id) => !live.has(id));
@@ -16,12 +19,12 @@ export const remove: Stage = (situation) => {
   }
   const unable = retirees.find((id) => cannotFollow(situation, id));
   if (unable !== undefined) return takeOut(situation, unable, `${unable} cannot read what the new engine writes`);
-  const followers = retirees.filter((id) => id !== leader && voters.includes(id));
+  const followers = outgoing.filter((id) => id !== leader && voters.includes(id));
   const voteless = retirees.filter((id) => !voters.includes(id));
   if (capabilities.nonVoters) {
     const demoted = demoteNext(situation, followers);
     if (demoted !== null) return demoted;
-    if (leader !== null && retirees.includes(leader)) return null;
+    if (leader !== null && outgoing.includes(leader)) return null;
   }
   const next = voteless[0] ?? followers[0];
   if (next === undefined) return null;
@@ -74,13 +77,14 @@ function takeOut(situation: Situation, node: string, reason: string): Decision {
 
 /** Demotes one standby after the other, then the leader; the next leader carries the leader's demotion out. */
 function demoteNext(situation: Situation, followers: readonly string[]): Decision | null {
-  const { leader, retirees } = situation;
-  const last = leader !== null && retirees.includes(leader) ? leader : undefined;
+  const { leader, outgoing, following } = situation;
+  const last = leader !== null && outgoing.includes(leader) ? leader : undefined;
   const next = followers[0] ?? (last !== undefined && !wasAsked(situation, last) ? last : undefined);
   if (next === undefined) return null;
   if (!canLoseVote(situation, next)) return atRisk(situation, next);
   if (next === last || !wasAsked(situation, next)) {
-    return step('retire', { type: 'demote', node: next }, `${next} is not wanted and must not lead again`);
+    const why = following.includes(next) ? 'is a follower and must not vote' : 'is not wanted and must not lead again';
+    return step('retire', { type: 'demote', node: next }, `${next} ${why}`);
   }
   return waitFor(situation, {
     phase: 'retire',

@@ -1,4 +1,5 @@
 import { deployCommand, destroyCommand } from '../../../schema/index.js';
+import { votingOf } from '../../model/index.js';
 import { refused, type Stage } from '../decision.js';
 import { joiningProblem } from '../joining.js';
 
@@ -27,7 +28,10 @@ export const checkRequest: Stage = ({ desired, facts, voters }) => {
   if (facts.joining !== null) {
     return { kind: 'refused', problem: joiningProblem(facts.joining, desired.environment) };
   }
-  const ids = desired.nodes.map((node) => node.id);
+  const ids = votingOf(
+    desired.nodes.map((node) => node.id),
+    facts,
+  );
   if (!SIZES.includes(ids.length)) {
     return refused(
       'QRT-NODE-COUNT',

@@ -25,17 +25,23 @@ export const checkUnknown: Stage = (situation) => {
   });
 };
 
-/** Takes traffic from every node that is to be removed, before its membership changes. */
+/** Takes traffic from every node that is to be removed or to become a follower, before its membership changes. */
 export const withdraw: Stage = (situation) => {
-  const { retirees, desired } = situation;
+  const { retirees, outgoing, following, desired } = situation;
   const withdrawn = together(
     'retire',
     retirees.filter((id) => nodeOf(situation, id).report?.admitted === true),
     (node) => ({ type: 'withdraw', node }),
     (node) => `${node} leaves: its clients move while everything still works`,
   );
-  if (withdrawn !== null || !desired.balancer) return withdrawn;
-  const draining = retirees.filter((id) => isDraining(situation, id));
+  const turned = together(
+    'retire',
+    outgoing.filter((id) => following.includes(id) && nodeOf(situation, id).report?.follows !== true),
+    (node) => ({ type: 'follow', node }),
+    (node) => `${node} is to follow: its clients move while everything still works`,
+  );
+  if (withdrawn !== null || turned !== null || !desired.balancer) return withdrawn ?? turned;
+  const draining = outgoing.filter((id) => isDraining(situation, id));
   if (draining.length === 0) return null;
   return waitFor(situation, {
     phase: 'retire',

@@ -1,4 +1,5 @@
 import { deployCommand } from '../../../schema/index.js';
+import { votingOf } from '../../model/index.js';
 import { type Decision, held, type Stage, step } from '../decision.js';
 import { findingOf } from '../gate.js';
 import { isProvenDead } from '../node-state.js';
@@ -45,8 +46,11 @@ export function turnDown(situation: Situation, reason: string): Decision {
 function canGoBack(situation: Situation): boolean {
   const { established, live, observed, desired, facts } = situation;
   const left = established.filter((id) => !isProvenDead(nodeOf(situation, id), observed));
-  const asked = desired.nodes.map(({ id }) => id);
-  return left.every((id) => live.has(id)) && left.length >= leastToGoBackTo(asked, facts.peakVoters);
+  const asked = votingOf(
+    desired.nodes.map(({ id }) => id),
+    facts,
+  );
+  return left.every((id) => live.has(id)) && votingOf(left, facts).length >= leastToGoBackTo(asked, facts.peakVoters);
 }
 
 function failed(situation: Situation, reason: string, where: string): Decision {

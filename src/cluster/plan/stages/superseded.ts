@@ -9,9 +9,9 @@ import { isStillborn, resetStillborn } from './stillborn.js';
  * joiner gets a vote, because they would get one with it.
  */
 export const dropSuperseded: Stage = (situation) => {
-  const { retirees, voters, established, wanted, observed } = situation;
+  const { retirees, voters, established, voting, observed } = situation;
   const superseded = retirees.filter((id) => !voters.includes(id) && !established.includes(id));
-  const votesAhead = wanted.some((id) => !voters.includes(id));
+  const votesAhead = voting.some((id) => !voters.includes(id));
   if (!votesAhead) return null;
   const unconfirmed = confirmRemovals(situation);
   if (superseded.length === 0 || unconfirmed !== null) return unconfirmed;

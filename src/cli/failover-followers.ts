@@ -1,0 +1,63 @@
+import { backJob, followersLoss, type MovedBack, type TakenOver, toFollowersJob } from '../cluster/index.js';
+import { lookInto } from '../environment/index.js';
+import { brokenOffSteps } from '../operation/index.js';
+import { deployCommand, seconds } from '../schema/index.js';
+import { confirm } from './confirm.js';
+import { runDayTwo } from './day-two.js';
+import { interruptible } from './exit.js';
+import type { Shell } from './shell.js';
+
+interface Options {
+  readonly plan: boolean;
+  readonly json: boolean;
+  readonly lost: readonly string[];
+  readonly yes: boolean;
+}
+
+const KIND = 'failover to followers';
+
+/** `quorate failover ENV --to-followers`: the followers of ENV become its cluster. */
+export function toFollowers(shell: Shell, name: string, { lost, yes, ...options }: Options): Promise<void> {
+  return runDayTwo(shell, name, options, {
+    kind: KIND,
+    prepare: async (environment, spec) => {
+      if (options.plan || !yes) {
+        const brokenOff = await brokenOffSteps(environment.store, KIND);
+        const loss = await interruptible((signal) =>
+          lookInto(environment, spec, (context) => followersLoss(context, lost, brokenOff), signal),
+        );
+        if (loss !== null) shell.note(loss);
+        if (!options.plan) await confirm(shell, name, `the failover of ${name} to its followers`);
+      }
+      return toFollowersJob(lost);
+    },
+    render: (result) => renderTakeover(name, result),
+  });
+}
+
+/** `quorate failover ENV --back`: the first place of ENV leads again. */
+export function back(shell: Shell, name: string, { yes, ...options }: Options): Promise<void> {
+  return runDayTwo(shell, name, options, {
+    kind: 'failover back',
+    prepare: async () => {
+      if (!options.plan && !yes) await confirm(shell, name, `the move of ${name} back to its first place`);
+      return backJob;
+    },
+    render: ({ leader, voters, followers }: MovedBack) =>
+      `the first place of ${name} leads again: leader ${leader}, voters ${voters.length}, followers ${followers.length}`,
+  });
+}
+
+function renderTakeover(name: string, { node, leader, voters, stale, loss, serving_ms }: TakenOver): string {
+  const after = serving_ms === null ? '' : ` after ${seconds(serving_ms)}`;
+  return [
+    `${node} has taken over the cluster of ${name}${after}: leader ${leader ?? 'none'}, voters ${voters.length}`,
+    loss,
+    ...(voters.length < 3
+      ? ['The cluster tolerates no loss now. For more voters raise followers.count and deploy.']
+      : []),
+    ...(stale.length === 0
+      ? []
+      : [`When the other place is back, \`${deployCommand(name)}\` wipes its nodes and lets them follow.`]),
+  ].join('\n');
+}

@@ -1,0 +1,42 @@
+import { deployCommand } from '../../../schema/index.js';
+import { isFollower, isTakingOver } from '../../model/index.js';
+import { refused, type Stage, together } from '../decision.js';
+
+/** Refuses a deploy during a failover to the followers, and stacks that leave the leading place out. */
+export const checkPlaces: Stage = ({ desired, facts }) => {
+  const { environment, engine, nodes } = desired;
+  if (isTakingOver(facts)) {
+    return refused(
+      'QRT-FAILOVER-UNDERWAY',
+      `The failover to ${facts.takeover?.node}, which ${facts.takeover?.by} began at ${facts.takeover?.since}, is not finished.`,
+      `Finish it: quorate failover ${environment} --to-followers.`,
+    );
+  }
+  const followers = nodes.filter(({ id }) => isFollower(id, facts));
+  if (followers.length > 0 && followers.length === nodes.length) {
+    return refused(
+      'QRT-FOLLOWERS-ONLY',
+      `The stack has no node in the ${facts.secondLeads ? 'second' : 'first'} place, which leads the cluster.`,
+      facts.secondLeads
+        ? `Put \`followers\` back. Before you remove them, move the cluster back: quorate failover ${environment} --back.`
+        : `Set \`nodes\` to 1, 3, 5 or 7. It can be 0 only after quorate failover ${environment} --to-followers.`,
+    );
+  }
+  if (engine.name === 'openbao' || (followers.length === 0 && !facts.secondLeads)) return null;
+  return refused(
+    'QRT-FOLLOWERS-ENGINE',
+    'Followers need OpenBao: Vault Community has no non-voters.',
+    `Take OpenBao, or remove \`followers\`. Then ${deployCommand(environment)}.`,
+  );
+};
+
+/** Wipes nodes that come back with data from before a failover, once the cluster is known to serve without them. */
+export const wipeStale: Stage = ({ returned, observed }) => {
+  if (observed.cluster?.membership == null) return null;
+  return together(
+    'join',
+    returned,
+    (node) => ({ type: 'reset', node, member: false }),
+    (node) => `${node} has data from before the failover, and can only join empty`,
+  );
+};
