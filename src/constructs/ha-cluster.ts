@@ -52,6 +52,7 @@ export class HaCluster extends Construct {
     new RehearsalState(this, 'state', rehearsal);
     const { engine, snapshots } = props;
     const platform = rehearsal ? new RehearsalPlatform(props.platform) : props.platform;
+    const zones = zonesOf(props);
     const custody = platform.custodyOf(props.custody);
     const assets = assetsFolder();
     new QuorateProvider(this, 'provider', { assets });
@@ -66,7 +67,6 @@ export class HaCluster extends Construct {
     if (certificate && names.length === 0) {
       throw new Error("A certificate needs names: expected for example names: ['vault.example.com'], received none");
     }
-    const zones = zonesOf(props);
     const placement = platform.place(this, {
       environment,
       clusterName: id,

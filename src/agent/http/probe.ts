@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import type { ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import { PORTS } from '../../schema/index.js';
 import { isEnrolled, isFitForTraffic, type Node } from '../node.js';
@@ -17,7 +18,7 @@ export function probeServer(node: Node): Server {
     if (path === '/live') return response.writeHead(200).end('live\n');
     if (path === '/ready') return await answerReady(node, response);
     if (path === '/metrics') return await answerMetrics(node, response);
-    if (path === '/takeovers') return response.writeHead(200).end(JSON.stringify(await takeoversToTell(node)));
+    if (path === '/takeovers') return await answerTakeovers(node, request.url ?? '', response);
     return response.writeHead(404).end();
   });
   server.listen(PORTS.probe, node.identity.address);
@@ -44,6 +45,12 @@ export async function isReady(node: Node): Promise<boolean> {
 async function answerReady(node: Node, response: { writeHead(code: number): { end(body: string): void } }) {
   const ready = await isReady(node);
   response.writeHead(ready ? 200 : 503).end(ready ? 'ready\n' : 'not ready\n');
+}
+
+async function answerTakeovers(node: Node, url: string, response: ServerResponse) {
+  const above = Number(new URLSearchParams(url.split('?')[1]).get('above'));
+  const told = await takeoversToTell(node, above).catch(() => null);
+  response.writeHead(told === null ? 500 : 200).end(JSON.stringify(told));
 }
 
 async function answerMetrics(node: Node, response: { writeHead(code: number): { end(body: string): void } }) {

@@ -20,12 +20,25 @@ function isConcerned(node: Node): boolean {
   return used && mayRun(node) && isEnrolled(node) && hasSecondPlace(configuration?.peers.map(({ id }) => id) ?? []);
 }
 
-/** What `/takeovers` tells other members. Only a leader speaks for the cluster, and a follower that is becoming one. */
-export async function takeoversToTell(node: Node): Promise<z.infer<typeof answer>> {
+/**
+ * What `/takeovers?above=N` tells another member: this node's number if it is higher, else 0. A node that is left over
+ * from a lost cluster must not stop a restored one, so only a node with a leader tells it, or one that is becoming one.
+ */
+export async function takeoversToTell(node: Node, above: number): Promise<z.infer<typeof answer>> {
   const { takeovers, recovery } = node.memory.get();
-  if (takeovers === 0 || recovery === 'apart') return { takeovers };
+  if (takeovers <= above) return { takeovers: 0 };
+  if (recovery === 'apart') return { takeovers };
   const own = await ownLeader(node);
-  return { takeovers: own?.is_self ? takeovers : 0 };
+  const isLed = own !== null && (own.is_self || (await leadsAt(node, own.leader_address)));
+  return { takeovers: isLed ? takeovers : 0 };
+}
+
+async function leadsAt({ engine }: Node, url: string): Promise<boolean> {
+  if (url === '') return false;
+  const client = engine.at(new URL(url).hostname);
+  const said = await client.leader(WITHIN).catch(() => null);
+  await client.close();
+  return said?.is_self === true;
 }
 
 /**
@@ -38,7 +51,7 @@ export async function haltIfSuperseded(node: Node): Promise<void> {
   const ca = readFileSync(node.home.tls.serverCa);
   await Promise.all(
     peers.map(async ({ id, address }) => {
-      const told = await takeoversAt(address, ca).catch(() => 0);
+      const told = await takeoversAt(address, ca, node.memory.get().takeovers).catch(() => 0);
       // The node may have been wiped, or have joined again, while it waited for the answer.
       const isSuperseded = () => isConcerned(node) && told > node.memory.get().takeovers;
       if (!isSuperseded()) return;
@@ -52,9 +65,15 @@ export async function haltIfSuperseded(node: Node): Promise<void> {
   );
 }
 
-function takeoversAt(host: string, ca: Buffer): Promise<number> {
+function takeoversAt(host: string, ca: Buffer, above: number): Promise<number> {
   return new Promise<string>((resolve, reject) => {
-    const options = { host, port: PORTS.probe, path: '/takeovers', ca, signal: AbortSignal.timeout(ANSWER_MS) };
+    const options = {
+      host,
+      port: PORTS.probe,
+      path: `/takeovers?above=${above}`,
+      ca,
+      signal: AbortSignal.timeout(ANSWER_MS),
+    };
     get(options, (response) => text(response).then(resolve, reject)).on('error', reject);
   }).then((body) => answer.parse(JSON.parse(body)).takeovers);
 }

@@ -23,7 +23,7 @@ export interface Situation {
   readonly facts: OperationFacts;
   /** Ids of the nodes that are to be members, voters first: the old ones in a roll-back, else the desired ones. */
   readonly wanted: readonly string[];
-  /** Wanted ids that are to vote, and those that must not (law 13). */
+  /** Wanted ids that are to vote, and those that must not (law 14). */
   readonly voting: readonly string[];
   readonly following: readonly string[];
   /** Nodes that answer again, with data from before a failover. */

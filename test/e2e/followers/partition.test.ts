@@ -11,6 +11,8 @@ import { idsOf, Places, refusedWith } from './places.js';
 
 describe.runIf(EVERYTHING)('a first place that is cut off and goes on running', () => {
   let places: Places;
+  /** Taken while the second place leads. */
+  let snapshot: string;
 
   beforeAll(async () => {
     places = new Places('cut', { QUORATE_LAB_SEAL: 'transit', FOLLOWER_READS: '1' });
@@ -86,7 +88,7 @@ describe.runIf(EVERYTHING)('a first place that is cut off and goes on running', 
       const codes = await Promise.all(first.map(({ address }) => access.health(address)));
       return codes.every((code) => code === null) || { not: codes };
     });
-    await expect((await access.admin(survivor)).list('sys/raw/core')).resolves.toEqual([]);
+    await expect((await access.admin(survivor)).list('sys/raw/core')).rejects.toThrow('unsupported path');
   });
 
   test('follows after a deploy, which also gives the second place more voters', async () => {
@@ -103,7 +105,16 @@ describe.runIf(EVERYTHING)('a first place that is cut off and goes on running', 
     expect((await places.expectLedBy('second')).nodes).toHaveLength(3);
     expect(await places.failover('--back', '--yes')).toMatchObject(refusedWith('QRT-NODE-COUNT'));
     await places.lab.deploy({ FOLLOWERS: '3' });
+    const taken = await places.lab.quorate(['snapshot', 'take', places.lab.environment]);
+    snapshot = /\d{8}T\d{6}Z-\d+/.exec(taken.text)?.[0] ?? taken.text;
     await places.back();
+    await places.expectLedBy('first');
+  });
+
+  test('stays the place that votes when a snapshot of the other time is restored', async () => {
+    const { lab } = places;
+    const restored = await lab.quorate(['restore', lab.environment, '--snapshot', snapshot, '--yes']);
+    expect(restored.exitCode, restored.text).toBe(0);
     await places.expectLedBy('first');
   });
 });

@@ -180,6 +180,14 @@ describe.runIf(EVERYTHING)('the guides, typed in a new project', { timeout: 1_80
         await reader.next(/QRT-FAILOVER-ALIVE/, { code: 1 });
         await reader.next(/prod2 has taken over/);
         await hasSecret('prod2');
+        await down();
+        stack(`${OPENBAO}, seal: Seal.static(), followers: { zones: ['dc-2'], count: 3 }`);
+        await reader.type('npx quorate deploy prod');
+        const { faults, voters } = await reader.losePlace('prod');
+        await reader.next(/At least \d+ entr.* has taken over the cluster of prod.* voters 3/);
+        for (const id of voters) await faults.start(id);
+        await reader.next(/first place of prod leads again/);
+        await reader.type('npx quorate status prod', /prod: healthy.* follower/);
       }));
   });
 

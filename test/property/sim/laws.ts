@@ -27,6 +27,8 @@ export function truth(world: World, desired: Desired): Truth {
   const members = [...(world.raft?.servers.keys() ?? [])];
   const kept = (established ?? []).filter((id) => members.includes(id) && world.node(id).machine === 'running');
   const back = rollback !== null && asked.some((id) => rollback.nodes.includes(id)) && isWholeAttempt(world, asked);
+  const votes = (id: string) => !world.follows(id) && world.nodes.get(id)?.superseded !== true;
+  const [keptVoters, askedVoters] = [kept.filter(votes), asked.filter(votes)];
   return {
     at: world.now,
     voters: world.voters(),
@@ -35,7 +37,10 @@ export function truth(world: World, desired: Desired): Truth {
     leaderSince: world.raft?.leaderSince ?? 0,
     hadThree: world.peakVoters >= 3,
     founding: !world.secured || (established === null && members.every((id) => asked.includes(id))),
-    wanted: back && kept.length >= (Math.max(world.peakVoters, asked.length) >= 3 ? 3 : 1) ? kept : asked,
+    wanted:
+      back && keptVoters.length >= (Math.max(world.peakVoters, askedVoters.length) >= 3 ? 3 : 1)
+        ? keptVoters
+        : askedVoters,
   };
 }
 
@@ -76,6 +81,7 @@ export function judgeStep(
       judgeJoin(world, seen, step, desired, capabilities);
       return;
     case 'prove':
+    case 'follow':
     case 'admit':
       judgeTrust(world, seen, step, desired);
       return;
@@ -206,18 +212,19 @@ function judgeJoin(world: World, seen: Truth, step: Join, desired: Desired, capa
 function judgeTrust(
   world: World,
   seen: Truth,
-  step: Extract<Step, { type: 'prove' | 'admit' }>,
+  step: Extract<Step, { type: 'prove' | 'admit' | 'follow' }>,
   desired: Desired,
 ): void {
   const node = world.node(step.node);
   const established = world.facts.established?.includes(step.node) === true;
   const lag = (world.raft?.commit ?? 0) - (node.data?.index ?? 0);
+  if (step.type === 'admit' && world.follows(step.node)) world.violated('14', `the follower ${step.node} gets traffic`);
   if (established) return;
   if (lag > 200) world.violated('5', `${step.type} ${step.node}, ${lag} entries behind`);
   if (node.version !== desired.engine.version && seen.wanted.includes(step.node) && world.facts.rollback === null) {
     world.violated('5', `${step.type} ${step.node}, which runs ${node.version}`);
   }
-  if (step.type === 'admit' && !node.proven) world.violated('5', `${step.node} is admitted before a write through it`);
+  if (step.type !== 'prove' && !node.proven) world.violated('5', `${step.node} is admitted before a write through it`);
 }
 
 /** The hook has to pass before we give any new node of a rollout its vote. */

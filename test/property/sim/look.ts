@@ -58,6 +58,7 @@ function report(world: World, node: SimNode): NodeReport {
     enrolled: node.configured,
     listener: node.listener,
     admitted: node.admitted,
+    follows: node.follows,
     release: { name: node.engine, version: node.version },
     process: node.damaged ? 'backing-off' : node.process,
     healthCode: running ? health(world, node, initialized) : null,

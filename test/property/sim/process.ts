@@ -5,6 +5,7 @@ const UNSEAL_PERIOD = 5_000;
 /** Starts an engine. With data and an auto-seal it unseals at once; without its first log it can never unseal. */
 export function startProcess(world: World, node: SimNode): void {
   if (node.machine !== 'running' || node.process === 'running' || node.defect === 'no-start' || node.damaged) return;
+  if (node.superseded) world.violated('14', `${node.id} is started with data from before a failover`);
   node.process = 'running';
   node.startedAt = world.now;
   node.hangs = false;
@@ -49,6 +50,8 @@ export function wipe(node: SimNode): void {
   node.init = 'none';
   node.listener = 'closed';
   node.admitted = false;
+  node.follows = false;
+  node.superseded = false;
 }
 
 /** What a running process does by itself as time passes. */

@@ -19,7 +19,10 @@ export function tickRaft(world: World): void {
   if (world.now < raft.nextAutopilot) return;
   raft.nextAutopilot = world.now + RECONCILE;
   for (const [id, server] of raft.servers) reconcile(world, raft, id, server);
-  world.peakVoters = Math.max(world.peakVoters, world.voters().filter((id) => world.asked.includes(id)).length);
+  world.peakVoters = Math.max(
+    world.peakVoters,
+    world.voters().filter((id) => world.asked.includes(id) && !world.follows(id)).length,
+  );
 }
 
 function elect(world: World, raft: SimRaft): void {
@@ -91,6 +94,7 @@ function reconcile(world: World, raft: SimRaft, id: string, server: SimServer): 
   const age = world.now - raft.leaderSince;
   const effective = age >= stabilization ? stabilization : 0;
   if (age < NEW_LEADER_AUTOPILOT || world.now - node.healthySince < effective) return;
+  if (world.follows(id)) world.violated('14', `the follower ${id} gets a vote`);
   server.voter = true;
   server.votedAt = world.now;
 }

@@ -3,12 +3,25 @@ import type { Stage } from '../../../src/cluster/plan/index.js';
 import type { EngineName } from '../../../src/schema/index.js';
 import { type Fault, Storm, SUNNY } from './faults.js';
 import type { Outcome } from './operator.js';
+import { failOver, turnBack } from './places.js';
 import { type Stack, Terraform } from './terraform.js';
 import { pass } from './time.js';
 import { type Defect, World } from './world.js';
 
-/** One change of the stack. */
-export type Change = 'seal' | 'scale' | 'upgrade' | 'return' | 'forbidden' | 'new-image' | 'engine' | 'nothing';
+/** One change of the stack, or of the place that leads. */
+export type Change =
+  | 'seal'
+  | 'scale'
+  | 'upgrade'
+  | 'return'
+  | 'forbidden'
+  | 'new-image'
+  | 'engine'
+  | 'nothing'
+  | 'followers'
+  | 'engine-and-followers'
+  | 'failover'
+  | 'back';
 
 /** What the operator does after a deploy that did not end well. */
 export type Reaction = 'deploy-again' | 'roll-back';
@@ -19,6 +32,8 @@ export interface Scenario {
   readonly seal: 'transit' | 'shamir';
   readonly seed: number;
   readonly size: 1 | 3 | 5;
+  /** @default none */
+  readonly followers?: number;
   readonly changes: readonly Change[];
   readonly faults: readonly Fault[];
   readonly defect: Defect;
@@ -55,6 +70,7 @@ export function play(scenario: Scenario, stages?: readonly Stage[], fenced = tru
   const storm = new Storm(world, terraform, scenario.faults);
   let stack: Stack = {
     size: scenario.size,
+    ...(scenario.followers && { followers: scenario.followers }),
     version: VERSIONS[scenario.engine][0],
     generation: 1,
     defect: 'none',
@@ -64,6 +80,8 @@ export function play(scenario: Scenario, stages?: readonly Stage[], fenced = tru
   for (const change of scenario.changes) {
     const before = stack;
     if (change === 'return') acceptLoss(world, scenario);
+    if (change === 'failover') failOver(world, terraform.desired(stack));
+    if (change === 'back') turnBack(world);
     stack = { ...changed(stack, change, scenario), ...(scenario.hook && { hook: scenario.hook }) };
     if (scenario.reaction === 'roll-back') stack = reconsider(world, terraform, before, stack, storm, stages);
     else persist(world, terraform, stack, storm, stages);
@@ -100,6 +118,10 @@ function changed(stack: Stack, asked: Change, scenario: Scenario): Stack {
       return { ...stack, ...defect, version: VERSIONS[scenario.engine][1], generation: stack.generation + 1 };
     case 'engine':
       return { ...stack, ...defect, ...SUCCESSOR, generation: stack.generation + 1 };
+    case 'engine-and-followers':
+      return { ...stack, ...SUCCESSOR, followers: 1, generation: stack.generation + 1 };
+    case 'followers':
+      return { ...stack, followers: Math.min(3, stack.size) };
     case 'return':
       return { ...stack, version: VERSIONS[scenario.engine][0], generation: stack.generation + 1 };
     case 'forbidden':
@@ -216,7 +238,11 @@ function checkConverged(world: World, terraform: Terraform): void {
   if (behind.length > 0 || world.seal !== world.wantedSeal || sealed !== world.wantedSeal) {
     world.violated('liveness', `done, but sealed by ${world.seal}, recorded ${sealed}, and ${behind.join()} otherwise`);
   }
-  if (members !== wanted || live !== wanted) {
+  const followers = terraform.ids().filter((id) => world.follows(id));
+  const idle = followers.filter((id) => !world.serves(id) || !world.node(id).follows);
+  if (idle.length > 0) world.violated('liveness', `done, but ${idle.join()} do not follow`);
+  const voting = terraform.ids().filter((id) => !world.follows(id));
+  if (members !== wanted || live !== voting.sort().join()) {
     world.violated('liveness', `done, but wanted ${wanted}, members ${members}, live voters ${live}`);
   }
 }

@@ -114,8 +114,10 @@ function runOnAgent(world: World, step: NodeStep, node: SimNode, pause: Pause): 
       prove(world, node);
       return;
     case 'admit':
+    case 'follow':
     case 'withdraw':
-      node.admitted = step.type === 'admit';
+      node.admitted = step.type !== 'withdraw';
+      node.follows = step.type === 'follow';
       return;
     default:
       throw new StepFailure(`the simulator cannot ${step.type}`);

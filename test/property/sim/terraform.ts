@@ -11,6 +11,8 @@ import { boot, type Defect, type World } from './world.js';
 /** What the stack says. A new generation is a new image digest. */
 export interface Stack {
   readonly size: number;
+  /** @default none */
+  readonly followers?: number | undefined;
   /** @default the one that the cluster was founded with */
   readonly engine?: EngineName;
   readonly version: string;
@@ -144,7 +146,8 @@ export class Terraform {
 }
 
 function slots(stack: Stack): string[] {
-  return ['a', 'b', 'c', 'd', 'e', 'f', 'g'].slice(0, stack.size);
+  const letters = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
+  return [...letters.slice(0, stack.size), ...letters.slice(0, stack.followers ?? 0).map((letter) => `f${letter}`)];
 }
 
 function releaseOf(world: World, { engine, version }: Stack): EngineRelease {

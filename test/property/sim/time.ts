@@ -31,7 +31,7 @@ function tickHook(world: World): void {
 }
 
 function tickTarget(world: World, node: SimNode): void {
-  const ready = node.admitted && world.serves(node.id);
+  const ready = node.admitted && !node.follows && world.serves(node.id);
   const goal = ready ? 'healthy' : node.target === 'healthy' ? 'draining' : node.target;
   if (goal !== node.target && world.now - node.targetAt >= CHECK) {
     node.target = goal;

@@ -40,6 +40,10 @@ export interface SimNode {
   restartNeeded: boolean;
   listener: 'closed' | 'public';
   admitted: boolean;
+  /** Admitted as a follower: it takes no traffic. */
+  follows: boolean;
+  /** Its data is from before a failover. */
+  superseded: boolean;
   process: 'running' | 'stopped';
   startedAt: number;
   /** Its engine answers nothing, but still takes part in raft. */
@@ -117,6 +121,8 @@ export class World {
   hookEndsAt = 0;
   hookSays: 'yes' | 'no' = 'yes';
   inits = 0;
+  /** Whether the nodes in the slots `fa`, `fb` … are to vote, and the others to follow. */
+  secondLeads = false;
   /** The most nodes of one stack that ever voted at once. Leftovers of earlier stacks do not count. */
   peakVoters = 0;
   lastRemoval = { id: '', at: Number.NEGATIVE_INFINITY };
@@ -168,6 +174,11 @@ export class World {
     );
   }
 
+  /** Whether the node is in the place that does not lead. */
+  follows(id: string): boolean {
+    return /^f[a-g]-/.test(id) !== this.secondLeads;
+  }
+
   voters(): string[] {
     return [...(this.raft?.servers ?? [])].filter(([, server]) => server.voter).map(([id]) => id);
   }
@@ -206,6 +217,8 @@ export function boot(
     restartNeeded: false,
     listener: 'closed',
     admitted: false,
+    follows: false,
+    superseded: false,
     process: 'running',
     startedAt: world.now,
     hangs: false,

@@ -125,6 +125,14 @@ export class Reader {
     return ids;
   }
 
+  /** An accident: all voters of an environment with followers lose their power. */
+  async losePlace(environment: string) {
+    const site = await openEnvironment(this.folder, environment).site();
+    const voters = (await site.machines()).filter(({ slot }) => /^[a-g]$/.test(slot)).map(({ id }) => id);
+    for (const id of voters) await site.faults.cutPower(id);
+    return { faults: site.faults, voters };
+  }
+
   async remove(): Promise<void> {
     const root = path.join(this.folder, '.quorate');
     const names = existsSync(root)

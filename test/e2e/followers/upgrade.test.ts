@@ -1,0 +1,44 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { EVERYTHING } from '../support/everything.js';
+import { SteadyWrites } from '../support/steady-writes.js';
+import { idsOf, Places } from './places.js';
+
+describe.runIf(EVERYTHING)('a follower of a cluster with the Shamir seal', () => {
+  let places: Places;
+
+  beforeAll(async () => {
+    places = new Places('followed', { QUORATE_LAB_SEAL: 'shamir' });
+    await places.lab.deploy({ OLDER: '1' });
+  });
+  afterAll(() => places.remove());
+
+  test('is upgraded with the voters, and gets no vote for it', async () => {
+    const before = await places.expectLedBy('first');
+    const client = await SteadyWrites.start(places.access, 10);
+    const { text } = await places.lab.deploy();
+    expect(await client.missing()).toEqual([]);
+    expect(text).toMatch(/keep new fa as a follower/);
+    expect(text).not.toMatch(/promote (new )?fa/);
+    const { nodes } = await places.expectLedBy('first');
+    expect(nodes.map(({ version }) => version)).toEqual(Array(4).fill('2.7.2'));
+    expect(idsOf(nodes).filter((id) => idsOf(before.nodes).includes(id))).toEqual([]);
+  });
+
+  test('costs no tolerance when it is lost, and is replaced by `quorate heal`', async () => {
+    const { lab } = places;
+    const { second } = await places.nodes();
+    await places.cutPower(second);
+    expect(await lab.status()).toMatchObject({ healthy: false, voters: 3, failure_tolerance: 1 });
+    const healed = await lab.quorate(['heal', lab.environment, '--patience', '0']);
+    expect(healed.exitCode, healed.text).toBe(0);
+    await places.expectLedBy('first');
+    expect(idsOf((await places.nodes()).second)).not.toEqual(idsOf(second));
+  });
+
+  test('takes over, and a deploy replaces the lost machines by followers', async () => {
+    await places.cutPower((await places.nodes()).first);
+    await places.toFollowers();
+    await places.lab.deploy();
+    expect((await places.expectLedBy('second')).nodes).toHaveLength(4);
+  });
+});
