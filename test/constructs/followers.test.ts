@@ -1,7 +1,7 @@
 import { App, TerraformStack, Testing } from 'cdktf';
 import { describe, expect, it, vi } from 'vitest';
 import { Custody, Engine, HaCluster, type HaClusterProps, Platform } from '../../src/constructs/index.js';
-import { assetsWith } from '../image/support/assets.js';
+import { assetsWith, locked } from '../image/support/assets.js';
 
 const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
 vi.mock('../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.assets }));
@@ -9,7 +9,8 @@ vi.mock('../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.as
 const followers = { zones: ['dc-2'] };
 
 function synth(change: Partial<HaClusterProps>) {
-  folder.assets = assetsWith({ 'provider.mjs': 'the provider' });
+  const lock = JSON.stringify({ engines: [{ ...locked('2.7.2', 'aa'), name: 'openbao' }] });
+  folder.assets = assetsWith({ 'provider.mjs': 'the provider', 'engines/lock.json': lock });
   const stack = new TerraformStack(new App({ outdir: folder.assets }), 'lab');
   new HaCluster(stack, 'vault', { engine: Engine.openbao('2.7.2'), platform: Platform.local(), ...change });
   return JSON.parse(Testing.synth(stack)).resource;

@@ -79,8 +79,11 @@ export interface TakeoverFact {
   readonly node: string;
   /** 1 for the first failover of this cluster. */
   readonly number: number;
-  /** `apart`: the follower leads alone, and the key of its cluster port is deleted. `done`: it serves. */
-  readonly state: 'chosen' | 'apart' | 'done';
+  /**
+   * `apart`: the follower leads alone, and the key of its cluster port is deleted. `done`: it serves. `abandoned`: it was
+   * lost before that.
+   */
+  readonly state: 'chosen' | 'apart' | 'done' | 'abandoned';
   /** The follower's last entry, how many more the leader was heard to have, and until when nothing is missing. */
   readonly loss: { readonly index: number; readonly entries: number; readonly completeAt: string | null };
 }
@@ -235,5 +238,5 @@ export function hasLeft(facts: OperationFacts, id: string): boolean {
 
 /** Whether a failover to a follower has begun, and that follower does not serve yet. */
 export function isTakingOver({ takeover }: OperationFacts): boolean {
-  return takeover !== null && takeover.state !== 'done';
+  return takeover?.state === 'chosen' || takeover?.state === 'apart';
 }

@@ -1,4 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { FactsStore } from '../../../src/cluster/index.js';
+import { readLatestOperation, tailJournal } from '../../../src/operation/index.js';
 import { EVERYTHING } from '../support/everything.js';
 import { SteadyWrites } from '../support/steady-writes.js';
 import { idsOf, Places } from './places.js';
@@ -40,5 +42,31 @@ describe.runIf(EVERYTHING)('a follower of a cluster with the Shamir seal', () =>
     await places.toFollowers();
     await places.lab.deploy();
     expect((await places.expectLedBy('second')).nodes).toHaveLength(4);
+  });
+
+  test('is replaced by another one if it is lost while it takes over', async () => {
+    const { lab, access } = places;
+    const { store, driver } = access.environment;
+    // The second place leads, so that the three nodes of the first one are the followers.
+    const { first, second } = await places.nodes();
+    const { cluster_id } = await lab.status();
+    await places.cutPower(second);
+    const after = (await readLatestOperation(store)).at(-1)?.key ?? '';
+    const args = ['bin/quorate.mjs', 'failover', lab.environment, '--to-followers', '--yes'];
+    const { pid, ended } = lab.start(process.execPath, args);
+    for await (const { entry } of tailJournal(store, { signal: AbortSignal.timeout(120_000), interval: 5, after })) {
+      if (entry.what?.type === 'lead-alone') break;
+    }
+    process.kill(-pid, 'SIGKILL');
+    await ended;
+    const chosen = (await new FactsStore(store).read()).takeover?.node ?? '';
+    expect((await lab.status()).problems[0]).toMatchObject({ code: 'QRT-FAILOVER-UNDERWAY' });
+    await driver.destroy(chosen);
+
+    const result = await places.toFollowers();
+    expect(result).toMatchObject({ cluster_id });
+    expect(result.voters.toSorted()).toEqual(idsOf(first).filter((id) => id !== chosen));
+    await lab.deploy();
+    expect(await places.expectLedBy('first')).toMatchObject({ voters: 3 });
   });
 });

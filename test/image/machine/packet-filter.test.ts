@@ -50,7 +50,8 @@ describe.runIf(HAS_MACHINES)('the packet filter of a machine', () => {
     expect(JSON.parse(reached)).toEqual({
       // Operators are clients, too: the load balancer passes their connections on with their own addresses.
       operators: ['ssh', 'api', 'probe', 'named', 'redirected'],
-      members: ['api', 'cluster', 'redirected'],
+      // Members ask each other's agents whether followers have taken the cluster over.
+      members: ['api', 'cluster', 'probe', 'redirected'],
       balancers: ['api', 'probe', 'named', 'redirected'],
       strangers: [],
     });

@@ -46,7 +46,7 @@ export function lostPlace(
   const unseen = facts.lastServers.filter(({ id }) => !observed.nodes.some((node) => node.id === id));
   return {
     node: newest.id,
-    number: (own?.takeovers ?? 0) + 1,
+    number: Math.max(own?.takeovers ?? 0, facts.takeover?.number ?? 0) + 1,
     stale: [...observed.nodes.filter(mayHaveData), ...unseen].map(({ id }) => id),
     loss: { index: indexOf(newest), entries: known - indexOf(newest), completeAt: own?.followed?.complete_at ?? null },
   };

@@ -15,11 +15,12 @@ import type { Situation } from '../../plan/index.js';
 import { configure } from '../../steps/configure.js';
 import { addressOf, type StepContext } from '../../steps/context.js';
 import { listAs } from '../../steps/membership.js';
-import type { Job, JobContext, JobStep, Preparation } from '../job.js';
+import { type Job, type JobContext, type JobStep, type Preparation, runJob } from '../job.js';
 import { awaitUnsealed } from '../recovery/alone.js';
 import { proveEveryVoter } from '../restore/serving.js';
 import { letOthersJoin } from '../support/let-others-join.js';
 import { awaitActive, situationNow } from '../support/situation.js';
+import { abandon, isSurvivorLost } from './abandon.js';
 import { HEARD_MS, hearingALeader, type LostPlace, lossInWords, lostPlace } from './lost-place.js';
 
 /** What a failover to the followers did. */
@@ -42,13 +43,16 @@ export interface TakenOver {
 }
 
 /** A failover that is about to begin, or one that an earlier run has begun. */
-type Course = { readonly begun: TakeoverFact } | { readonly begun: null; readonly place: LostPlace };
+type Course =
+  | { readonly begun: TakeoverFact; readonly situation: Situation }
+  | { readonly begun: null; readonly place: LostPlace };
 
 async function courseOf(context: JobContext, lost: readonly string[], brokenOff: readonly StepRecord[]) {
   const situation = await situationNow(context);
   const { facts } = situation;
   const isEnding = brokenOff.some((step) => isStep(step, { type: 'lead-alone', node: facts.takeover?.node ?? '' }));
-  if (facts.takeover && (isTakingOver(facts) || isEnding)) return { begun: facts.takeover } satisfies Course;
+  if (facts.takeover && (isTakingOver(facts) || (isEnding && facts.takeover.state === 'done')))
+    return { begun: facts.takeover, situation } satisfies Course;
   return { begun: null, place: lostPlace(situation, await statusesOf(context, situation), lost) } satisfies Course;
 }
 
@@ -77,7 +81,7 @@ export async function followersLoss(
 
 /**
  * Makes the follower with the newest log the cluster, and the other followers its voters. A later run goes on where an
- * interrupted one stopped, with the same follower.
+ * interrupted one stopped, with the same follower unless that is lost, too.
  *
  * @param lost nodes that do not run any more, as the operator says (law 9)
  * @throws QuorateError as {@link lostPlace}, and `QRT-SEAL-DOWN`, before anything is changed; `QRT-UNSEAL-NEEDED` when
@@ -86,6 +90,10 @@ export async function followersLoss(
 export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> {
   return async (context, brokenOff): Promise<Job<TakenOver>> => {
     const course = await courseOf(context, lost, brokenOff);
+    if (course.begun && course.begun.state !== 'done' && isSurvivorLost(course.situation, course.begun, lost)) {
+      const steps = [abandon(course.situation.facts, course.begun)];
+      return { steps, conclude: (work) => runJob(work, toFollowersJob(lost)) };
+    }
     const takeover = course.begun ?? course.place;
     const { node, number, loss } = takeover;
     const state = course.begun?.state ?? 'chosen';
