@@ -119,8 +119,13 @@ export class ChildSupervisor implements EngineSupervisor {
 
   async wipe(): Promise<void> {
     await this.stop();
-    // The disk may be tried in this folder meanwhile.
-    rmSync(this.home.data, { recursive: true, force: true, maxRetries: 3 });
+    const remove = () => rmSync(this.home.data, { recursive: true, force: true });
+    try {
+      remove();
+    } catch {
+      // The disk is tried in this folder, which may have made a file meanwhile. `maxRetries` would not delete that.
+      remove();
+    }
   }
 
   /** Stops the engine, because nothing would supervise it without this agent. */

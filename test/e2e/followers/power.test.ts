@@ -19,6 +19,25 @@ describe.runIf(EVERYTHING)('three voters and three followers, under 50 writes a 
   });
   afterAll(() => places.remove());
 
+  test('end the same when both commands are killed at every step', async ({ annotate }) => {
+    const { lab, access } = places;
+    const { first } = await places.nodes();
+    const client = await SteadyWrites.start(access, 10);
+    await places.cutPower(first);
+    const cut = Date.now();
+    const there = await killAtEveryStep(lab, access, ['failover', lab.environment, '--to-followers', '--yes']);
+    expect(there.killed.length).toBeGreaterThan(15);
+    expect(await lab.status()).toMatchObject({ cluster_id: clusterId, voters: 3, failure_tolerance: 1 });
+    expect(await places.failover('--to-followers', '--yes')).toMatchObject(refusedWith('QRT-FAILOVER-ALIVE'));
+    await places.powerOn(first);
+    const back = await killAtEveryStep(lab, access, ['failover', lab.environment, '--back', '--yes']);
+    await annotate(`killed ${there.killed.length} times on the way there, ${back.killed.length} times on the way back`);
+    await places.expectLedBy('first');
+    await client.goesOn();
+    const missing = await client.missing();
+    expect(missing.filter(({ acknowledged }) => acknowledged < cut - 2_000 || acknowledged > cut)).toEqual([]);
+  }, 1_800_000);
+
   test.for(Array.from({ length: RUNS }, (_, run) => run + 1))(
     'write again within 60 s of the command, lose at most 2 s, and move back without a loss: run %i',
     async (_, { annotate }) => {
@@ -51,23 +70,4 @@ describe.runIf(EVERYTHING)('three voters and three followers, under 50 writes a 
       await places.expectLedBy('first');
     },
   );
-
-  test('end the same when both commands are killed at every step', async ({ annotate }) => {
-    const { lab, access } = places;
-    const { first } = await places.nodes();
-    const client = await SteadyWrites.start(access, 10);
-    await places.cutPower(first);
-    const cut = Date.now();
-    const there = await killAtEveryStep(lab, access, ['failover', lab.environment, '--to-followers', '--yes']);
-    expect(there.killed.length).toBeGreaterThan(15);
-    expect(await lab.status()).toMatchObject({ cluster_id: clusterId, voters: 3, failure_tolerance: 1 });
-    expect(await places.failover('--to-followers', '--yes')).toMatchObject(refusedWith('QRT-FAILOVER-ALIVE'));
-    await places.powerOn(first);
-    const back = await killAtEveryStep(lab, access, ['failover', lab.environment, '--back', '--yes']);
-    await annotate(`killed ${there.killed.length} times on the way there, ${back.killed.length} times on the way back`);
-    await places.expectLedBy('first');
-    await client.goesOn();
-    const missing = await client.missing();
-    expect(missing.filter(({ acknowledged }) => acknowledged < cut - 2_000 || acknowledged > cut)).toEqual([]);
-  }, 1_800_000);
 });
