@@ -4,13 +4,19 @@ import { isOurs } from './pure-sources.mjs';
 /** The libraries of each part. An agent loads none if it neither copies snapshots nor has metrics. */
 const PARTS = {
   storage: ['@aws-sdk/client-s3', '@aws-sdk/credential-provider-ini', '@aws-sdk/lib-storage'],
+  sftp: ['ssh2'],
   metrics: ['prom-client'],
 };
+
+/** Libraries that are used by their default export, which `export *` leaves out. */
+const BY_DEFAULT = ['ssh2'];
 
 /** The source of every part, by its name. */
 export const partSources = Object.entries(PARTS).map(([name, libraries]) => [
   name,
-  libraries.map((library) => `export * from '${library}';`).join('\n'),
+  libraries
+    .map((library) => `export ${BY_DEFAULT.includes(library) ? '{ default }' : '*'} from '${library}';`)
+    .join('\n'),
 ]);
 
 /** Even a library that never runs costs the memory of its source: 5 MB in an idle agent. */

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { socketPath } from '../process/index.js';
-import { AGENT_SOCKET, identityDocument, imageManifest, MACHINE_RUN, reasonOf } from '../schema/index.js';
+import { AGENT_SOCKET, identityDocument, imageManifest, MACHINE_KEYS, MACHINE_RUN, reasonOf } from '../schema/index.js';
 import { keepAuditBounded, keepShipping } from './audit/keep.js';
 import { AuditShipper } from './audit/ship.js';
 import { giveEngineItsRole } from './aws/engine-credentials.js';
@@ -13,6 +13,8 @@ import { DiskWatch } from './disk/disk-watch.js';
 import { ChildSupervisor } from './engine/child-supervisor.js';
 import { OwnEngine } from './engine/own-engine.js';
 import { UnitSupervisor } from './engine/unit-supervisor.js';
+import { followAdmission } from './entry/holding.js';
+import { prepareKeepalived } from './entry/service.js';
 import { type AgentHome, agentHome, machineHome } from './home.js';
 import { probeServer, tls } from './http/probe.js';
 import { redirectedServer } from './http/redirected.js';
@@ -23,6 +25,9 @@ import { ensureKeys } from './keys/keys.js';
 import { agentLog, whileWritable } from './log.js';
 import type { Node } from './node.js';
 import { ensureOperators } from './operators.js';
+import { HeldKeys } from './peers/held-keys.js';
+import { keepKeys, PeerPorts } from './peers/keep-keys.js';
+import { ProcessMemory, RamfsMemory } from './peers/key-memory.js';
 import { prepareMachine } from './prepare/prepare.js';
 import { proxyVariables, useProxy } from './proxy.js';
 import { GivenShares } from './seal/given-shares.js';
@@ -30,7 +35,7 @@ import { renewMinter, unsealServer } from './seal/transit.js';
 import { Serializer } from './serialize.js';
 import { keepCopying } from './snapshots/keep-copying.js';
 import { keepTaking } from './snapshots/keep-taking.js';
-import { AgentMemory, inForce, startSignature, trustedOf } from './state.js';
+import { AgentMemory, inForce, signatureOf } from './state.js';
 import { boot } from './verbs/lifecycle.js';
 import { NodeFaults } from './watch/faults.js';
 import { keepWatching } from './watch/keep-watching.js';
@@ -59,7 +64,11 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
   );
   const memory = new AgentMemory(home);
   const binary = join(image, manifest.engine.file);
-  const signature = () => startSignature(inForce(memory.get()), trustedOf(home));
+  // Machines that are processes share 127.0.0.1, and each has a loopback address of its own.
+  const peerKeys = ownSocket
+    ? new HeldKeys(home, new RamfsMemory(MACHINE_KEYS), '127.0.0.1')
+    : new HeldKeys(home, new ProcessMemory(), identity.address);
+  const signature = () => signatureOf(inForce(memory.get()), { home, peerKeys });
   const variables = () => proxyVariables(memory.get().configuration, identity);
   const node: Node = {
     home,
@@ -82,11 +91,15 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
     successors: [],
     audit: new AuditShipper({ home, identity, memory, log }),
     shares: new GivenShares(),
+    peerKeys,
   };
   useProxy(node);
   ensureKeys(home, identity.machine_id);
   ensureOperators(home, identity);
-  const { socket, showCertificate } = await serve(node, ownSocket);
+  await followAdmission(node);
+  const ports = new PeerPorts(node);
+  peerKeys.onArrival = () => ports.open();
+  const { socket, showCertificate } = await serve(node, ports, ownSocket);
   const refused = (reason: string) => log.warn({ reason }, 'the engine was not given its permissions');
   await giveEngineItsRole(identity, refused);
   process.once('SIGTERM', () => void shutDown(node, socket));
@@ -97,6 +110,7 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
   else {
     const disk = new DiskWatch(node, dirname(fileURLToPath(import.meta.url)));
     disk.keep();
+    keepKeys(node, ports);
     keepWatching(node, disk);
     keepWatchingPlaces(node);
     keepPublishing(node);
@@ -110,9 +124,12 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
   }
 }
 
-async function serve(node: Node, ownSocket?: string) {
+async function serve(node: Node, ports: PeerPorts, ownSocket?: string) {
   const probe = probeServer(node);
-  const showCertificate = () => probe.setSecureContext(tls(node));
+  const showCertificate = () => {
+    probe.setSecureContext(tls(node));
+    ports.showCertificate();
+  };
   const enrolmentChanged = (method: string, path: string): boolean => method === 'PUT' && path === '/v1/enrolment';
   const routes = verbs(node);
   const api = createServer(async (request, response) => {
@@ -152,10 +169,13 @@ async function shutDown(node: Node, socket: string): Promise<void> {
 
 const where = process.argv[2];
 if (!where) {
-  process.stderr.write('The node agent is started by its machine: agent.cjs FOLDER | prepare | machine\n');
+  process.stderr.write(
+    'The node agent is started by its machine: agent.cjs FOLDER | prepare | entry FOLDER | machine\n',
+  );
   process.exit(1);
 }
 // This script is CommonJS and cannot await here; a failure ends it all the same, as an unhandled rejection.
 if (where === 'prepare') void prepareMachine();
+else if (where === 'entry') prepareKeepalived(process.argv[3] ?? '.');
 else if (where === 'machine') void main({ home: machineHome(), socket: join(MACHINE_RUN, AGENT_SOCKET) });
 else void main({ home: agentHome(where) });

@@ -7,6 +7,7 @@ import {
   initWithdrawal,
   joinRequest,
   operatorsRequest,
+  peerKeys,
   QuorateError,
   recoveryRequest,
   restoreRequest,
@@ -20,9 +21,11 @@ import {
   unsealRequest,
 } from '../../schema/index.js';
 import { builtInPlugins } from '../engine/plugins.js';
+import { followAdmission, whileAside } from '../entry/holding.js';
 import { certificateRequest } from '../keys/keys.js';
 import type { Node } from '../node.js';
 import { writeOperators } from '../operators.js';
+import { takeKeys } from '../peers/take-keys.js';
 import { prepareTransit, transitToken } from '../seal/transit.js';
 import { exchangedSnapshots } from '../snapshots/exchange.js';
 import { drainSnapshots, servedSnapshots } from '../snapshots/serve.js';
@@ -63,8 +66,8 @@ export function verbs(node: Node): Route[] {
       path: '/v1/operators',
       answer: change(async (body) => writeOperators(node.home, operatorsRequest.parse(body).keys)),
     },
-    { method: 'POST', path: '/v1/restart', answer: change(() => restart(node)) },
-    { method: 'POST', path: '/v1/leave', answer: change(() => leave(node)) },
+    { method: 'POST', path: '/v1/restart', answer: change(() => whileAside(node, () => restart(node))) },
+    { method: 'POST', path: '/v1/leave', answer: change(() => whileAside(node, () => leave(node))) },
   ];
   return [...everybody, ...(node.identity.role === 'seal' ? sealVerbs(node, change) : memberVerbs(node, change))];
 }
@@ -96,6 +99,7 @@ function memberVerbs(node: Node, change: Change): Route[] {
       answer: change((body) => withdrawInitialization(node, initWithdrawal.parse(body).operation)),
     },
     { method: 'GET', path: '/v1/plugins', answer: () => builtInPlugins(node.binary, node.home.root) },
+    { method: 'PUT', path: '/v1/peer-keys', answer: change((body) => takeKeys(node, peerKeys.parse(body))) },
     { method: 'POST', path: '/v1/join', answer: change((body) => join(node, joinRequest.parse(body))) },
     { method: 'POST', path: '/v1/open', answer: change(() => open(node)) },
     { method: 'POST', path: '/v1/ceremony', answer: change((body) => ceremony(node, ceremonyRequest.parse(body))) },
@@ -103,7 +107,10 @@ function memberVerbs(node: Node, change: Change): Route[] {
     {
       method: 'PUT',
       path: '/v1/admitted',
-      answer: change(async (body) => void node.memory.update(admission.parse(body))),
+      answer: change(async (body) => {
+        node.memory.update(admission.parse(body));
+        await followAdmission(node);
+      }),
     },
     {
       method: 'PUT',
@@ -122,7 +129,7 @@ function memberVerbs(node: Node, change: Change): Route[] {
     },
     { method: 'POST', path: '/v1/audit/drain', answer: () => node.audit.drain() },
     { method: 'POST', path: '/v1/snapshots/drain', answer: () => drainSnapshots(node) },
-    { method: 'POST', path: '/v1/wipe', answer: change(() => wipe(node)) },
+    { method: 'POST', path: '/v1/wipe', answer: change(() => whileAside(node, () => wipe(node))) },
     ...snapshotVerbs(node),
   ];
 }

@@ -4,7 +4,8 @@ import { text } from 'node:stream/consumers';
 import * as z from 'zod';
 import { type Followed, followed, hasSecondPlace, PORTS, reasonOf } from '../../schema/index.js';
 import { DurableDocument } from '../durable-file.js';
-import { isEnrolled, mayRun, type Node } from '../node.js';
+import { followAdmission } from '../entry/holding.js';
+import { isEnrolled, type Node } from '../node.js';
 import { OtherMembers } from './members.js';
 
 const LOOK_MS = 1_000;
@@ -16,8 +17,14 @@ const answer = z.object({ takeovers: z.number() });
 
 /** Whether this node holds data of a cluster that has followers, and may run with it. */
 function isConcerned(node: Node): boolean {
-  const { configuration, used } = node.memory.get();
-  return used && mayRun(node) && isEnrolled(node) && hasSecondPlace(configuration?.peers.map(({ id }) => id) ?? []);
+  const { configuration, used, left, recovery } = node.memory.get();
+  return (
+    used &&
+    !left &&
+    recovery !== 'halted' &&
+    isEnrolled(node) &&
+    hasSecondPlace(configuration?.peers.map(({ id }) => id) ?? [])
+  );
 }
 
 /**
@@ -60,6 +67,7 @@ export async function haltIfSuperseded(node: Node): Promise<void> {
         node.log.warn({ by: id }, 'the cluster was taken over: the engine stays stopped until its data is wiped');
         node.memory.update({ admitted: false, recovery: 'halted' });
         await node.supervisor.stop();
+        await followAdmission(node);
       });
     }),
   );

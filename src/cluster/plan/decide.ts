@@ -21,6 +21,7 @@ import { join, prepareOutsiders } from './stages/join.js';
 import { moveLeadership } from './stages/leadership.js';
 import { migrateSeal } from './stages/migrate-seal.js';
 import { endOutage } from './stages/outage.js';
+import { giveSealKey, rotateSealKey } from './stages/peer-seal.js';
 import { checkPlugins } from './stages/plugins.js';
 import { promote } from './stages/promote.js';
 import { remove } from './stages/remove.js';
@@ -43,6 +44,7 @@ export const STAGES: readonly Stage[] = [
   checkRequest,
   wipeStale,
   checkConsistency,
+  giveSealKey,
   standBy,
   initialize,
   checkKeys,
@@ -80,6 +82,7 @@ export const STAGES: readonly Stage[] = [
   forgetNewerVersion,
   convergeConfiguration,
   sweepOrphans,
+  rotateSealKey,
   settle,
   reportRollback,
 ];

@@ -48,10 +48,10 @@ export function planAtPlanTime(
   );
 }
 
-/** New machines restart before they vote. */
+/** New machines get another seal before they vote; they restart as voters only for a new key of a peer seal. */
 function restartsVoter(step: PlannedStep['step'], secondLeads: boolean): boolean {
-  if (step.type !== 'restart' && step.type !== 'migrate-seal') return false;
-  return step.node.endsWith(oldId('')) && !isFollower(step.node, { secondLeads });
+  const restarts = step.type === 'restart' || (step.type === 'migrate-seal' && step.node.endsWith(oldId('')));
+  return restarts && !isFollower(step.node, { secondLeads });
 }
 
 /**

@@ -8,7 +8,7 @@ import {
   type TargetState,
 } from '../../cluster/index.js';
 import { type EngineClient, engineState } from '../../engine/index.js';
-import { type AgentStatus, CONFIGURATION_FORMAT, digestOf } from '../../schema/index.js';
+import { type AgentStatus, asPeerSeal, CONFIGURATION_FORMAT, digestOf, hasPeerSeal } from '../../schema/index.js';
 
 const WITHIN = { deadlineMs: 2_000 };
 
@@ -56,6 +56,7 @@ export async function statusFromOutside(
       restarts: 0,
       restarted: null,
       ...engineState(health, seal, leader),
+      ...(hasPeerSeal(spec) && { seal_type: asPeerSeal(seal.type) }),
       has_data: seal.initialized,
       last_error: null,
     },

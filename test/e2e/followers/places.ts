@@ -22,7 +22,7 @@ export class Places {
         nodes: "Number(process.env['QUORATE_LAB_NODES'] || 3)",
         followers:
           "{ zones: ['dc-2'], count: Number(process.env['FOLLOWERS'] || 1), reads: !!process.env['FOLLOWER_READS'] }",
-        seal: LAB_SEAL,
+        seal: `process.env['QUORATE_LAB_SEAL'] === 'peers' ? Seal.peers() : ${LAB_SEAL}`,
       });
     this.lab = Lab.create({ label, main, variables: { QUORATE_LAB_SEAL: 'static', ...variables } });
     this.access = new LabAccess(this.lab);

@@ -13,7 +13,7 @@ describe.runIf(EVERYTHING)('three voters and three followers, under 50 writes a 
   let clusterId: string | null;
 
   beforeAll(async () => {
-    places = new Places('places', { FOLLOWERS: '3' });
+    places = new Places('places', { FOLLOWERS: '3', QUORATE_LAB_SEAL: 'peers' });
     await places.lab.deploy();
     clusterId = (await places.expectLedBy('first')).cluster_id;
   });
