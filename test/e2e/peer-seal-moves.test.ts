@@ -3,7 +3,6 @@ import { readPeerSeal } from '../../src/cluster/index.js';
 import { EVERYTHING } from './support/everything.js';
 import { Lab } from './support/lab.js';
 import { LabAccess, MOUNT } from './support/lab-access.js';
-import { killMachine } from './support/machines.js';
 import { mainOf } from './support/main-of.js';
 import { engineOf } from './support/openbao.js';
 
@@ -89,7 +88,7 @@ describe.runIf(EVERYTHING)('an OpenBao with a peer seal that loses every machine
     const snapshot = (await here.environment.snapshots.list())[0]?.id ?? '';
     for (const generation of [2, 3, 4]) {
       for (const { id } of (await lab.status()).nodes) {
-        await killMachine(here, id);
+        await here.environment.driver.cutPower(id);
         await here.environment.driver.destroy(id);
       }
       expect((await deploy(lab.environment)).text).toContain('QRT-KEYS-WITHOUT-CLUSTER');
