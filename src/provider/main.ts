@@ -5,6 +5,7 @@ import { serveProvider } from './protocol/index.js';
 import { attachment } from './resources/attachment.js';
 import { cluster } from './resources/cluster.js';
 import { generation } from './resources/generation.js';
+import { hostedMachine } from './resources/hosted-machine.js';
 import { image } from './resources/image.js';
 import { loadBalancer } from './resources/load-balancer.js';
 import { machine } from './resources/machine.js';
@@ -27,6 +28,7 @@ void serveProvider(
       machine,
       generation,
       stockMachine,
+      hostedMachine,
       operator,
       seal,
       member,
