@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import {
+  type Followed,
   hasPeerSeal,
   type IdentityDocument,
   type ImagePlugin,
@@ -49,6 +50,8 @@ export interface Node {
    * redirected here have to.
    */
   successors: readonly string[];
+  /** What this node heard last of its leader, while it is a follower. */
+  followed?: Followed | undefined;
   readonly audit: AuditShipper;
   readonly shares: GivenShares;
   readonly peerKeys: HeldKeys;
@@ -63,12 +66,13 @@ export function isEnrolled(node: Node): boolean {
 const ACTIVE = 200;
 
 /**
- * Whether the node may get traffic: it passed the trust gate, its engine serves, and it gets what others write.
+ * Whether the node may get traffic: it passed the trust gate, is no follower, its engine serves, and it gets what others write.
  *
  * @param code health code of its engine; null when it does not answer
  */
 export function isFitForTraffic({ memory, faults }: Node, code: number | null): boolean {
-  return memory.get().admitted && SERVING_CODES.has(code ?? 0) && !faults.keepOut(code === ACTIVE);
+  const { admitted, follows } = memory.get();
+  return admitted && !follows && SERVING_CODES.has(code ?? 0) && !faults.keepOut(code === ACTIVE);
 }
 
 /**
@@ -96,7 +100,7 @@ function lacksKeys({ memory, peerKeys }: Node): boolean {
  * @param open endpoints that need no token; see `whileOpen`. @default none
  */
 export function writeConfiguration(node: Node, open: string | null = null): void {
-  const { configuration, listener } = inForce(node.memory.get());
+  const { configuration, listener, recovery } = inForce(node.memory.get());
   if (!configuration || lacksKeys(node)) return;
   const { sealCredentials } = node.home;
   const secrets = {
@@ -105,6 +109,6 @@ export function writeConfiguration(node: Node, open: string | null = null): void
     peerStanza: node.peerKeys.stanza,
     sealCredentials: existsSync(sealCredentials) ? readFileSync(sealCredentials, 'utf8') : undefined,
   };
-  const input = { ...node, configuration, listener, open, ...secrets };
+  const input = { ...node, configuration, listener, open, apart: recovery === 'apart', ...secrets };
   writeDurably(node.home.configuration, renderEngineConfiguration(node.template, input), node.home.engineReads);
 }

@@ -69,3 +69,16 @@ test.each<[string, Parameters<typeof synth>]>([
 ])('refuses with "%s"', (message, args) => {
   expect(() => synth(...args)).toThrow(message);
 });
+
+test('followers get the hosts of their zones, wherever those are in the list', () => {
+  const [far, followers] = [{ ...host(4), zone: 'dc-2' }, { zones: ['dc-2'] }];
+  const { for_each: slots } = synth([far, ...THREE], {}, { followers }).quorate_hosted_machine.machines;
+  expect(slots).toMatchObject({
+    a: { address: '10.0.0.11' },
+    c: { address: '10.0.0.13' },
+    fa: { address: '10.0.0.14' },
+  });
+  expect(() => synth(THREE, {}, { followers })).toThrow('0 hosts in followers.zones for 1 followers');
+  const single = { ...far, nodeAddresses: ['10.0.0.24'] };
+  expect(() => synth([single, ...THREE], {}, { followers })).toThrow('two nodeAddresses');
+});

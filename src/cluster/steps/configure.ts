@@ -1,9 +1,11 @@
 import { X509Certificate } from 'node:crypto';
 import { namesCertificate, sealCredentials, staticSealKeys, storageCredentials } from '../../custody/index.js';
 import { asKeptBy, credentialsIdOf, type RuntimeConfiguration } from '../../schema/index.js';
+import { FactsStore } from '../facts-store.js';
+import { NO_FACTS } from '../model/index.js';
 import type { Look } from '../observe/observe.js';
 import { membersOf } from '../spec/cluster-spec.js';
-import { runtimeConfigurationOf } from '../spec/runtime.js';
+import { nodeConfigurationOf } from '../spec/runtime.js';
 import type { StepContext } from './context.js';
 
 /**
@@ -16,7 +18,7 @@ export async function configure({ access, spec }: Pick<StepContext, 'access' | '
   const { configuration, engine } = await agent.status();
   const needs = configuration.digest === null || (spec.seal.type === 'transit' && engine.seal_type !== 'transit');
   const token = needs ? await access.platform.sealToken(id) : undefined;
-  const wanted = runtimeConfigurationOf(spec);
+  const wanted = await configurationOf({ access, spec }, id);
   const fixed = [wanted.seal, wanted.former_seal].find((seal) => seal?.type === 'static');
   const keys = fixed && (await staticSealKeys(access.working, fixed.key_id));
   const credentialsId = credentialsIdOf(wanted);
@@ -41,7 +43,10 @@ export async function renewSealToken({ access, spec }: Pick<StepContext, 'access
   if (token === undefined) return;
   const agent = await access.platform.agent(id);
   const { format } = (await agent.status()).configuration;
-  await agent.configure({ ...(await withStorage(access, runtimeConfigurationOf(spec), format)), seal_token: token });
+  await agent.configure({
+    ...(await withStorage(access, await configurationOf({ access, spec }, id), format)),
+    seal_token: token,
+  });
 }
 
 /** The configuration with the storage of snapshots and its credentials, if an agent of this format can use that. */
@@ -49,6 +54,10 @@ async function withStorage(access: StepContext['access'], wanted: RuntimeConfigu
   const { snapshots } = asKeptBy(format, wanted);
   const credentials = await storageCredentials(access.working, snapshots?.storage);
   return { configuration: { ...wanted, snapshots }, ...(credentials && { storage_credentials: credentials }) };
+}
+
+async function configurationOf({ access, spec }: Pick<StepContext, 'access' | 'spec'>, id: string) {
+  return nodeConfigurationOf(spec, id, spec.follower_reads ? await new FactsStore(access.store).read() : NO_FACTS);
 }
 
 /** Gives the certificate of the stack's own names to the nodes that were seen with another one. */

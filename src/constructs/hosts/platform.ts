@@ -1,6 +1,6 @@
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
-import { USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { hasSecondPlace, isInSecondPlace, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
 import type { Custody } from '../custody.js';
 import { Entry } from '../entry.js';
@@ -21,6 +21,8 @@ const REPLACED = { lifecycle: { createBeforeDestroy: true } };
 export class HostsPlatform implements Platform {
   readonly ownSeal = 'peers';
   readonly imageForm = 'machine';
+  /** @internal */
+  readonly placesFollowers = true;
   readonly zones: readonly string[];
   readonly architecture: 'amd64' | 'arm64';
   /** @internal */
@@ -52,7 +54,7 @@ export class HostsPlatform implements Platform {
   /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
     const { environment, slots } = request;
-    const hosts = this.#hostsOf(slots);
+    const hosts = hasSecondPlace(slots) ? this.#hostsOfBothPlaces(request) : this.#hostsOf(slots);
     const image = pinned(new QuorateImage(scope, 'image', { ...request.image, environment }), 'image');
     const operator = pinned(
       new QuorateOperator(scope, 'operator', { environment, site: { type: 'hosts' } }),
@@ -82,6 +84,21 @@ export class HostsPlatform implements Platform {
       throw new Error('A single node with a single address could never be replaced: give its host two nodeAddresses');
     }
     return this.#hosts.map((host, index) => [slots[index] ?? '', host]);
+  }
+
+  /** The hosts in the zones of the followers get their slots, and all others those of the voters. */
+  #hostsOfBothPlaces({ slots, zones }: PlacementRequest): readonly (readonly [slot: string, host: CheckedHost])[] {
+    const single = this.#hosts.find(({ nodeAddresses }) => nodeAddresses.length === 1);
+    if (single) throw new Error(`With followers every host needs two nodeAddresses, and ${single.address} has one`);
+    const second = slots.filter(isInSecondPlace).map((slot) => zones[slot]);
+    return [false, true].flatMap((isSecond) => {
+      const own = slots.filter((slot) => isInSecondPlace(slot) === isSecond);
+      const hosts = this.#hosts.filter(({ zone }) => second.includes(zone) === isSecond);
+      if (hosts.length === own.length) return hosts.map((host, index) => [own[index] ?? '', host] as const);
+      throw new Error(
+        `Every host runs one node, and the stack has ${hosts.length} hosts ${isSecond ? 'in' : 'outside of'} followers.zones for ${own.length} ${isSecond ? 'followers' : 'voters'}: give each host its \`zone\``,
+      );
+    });
   }
 
   /** One machine and one enrolment per slot, each a block with `for_each`. Returns that of the enrolments. */
