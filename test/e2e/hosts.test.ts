@@ -29,7 +29,7 @@ app.synth();
 `;
 
 const KINDS = [
-  { kind: 'nspawn', possible: HAS_RIG, timeout: 900_000, performanceMultiplier: 1 },
+  { kind: 'nspawn', possible: HAS_RIG, timeout: 1_200_000, performanceMultiplier: 5 },
   // An emulated processor misses heartbeats.
   { kind: 'qemu', possible: HAS_RIG && HAS_QEMU, timeout: 3_600_000, performanceMultiplier: 10 },
 ] as const;

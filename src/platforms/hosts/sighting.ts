@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { get } from 'node:http';
+import { get } from 'node:https';
 import { connect } from 'node:net';
 import type { MachineState, TargetState } from '../../cluster/index.js';
 import { PORTS } from '../../schema/index.js';
@@ -23,9 +23,10 @@ export async function listens(address: string): Promise<boolean> {
 
 /** What the health check of the user's load balancer, or of the virtual address, finds on this address. */
 export async function targetAt(address: string): Promise<TargetState> {
-  const options = { agent: false, signal: AbortSignal.timeout(5 * ANSWER_MS) };
+  // As a health check does: nothing is sent, and the answer is no secret.
+  const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(5 * ANSWER_MS) };
   return await new Promise((resolve) => {
-    get(`http://${address}:${PORTS.probe}/ready`, options, (answer) => {
+    get(`https://${address}:${PORTS.probe}/ready`, options, (answer) => {
       resolve(answer.resume().statusCode === 200 ? 'healthy' : 'unhealthy');
     }).on('error', () => resolve('unhealthy'));
   });
