@@ -67,7 +67,7 @@ export interface Placement {
   readonly dependsOn: TerraformResource[];
 }
 
-/** Where the machines run. Create one with `Platform.local()` or `Platform.aws()`. */
+/** Where the machines run. Create one with a factory of `Platform`, for example `Platform.local()`. */
 export interface Platform {
   /** Names of the zones. The slots are spread over them in turn. */
   readonly zones: readonly string[];

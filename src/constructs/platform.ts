@@ -6,7 +6,7 @@ import { MachinesPlatform } from './machines/platform.js';
 import type { MachinesPlatformProps } from './machines/props.js';
 import type * as placement from './placement.js';
 
-/** Where the machines run. Create one with `Platform.local()` or `Platform.aws()`. */
+/** Where the machines run. Create one with a factory of `Platform`, for example `Platform.local()`. */
 export type Platform = placement.Platform;
 
 /**

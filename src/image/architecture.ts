@@ -1,10 +1,17 @@
 import { open } from 'node:fs/promises';
-import { type Architecture, architecture, type ImageInputs, ownArchitecture, QuorateError } from '../schema/index.js';
+import {
+  type Architecture,
+  architecture,
+  architectureIn,
+  type ImageInputs,
+  ownArchitecture,
+  QuorateError,
+} from '../schema/index.js';
 import { program } from './machine/program.js';
 
 /** The architecture of the machines that boot an image of these inputs. */
 export function architectureOf({ engine }: Pick<ImageInputs, 'engine'>): Architecture {
-  return architecture.parse(engine.platform.replace('linux_', ''));
+  return architecture.parse(architectureIn(engine.platform));
 }
 
 /** How the header of a program names its processor (`e_machine` of ELF), and where. */

@@ -15,3 +15,6 @@ export function ownArchitecture(name: string = process.arch): Architecture | nul
 
 /** The platform of engines for this architecture, as their vendors name it. */
 export const platformOf = (of: Architecture): string => `linux_${of}`;
+
+/** The architecture in the name of such a platform. */
+export const architectureIn = (platform: string): string => platform.replace('linux_', '');

@@ -1,4 +1,4 @@
-import { isIPv4 } from 'node:net';
+import { BlockList, isIPv4 } from 'node:net';
 import * as z from 'zod';
 
 /** Name of an environment: the id of its Terraform stack and of its folder in the environment store. */
@@ -74,6 +74,14 @@ const DNS_NAME = /^(?=.{1,253}$)([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-
 export const serverName = z
   .string()
   .refine((text) => isIPv4(text) || DNS_NAME.test(text), 'expected a DNS name in lower case, or an IPv4 address');
+
+/** Whether this is an IPv4 address in one of these networks (CIDR). */
+export function isWithin(address: string, networks: readonly string[]): boolean {
+  const list = new BlockList();
+  for (const [first = '', length] of networks.map((network) => network.split('/')))
+    list.addSubnet(first, Number(length));
+  return isIPv4(address) && list.check(address);
+}
 
 /** A TCP port. */
 export const tcpPort = z.number().int().min(1).max(65_535);

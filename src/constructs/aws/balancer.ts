@@ -6,8 +6,8 @@ import { Route53Record } from '@cdktf/provider-aws/lib/route53-record/index.js';
 import { Route53Zone } from '@cdktf/provider-aws/lib/route53-zone/index.js';
 import type { Construct } from 'constructs';
 import { PORTS } from '../../schema/index.js';
+import { REPLACED } from '../members.js';
 import { pinned } from '../pinned.js';
-import { REPLACED } from './machines.js';
 
 /** Seconds that open connections get to end by themselves after a machine was deregistered. */
 const DRAINING_SECONDS = '30';

@@ -6,15 +6,13 @@ import type { Construct } from 'constructs';
 import type { IdentitySeed } from '../../schema/index.js';
 import { OWN_DIGITS } from '../../schema/index.js';
 import { QuorateImage, QuorateMember } from '../l1/index.js';
+import { MEMBERS, REPLACED } from '../members.js';
 import { pinned } from '../pinned.js';
 import type { ImageProps } from '../placement.js';
 import type { BuilderProps, VolumeProps } from './platform-props.js';
 
 /** Root device of Debian's images. */
 const ROOT_DEVICE = '/dev/xvda';
-
-/** Terraform creates a new machine, and all that belongs to it, before it changes anything about the old one. */
-export const REPLACED = { lifecycle: { createBeforeDestroy: true } };
 
 /** @internal */
 interface MachinesProps {
@@ -103,7 +101,7 @@ export class AwsMachines {
       ...REPLACED,
     });
     pinned(members, 'members').addOverride('for_each', '${aws_instance.machines}');
-    this.members = membersExpression(members);
+    this.members = MEMBERS;
   }
 }
 
@@ -143,11 +141,6 @@ function launchTemplate(scope: Construct, props: MachinesProps): LaunchTemplate 
     ],
     tagSpecifications: [{ resourceType: 'volume', tags: { ...props.tags } }],
   });
-}
-
-function membersExpression(members: QuorateMember): string {
-  const same = ['machine_id', 'address', 'slot', 'zone', 'image'].map((name) => `${name} = m.${name}`).join(', ');
-  return `\${{ for slot, m in ${members.terraformResourceType}.members : slot => { ${same}, version = m.engine_version } }}`;
 }
 
 interface Home {

@@ -1,8 +1,7 @@
-import { BlockList, isIPv4 } from 'node:net';
-import * as z from 'zod';
-import { type Host, host } from '../../schema/index.js';
+import { isIPv4 } from 'node:net';
+import { type Host, host, isWithin } from '../../schema/index.js';
 import type { Entry } from '../entry.js';
-import type { HostProps, HostsPlatformProps } from './props.js';
+import type { HostProps } from './props.js';
 
 /** A host whose properties were checked. */
 export interface CheckedHost extends Host {
@@ -11,10 +10,6 @@ export interface CheckedHost extends Host {
   readonly gateway: string | undefined;
 }
 
-/** Networks (CIDR) that the packet filter of a node lets in. */
-export type Access = Readonly<Record<'operators' | 'members' | 'balancers', readonly string[]>>;
-
-const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'];
 const NAMES: Readonly<Record<string, string>> = { host_key: 'hostKey', identity_file: 'identityFile' };
 
 /** @throws Error when a property is wrong, or an address is named twice */
@@ -51,18 +46,9 @@ function checkedHost({ address, zone = address, nodeAddresses, gateway, ...login
   return { ...data, zone, nodeAddresses, gateway };
 }
 
-/** The networks that the packet filter of a node lets in. @throws Error when one is no CIDR, or leaves a node out */
-export function accessOf(hosts: readonly CheckedHost[], props: HostsPlatformProps): Access {
-  const addresses = hosts.flatMap(({ nodeAddresses }) => nodeAddresses);
-  const { operators = PRIVATE, clients = PRIVATE, members = PRIVATE } = props;
-  for (const [name, networks] of Object.entries({ operators, clients, members })) {
-    if (z.array(z.cidrv4()).min(1).safeParse(networks).success) continue;
-    throw new Error(`${name} lists networks like 10.1.0.0/16, received ${JSON.stringify(networks)}`);
-  }
-  const admitted = new BlockList();
-  for (const [first = '', length] of members.map((network) => network.split('/')))
-    admitted.addSubnet(first, Number(length));
-  const outside = addresses.find((address) => !admitted.check(address));
-  if (outside === undefined) return { operators, members, balancers: clients };
+/** @throws Error when the packet filter of a node would shut another node out */
+export function assertAdmitted(hosts: readonly CheckedHost[], members: readonly string[]): void {
+  const outside = hosts.flatMap(({ nodeAddresses }) => nodeAddresses).find((address) => !isWithin(address, members));
+  if (outside === undefined) return;
   throw new Error(`members has to hold every node address, and ${outside} is in none of ${members.join(', ')}`);
 }

@@ -5,17 +5,15 @@ import { architectureNamed } from '../architecture.js';
 import type { Custody } from '../custody.js';
 import { Entry } from '../entry.js';
 import { QuorateHostedMachine, QuorateImage, QuorateMember, QuorateOperator } from '../l1/index.js';
+import { MEMBERS, REPLACED } from '../members.js';
+import { type Access, accessOf, namedCustody, sealsOf } from '../own-place.js';
 import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
-import { Seal } from '../seal.js';
-import { type Access, accessOf, type CheckedHost, checkedHosts } from './checks.js';
+import { assertAdmitted, type CheckedHost, checkedHosts } from './checks.js';
 import type { HostProps, HostsPlatformProps } from './props.js';
 
 /** Debian's package of systemd-nspawn. A host runs that of the image, so that nothing has to be installed on it. */
 const NSPAWN = 'systemd-container';
-
-/** Terraform creates a new machine, and all that belongs to it, before it changes anything about the old one. */
-const REPLACED = { lifecycle: { createBeforeDestroy: true } };
 
 /** A cluster on servers that exist already. Each has one node, as a systemd-nspawn machine with an address of its own. */
 export class HostsPlatform implements Platform {
@@ -43,12 +41,12 @@ export class HostsPlatform implements Platform {
     this.zones = this.#hosts.map(({ zone }) => zone);
     this.architecture = architectureNamed(props.architecture ?? USUAL_ARCHITECTURE);
     this.imagePackages = [NSPAWN, ...props.entry.packages];
-    this.#access = accessOf(this.#hosts, props);
+    this.#access = accessOf(props);
+    assertAdmitted(this.#hosts, this.#access.members);
   }
 
   custodyOf(asked: Custody | undefined): Custody {
-    if (asked !== undefined) return asked;
-    throw new Error('On hosts the stack has to say who holds the shares: Custody.pgp(…), or Custody.lab() for a trial');
+    return namedCustody(asked);
   }
 
   /** @internal */
@@ -61,13 +59,11 @@ export class HostsPlatform implements Platform {
       'operator',
     );
     const members = this.#machines(scope, request, hosts, [image, operator]);
-    const same = ['machine_id', 'address', 'slot', 'zone', 'image'].map((name) => `${name} = m.${name}`).join(', ');
     return {
       address: this.#entry.address,
-      members: `\${{ for slot, m in quorate_member.members : slot => { ${same}, version = m.engine_version } }}`,
+      members: MEMBERS,
       hosts: Object.fromEntries(hosts.map(([slot, { address, nodeAddresses }]) => [slot, { address, nodeAddresses }])),
-      seal: stanzaOf(request.seal ?? Seal.peers()),
-      formerSeal: request.seal?.former && stanzaOf(request.seal.former),
+      ...sealsOf(request),
       storage: request.snapshots?.storage ?? null,
       dependsOn: [members],
     };
@@ -146,11 +142,4 @@ export class HostsPlatform implements Platform {
     pinned(members, 'members').addOverride('for_each', '${quorate_hosted_machine.machines}');
     return members;
   }
-}
-
-function stanzaOf({ type, options }: Seal): Placement['seal'] {
-  if (type === 'transit' && !('address' in options)) {
-    throw new Error('Seal.transit() without an address only works on the local platform; on hosts leave the seal out');
-  }
-  return Object.keys(options).length === 0 ? { type } : { type, options };
 }

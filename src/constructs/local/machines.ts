@@ -1,6 +1,7 @@
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import { QuorateAttachment, type QuorateLoadBalancer, QuorateMachine, QuorateMember } from '../l1/index.js';
+import { MEMBERS, REPLACED } from '../members.js';
 import { pinned } from '../pinned.js';
 
 /** Properties that all machines of a cluster share. */
@@ -16,9 +17,6 @@ export interface LocalMachinesProps {
   readonly dependsOn: TerraformResource[];
   readonly limits: { readonly memory: number; readonly cpus: number } | undefined;
 }
-
-/** Terraform creates a new machine, and all that belongs to it, before it changes anything about the old one. */
-const REPLACED = { lifecycle: { createBeforeDestroy: true } };
 
 /** One machine, one enrolment and one load balancer attachment per slot, each a block with `for_each`. */
 export class LocalMachines {
@@ -56,7 +54,7 @@ export class LocalMachines {
       ...REPLACED,
     });
     pinned(members, 'members').addOverride('for_each', `\${${each}}`);
-    this.members = membersExpression(members);
+    this.members = MEMBERS;
 
     this.attachments = new QuorateAttachment(scope, 'attachments', {
       environment,
@@ -67,9 +65,4 @@ export class LocalMachines {
     });
     pinned(this.attachments, 'attachments').addOverride('for_each', `\${${each}}`);
   }
-}
-
-function membersExpression(members: QuorateMember): string {
-  const same = ['machine_id', 'address', 'slot', 'zone', 'image'].map((name) => `${name} = m.${name}`).join(', ');
-  return `\${{ for slot, m in ${members.terraformResourceType}.members : slot => { ${same}, version = m.engine_version } }}`;
 }

@@ -1,22 +1,17 @@
-import { Fn, Lazy, TerraformLocal, TerraformResource, Token } from 'cdktf';
+import { Fn, Lazy, TerraformLocal, TerraformResource } from 'cdktf';
 import { Construct } from 'constructs';
-import * as z from 'zod';
 import { STOCK_RECIPE } from '../../platforms/machines/recipe.js';
 import { USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
 import type { Custody } from '../custody.js';
 import { Entry } from '../entry.js';
 import { QuorateGeneration, QuorateImage, QuorateMember, QuorateOperator, QuorateStockMachine } from '../l1/index.js';
+import { MEMBERS, REPLACED } from '../members.js';
+import { type Access, accessOf, namedCustody, sealsOf } from '../own-place.js';
 import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
-import { Seal } from '../seal.js';
 import type { MachinesPlatformProps } from './props.js';
 import { addressOf, argumentsOf, replacedWith, resourcesIn } from './replaced.js';
-
-const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'];
-
-/** Terraform creates a new machine, and all that belongs to it, before it changes anything about the old one. */
-const REPLACED = { lifecycle: { createBeforeDestroy: true } };
 
 /** A cluster on servers that any Terraform provider creates from a stock system. */
 export class MachinesPlatform implements Platform {
@@ -28,9 +23,10 @@ export class MachinesPlatform implements Platform {
   readonly placesFollowers = true;
   readonly architecture: 'amd64' | 'arm64';
   readonly zones: readonly string[];
+  readonly #access: Access;
 
   constructor(private readonly props: MachinesPlatformProps) {
-    const { zones, machine, entry, members, operators, clients } = props;
+    const { zones, machine, entry } = props;
     if (!Array.isArray(zones) || zones.length === 0) {
       throw new Error(
         "A platform has 1 or more zones, for example zones: ['rack-1', 'rack-2', 'rack-3']; received none",
@@ -44,21 +40,18 @@ export class MachinesPlatform implements Platform {
         "Platform.machines needs to know how clients reach it, for example entry: Entry.at('vault.example.com')",
       );
     }
-    for (const [name, networks] of Object.entries({ members, operators, clients })) assertNetworks(name, networks);
+    this.#access = accessOf(props);
     this.zones = zones;
     this.architecture = architectureNamed(props.architecture ?? USUAL_ARCHITECTURE);
   }
 
   custodyOf(asked: Custody | undefined): Custody {
-    if (asked !== undefined) return asked;
-    throw new Error(
-      'Say who holds the shares: expected custody: Custody.pgp({ recipients, threshold }), or Custody.lab() for a trial, received none',
-    );
+    return namedCustody(asked);
   }
 
   /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
-    const { environment, clusterName, image, names, seal = Seal.peers() } = request;
+    const { environment, clusterName, image, names } = request;
     const { entry, stateCommand, consoleCommand } = this.props;
     if (image.base) {
       throw new Error(
@@ -89,9 +82,8 @@ export class MachinesPlatform implements Platform {
     pinned(members, 'members').addOverride('for_each', Object.fromEntries(bySlot));
     return {
       address: entry.address,
-      members: membersExpression(members),
-      seal: stanzaOf(seal),
-      formerSeal: seal.former && stanzaOf(seal.former),
+      members: MEMBERS,
+      ...sealsOf(request),
       storage: request.snapshots?.storage ?? null,
       dependsOn: [],
     };
@@ -100,10 +92,10 @@ export class MachinesPlatform implements Platform {
   /** Each slot has resources of its own, so that a server that cannot be created holds up no other. */
   #machine(parent: Construct, request: PlacementRequest, slot: string, dependsOn: TerraformResource[]) {
     const { environment, image } = request;
-    const { entry, members = PRIVATE, operators = PRIVATE, clients = PRIVATE } = this.props;
+    const { entry } = this.props;
     const zone = request.zones[slot] ?? '';
     const scope = new Construct(parent, slot);
-    const identity = Fn.jsonencode({ ...entry.seedFor(request), access: { operators, members, balancers: clients } });
+    const identity = Fn.jsonencode({ ...entry.seedFor(request), access: this.#access });
     const settings = new TerraformLocal(parent, `settings-${slot}`, {
       identity,
       packages: entry.packages,
@@ -150,25 +142,4 @@ function serverOf(
   throw new Error(
     `${answer.resource.node.path} is not in the scope that the callback \`machine\` was given: write new Server(scope, 'vm', …)`,
   );
-}
-
-function assertNetworks(name: string, networks: readonly string[] | undefined): void {
-  if (networks?.length === 0) throw new Error(`${name} names 1 or more networks, received none`);
-  const wrong = networks?.find((network) => !Token.isUnresolved(network) && !z.cidrv4().safeParse(network).success);
-  if (wrong !== undefined)
-    throw new Error(`${name} has IPv4 networks that are written like 10.1.0.0/16, received '${wrong}'`);
-}
-
-function stanzaOf({ type, options }: Seal): Placement['seal'] {
-  if (type === 'transit' && !('address' in options)) {
-    throw new Error(
-      'Seal.transit() without an address only works on the local platform: name your transit server, or leave the seal out',
-    );
-  }
-  return Object.keys(options).length === 0 ? { type } : { type, options };
-}
-
-function membersExpression(members: QuorateMember): string {
-  const same = ['machine_id', 'address', 'slot', 'zone', 'image'].map((name) => `${name} = m.${name}`).join(', ');
-  return `\${{ for slot, m in ${members.terraformResourceType}.members : slot => { ${same}, version = m.engine_version } }}`;
 }

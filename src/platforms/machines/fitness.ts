@@ -1,6 +1,6 @@
-import { BlockList, isIPv4 } from 'node:net';
+import { isIPv4 } from 'node:net';
 import { type Runner, runOn } from '../../image/index.js';
-import { type Architecture, QuorateError } from '../../schema/index.js';
+import { type Architecture, isWithin, QuorateError } from '../../schema/index.js';
 import { SYSTEMS } from './recipe.js';
 
 /** What a server says of itself. */
@@ -78,13 +78,6 @@ export function assertAddress(name: string, address: string, members: readonly s
     `${name} has the address ${address}, and machines would only admit members from ${members.join(', ')}`,
     "Return the server's address in a private network as `address`, or name its network in Platform.machines: members: ['…'].",
   );
-}
-
-function isWithin(address: string, networks: readonly string[]): boolean {
-  const list = new BlockList();
-  for (const [first = '', length] of networks.map((network) => network.split('/')))
-    list.addSubnet(first, Number(length));
-  return isIPv4(address) && list.check(address);
 }
 
 function unfit(message: string, cure: string): QuorateError {

@@ -116,8 +116,8 @@ describe('a stack is refused', () => {
   it.each<[string, (stack: TerraformStack) => object, RegExp]>([
     ['without zones', () => ({ zones: [] }), /1 or more zones/],
     ['with a text as entry', () => ({ entry: 'vault.example.com' }), /Entry\.at/],
-    ['with an address as network', () => ({ members: ['10.0.0.1'] }), /members has IPv4 networks/],
-    ['without operators', () => ({ operators: [] }), /operators names 1 or more/],
+    ['with an address as network', () => ({ members: ['10.0.0.1'] }), /members lists networks like/],
+    ['without operators', () => ({ operators: [] }), /operators lists networks like/],
     ['whose callback returns nothing', () => ({ machine: () => undefined }), /return \{ resource: vm, address/],
     ['whose server is outside of its scope', outside, /is not in the scope/],
     [
@@ -135,7 +135,7 @@ describe('a stack is refused', () => {
   });
 
   it('without custody, with the seal server of labs, or with a base', () => {
-    expect(() => synth(undefined, { custody: undefined })).toThrow(/Say who holds the shares/);
+    expect(() => synth(undefined, { custody: undefined })).toThrow(/say who holds the shares/);
     expect(() => synth(undefined, { seal: Seal.transit() })).toThrow(/only works on the local platform/);
     const image = { base: { path: 'base.tar', sha256: 'a'.repeat(64) } };
     expect(() => synth(undefined, { image })).toThrow(/expected no image\.base/);

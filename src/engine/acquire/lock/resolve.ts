@@ -1,4 +1,10 @@
-import { type Architecture, type EngineRelease, ownArchitecture, QuorateError } from '../../../schema/index.js';
+import {
+  type Architecture,
+  architectureIn,
+  type EngineRelease,
+  ownArchitecture,
+  QuorateError,
+} from '../../../schema/index.js';
 import { platformFor } from '../platform.js';
 import { releaseName } from '../release.js';
 import {
@@ -62,7 +68,7 @@ function unknownEngine(lock: LockFile, release: EngineRelease, platform: string,
 
 /** The command that records a release for this platform in the lock. */
 export function commandThatAdds(release: EngineRelease, platform: string): string {
-  const architecture = platform.replace('linux_', '');
+  const architecture = architectureIn(platform);
   const option = architecture === ownArchitecture() ? '' : ` --architecture ${architecture}`;
   return `quorate engine add ${releaseName(release)}${option}`;
 }

@@ -1,0 +1,45 @@
+// What the platforms without a cloud have in common: `Platform.machines` and `Platform.hosts`.
+import { Token } from 'cdktf';
+import * as z from 'zod';
+import type { Custody } from './custody.js';
+import type { Placement, PlacementRequest } from './placement.js';
+import { Seal } from './seal.js';
+
+const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'];
+
+/** Networks (CIDR) that the packet filter of a node lets in. */
+export type Access = Readonly<Record<'operators' | 'members' | 'balancers', readonly string[]>>;
+
+type Networks = Readonly<Partial<Record<'operators' | 'members' | 'clients', readonly string[]>>>;
+
+/** The networks that a stack names, else the private ones. @throws Error when one is no CIDR */
+export function accessOf({ operators = PRIVATE, members = PRIVATE, clients = PRIVATE }: Networks): Access {
+  const network = z.string().refine((text) => Token.isUnresolved(text) || z.cidrv4().safeParse(text).success);
+  for (const [name, networks] of Object.entries({ operators, clients, members })) {
+    if (z.array(network).min(1).safeParse(networks).success) continue;
+    throw new Error(`${name} lists networks like 10.1.0.0/16, received ${JSON.stringify(networks)}`);
+  }
+  return { operators, members, balancers: clients };
+}
+
+/** @throws Error without one: a lab's custody must not come about by omission */
+export function namedCustody(asked: Custody | undefined): Custody {
+  if (asked !== undefined) return asked;
+  throw new Error(
+    'The stack has to say who holds the shares: expected custody: Custody.pgp({ recipients, threshold }), or Custody.lab() for a trial, received none',
+  );
+}
+
+/** The stack's seal, by default that of the peers. @throws Error for the seal server of labs */
+export function sealsOf({ seal = Seal.peers() }: PlacementRequest): Pick<Placement, 'seal' | 'formerSeal'> {
+  return { seal: stanzaOf(seal), formerSeal: seal.former && stanzaOf(seal.former) };
+}
+
+function stanzaOf({ type, options }: Seal): Placement['seal'] {
+  if (type === 'transit' && !('address' in options)) {
+    throw new Error(
+      'Seal.transit() without an address only works on the local platform: name your transit server, or leave the seal out',
+    );
+  }
+  return Object.keys(options).length === 0 ? { type } : { type, options };
+}
