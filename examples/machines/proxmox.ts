@@ -1,7 +1,7 @@
 // Needs PROXMOX_VE_ENDPOINT, PROXMOX_VE_API_TOKEN and PROXMOX_VE_SSH_USERNAME with a key in the SSH agent: snippets are
 // uploaded by SSH. On each node the storage `local` allows the content types `snippets` and `import`, and has Debian's
 // cloud image. The bridge has a DHCP server that never changes the address of a machine.
-import { Fn, type TerraformStack } from 'cdktf';
+import type { TerraformStack } from 'cdktf';
 import { Entry, Platform } from 'quorate';
 import { Provider, Resource } from './blocks.js';
 
@@ -50,8 +50,7 @@ export function proxmox(stack: TerraformStack) {
         },
       });
       // The first list is that of loopback. A machine that is off has none, and its plan must not fail.
-      const address = Fn.lookupNested(vm.interpolationForAttribute('ipv4_addresses'), [1, 0]);
-      return { resource: vm, address: Fn.try([address, '']) };
+      return { resource: vm, address: `\${try(${vm.fqn}.ipv4_addresses[1][0], "")}` };
     },
     entry: Entry.virtualIp('10.0.0.10'),
   });

@@ -67,7 +67,7 @@ describe.runIf(EVERYTHING)('the examples for other providers', () => {
     cpSync(EXAMPLES, join(lab.folder, 'stacks'), { recursive: true });
     const paths = { quorate: ['./src/index.ts'] };
     writeFileSync(join(lab.folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: { paths } }));
-    const synthesised = await lab.run(process.execPath, ['--import', 'tsx', 'stacks/main.ts']);
+    const synthesised = await lab.run('sh', ['-c', 'node scripts/bundle.mjs && node --import tsx stacks/main.ts']);
     expect(synthesised.exitCode, synthesised.text).toBe(0);
   });
   afterAll(() => lab.remove());
