@@ -14,14 +14,19 @@ import { mainOf } from './support/main-of.js';
 import { ENGINES, engineOf } from './support/openbao.js';
 import { changeImage } from './support/other-image.js';
 import { filesWith, keyTexts, sharesBelow } from './support/peer-seal.js';
-import { MACHINES, REAL } from './support/platform.js';
+import { REAL } from './support/platform.js';
 
 const BACK_MS = 120_000;
+/** Other limits replace real machines without a second bake. */
+const PLATFORM = REAL
+  ? "Platform.local({ machines: 'nspawn', limits: { memory: Number(process.env['MEMORY']), cpus: 1 } })"
+  : 'Platform.local()';
 
 describe.runIf(EVERYTHING).each(ENGINES)('a peer seal of %s', (engine) => {
   let lab: Lab;
   let access: LabAccess;
   let firstSnapshot = '';
+  let memory = '1024';
   /** Everything that commands have printed. */
   const printed: string[] = [];
 
@@ -36,7 +41,7 @@ describe.runIf(EVERYTHING).each(ENGINES)('a peer seal of %s', (engine) => {
     return outcome;
   };
   const deploy = async () => {
-    const { text } = await lab.deploy();
+    const { text } = await lab.deploy({ MEMORY: memory });
     printed.push(text);
     access.cluster.logins.forget();
     return text;
@@ -64,8 +69,7 @@ describe.runIf(EVERYTHING).each(ENGINES)('a peer seal of %s', (engine) => {
 
   beforeAll(async () => {
     const props = { engine: engineOf(engine), seal: 'Seal.peers()' };
-    const main = (environment: string) =>
-      mainOf([{ environment }], props).replace('Platform.local()', `Platform.local({ machines: '${MACHINES}' })`);
+    const main = (environment: string) => mainOf([{ environment }], props).replace('Platform.local()', PLATFORM);
     lab = Lab.create({ label: 'peers', main });
     access = new LabAccess(lab);
     await deploy();
@@ -117,7 +121,8 @@ describe.runIf(EVERYTHING).each(ENGINES)('a peer seal of %s', (engine) => {
 
   test('is rotated by a replacement of all machines, while a client counts', async () => {
     const before = await ids();
-    changeImage(lab);
+    if (REAL) memory = '1100';
+    else changeImage(lab);
     expect(await whileCounting(access, deploy)).toContain('rotate the key of the seal');
     const after = await ids();
     expect(after.filter((id) => before.includes(id))).toEqual([]);

@@ -10,7 +10,7 @@ import { RamfsMemory } from '../../../src/agent/peers/key-memory.js';
 import { peerServer } from '../../../src/agent/peers/peer-server.js';
 import { takeKeys } from '../../../src/agent/peers/take-keys.js';
 import { configure, enrol } from '../../../src/agent/verbs/configure.js';
-import { restart, open } from '../../../src/agent/verbs/lifecycle.js';
+import { open, restart } from '../../../src/agent/verbs/lifecycle.js';
 import { keysOf } from '../../../src/cluster/index.js';
 import { bundle, FileSigner, MasterKey, WorkingStore } from '../../../src/custody/index.js';
 import { PORTS } from '../../../src/schema/index.js';

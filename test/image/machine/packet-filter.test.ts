@@ -51,7 +51,7 @@ describe.runIf(HAS_MACHINES)('the packet filter of a machine', () => {
       // Operators are clients, too: the load balancer passes their connections on with their own addresses.
       operators: ['ssh', 'api', 'probe', 'named', 'redirected'],
       // Members ask each other's agents whether followers have taken the cluster over.
-      members: ['api', 'cluster', 'probe', 'redirected'],
+      members: ['api', 'cluster', 'probe', 'redirected', 'peers'],
       balancers: ['api', 'probe', 'named', 'redirected'],
       strangers: [],
     });
