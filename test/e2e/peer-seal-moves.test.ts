@@ -75,28 +75,27 @@ describe.runIf(EVERYTHING)('a Vault that gets a peer seal', () => {
 describe.runIf(EVERYTHING)('an OpenBao with a peer seal that loses every machine', () => {
   const variables = { BAO: '1' };
   let made: ReturnType<typeof labWith>;
+  let snapshot = '';
   const deploy = (name: string) => made.lab.cdktf(['deploy', name, '--auto-approve'], { variables });
   beforeAll(async () => {
     made = labWith(variables);
     await made.found();
     await made.succeeds('snapshot', 'take', made.lab.environment);
+    snapshot = (await made.here.environment.snapshots.list())[0]?.id ?? '';
   });
   afterAll(() => made.remove());
 
-  test('is restored into new ones from the same snapshot, three times, each with a new key', async () => {
+  test.each([2, 3, 4])('is restored into new ones from its first snapshot, and gets key %i', async (generation) => {
     const { lab, here, succeeds, serves } = made;
-    const snapshot = (await here.environment.snapshots.list())[0]?.id ?? '';
-    for (const generation of [2, 3, 4]) {
-      for (const { id } of (await lab.status()).nodes) {
-        await here.environment.driver.cutPower(id);
-        await here.environment.driver.destroy(id);
-      }
-      expect((await deploy(lab.environment)).text).toContain('QRT-KEYS-WITHOUT-CLUSTER');
-      await succeeds('restore', lab.environment, '--snapshot', snapshot);
-      await lab.deploy(variables);
-      await serves(here, 'peers');
-      expect(await readPeerSeal(here.environment.store)).toMatchObject({ generation, exposed: false });
+    for (const { id } of (await lab.status()).nodes) {
+      await here.environment.driver.cutPower(id);
+      await here.environment.driver.destroy(id);
     }
+    expect((await deploy(lab.environment)).text).toContain('QRT-KEYS-WITHOUT-CLUSTER');
+    await succeeds('restore', lab.environment, '--snapshot', snapshot);
+    await lab.deploy(variables);
+    await serves(here, 'peers');
+    expect(await readPeerSeal(here.environment.store)).toMatchObject({ generation, exposed: false });
   });
 
   test('is taken over by a standby, which gets its key', async () => {
