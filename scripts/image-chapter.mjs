@@ -19,6 +19,7 @@ const PURPOSES = [
   [/agent\.cjs$/, 'the node agent'],
   [/agent\/[^/]+\.cjs$/, 'a library that the agent loads when it needs it'],
   [/verbs$/, 'all that the agent may have done as root'],
+  [/\/ready$/, 'the health check of keepalived, where the cluster has a virtual IP address'],
   [/engine\.hcl\.hbs$/, 'template of the engine’s configuration'],
   [/manifest\.json$/, 'what the image is'],
   [/systemd\/system\//, 'unit'],
