@@ -16,7 +16,7 @@ type ClusterProps = ConstructorParameters<typeof QuorateCluster>[2];
  */
 export type ImageProps = Pick<
   ConstructorParameters<typeof QuorateImage>[2],
-  'form' | 'engine' | 'architecture' | 'base' | 'baseImageId' | 'provision' | 'plugins' | 'signers'
+  'form' | 'engine' | 'architecture' | 'base' | 'baseImageId' | 'packages' | 'provision' | 'plugins' | 'signers'
 > & { readonly digest: string };
 
 /**
@@ -61,11 +61,13 @@ export interface Placement {
   readonly storage: SnapshotStorage | null;
   /** Where audit logs go unless the stack sets `audit`; undefined for nowhere. */
   readonly audit?: Audit | undefined;
+  /** The server of each slot, where nodes run in servers that exist. */
+  readonly hosts?: ClusterProps['hosts'];
   /** Resources that have to exist before the cluster can be set up. */
   readonly dependsOn: TerraformResource[];
 }
 
-/** Where the machines run. Create one with `Platform.local()` or `Platform.aws()`. */
+/** Where the machines run. Create one with a factory of `Platform`, for example `Platform.local()`. */
 export interface Platform {
   /** Names of the zones. The slots are spread over them in turn. */
   readonly zones: readonly string[];
@@ -87,6 +89,11 @@ export interface Platform {
    * @internal
    */
   readonly imageRecipe?: string | undefined;
+  /**
+   * Debian packages that its machines need beside those of every machine.
+   * @internal
+   */
+  readonly imagePackages?: readonly string[];
   /** Returns the given custody, or the platform's default. @throws Error when the platform does not accept it. */
   custodyOf(asked: Custody | undefined): Custody;
   /** @internal */

@@ -53,10 +53,14 @@ export const statusReport = z.object({
       slot: z.string(),
       zone: z.string(),
       address: z.string(),
+      /** The server that it runs in; only on hosts. */
+      host: z.string().optional(),
       version: z.string().nullable(),
       image: z.string().nullable(),
       state: nodeState,
       voter: z.boolean(),
+      /** Set for a node in the place that does not lead: it is meant to have no vote. */
+      follower: z.literal(true).optional(),
       applied_index: z.number().nullable(),
       /** Number of log entries that the node is behind the leader. */
       lag: z.number().nullable(),

@@ -20,11 +20,12 @@ export function holdsVirtualIp({ virtual_ip: virtualIp }: IdentityDocument): boo
 }
 
 /**
- * Tells keepalived whether the node is admitted. If it is not, returns when the address has left. `/ready` says the
+ * Tells keepalived whether the node takes traffic. If it does not, returns when the address has left. `/ready` says the
  * same, but seconds later: too late for an engine that is about to stop.
  */
 export async function followAdmission(node: Holder): Promise<void> {
-  await setAside(node, !node.memory.get().admitted);
+  const { admitted, follows } = node.memory.get();
+  await setAside(node, !admitted || follows);
 }
 
 /** Does work that interrupts the engine, after the address has moved to another node. */

@@ -37,7 +37,7 @@ export async function leave(node: Node): Promise<void> {
  * Stops the engine, wipes its data and starts it again, empty and with a closed listener, so that it can join afresh.
  */
 export async function wipe(node: Node): Promise<void> {
-  node.memory.update({ admitted: false, left: false, listener: 'closed', recovery: 'off' });
+  node.memory.update({ admitted: false, follows: false, left: false, listener: 'closed', recovery: 'off' });
   removeDurably(node.home.recoveryFlag);
   await node.supervisor.wipe();
   noteFault(node, 'data', null);
@@ -63,7 +63,8 @@ export async function open(node: Node): Promise<void> {
       // One unauthenticated GET of `sys/leader`, even a refused one, makes a joiner echo at once instead of seconds
       // later.
       await engine.leader().catch(() => undefined);
-      return (await engine.sealStatus()).n > 0 ? (await engine.health()).code : undefined;
+      const { n, sealed } = await engine.sealStatus();
+      return n > 0 && !(sealed && mayLackOldKey(node)) ? (await engine.health()).code : undefined;
     },
     { deadlineMs: FIRST_LOG_DEADLINE_MS },
   );
@@ -76,21 +77,31 @@ export async function open(node: Node): Promise<void> {
   await awaitAnswer(node);
 }
 
+/**
+ * A joiner replays the log from its beginning, when the storage had a key of the peer seal that nodes no longer get.
+ * Restarted then, it would stay sealed and get no more log. It unseals itself once it has come to one of its keys.
+ */
+function mayLackOldKey({ memory, peerKeys }: Node): boolean {
+  const { held } = peerKeys;
+  return memory.get().configuration?.seal.type === 'peers' && held !== null && held.state.generation > held.keys.length;
+}
+
 /** Stops the engine, changes how it starts, and starts it again unless it is to stay stopped. Can be repeated. */
-export async function recover(node: Node, mode: RecoveryMode): Promise<void> {
+export async function recover(node: Node, mode: RecoveryMode, takeovers?: number): Promise<void> {
   const { memory, supervisor, home } = node;
   if (mode !== 'halted') assertHasKeys(node);
   await supervisor.stop();
-  memory.update({ recovery: mode === 'alone' ? 'off' : mode });
+  const isAlone = mode === 'alone' || mode === 'apart';
+  memory.update({ recovery: mode === 'alone' ? 'off' : mode, ...(takeovers !== undefined && { takeovers }) });
   if (mode === 'raw') writeDurably(home.recoveryFlag, '', home.engineReads);
   else removeDurably(home.recoveryFlag);
   removeDurably(home.peers);
   if (mode === 'halted') return;
-  if (mode === 'alone') writeDurably(home.peers, onlyMe(node), home.engineReads);
+  if (isAlone) writeDurably(home.peers, onlyMe(node), home.engineReads);
   writeConfiguration(node);
   await supervisor.start();
   await awaitAnswer(node);
-  if (mode !== 'alone') return;
+  if (!isAlone) return;
   // A sealed engine reads `peers.json` only when it is unsealed, for which people may take their time, and then deletes
   // it.
   if (isItsOwn(home) && (await node.engine.get().sealStatus()).sealed) return;

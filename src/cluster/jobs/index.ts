@@ -10,7 +10,9 @@ export {
 export type { DrillReport } from './drills/drill.js';
 export { failoverDrill, healJob, partitionDrill, rebootDrill } from './drills/drills.js';
 export type { DrillTools, Faults, Writes } from './drills/tools.js';
+export { backJob, type MovedBack } from './failover/back.js';
 export { takeOver } from './failover/take-over.js';
+export { followersLoss, type TakenOver, toFollowersJob } from './failover/to-followers.js';
 export { type Job, type JobContext, type JobStep, type Preparation, runJob } from './job.js';
 export { cancelRekeyJob, type RekeyTurn, rekeyJob } from './keys/rekey.js';
 export { rootTokenJob } from './keys/root-token.js';
@@ -20,6 +22,7 @@ export { joinJob, type RejoinedMember, rejoinJob } from './members/rejoin.js';
 export { type RemovedMember, removeJob } from './members/remove.js';
 export { type Repaired, repairJob } from './members/repair.js';
 export { type LeadershipMove, stepDownJob } from './members/step-down.js';
+export { vacateJob } from './members/vacate.js';
 export { type FinishedRecovery, finishRecoveryJob } from './recovery/finish.js';
 export { quorumLoss, type RecoveredQuorum, recoverQuorumJob } from './recovery/quorum.js';
 export { type StartedRecovery, startRecoveryJob } from './recovery/start.js';

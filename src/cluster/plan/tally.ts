@@ -5,7 +5,8 @@ import {
   type PlanProblem,
   type Quorum,
   quorumOf,
-  toleranceOf,
+  toleranceInHosts,
+  votingOf,
 } from '../model/index.js';
 import { isInSync } from './gate.js';
 import { joiningProblem } from './joining.js';
@@ -18,14 +19,23 @@ const FLOOR = 3;
 export function tally(situation: Situation): Quorum {
   const { voters, live, observed } = situation;
   if (observed.cluster !== null && observed.cluster.membership === null) return { voters: 1, quorum: 1, tolerance: 0 };
-  const alive = voters.filter((id) => live.has(id)).length;
-  return { voters: voters.length, quorum: quorumOf(voters.length), tolerance: toleranceOf(voters.length, alive) };
+  const hosts = voters.filter((id) => live.has(id)).map((id) => nodeOf(situation, id).host);
+  return { voters: voters.length, quorum: quorumOf(voters.length), tolerance: toleranceInHosts(voters.length, hosts) };
 }
 
 /** How many live voters law 1 demands once the raft configuration has only `voters` voters. */
 function leastLive(situation: Situation, voters: number): number {
   const { facts, desired } = situation;
-  const meant = Math.max(facts.peakVoters, Math.min(desired.nodes.length, situation.voters.length));
+  const meant = Math.max(
+    facts.peakVoters,
+    Math.min(
+      votingOf(
+        desired.nodes.map(({ id }) => id),
+        facts,
+      ).length,
+      situation.voters.length,
+    ),
+  );
   return Math.max(meant >= FLOOR ? FLOOR : 1, quorumOf(voters));
 }
 

@@ -1,5 +1,6 @@
 // A second surface of plain data: reviews load nothing else of platforms.
 import { awsResources } from '../aws/resources.js';
+import { hostsResources } from '../hosts/resources.js';
 import { localResources } from '../local/resources.js';
 import { machinesResources } from '../machines/resources.js';
 
@@ -16,7 +17,7 @@ export interface PlatformResources {
   readonly alike: Readonly<Record<string, ResourceRole>>;
 }
 
-const ALL: readonly PlatformResources[] = [localResources, awsResources, machinesResources];
+const ALL: readonly PlatformResources[] = [localResources, awsResources, machinesResources, hostsResources];
 
 /** Types of clouds that are not a platform yet. Reviews know them all the same. */
 const OTHER_CLOUDS: PlatformResources['alike'] = {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type ClusterSpec, describeHolders, type Look, lostSlots } from '../../cluster/index.js';
+import { type ClusterSpec, describeHolders, FactsStore, type Look, lostSlots } from '../../cluster/index.js';
 import {
   assertSameName,
   convergeCluster,
@@ -11,12 +11,13 @@ import {
   type PlanningLook,
   wantedReturn,
 } from '../../environment/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { hasSecondPlace, QuorateError } from '../../schema/index.js';
 import { quorateCluster } from '../../schema/resources/index.js';
 import { driftOf, isConverged, markedDrift, restoredFromEscrow, restoredSince } from '../convergence.js';
 import { defineResource } from '../deployment.js';
 import { refuseOptions, refuseOtherTransit } from '../engine-options.js';
 import { checkFirstDeploy } from '../first-deploy.js';
+import { replaceInTurn } from '../in-turn.js';
 import { planMembership } from '../membership-plan.js';
 import { readVoters } from '../outage.js';
 import { pauseNotice } from '../pause.js';
@@ -44,7 +45,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     const holders = holdersOf(work.config.custody);
     const voters =
       work.prior?.converged === false ? await readVoters(work.provider.environment(work.prior.environment)) : null;
-    if (planMembership(work, returnTo, holders, voters)) await warnIfPaused(work);
+    if (planMembership(work, returnTo, holders, voters, await secondLeads(work))) await warnIfPaused(work);
     warnOfOtherHolders(work, holders);
     await warnOfMovedReads(work);
     await checkFirstDeploy(work);
@@ -54,12 +55,14 @@ export const cluster = defineResource(quorateCluster).handledBy({
   create: async ({ provider, config, planned, signal, progress }) => {
     const environment = provider.environment(config.environment);
     await disownOthers(environment, config);
+    await replaceInTurn(environment, config, { signal, progress });
     const look = await convergeCluster(environment, config, signal, progress);
     await keepFor(environment, progress);
     return { id: config.environment, cluster_id: clusterIdOf(look, config), ...unplanned(planned) };
   },
   update: async ({ provider, config, planned, signal, progress }) => {
     const environment = provider.environment(config.environment);
+    await replaceInTurn(environment, config, { signal, progress });
     const look = await convergeCluster(environment, config, signal, progress);
     await keepFor(environment, progress);
     return { cluster_id: clusterIdOf(look, config), ...unplanned(planned) };
@@ -165,6 +168,11 @@ function warnOfOtherHolders({ prior, config, warn }: PlanWork, holders: string |
     `the stack of ${prior.environment} names other share holders: ${holders}`,
     `The present shares stay in force until their holders make new ones: quorate keys rekey ${prior.environment}`,
   );
+}
+
+async function secondLeads({ prior, provider }: PlanWork): Promise<boolean> {
+  if (prior === null || !hasSecondPlace(Object.keys(prior.members))) return false;
+  return (await new FactsStore(provider.environment(prior.environment).store).read()).secondLeads;
 }
 
 async function returnOf({ config, provider }: PlanWork) {
