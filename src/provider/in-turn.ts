@@ -58,7 +58,7 @@ async function takeAddress(environment: Environment, spec: ClusterSpec, next: Me
   const site = await environment.site();
   const holder = (await site.hosting?.holders())?.find((one) => one.address === address && one.id !== id);
   if (holder) {
-    // Up to there a rollout checks versions and plugins, takes its snapshot, and tries a version that is unknown.
+    // Up to there a rollout checks the versions, takes its snapshot, and tries a version that is unknown.
     const needsIt = (_: Look, step: Step) => step.type === 'wait' && step.nodes.includes(id);
     await convergeCluster(environment, spec, work.signal, work.progress, needsIt);
     await carryOut(environment, spec, 'deploy', vacateJob(holder.id, address), work);
@@ -80,7 +80,7 @@ function serversOf(look: Look | undefined, slot: string) {
 function serves(look: Look | undefined, id: string): boolean {
   const server = look?.observed.cluster?.membership?.servers.find((one) => one.id === id);
   const report = look?.observed.nodes.find((one) => one.id === id)?.report;
-  return server?.voter === true && report?.admitted === true;
+  return server?.voter === true && report?.admitted === true && report.sealed === false;
 }
 
 /** Slots without a voter that serves come first, that of the leader last (law 3). */

@@ -30,7 +30,9 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
     const name = `host ${address}`;
     try {
       const needs = { architecture: machines.architecture, addresses };
-      const lacked = await HostShell.on({ ...login, address }, { project, patient: true }, (shell) => lackedByHost(shell, needs));
+      const lacked = await HostShell.on({ ...login, address }, { project, patient: true }, (shell) =>
+        lackedByHost(shell, needs),
+      );
       if (lacked.length > 0) return lacked.map(({ lacks, cure }) => fail(name, lacks, cure));
       const fit = `can run a node on ${addresses.join(' and ')}`;
       if (addresses.length > 1) return [ok(name, fit)];

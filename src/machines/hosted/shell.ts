@@ -115,7 +115,9 @@ function isRefusal(error: unknown): boolean {
 }
 
 function isSlow(error: unknown): boolean {
-  return error instanceof Error && error.cause instanceof Error && Reflect.get(error.cause, 'level') === 'client-timeout';
+  return (
+    error instanceof Error && error.cause instanceof Error && Reflect.get(error.cause, 'level') === 'client-timeout'
+  );
 }
 
 function unreachable({ address, port }: Host, cause: unknown): QuorateError {

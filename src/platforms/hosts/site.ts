@@ -152,7 +152,12 @@ export class HostsSite implements Site {
     this.#sightings.forget(id);
   }
 
-  async #on<T>({ id, host }: Pin, work: (machine: HostedMachine) => Promise<T>, signal?: AbortSignal, patient = false): Promise<T> {
+  async #on<T>(
+    { id, host }: Pin,
+    work: (machine: HostedMachine) => Promise<T>,
+    signal?: AbortSignal,
+    patient = false,
+  ): Promise<T> {
     const { name: environment, paths } = this.owner;
     if (host === undefined) throw noMachine(environment, id);
     const way = { project: dirname(paths.root), signal, patient };
