@@ -20,12 +20,12 @@ describe('a cluster with a peer seal', () => {
 
   test.each([null, 2])('gives the keys to a member with revision %s, also without a leader', (keyRevision) => {
     const look = withReport(sealed(), 'b-1', { keyRevision });
-    expect(decided(WANTED, look)).toBe('give the key of the seal to b-1');
-    expect(decided(WANTED, { ...look, cluster: null })).toBe('give the key of the seal to b-1');
+    expect(decided(WANTED, look)).toBe('give-seal-key b-1');
+    expect(decided(WANTED, { ...look, cluster: null })).toBe('give-seal-key b-1');
   });
 
   test.each([{ exposed: true }, { members: [...IDS, 'd-1'] }])('rotates the key after a removal: %j', (change) => {
-    expect(decided(WANTED, sealed(change))).toBe('rotate the key of the seal');
+    expect(decided(WANTED, sealed(change))).toBe('rotate-seal-key a-1 b-1 c-1');
   });
 
   test('finishes one rotation before the next', () => {
