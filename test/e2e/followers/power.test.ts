@@ -8,35 +8,21 @@ import { idsOf, Places, refusedWith } from './places.js';
 /** How often the first place loses its power. */
 const RUNS = Number(process.env['QUORATE_FAILOVER_RUNS'] ?? 10);
 
-describe.runIf(EVERYTHING)('three voters and three followers, under 50 writes a second', () => {
-  let places: Places;
-  let clusterId: string | null;
+let places: Places;
+let clusterId: string | null;
 
+/** Deploys three voters and three followers for the tests of the present suite. */
+function withSeal(seal: string): void {
   beforeAll(async () => {
-    places = new Places('places', { FOLLOWERS: '3', QUORATE_LAB_SEAL: 'peers' });
+    places = new Places('places', { FOLLOWERS: '3', QUORATE_LAB_SEAL: seal });
     await places.lab.deploy();
     clusterId = (await places.expectLedBy('first')).cluster_id;
   });
   afterAll(() => places.remove());
+}
 
-  test('end the same when both commands are killed at every step', async ({ annotate }) => {
-    const { lab, access } = places;
-    const { first } = await places.nodes();
-    const client = await SteadyWrites.start(access, 10);
-    await places.cutPower(first);
-    const cut = Date.now();
-    const there = await killAtEveryStep(lab, access, ['failover', lab.environment, '--to-followers', '--yes']);
-    expect(there.killed.length).toBeGreaterThan(15);
-    expect(await lab.status()).toMatchObject({ cluster_id: clusterId, voters: 3, failure_tolerance: 1 });
-    expect(await places.failover('--to-followers', '--yes')).toMatchObject(refusedWith('QRT-FAILOVER-ALIVE'));
-    await places.powerOn(first);
-    const back = await killAtEveryStep(lab, access, ['failover', lab.environment, '--back', '--yes']);
-    await annotate(`killed ${there.killed.length} times on the way there, ${back.killed.length} times on the way back`);
-    await places.expectLedBy('first');
-    await client.goesOn();
-    const missing = await client.missing();
-    expect(missing.filter(({ acknowledged }) => acknowledged < cut - 2_000 || acknowledged > cut)).toEqual([]);
-  }, 1_800_000);
+describe.runIf(EVERYTHING)('three voters and three followers, under 50 writes a second', () => {
+  withSeal('static');
 
   test.for(Array.from({ length: RUNS }, (_, run) => run + 1))(
     'write again within 60 s of the command, lose at most 2 s, and move back without a loss: run %i',
@@ -70,4 +56,27 @@ describe.runIf(EVERYTHING)('three voters and three followers, under 50 writes a 
       await places.expectLedBy('first');
     },
   );
+});
+
+describe.runIf(EVERYTHING)('a failover and the way back, with the peer seal', () => {
+  withSeal('peers');
+
+  test('end the same when both commands are killed at every step', async ({ annotate }) => {
+    const { lab, access } = places;
+    const { first } = await places.nodes();
+    const client = await SteadyWrites.start(access, 10);
+    await places.cutPower(first);
+    const cut = Date.now();
+    const there = await killAtEveryStep(lab, access, ['failover', lab.environment, '--to-followers', '--yes']);
+    expect(there.killed.length).toBeGreaterThan(15);
+    expect(await lab.status()).toMatchObject({ cluster_id: clusterId, voters: 3, failure_tolerance: 1 });
+    expect(await places.failover('--to-followers', '--yes')).toMatchObject(refusedWith('QRT-FAILOVER-ALIVE'));
+    await places.powerOn(first);
+    const back = await killAtEveryStep(lab, access, ['failover', lab.environment, '--back', '--yes']);
+    await annotate(`killed ${there.killed.length} times on the way there, ${back.killed.length} times on the way back`);
+    await places.expectLedBy('first');
+    await client.goesOn();
+    const missing = await client.missing();
+    expect(missing.filter(({ acknowledged }) => acknowledged < cut - 2_000 || acknowledged > cut)).toEqual([]);
+  }, 1_800_000);
 });
