@@ -29,7 +29,9 @@ function stackOf(rig: Rig, environment: string, { entry, generation = 'one', pro
     clients: ['${rig.operator}/32'],
     stateCommand: '${rig.stateCommand} "$QUORATE_MACHINE_NAME" | sed s/off/stopped/',
   })`;
-  const all = { engine: engineOf('openbao'), seal: 'Seal.static()', custody: 'Custody.lab()', ...props };
+  // A load balancer of the test listens on the operator's address.
+  const names = `['${rig.operator}']`;
+  const all = { engine: engineOf('openbao'), seal: 'Seal.static()', custody: 'Custody.lab()', names, ...props };
   return mainOf([{ environment }], all)
     .replace('Platform.local()', () => platform)
     .replace('import { Custody', `import { rigAt } from '${SERVER}';\nimport { Certificate, Entry, Custody`);
@@ -37,7 +39,9 @@ function stackOf(rig: Rig, environment: string, { entry, generation = 'one', pro
 
 /** A project whose cluster runs on the stock machines of a rig, and a way to change its stack. */
 export function labOn(rig: Rig, stack: Stack): { readonly lab: Lab; change(next: Stack): void } {
-  const lab = Lab.create({ label: 'entry', main: (environment) => stackOf(rig, environment, stack) });
+  // The store is a folder, as on somebody's own computer.
+  const variables = { CI: '' };
+  const lab = Lab.create({ label: 'entry', variables, main: (environment) => stackOf(rig, environment, stack) });
   const file = path.join(lab.folder, 'stacks', 'main.ts');
   return { lab, change: (next) => writeFileSync(file, stackOf(rig, lab.environment, next)) };
 }
