@@ -34,7 +34,7 @@ export class MasterKey {
   }
 
   #derive(purpose: string, length: number): Buffer {
-    return Buffer.from(hkdfSync('sha256', this.#bytes, '', `quorate peer seal ${purpose}`, length));
+    return Buffer.from(hkdfSync('sha256', this.#bytes, '', `quorate-peer-seal ${purpose}`, length));
   }
 }
 
