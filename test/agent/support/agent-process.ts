@@ -79,6 +79,7 @@ async function bake(
     platform: 'node',
     format: 'cjs',
     target: 'node20',
+    external: ['cpu-features', '*.node'],
     banner: { js: BANNER },
     define: { 'import.meta.url': '__bundleUrl' },
     logLevel: 'error',

@@ -70,7 +70,7 @@ describe.runIf(EVERYTHING && HAS_RIG)('a cluster behind a virtual IP address', (
     const own = (await rig.list()).find((machine) => machine.name === name)?.address;
     expect(entry).toEqual({ address, port: 8200, holders: [nodes.find((node) => node.address === own)?.id] });
     const audit = await Promise.all(
-      (await rig.list()).map((one) => rig.run(one.name, 'cat /var/lib/quorate/logs/audit*')),
+      (await rig.list()).map((one) => rig.run(one.name, 'cat /var/lib/quorate/logs/audit* || true')),
     );
     const mounting = audit
       .join('\n')
