@@ -10,7 +10,9 @@ export function virtualIpOf(
   { nodes }: Seen,
 ): Pick<StatusReport, 'virtual_ip'> {
   // While the stack moves to another address, the old machines still hold the former one.
-  const sharing = nodes.filter(({ status }) => status?.identity.virtual_ip?.address === address);
+  const sharing = nodes.filter(
+    ({ status }) => status?.holds_virtual_ip !== undefined && status.identity.virtual_ip?.address === address,
+  );
   if (address === null || sharing.length === 0) return {};
   const holders = sharing.filter(({ status }) => status?.holds_virtual_ip).map(({ machine }) => machine.id);
   return { virtual_ip: { address, port: port ?? PORTS.api, holders } };
