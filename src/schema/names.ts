@@ -78,7 +78,7 @@ export const serverName = z
 /** Whether this is an IPv4 address in one of these networks (CIDR). */
 export function isWithin(address: string, networks: readonly string[]): boolean {
   const list = new BlockList();
-  for (const [first = '', length] of networks.map((network) => network.split('/')))
+  for (const [first = '', length = '32'] of networks.map((network) => network.split('/')))
     list.addSubnet(first, Number(length));
   return isIPv4(address) && list.check(address);
 }

@@ -17,13 +17,48 @@ const isResource = (each: unknown): each is ResourceSchema =>
   typeof each === 'object' && each !== null && 'shapes' in each;
 const schemas = Object.values<unknown>(declarations).filter(isResource);
 
-/** What the example of a laboratory says of the type, or the smallest block for what only AWS has. */
+/** What the example of a laboratory says of the type, or the smallest block for what only other platforms have. */
 function exampleOf(type: string): string {
   const block = lab.match(new RegExp(`^resource "${type}" [\\s\\S]*?^\\}`, 'm'))?.[0];
-  return block ?? AWS[type] ?? '';
+  return block ?? ELSEWHERE[type] ?? '';
 }
 
-const AWS: Readonly<Record<string, string>> = {
+const ELSEWHERE: Readonly<Record<string, string>> = {
+  quorate_generation: `resource "quorate_generation" "a" {
+  environment = "prod"
+  slot        = "a"
+  zone        = "fsn1"
+  image       = quorate_image.image.digest
+  settings    = sha256(jsonencode(local.server))
+  depends_on  = [quorate_operator.operator]
+  lifecycle { create_before_destroy = true }
+}`,
+  quorate_stock_machine: `resource "quorate_stock_machine" "a" {
+  environment = "prod"
+  generation  = quorate_generation.a.id
+  slot        = quorate_generation.a.slot
+  zone        = quorate_generation.a.zone
+  image       = quorate_generation.a.image
+  server_id   = hcloud_server.a.id
+  address     = hcloud_server_network.a.ip
+  identity    = jsonencode({ access = { operators = ["10.1.0.0/24"], members = ["10.0.0.0/24"], balancers = ["10.0.0.0/8"] } })
+  lifecycle {
+    create_before_destroy = true
+    ignore_changes        = [address]
+  }
+}`,
+  quorate_hosted_machine: `resource "quorate_hosted_machine" "a" {
+  environment    = "prod"
+  slot           = "a"
+  zone           = "rack-1"
+  image          = quorate_image.image.digest
+  host           = "10.0.0.11"
+  login          = { user = "admin", port = 22, host_key = "ssh-ed25519 AAAA…" }
+  node_addresses = ["10.0.0.21", "10.0.0.31"]
+  seed           = jsonencode({ access = { operators = ["10.1.0.0/24"], members = ["10.0.0.0/24"], balancers = ["10.0.0.0/8"] } })
+  depends_on     = [quorate_operator.operator]
+  lifecycle { create_before_destroy = true }
+}`,
   quorate_operator: `resource "quorate_operator" "operator" {
   environment = "prod"
   site        = { type = "ec2", region = "eu-west-1" }

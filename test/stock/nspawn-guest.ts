@@ -32,6 +32,11 @@ export async function nspawnGuest(order: GuestOrder): Promise<Guest> {
     throw error;
   });
   let isPlugged = false;
+  // It has no terminal. What cloud-init would write there is in its log.
+  const console = async () => {
+    const files = ['console.log', 'var/log/cloud-init-output.log'];
+    return (await Promise.all(files.map((file) => readFile(join(home, file), 'utf8').catch(() => '')))).join('');
+  };
   return {
     async powerOn() {
       const own = namespaceOfMachine(name);
@@ -42,7 +47,7 @@ export async function nspawnGuest(order: GuestOrder): Promise<Guest> {
       await execa('ip', ['-n', own, 'link', 'set', 'dev', 'eth0', 'address', macOf(address)]);
       await network.ip(`link set dev ${link} master ${BRIDGE} up`);
       await boot({ name, home, root, limits: { memory: 4096, cpus: 2 } });
-      await until(`${order.name} starts`, async () => (await initOf(name)) ?? { not: await this.console() });
+      await until(`${order.name} starts`, async () => (await initOf(name)) ?? { not: await console() });
     },
     async cutPower() {
       await cutPower(name);
@@ -52,11 +57,7 @@ export async function nspawnGuest(order: GuestOrder): Promise<Guest> {
       await unplug(name);
     },
     isRunning: () => isRunning(name),
-    // It has no terminal. What cloud-init would write there is in its log.
-    async console() {
-      const files = ['console.log', 'var/log/cloud-init-output.log'];
-      return (await Promise.all(files.map((file) => readFile(join(home, file), 'utf8').catch(() => '')))).join('');
-    },
+    console,
     async run(script) {
       const init = await initOf(name);
       if (init === undefined) throw new Error(`${order.name} is off`);

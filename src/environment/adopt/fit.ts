@@ -1,4 +1,4 @@
-import { BlockList, isIP } from 'node:net';
+import { isIPv4 } from 'node:net';
 import { type ClusterSpec, type JobContext, specialPlugins } from '../../cluster/index.js';
 import {
   type AuditDevice,
@@ -15,6 +15,7 @@ import {
   QuorateError,
   RENEWAL_MOUNT,
   reasonOf,
+  isWithin,
 } from '../../schema/index.js';
 import { type JointView, tokenRefused } from './joint.js';
 import { canShare, toShamir } from './keys.js';
@@ -140,7 +141,7 @@ export function obstacleTo(
   const running = releaseOf({ enterprise, seal });
   const sick = members.filter(({ voter, healthy }) => !voter || healthy !== true).map(({ id }) => id);
   const ours = mounts.filter((path) => [`${CERTIFICATE_MOUNT}/`, `${RENEWAL_MOUNT}/`].includes(path));
-  const strangers = networks === null ? [] : members.filter(({ address }) => !isWithin(networks, address));
+  const strangers = networks === null ? [] : members.filter(({ address }) => !isAdmitted(networks, address));
   const obstacles: readonly (readonly [boolean, ...Obstacle])[] = [
     [
       !policies.includes('root'),
@@ -208,13 +209,7 @@ export function obstacleTo(
 }
 
 /** Whether a member's address is in one of these networks. A name is left to the join, which will show it. */
-function isWithin(networks: readonly string[], address: string): boolean {
+function isAdmitted(networks: readonly string[], address: string): boolean {
   const host = address.replace(/:\d+$/, '');
-  if (isIP(host) !== 4) return true;
-  const allowed = new BlockList();
-  for (const network of networks) {
-    const [base = '', bits = '32'] = network.split('/');
-    allowed.addSubnet(base, Number(bits), 'ipv4');
-  }
-  return allowed.check(host);
+  return !isIPv4(host) || isWithin(host, networks);
 }

@@ -37,7 +37,7 @@ describe('the servers of any provider', () => {
   it('are one a slot, spread over the zones, under the seal of their peers', () => {
     const { resource } = synth();
     expect(
-      Object.values<{ input: Record<string, string> }>(resource.terraform_data).map(({ input }) => [
+      Object.values<{ input: Record<'name' | 'zone', string> }>(resource.terraform_data).map(({ input }) => [
         input.name,
         input.zone,
       ]),
