@@ -1,5 +1,6 @@
 import type { VirtualIp } from '../../schema/index.js';
 
+const TABLE = 'inet quorate';
 /** VRRP's protocol number and multicast group (RFC 5798, section 5.1.1). */
 const VRRP = 'ip protocol 112 ip daddr 224.0.0.18';
 
@@ -10,10 +11,10 @@ const VRRP = 'ip protocol 112 ip daddr 224.0.0.18';
  */
 function forwardingRules({ address, port, node_port }: Omit<VirtualIp, 'router_id'>, own: string): string[] {
   return [
-    'add chain inet quorate entry { type nat hook prerouting priority -100; }',
-    `add rule inet quorate entry ip daddr ${address} tcp dport ${port} dnat ip to ${own}:${node_port}`,
+    `add chain ${TABLE} entry { type nat hook prerouting priority -100; }`,
+    `add rule ${TABLE} entry ip daddr ${address} tcp dport ${port} dnat ip to ${own}:${node_port}`,
     // The SSH server listens on every address.
-    `insert rule inet quorate input ip daddr ${address} meta l4proto tcp drop`,
+    `insert rule ${TABLE} input ip daddr ${address} meta l4proto tcp drop`,
   ];
 }
 
@@ -21,5 +22,5 @@ function forwardingRules({ address, port, node_port }: Omit<VirtualIp, 'router_i
 export function virtualIpRules(virtualIp: VirtualIp, own: string): string[] {
   // An announcement has its first address 64 bits after its start. Those of other clusters stay out, whatever their id.
   const ours = `@th,64,32 0x${Buffer.from(virtualIp.address.split('.').map(Number)).toString('hex')}`;
-  return [...forwardingRules(virtualIp, own), `add rule inet quorate input ip saddr @members ${VRRP} ${ours} accept`];
+  return [...forwardingRules(virtualIp, own), `add rule ${TABLE} input ip saddr @members ${VRRP} ${ours} accept`];
 }
