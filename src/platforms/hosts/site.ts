@@ -167,7 +167,9 @@ export class HostsSite implements Site {
 
 function listed({ id, slot, zone, image, address, claimed, instance, phase }: Pin): ListedMachine {
   const about = { id, slot, zone, image, address, claimed };
-  return { ...about, role: 'member', ownDisk: true, host: instance, waits: phase === 'waiting' };
+  const waits = phase === 'waiting';
+  // One that waits has no data yet, and asking it for snapshots would reach the machine that has its address.
+  return { ...about, role: 'member', ownDisk: !waits, host: instance, waits };
 }
 
 async function noPartition(): Promise<never> {
