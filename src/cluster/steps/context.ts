@@ -38,7 +38,9 @@ export async function addressOf({ access }: Pick<StepContext, 'access'>, id: str
 
 /** The agent at this address; null when there is no machine any more. */
 export async function agentAt(platform: ClusterAccess['platform'], address: string): Promise<AgentClient | null> {
-  const machine = (await platform.machines()).find((one) => one.address === address);
+  // On a host with one address, a machine that waits or is gone has the same one.
+  const there = (await platform.machines()).filter((one) => one.address === address);
+  const machine = there.find(({ state }) => state === 'running') ?? there[0];
   return machine === undefined ? null : await platform.agent(machine.id);
 }
 
