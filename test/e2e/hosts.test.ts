@@ -155,8 +155,13 @@ for (const { kind, possible, timeout, performanceMultiplier } of KINDS) {
       await counting(async () => {
         await Promise.all(servers.map(({ name }) => rig.cutPower(name)));
         await Promise.all(servers.map(({ name }) => rig.powerOn(name)));
-        const states = async () => (await lab.status()).nodes.map(({ state }) => state);
-        await expect.poll(states, { timeout: timeout / 3, interval: 1_000 }).toEqual(['sealed', 'sealed', 'sealed']);
+        // Each agent has to answer for its node to be named.
+        const named = async () => {
+          const { nodes, problems } = await lab.status();
+          const message = problems.find(({ code }) => code === 'QRT-SEAL-KEY-NEEDED')?.message ?? '';
+          return nodes.filter(({ id }) => message.includes(id)).length;
+        };
+        await expect.poll(named, { timeout: timeout / 3, interval: 1_000 }).toBe(3);
         expect((await quorate('unseal')).exitCode).toBe(0);
         await whole(servers, ENGINE.version);
       });
