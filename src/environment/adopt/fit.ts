@@ -11,11 +11,11 @@ import {
 import {
   CERTIFICATE_MOUNT,
   type EngineRelease,
+  isWithin,
   pluginLabel,
   QuorateError,
   RENEWAL_MOUNT,
   reasonOf,
-  isWithin,
 } from '../../schema/index.js';
 import { type JointView, tokenRefused } from './joint.js';
 import { canShare, toShamir } from './keys.js';

@@ -11,11 +11,12 @@ interface AccessKey {
  * @throws Error unless it has exactly one key; the message has nothing of the text
  */
 export function accessKeyIn(text: string): AccessKey {
-  const only = (name: string): string => {
+  const only = (part: string): string => {
+    const name = `aws_${part}`;
     const values = [...text.matchAll(new RegExp(`^[ \\t]*${name}[ \\t]*=[ \\t]*(\\S+)\\s*?$`, 'gim'))];
     const value = values[0]?.[1];
     if (values.length === 1 && value !== undefined) return value;
     throw new Error(`expected one line "${name} = …" in the credentials, found ${values.length}`);
   };
-  return { accessKeyId: only('aws_access_key_id'), secretAccessKey: only('aws_secret_access_key') };
+  return { accessKeyId: only('access_key_id'), secretAccessKey: only('secret_access_key') };
 }

@@ -1,7 +1,6 @@
 import { once } from 'node:events';
-import { get } from 'node:https';
 import { connect } from 'node:net';
-import type { MachineState, TargetState } from '../../cluster/index.js';
+import type { MachineState } from '../../cluster/index.js';
 import { PORTS } from '../../schema/index.js';
 
 const ANSWER_MS = 1_000;
@@ -19,17 +18,6 @@ export async function listens(address: string): Promise<boolean> {
   } finally {
     socket.destroy();
   }
-}
-
-/** What the health check of the user's load balancer, or of the virtual address, finds on this address. */
-export async function targetAt(address: string): Promise<TargetState> {
-  // As a health check does: nothing is sent, and the answer is no secret.
-  const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(5 * ANSWER_MS) };
-  return await new Promise((resolve) => {
-    get(`https://${address}:${PORTS.probe}/ready`, options, (answer) => {
-      resolve(answer.resume().statusCode === 200 ? 'healthy' : 'unhealthy');
-    }).on('error', () => resolve('unhealthy'));
-  });
 }
 
 /** Shares looks that are under way, and remembers those that found nothing out. */

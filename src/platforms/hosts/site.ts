@@ -1,18 +1,18 @@
 import { dirname } from 'node:path';
-import { type AgentChannel, AgentClient, SshPool } from '../../channel/index.js';
-import { FactsStore, type Faults, type MachineState, readSpec, type TargetState } from '../../cluster/index.js';
+import { type AgentChannel, SshPool } from '../../channel/index.js';
+import { FactsStore, type Faults, type MachineState } from '../../cluster/index.js';
 import { HostedMachine, HostShell } from '../../machines/index.js';
-import { waitUntil } from '../../process/index.js';
 import { AGENT_SOCKET, MACHINE_USERS, QuorateError, reasonOf, type StatusReport } from '../../schema/index.js';
+import { entryAsBalancer, type Health, healthAt, silenceOf } from '../ask-agent.js';
 import { type Pin, Pins } from '../pins.js';
 import type { SiteOwner } from '../platform.js';
 import { type Hosting, type ListedMachine, noMachine, type Site } from '../site.js';
 import { hostingOf } from './hosting.js';
-import { listens, Sightings, targetAt } from './sighting.js';
+import { listens, Sightings } from './sighting.js';
 
 /** A machine boots in a second, and in minutes on an emulated processor. */
 const AGENT_MS = 300_000;
-const ANSWER_MS = 10_000;
+const ANSWER_MS = 5_000;
 const POLL_MS = 250;
 /** While a machine boots, its host is asked at this interval whether it has failed. */
 const FAILED_MS = 10_000;
@@ -75,22 +75,16 @@ export class HostsSite implements Site {
 
   /** The machine's host key is known already: it was read on its host, before the first boot. */
   async meet(id: string, signal?: AbortSignal): Promise<void> {
-    const [pin, agent] = [await this.#known(id), new AgentClient(await this.channel(id))];
-    let [reason, asked] = ['', Date.now()];
-    const answers = async () => {
-      try {
-        await agent.status({ signal: AbortSignal.any([AbortSignal.timeout(ANSWER_MS), ...(signal ? [signal] : [])]) });
-        return true;
-      } catch (error) {
-        if (error instanceof QuorateError && error.code === 'QRT-HOST-KEY') throw error;
-        reason = reasonOf(error);
-        if (Date.now() - asked < FAILED_MS) return undefined;
-        asked = Date.now();
-        const state = await this.#on(pin, (machine) => machine.state(), signal).catch(() => 'running');
-        return state === 'running' ? undefined : false;
-      }
+    const pin = await this.#known(id);
+    let asked = Date.now();
+    const hasFailed = async () => {
+      if (Date.now() - asked < FAILED_MS) return false;
+      asked = Date.now();
+      return (await this.#on(pin, (machine) => machine.state(), signal).catch(() => 'running')) !== 'running';
     };
-    if (await waitUntil(answers, { deadlineMs: AGENT_MS, intervalMs: POLL_MS, signal })) return;
+    const waiting = { deadlineMs: AGENT_MS, intervalMs: POLL_MS, signal };
+    const reason = await silenceOf(await this.channel(id), waiting, hasFailed);
+    if (reason === null) return;
     const written = await this.#on(pin, (machine) => machine.console(), signal).catch(reasonOf);
     throw new QuorateError(
       'QRT-MACHINE-START',
@@ -122,23 +116,16 @@ export class HostsSite implements Site {
     if (!claimed) await this.release(id);
   }
 
-  async targets(): Promise<ReadonlyMap<string, TargetState>> {
-    const look = async ({ id, address }: ListedMachine): Promise<[string, TargetState]> => [
+  async targets(): Promise<ReadonlyMap<string, Health>> {
+    const look = async ({ id, address }: ListedMachine): Promise<[string, Health]> => [
       id,
-      (await this.state(id)) === 'running' ? await targetAt(address) : 'unhealthy',
+      ((await this.state(id)) === 'running' && (await healthAt(address, ANSWER_MS))) || 'unhealthy',
     ];
     return new Map(await Promise.all((await this.machines()).map(look)));
   }
 
-  /** The entry is the user's own, or an address that the nodes share: the nodes say which of them it may lead to. */
   async balancer(): Promise<StatusReport['load_balancer']> {
-    const address = (await readSpec(this.owner.store))?.balancer_address ?? null;
-    if (address === null) return null;
-    const targets = [...(await this.targets())].map(([id, state]) => ({
-      id,
-      state: state === 'healthy' ? state : ('unhealthy' as const),
-    }));
-    return { address, failing_open: false, targets };
+    return await entryAsBalancer(this.owner.store, await this.targets());
   }
 
   async #known(id: string): Promise<Pin> {

@@ -1,26 +1,10 @@
-import { get } from 'node:https';
 import { execa } from 'execa';
 import type { MachineState } from '../../cluster/index.js';
 import { endOfOutput } from '../../process/index.js';
-import { maskShapes, PORTS } from '../../schema/index.js';
+import { maskShapes } from '../../schema/index.js';
 import type { Generation } from './records.js';
 
-const PROBE_MS = 2_000;
 const COMMAND_MS = 30_000;
-
-/**
- * Asks the agent on this address whether its node takes traffic, as a load balancer does; null without an answer. The
- * certificate is not checked: nothing is sent, and no answer here can prove that a machine is down.
- */
-export function isReady(address: string): Promise<boolean | null> {
-  const options = { host: address, port: PORTS.probe, path: '/ready', rejectUnauthorized: false, agent: false };
-  return new Promise((resolve) => {
-    get({ ...options, signal: AbortSignal.timeout(PROBE_MS) }, (answer) => {
-      answer.on('error', () => undefined).resume();
-      resolve(answer.statusCode === 200);
-    }).on('error', () => resolve(null));
-  });
-}
 
 /** What a command printed, or why that counts for nothing. */
 type Answer = { readonly printed: string; readonly failure?: never } | { readonly failure: string };

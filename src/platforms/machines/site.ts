@@ -1,18 +1,11 @@
 import { dirname } from 'node:path';
 import { type AgentChannel, AgentClient, SshPool } from '../../channel/index.js';
-import { type Faults, type MachineState, readSpec } from '../../cluster/index.js';
-import { waitUntil } from '../../process/index.js';
-import {
-  AGENT_SOCKET,
-  MACHINE_USERS,
-  type ProviderSite,
-  QuorateError,
-  reasonOf,
-  type StatusReport,
-} from '../../schema/index.js';
+import type { Faults, MachineState } from '../../cluster/index.js';
+import { AGENT_SOCKET, MACHINE_USERS, type ProviderSite, QuorateError, type StatusReport } from '../../schema/index.js';
+import { entryAsBalancer, type Health, healthAt, silenceOf } from '../ask-agent.js';
 import type { SiteOwner } from '../platform.js';
 import { type ListedMachine, type Machine, noMachine, type Site } from '../site.js';
-import { askProvider, isReady, stateIn } from './ask.js';
+import { askProvider, stateIn } from './ask.js';
 import { Generations, type SetUp } from './records.js';
 
 /** One answer of an agent is used for this long. */
@@ -20,7 +13,7 @@ const PROBE_FRESH_MS = 500;
 /** Providers limit the number of requests. */
 const PROVIDER_FRESH_MS = 5_000;
 const AGENT_MS = 180_000;
-const ANSWER_MS = 10_000;
+const PROBE_MS = 2_000;
 const POLL_MS = 250;
 
 const refuse = async (): Promise<never> => {
@@ -38,7 +31,7 @@ export class StockSite implements Site {
   readonly start = null;
   readonly #records: Generations;
   readonly #pool = new SshPool();
-  readonly #probed = new Recent<boolean | null>(PROBE_FRESH_MS);
+  readonly #probed = new Recent<Health | null>(PROBE_FRESH_MS);
   readonly #told = new Recent<ReturnType<typeof stateIn>>(PROVIDER_FRESH_MS);
 
   constructor(
@@ -87,19 +80,8 @@ export class StockSite implements Site {
 
   /** The host key is known since the server was set up. */
   async meet(id: string, signal: AbortSignal): Promise<void> {
-    const agent = new AgentClient(await this.channel(id));
-    let reason = '';
-    const answers = async () => {
-      try {
-        await agent.status({ signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]) });
-        return true;
-      } catch (error) {
-        if (error instanceof QuorateError && error.code === 'QRT-HOST-KEY') throw error;
-        reason = reasonOf(error);
-        return undefined;
-      }
-    };
-    if (await waitUntil(answers, { deadlineMs: AGENT_MS, intervalMs: POLL_MS, signal })) return;
+    const reason = await silenceOf(await this.channel(id), { deadlineMs: AGENT_MS, intervalMs: POLL_MS, signal });
+    if (reason === null) return;
     throw new QuorateError(
       'QRT-MACHINE-START',
       `the agent of ${id} does not answer: ${reason}`,
@@ -135,22 +117,20 @@ export class StockSite implements Site {
   }
 
   /** The balancer is not ours to ask: these are the answers that it gets. */
-  async targets(): Promise<ReadonlyMap<string, 'healthy' | 'unhealthy'>> {
+  async targets(): Promise<ReadonlyMap<string, Health>> {
     const all = await this.#records.machines();
-    const target = async (one: SetUp) => [one.id, (await this.#probe(one, all)) ? 'healthy' : 'unhealthy'] as const;
+    const target = async (one: SetUp) => [one.id, (await this.#probe(one, all)) ?? 'unhealthy'] as const;
     return new Map(await Promise.all(all.map(target)));
   }
 
   async balancer(): Promise<StatusReport['load_balancer']> {
-    const address = (await readSpec(this.owner.store))?.balancer_address ?? null;
-    if (address === null) return null;
-    return { address, failing_open: false, targets: [...(await this.targets())].map(([id, state]) => ({ id, state })) };
+    return await entryAsBalancer(this.owner.store, await this.targets());
   }
 
   /** A provider may give the address of a deleted server to the next one: an answer there is that of the newest. */
-  async #probe({ id, server, deleted }: SetUp, all: readonly SetUp[]): Promise<boolean | null> {
+  async #probe({ id, server, deleted }: SetUp, all: readonly SetUp[]): Promise<Health | null> {
     const isTaken = all.some((other) => other.server.address === server.address && other.server.since > server.since);
-    return deleted || isTaken ? null : await this.#probed.of(id, () => isReady(server.address));
+    return deleted || isTaken ? null : await this.#probed.of(id, () => healthAt(server.address, PROBE_MS));
   }
 }
 

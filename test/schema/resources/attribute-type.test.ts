@@ -54,6 +54,8 @@ describe('a resource type', () => {
     expect(schemas.map(({ type }) => type).toSorted()).toEqual([
       'quorate_attachment',
       'quorate_cluster',
+      'quorate_generation',
+      'quorate_hosted_machine',
       'quorate_image',
       'quorate_load_balancer',
       'quorate_machine',
@@ -61,6 +63,7 @@ describe('a resource type', () => {
       'quorate_operator',
       'quorate_preflight',
       'quorate_seal',
+      'quorate_stock_machine',
     ]);
     for (const { attributes } of schemas) expect(attributes.id.kind).toBe('computed');
   });

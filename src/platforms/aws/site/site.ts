@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { awsCodeOf, type Ec2, openEc2, openTargetGroups, openTunnel, type TargetGroups } from '../../../aws/index.js';
-import { type AgentChannel, AgentClient, SshPool, type SshTarget, straightTo } from '../../../channel/index.js';
+import { type AgentChannel, SshPool, type SshTarget, straightTo } from '../../../channel/index.js';
 import type { Faults, MachineState, TargetState } from '../../../cluster/index.js';
 import { isDenied } from '../../../operation/index.js';
 import { waitUntil } from '../../../process/index.js';
@@ -12,9 +12,9 @@ import {
   type MachineSite,
   PORTS,
   QuorateError,
-  reasonOf,
   type StatusReport,
 } from '../../../schema/index.js';
+import { silenceOf } from '../../ask-agent.js';
 import { Pins } from '../../pins.js';
 import type { SiteOwner } from '../../platform.js';
 import { type ListedMachine, type Machine, noMachine, type Site } from '../../site.js';
@@ -47,7 +47,6 @@ const TERMINATED_MS = 300_000;
 /** Termination protection still applies for up to 25 s after it was switched off. */
 const LIFTING_MS = 30_000;
 const POLL_MS = 1_000;
-const ANSWER_MS = 5_000;
 
 interface Props {
   /** Milliseconds to wait after termination protection was switched off. @default {@link LIFTING_MS} */
@@ -240,19 +239,8 @@ export class Ec2Site implements Site {
   }
 
   async #awaitAgent({ id, instance }: SeenMachine, signal: AbortSignal): Promise<void> {
-    const agent = new AgentClient(await this.channel(id));
-    let reason = '';
-    const answers = async () => {
-      try {
-        await agent.status({ signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]) });
-        return true;
-      } catch (error) {
-        if (error instanceof QuorateError && error.code === 'QRT-HOST-KEY') throw error;
-        reason = reasonOf(error);
-        return undefined;
-      }
-    };
-    if (await waitUntil(answers, { deadlineMs: AGENT_MS, intervalMs: POLL_MS, signal })) return;
+    const reason = await silenceOf(await this.channel(id), { deadlineMs: AGENT_MS, intervalMs: POLL_MS, signal });
+    if (reason === null) return;
     throw new QuorateError(
       'QRT-MACHINE-START',
       `the agent of ${id} (${instance}) does not answer: ${reason}`,

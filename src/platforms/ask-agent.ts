@@ -1,0 +1,63 @@
+import { get } from 'node:https';
+import { type AgentChannel, AgentClient } from '../channel/index.js';
+import { readSpec } from '../cluster/index.js';
+import type { EnvironmentStore } from '../operation/index.js';
+import { type WaitOptions, waitUntil } from '../process/index.js';
+import { PORTS, QuorateError, reasonOf, type StatusReport } from '../schema/index.js';
+
+const ANSWER_MS = 10_000;
+
+/**
+ * Waits for the agent of a machine that boots. Returns null once it answers, else why it does not.
+ *
+ * @param isHopeless asked after each failure
+ * @throws QuorateError `QRT-HOST-KEY` at once when another machine answers
+ */
+export async function silenceOf(
+  channel: AgentChannel,
+  waiting: WaitOptions,
+  isHopeless: () => Promise<boolean> = async () => false,
+): Promise<string | null> {
+  const { signal } = waiting;
+  let reason = '';
+  const answers = async () => {
+    try {
+      const bounded = AbortSignal.any([AbortSignal.timeout(ANSWER_MS), ...(signal ? [signal] : [])]);
+      await new AgentClient(channel).status({ signal: bounded });
+      return true;
+    } catch (error) {
+      if (error instanceof QuorateError && error.code === 'QRT-HOST-KEY') throw error;
+      reason = reasonOf(error);
+      return (await isHopeless()) ? false : undefined;
+    }
+  };
+  return (await waitUntil(answers, waiting)) ? null : reason;
+}
+
+/** What a health check finds. */
+export type Health = 'healthy' | 'unhealthy';
+
+/**
+ * Asks the agent on this address whether its node takes traffic, as a load balancer does; null without an answer. The
+ * certificate is not checked: nothing is sent, and no answer here can prove that a machine is down.
+ */
+export function healthAt(address: string, deadlineMs: number): Promise<Health | null> {
+  const options = { host: address, port: PORTS.probe, path: '/ready', rejectUnauthorized: false, agent: false };
+  return new Promise((resolve) => {
+    get({ ...options, signal: AbortSignal.timeout(deadlineMs) }, (answer) => {
+      answer.on('error', () => undefined).resume();
+      resolve(answer.statusCode === 200 ? 'healthy' : 'unhealthy');
+    }).on('error', () => resolve(null));
+  });
+}
+
+/** An entry cannot be asked like a load balancer of ours: the nodes say which of them it may lead to. */
+export async function entryAsBalancer(
+  store: EnvironmentStore,
+  targets: ReadonlyMap<string, Health>,
+): Promise<StatusReport['load_balancer']> {
+  const address = (await readSpec(store))?.balancer_address ?? null;
+  return address === null
+    ? null
+    : { address, failing_open: false, targets: [...targets].map(([id, state]) => ({ id, state })) };
+}
