@@ -36,6 +36,9 @@ export function assertSealPossible({ engine: { release }, seal, image, platform 
     const isLacking = needsSealPlugin(release, type) && !plugins.some(({ name }) => name === type);
     if (isLacking) throw lackingPlugin(release, type);
   }
+  if (seal?.type === 'peers' && platform.ownSeal === 'awskms') {
+    throw new Error('Seal.peers() is for machines without a key service; on AWS leave the seal out, and KMS is used');
+  }
   if (seal && platform.imageForm !== 'process') assertCredentials(seal);
 }
 

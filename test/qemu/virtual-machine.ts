@@ -3,10 +3,19 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
+import type { Writable } from 'node:stream';
 import { execa } from 'execa';
 import { type BootDisk, ROOT } from './debian-disk.js';
-import { TAP, type VirtualNetwork } from './network.js';
+import { TAP } from './network.js';
 import programs from './programs.json' with { type: 'json' };
+
+/** A program that a network has started. */
+interface Program extends PromiseLike<{ readonly stderr: string }> {
+  readonly exitCode: number | null;
+  readonly signalCode: string | null;
+  readonly stdin: Writable;
+  kill(signal: 'SIGKILL'): boolean;
+}
 
 /** Whether virtual machines can run here. As root on Debian, `npm run test:all` installs their programs. */
 export const HAS_QEMU =
@@ -20,7 +29,7 @@ interface Hardware {
   /** Is never written to: the machine's disk holds the differences. */
   readonly image: BootDisk;
   readonly gibibytes: number;
-  readonly network: Pick<VirtualNetwork, 'start'>;
+  readonly network: { start(command: readonly string[]): Program };
   /** On a network with other machines. The machine knows it as `eth0`. */
   readonly link?: { readonly tap: string; readonly mac: string };
   /** Folder with the files of cloud-init's NoCloud, which the machine gets as a drive. */
@@ -43,7 +52,7 @@ const KERNEL_OPTIONS = [
 export class VirtualMachine {
   readonly mac: string;
   readonly disk: BootDisk;
-  #qemu: ReturnType<VirtualNetwork['start']> | undefined;
+  #qemu: Program | undefined;
 
   constructor(private readonly hardware: Hardware) {
     const random = [...randomBytes(5)].map((byte) => byte.toString(16).padStart(2, '0'));

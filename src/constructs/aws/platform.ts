@@ -207,8 +207,6 @@ export class AwsPlatform implements Platform {
     const { region } = this.props;
     if (seal?.type === 'transit' && !('address' in seal.options))
       throw new Error('Seal.transit() only works on the local platform; on AWS leave the seal out');
-    if (seal?.type === 'peers')
-      throw new Error('Seal.peers() is for machines without a key service; on AWS leave the seal out, and KMS is used');
     if (seal?.former !== undefined) {
       throw new Error(
         `On AWS a cluster cannot be moved to another seal yet, received ${seal.type} after ${seal.former.type}`,
