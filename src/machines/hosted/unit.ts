@@ -11,7 +11,8 @@ export interface HostedName {
 export function placesOf({ environment, id }: HostedName) {
   const name = `quorate-${environment}-${id}`;
   const unit = `${name}.service`;
-  return { name, unit, unitFile: `/etc/systemd/system/${unit}`, home: `${HOSTED}/${environment}-${id}` };
+  const home = `${HOSTED}/${environment}-${id}`;
+  return { name, unit, unitFile: `/etc/systemd/system/${unit}`, home, net: `/run/${name}/net` };
 }
 
 /**
@@ -23,11 +24,12 @@ network=\${found%% *}
 link=$(echo "$found" | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p')`;
 
 /**
- * The unit of a machine. Its mounts are its own, and its network hangs on one of them: when it stops, nothing of either
- * is left on the host. nspawn exits with 133 when the machine reboots.
+ * The unit of a machine. Its mounts are its own, so none is left on the host when it stops. Its link has to be deleted:
+ * connections that are still closing keep its network alive for minutes, with the addresses that the next start needs.
+ * nspawn exits with 133 when the machine reboots.
  */
 export function unitOf(machine: HostedName): string {
-  const { name, home } = placesOf(machine);
+  const { name, home, net } = placesOf(machine);
   return `[Unit]
 Description=Node ${machine.id} of the Quorate environment ${machine.environment}
 Wants=network-online.target
@@ -36,7 +38,9 @@ RequiresMountsFor=${home}
 StartLimitIntervalSec=0
 
 [Service]
+ExecStartPre=+/bin/sh -ec 'touch ${net}; unshare --net=${net} true'
 ExecStart=/bin/sh -eu ${home}/boot
+ExecStopPost=+/bin/sh -c 'nsenter --net=${net} ip link delete node0; umount ${net}; true'
 SyslogIdentifier=${name}
 RuntimeDirectory=${name}
 PrivateMounts=yes
@@ -57,17 +61,15 @@ WantedBy=multi-user.target
 
 /** The script with which the host boots a machine: root file system, network, and the nspawn of the read-only image. */
 export function bootScriptOf(machine: HostedName, address: string, gateway: string | null): string {
-  const { name, home } = placesOf(machine);
+  const { name, home, net } = placesOf(machine);
   return `export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 cd ${home}
-address=${address} gateway=${gateway ?? ''} net=/run/${name}/net
+address=${address} gateway=${gateway ?? ''} net=${net}
 ${FIND_LINK}
 [ -n "$link" ] || { echo "no interface is in the network of $address" >&2; exit 1; }
 [ -n "$gateway" ] || gateway=$(ip -4 -o route show default dev "$link" | sed -n '1s/.*via \\([^ ]*\\).*/\\1/p')
 mount -t squashfs -o loop,ro root.squashfs image
 mount -t overlay -o lowerdir=image,upperdir=upper,workdir=work overlay root
-touch "$net"
-unshare --net="$net" true
 ip link add link "$link" name node0 address ${hardwareAddressOf(address)} netns "$net" type macvlan mode bridge
 nsenter --net="$net" ip -batch - <<END
 link set dev lo up

@@ -50,6 +50,7 @@ function elsewhere(change: Partial<Site> = {}): readonly string[] {
   const asked: string[] = [];
   const note = (what: string) => async () => void asked.push(what);
   const site = {
+    machine: async () => null,
     state: async () => 'stopped' as const,
     start: note('start'),
     claim: note('claim'),

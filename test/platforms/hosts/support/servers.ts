@@ -30,7 +30,7 @@ const FOOTPRINT = `find /etc /usr /opt /srv /root -xdev ! -type d -printf '%p %s
 find /etc/systemd /var/lib -maxdepth 3 -iname '*quorate*'
 cat /etc/passwd /etc/group /etc/ssh/sshd_config /var/lib/dpkg/status | sha256sum
 systemctl list-units --all --plain --no-legend '*quorate*'
-ip -br link | cut -d ' ' -f 1; ip -4 route; ip netns
+ip -br link | sed 's/[@ ].*//'; ip -4 route; ip netns
 grep quorate /proc/1/mounts | grep -v quorate-rig
 cat /proc/sys/net/ipv4/ip_forward /proc/sys/kernel/core_pattern`;
 
