@@ -3,6 +3,7 @@ export * from './agent-program.js';
 export * from './architecture.js';
 export * from './audit.js';
 export * from './authority.js';
+export * from './cloud-figures.js';
 export * from './deploy-command.js';
 export * from './digest.js';
 export * from './engine-options.js';
