@@ -38,12 +38,11 @@ RequiresMountsFor=${home}
 StartLimitIntervalSec=0
 
 [Service]
-ExecStartPre=+/bin/sh -ec 'touch ${net}; unshare --net=${net} true'
-ExecStart=/bin/sh -eu ${home}/boot
-ExecStopPost=+/bin/sh -c 'nsenter --net=${net} ip link delete node0; umount ${net}; true'
+ExecStartPre=/bin/sh -ec 'touch ${net}; unshare --net=${net} true'
+ExecStart=/bin/sh -c 'exec unshare --mount --propagation slave /bin/sh -eu ${home}/boot'
+ExecStopPost=/bin/sh -c 'nsenter --net=${net} ip link delete node0; umount ${net}; true'
 SyslogIdentifier=${name}
 RuntimeDirectory=${name}
-PrivateMounts=yes
 Delegate=yes
 KillMode=mixed
 TimeoutStopSec=30
