@@ -23,7 +23,8 @@ for (const { kind, runs, timeout } of KINDS) {
     test('is founded by cdktf deploy, and a second deploy has nothing to do', async () => {
       await own.lab.deploy();
       nodes = await own.whole();
-      expect(await own.deploy()).toMatch(/no changes/i);
+      const { stdout } = await own.lab.quorate(['deploy', own.lab.environment, '--auto-approve', '--json']);
+      expect(JSON.parse(stdout).result).toBe('nothing');
     });
 
     test('has no login, no word and no cloud-init left on a machine, and a packet filter', async () => {
@@ -42,7 +43,7 @@ for (const { kind, runs, timeout } of KINDS) {
       ]);
     });
 
-    test('replaces the leader when it has lost its power, and loses no write', async () => {
+    test.runIf(EVERYTHING)('replaces the leader when it has lost its power, and loses no write', async () => {
       const { leader } = await own.lab.status();
       await own.whileCounting(async () => {
         await own.rig.cutPower(own.nameOf(leader));
@@ -54,11 +55,11 @@ for (const { kind, runs, timeout } of KINDS) {
     });
 
     test('would replace servers that their provider changes in place', async () => {
-      const text = await own.quorate(['diff'], { LABEL: '-larger' }, 2);
-      expect(text.match(/(?:replace|update) rig_server/g), text).toEqual(Array(3).fill('replace rig_server'));
+      const { text } = await own.lab.quorate(['diff', own.lab.environment], { variables: { LABEL: '-larger' } });
+      expect(text.match(/(?:destroy \+ create|update) rig_server/g), text).toEqual(Array(3).fill('destroy + create rig_server'));
     });
 
-    test('is upgraded blue/green, and loses no write', async () => {
+    test.runIf(EVERYTHING)('is upgraded blue/green, and loses no write', async () => {
       await own.whileCounting(() => own.deploy({ ENGINE: 'openbao@2.7.2' }));
       expect((await own.whole()).filter((id) => nodes.includes(id))).toEqual([]);
       expect((await own.lab.status()).nodes.map(({ version }) => version)).toEqual(['2.7.2', '2.7.2', '2.7.2']);
