@@ -56,7 +56,9 @@ for (const { kind, runs, timeout } of KINDS) {
 
     test('would replace servers that their provider changes in place', async () => {
       const { text } = await own.lab.quorate(['diff', own.lab.environment], { variables: { LABEL: '-larger' } });
-      expect(text.match(/(?:destroy \+ create|update) rig_server/g), text).toEqual(Array(3).fill('destroy + create rig_server'));
+      expect(text.match(/(?:destroy \+ create|update) rig_server/g), text).toEqual(
+        Array(3).fill('destroy + create rig_server'),
+      );
     });
 
     test.runIf(EVERYTHING)('is upgraded blue/green, and loses no write', async () => {
