@@ -1,3 +1,8 @@
+import type { Construct } from 'constructs';
+import { QuorateMember } from './l1/index.js';
+import { pinned } from './pinned.js';
+import type { PlacementRequest } from './placement.js';
+
 /** Terraform creates a new machine, and all that belongs to it, before it changes anything about the old one. */
 export const REPLACED = { lifecycle: { createBeforeDestroy: true } };
 
@@ -5,3 +10,35 @@ const SAME = ['machine_id', 'address', 'slot', 'zone', 'image'].map((name) => `$
 
 /** Terraform expression for the `members` of `quorate_cluster`, by slot: every platform has this block of enrolments. */
 export const MEMBERS = `\${{ for slot, m in quorate_member.members : slot => { ${SAME}, version = m.engine_version } }}`;
+
+/**
+ * That block of enrolments, for machines that are resources of Quorate. The caller gives it its `for_each`.
+ *
+ * @param own returns the expression for an attribute of each one's machine
+ */
+export function enrolments(
+  scope: Construct,
+  {
+    environment,
+    engineVersion,
+    clusterName,
+    names,
+  }: Pick<PlacementRequest, 'environment' | 'engineVersion' | 'clusterName' | 'names'>,
+  balancerAddress: string,
+  own: (attribute: string) => string,
+): QuorateMember {
+  const members = new QuorateMember(scope, 'members', {
+    environment,
+    machineId: own('id'),
+    address: own('address'),
+    slot: own('slot'),
+    zone: own('zone'),
+    image: own('image'),
+    engineVersion,
+    clusterName,
+    balancerAddress,
+    ...(names.length > 0 && { names: [...names] }),
+    ...REPLACED,
+  });
+  return pinned(members, 'members');
+}

@@ -4,8 +4,8 @@ import { hasSecondPlace, isInSecondPlace, USUAL_ARCHITECTURE } from '../../schem
 import { architectureNamed } from '../architecture.js';
 import type { Custody } from '../custody.js';
 import { Entry } from '../entry.js';
-import { QuorateHostedMachine, QuorateImage, QuorateMember, QuorateOperator } from '../l1/index.js';
-import { MEMBERS, REPLACED } from '../members.js';
+import { QuorateHostedMachine, QuorateImage, type QuorateMember, QuorateOperator } from '../l1/index.js';
+import { enrolments, MEMBERS, REPLACED } from '../members.js';
 import { type Access, accessOf, namedCustody, sealsOf } from '../own-place.js';
 import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
@@ -100,10 +100,11 @@ export class HostsPlatform implements Platform {
   /** One machine and one enrolment per slot, each a block with `for_each`. Returns that of the enrolments. */
   #machines(
     scope: Construct,
-    { environment, image, engineVersion, clusterName, names, port, isNamed }: PlacementRequest,
+    request: PlacementRequest,
     hosts: readonly (readonly [slot: string, host: CheckedHost])[],
     dependsOn: TerraformResource[],
   ): QuorateMember {
+    const { environment, image, port, isNamed } = request;
     const machines = new QuorateHostedMachine(scope, 'machines', {
       environment,
       slot: '${each.key}',
@@ -126,20 +127,8 @@ export class HostsPlatform implements Platform {
     for (const name of ['login', 'node_addresses']) machines.addOverride(name, `\${each.value.${name}}`);
 
     const own = (attribute: string) => `\${quorate_hosted_machine.machines[each.key].${attribute}}`;
-    const members = new QuorateMember(scope, 'members', {
-      environment,
-      machineId: own('id'),
-      address: own('address'),
-      slot: own('slot'),
-      zone: own('zone'),
-      image: own('image'),
-      engineVersion,
-      clusterName,
-      balancerAddress: this.#entry.address,
-      ...(names.length > 0 && { names: [...names] }),
-      ...REPLACED,
-    });
-    pinned(members, 'members').addOverride('for_each', '${quorate_hosted_machine.machines}');
+    const members = enrolments(scope, request, this.#entry.address, own);
+    members.addOverride('for_each', '${quorate_hosted_machine.machines}');
     return members;
   }
 }

@@ -1,7 +1,7 @@
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
-import { QuorateAttachment, type QuorateLoadBalancer, QuorateMachine, QuorateMember } from '../l1/index.js';
-import { MEMBERS, REPLACED } from '../members.js';
+import { QuorateAttachment, type QuorateLoadBalancer, QuorateMachine } from '../l1/index.js';
+import { enrolments, MEMBERS, REPLACED } from '../members.js';
 import { pinned } from '../pinned.js';
 
 /** Properties that all machines of a cluster share. */
@@ -40,20 +40,8 @@ export class LocalMachines {
     const each = `${machines.terraformResourceType}.machines`;
     const own = (attribute: string) => `\${${each}[each.key].${attribute}}`;
 
-    const members = new QuorateMember(scope, 'members', {
-      environment,
-      machineId: own('id'),
-      address: own('address'),
-      slot: own('slot'),
-      zone: own('zone'),
-      image: own('image'),
-      engineVersion: props.engineVersion,
-      clusterName: props.clusterName,
-      balancerAddress: balancer.address,
-      ...(props.names.length > 0 && { names: [...props.names] }),
-      ...REPLACED,
-    });
-    pinned(members, 'members').addOverride('for_each', `\${${each}}`);
+    const members = enrolments(scope, props, balancer.address, own);
+    members.addOverride('for_each', `\${${each}}`);
     this.members = MEMBERS;
 
     this.attachments = new QuorateAttachment(scope, 'attachments', {

@@ -5,8 +5,8 @@ import { USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
 import type { Custody } from '../custody.js';
 import { Entry } from '../entry.js';
-import { QuorateGeneration, QuorateImage, QuorateMember, QuorateOperator, QuorateStockMachine } from '../l1/index.js';
-import { MEMBERS, REPLACED } from '../members.js';
+import { QuorateGeneration, QuorateImage, QuorateOperator, QuorateStockMachine } from '../l1/index.js';
+import { enrolments, MEMBERS, REPLACED } from '../members.js';
 import { type Access, accessOf, namedCustody, sealsOf } from '../own-place.js';
 import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
@@ -51,7 +51,7 @@ export class MachinesPlatform implements Platform {
 
   /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
-    const { environment, clusterName, image, names } = request;
+    const { environment, image } = request;
     const { entry, stateCommand, consoleCommand } = this.props;
     if (image.base) {
       throw new Error(
@@ -65,21 +65,9 @@ export class MachinesPlatform implements Platform {
     ];
     const machines = request.slots.map((slot) => [slot, this.#machine(scope, request, slot, needs)] as const);
     const own = (name: string) => `\${each.value.${name}}`;
-    const members = new QuorateMember(scope, 'members', {
-      environment,
-      machineId: own('id'),
-      address: own('address'),
-      slot: own('slot'),
-      zone: own('zone'),
-      image: own('image'),
-      engineVersion: request.engineVersion,
-      clusterName,
-      balancerAddress: entry.address,
-      ...(names.length > 0 && { names: [...names] }),
-      ...REPLACED,
-    });
+    const members = enrolments(scope, request, entry.address, own);
     const bySlot = machines.map(([slot, machine]) => [slot, `\${${addressOf(machine)}}`]);
-    pinned(members, 'members').addOverride('for_each', Object.fromEntries(bySlot));
+    members.addOverride('for_each', Object.fromEntries(bySlot));
     return {
       address: entry.address,
       members: MEMBERS,
