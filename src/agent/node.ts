@@ -50,6 +50,8 @@ export interface Node {
    * redirected here have to.
    */
   successors: readonly string[];
+  /** When a redirected client last had to wait for the engine, by `performance.now()`. */
+  heldClientAt?: number | undefined;
   /** What this node heard last of its leader, while it is a follower. */
   followed?: Followed | undefined;
   readonly audit: AuditShipper;

@@ -274,6 +274,8 @@ export const agentStatus = z.object({
   takeovers: z.number().int().optional(),
   /** Set while the engine runs in that {@link recoveryMode}. */
   recovery: z.literal('apart').optional(),
+  /** Time since a redirected client last had to wait for the engine; left out if none ever had to. */
+  held_client_ms_ago: z.number().optional(),
   /** Whether the cluster's virtual IP address is on this machine; left out where there is none. */
   holds_virtual_ip: z.boolean().optional(),
   /** Null while the node does not lead, or no schedule is set. */

@@ -73,7 +73,11 @@ async function untilWritable(node: Node, deadlineMs: number): Promise<string | u
     if (code === LEADS) return address;
     throw new Error(`${address} answers ${code}`);
   };
-  const takesWrites = () => Promise.any([own(), ...successors.map(leading)]).catch(() => undefined);
+  const takesWrites = () =>
+    Promise.any([own(), ...successors.map(leading)]).catch(() => {
+      node.heldClientAt = performance.now();
+      return undefined;
+    });
   try {
     return await waitUntil(takesWrites, { deadlineMs, intervalMs: LOOK_MS });
   } finally {

@@ -71,6 +71,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
     ...(state.follows && { follows: true, followed: node.followed }),
     ...(state.takeovers > 0 && { takeovers: state.takeovers }),
     ...(state.recovery === 'apart' && { recovery: state.recovery }),
+    ...(node.heldClientAt !== undefined && { held_client_ms_ago: Math.round(performance.now() - node.heldClientAt) }),
     holds_virtual_ip: holdsVirtualIp(node.identity),
     snapshots: node.snapshots,
     audit: node.audit.state,

@@ -122,6 +122,8 @@ export interface NodeReport {
   readonly faults: readonly NodeFault[];
   /** Duration of the newest snapshot that this node took as leader, milliseconds. */
   readonly snapshotTime: number | null;
+  /** Milliseconds since a redirected client last had to wait for its engine. @default none ever had to */
+  readonly heldClientAgo?: number;
   /** Whether the node was asked to initialize, and whether it still holds the reply. */
   readonly init: InitState['state'];
   /** Revision of the peer seal whose keys it has in memory, null for none; left out when that is not known. */
@@ -153,6 +155,7 @@ export function nodeReport(status: AgentStatus, init: InitState['state']): NodeR
     lastError: engine.last_error,
     faults: status.faults,
     snapshotTime: status.snapshots?.duration_ms ?? null,
+    ...(status.held_client_ms_ago !== undefined && { heldClientAgo: status.held_client_ms_ago }),
     init,
     ...(peers && { keyRevision: peers.has_keys ? (peers.state?.revision ?? null) : null }),
   };

@@ -15,11 +15,7 @@ import { IDENTITY } from '../support/machine.js';
 const ADDRESS = '127.64.205.9';
 
 /** A node with such an engine, which answers every client with what it received, and a client that was redirected. */
-async function redirected(
-  fake: FakeEngine,
-  patienceMs?: number,
-  listener: 'public' | 'closed' = 'public',
-): Promise<{ answer: Promise<string>; from: string }> {
+async function redirected(fake: FakeEngine, patienceMs?: number, listener: 'public' | 'closed' = 'public') {
   const engine = createServer(async (client) => {
     const [first] = await once(client, 'data');
     client.end(`${client.remoteAddress} said ${first}`);
@@ -33,7 +29,11 @@ async function redirected(
   const client = connect({ host: ADDRESS, port: PORTS.redirected });
   await once(client, 'connect');
   client.write('hello');
-  return { answer: text(client), from: `${client.localAddress} ${ADDRESS} ${client.localPort} ${PORTS.redirected}` };
+  return {
+    node,
+    answer: text(client),
+    from: `${client.localAddress} ${ADDRESS} ${client.localPort} ${PORTS.redirected}`,
+  };
 }
 
 test('a redirected client waits until the engine can forward writes, and is then introduced to it', async () => {
@@ -42,14 +42,16 @@ test('a redirected client waits until the engine can forward writes, and is then
     leader: async () => ({ is_self: false }),
     writeThrough: () => (++asked < 4 ? Promise.reject(new Error('307')) : Promise.resolve()),
   };
-  const { answer, from } = await redirected(engine);
+  const { answer, from, node } = await redirected(engine);
   expect(await answer).toBe(`127.0.0.2 said PROXY TCP4 ${from}\r\nhello`);
   expect(asked).toBe(4);
+  expect(node.heldClientAt).toBeGreaterThan(0);
 });
 
 test('the node that leads takes redirected clients without a write of its own', async () => {
-  const { answer } = await redirected({ leader: async () => ({ is_self: true }) });
+  const { answer, node } = await redirected({ leader: async () => ({ is_self: true }) });
   expect(await answer).toContain('hello');
+  expect(node.heldClientAt).toBeUndefined();
 });
 
 test('the connection is broken off when nobody takes writes in time, so that clients try again', async () => {

@@ -80,6 +80,15 @@ describe('scaling down', () => {
     expect(decided(THREE, { ...ahead, facts: { ...ahead.facts, waiting } })).toBe('remove d-1');
   });
 
+  test('keeps a former leader that could not forward until the clients who waited there are through', () => {
+    const seen = withdrawn(['d-1', 'e-1'], running(FIVE));
+    const held = (heldClientAgo: number, moved: number) =>
+      withReport({ ...seen, facts: { ...seen.facts, lastLeadershipMoveAt: NOW - moved } }, 'd-1', { heldClientAgo });
+    expect(decided(THREE, held(4_900, 12_000))).toBe('wait leadership-spacing d-1');
+    expect(decided(THREE, held(5_000, 12_000))).toBe('remove d-1');
+    expect(decided(THREE, held(0, 35_000))).toBe('remove d-1');
+  });
+
   test('keeps a former leader whose engine did not answer while it gave up leadership', () => {
     const seen = withdrawn(['d-1', 'e-1'], running(FIVE));
     const silent = withReport(seen, 'd-1', { sealed: null, healthCode: null, clusterId: null });

@@ -51,6 +51,8 @@ function cannotFollow(situation: Situation, id: string): boolean {
  * former one, and the stock client repeats its requests there for up to 4.5 s. It forwards them like any standby.
  */
 const SENT_ON = 5_000;
+/** The longest that it stays for clients who wait there because it cannot forward yet: three tries of ten seconds. */
+const HELD = 35_000;
 
 function awaitSentOn(situation: Situation, node: string): Decision | null {
   const { facts, observed, now } = situation;
@@ -58,9 +60,10 @@ function awaitSentOn(situation: Situation, node: string): Decision | null {
   // That is noted before the step, which may take long, and so may the election.
   const moved = Math.max(facts.lastLeadershipMoveAt, observed.cluster?.activeSince ?? 0);
   // The leader's clock may be ahead.
-  if (Math.max(now - moved, waitedFor(situation, 'leadership-spacing', [node])) >= SENT_ON) return null;
-  // Only the node's own word counts, and silence is none: an engine does not answer while it gives up leadership.
+  const stayed = Math.max(now - moved, waitedFor(situation, 'leadership-spacing', [node]));
   const { report } = nodeOf(situation, node);
+  if (stayed >= ((report?.heldClientAgo ?? SENT_ON) < SENT_ON ? HELD : SENT_ON)) return null;
+  // Only the node's own word counts, and silence is none: an engine does not answer while it gives up leadership.
   if (report?.process !== 'running' || report.sealed === true) return null;
   return waitFor(situation, {
     phase: 'retire',
