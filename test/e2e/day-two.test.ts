@@ -115,8 +115,11 @@ describe('commands that change members', () => {
       const rescued = await quorate('secret', 'rescue', lab.environment, 'team/', '--json');
       expect(json(rescued)).toEqual({ engine: 'team/', secrets: 1 });
       expect((await quorate('step-down', lab.environment)).exitCode).toBe(0);
-      expect(await team.get('app/db')).toEqual({ data: { password: 'second' }, version: 2 });
-      expect((await team.get('app/db', { version: 1 }))?.data).toEqual({ password: 'first' });
+      // This client follows no redirect, and a standby redirects until it has found the new leader.
+      const { nodes, leader: next } = await lab.status();
+      const led = (await access.admin(nodes.find(({ id }) => id === next)?.address ?? '')).kv2('team');
+      expect(await led.get('app/db')).toEqual({ data: { password: 'second' }, version: 2 });
+      expect((await led.get('app/db', { version: 1 }))?.data).toEqual({ password: 'first' });
     },
   );
 
