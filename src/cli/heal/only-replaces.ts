@@ -27,7 +27,7 @@ const PER_MACHINE = [...CREATED_ROLES]
   .map(([type]) => type);
 
 /** Attributes of the cluster that change when a machine is replaced. `drift` is none of them: a person has to see it. */
-const FOLLOWING = ['members', 'converged', 'down', 'membership_plan', 'plugins', 'executable_audit'];
+const FOLLOWING = ['members', 'converged', 'down', 'membership_plan', 'plugins', 'executable_audit', 'second_leads'];
 
 /**
  * What a plan changes beside replacing the machines in these slots, by address: empty for a plan that heals and does

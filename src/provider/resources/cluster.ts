@@ -36,6 +36,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     if (work.prior === null) {
       work.set('plugins', []);
       work.set('executable_audit', []);
+      work.set('second_leads', null);
     }
     if (refuseOptions(work)) return;
     refuseOtherTransit(work);
@@ -98,6 +99,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       ),
       plugins: seen.special === null ? prior.plugins : [...seen.special.plugins],
       executable_audit: seen.special === null ? prior.executable_audit : [...seen.special.executableAudit],
+      second_leads: seen.look.observed.facts.secondLeads || null,
       membership_plan: null,
     };
   },
@@ -115,6 +117,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       drift: [],
       plugins: seen.special && [...seen.special.plugins],
       executable_audit: seen.special && [...seen.special.executableAudit],
+      second_leads: look.observed.facts.secondLeads || null,
       membership_plan: null,
     };
   },

@@ -49,9 +49,10 @@ export function clusterFact(fact: Fact): ClusterFact | undefined {
 function membersOf(values: unknown, unknown: unknown): Members | null {
   const members = field(values, 'members');
   if (markOf(unknown, 'members') === true || !isRecord(members)) return null;
-  // Followers never vote. Only a cluster that they have taken over can be without a first place.
-  const first = Object.keys(members).filter((slot) => !isInSecondPlace(slot));
-  return new Map((first.length > 0 ? first : Object.keys(members)).map((slot) => [slot, memberOf(members, slot)]));
+  // Only one place votes. Only a cluster that its followers have taken over can be without a first one.
+  const secondLeads = field(values, 'second_leads') === true;
+  const voting = Object.keys(members).filter((slot) => isInSecondPlace(slot) === secondLeads);
+  return new Map((voting.length > 0 ? voting : Object.keys(members)).map((slot) => [slot, memberOf(members, slot)]));
 }
 
 function memberOf(members: JsonRecord, slot: string) {

@@ -171,6 +171,9 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
   executable_audit: computed(z.array(z.string()).nullable(), {
     description: 'Audit devices with an executable mode, which newer engines refuse, for the plan of an upgrade.',
   }),
+  second_leads: computed(z.boolean().nullable(), {
+    description: 'True while the followers have taken the cluster over, for reviews; else null.',
+  }),
   membership_plan: computed(z.array(membershipStep).nullable(), {
     description: 'Steps that this change takes; a known empty list means nothing to do.',
   }),

@@ -32,6 +32,7 @@ const STATE: Values = {
   drift: [],
   plugins: [],
   executable_audit: [],
+  second_leads: null,
   membership_plan: null,
 };
 

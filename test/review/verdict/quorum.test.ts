@@ -452,3 +452,24 @@ describe('for any order of actions', () => {
     );
   });
 });
+
+describe('a cluster with followers', () => {
+  /** Three followers are destroyed past the convergence, beside three nodes of the first place. */
+  function withoutFollowers(secondLeads: true | null) {
+    const second = JSON.parse(JSON.stringify(blueGreen()).replaceAll(/"([abc])(?=\\?"|-\d{8})/g, '"f$1'));
+    const clusters = [blueGreen(), second].map((all: SyntheticChange[]) => all.find(isType('quorate_cluster')));
+    const [one, other] = clusters.map((cluster) => cluster?.before as { members: object });
+    const before = { ...one, members: { ...one?.members, ...other?.members }, second_leads: secondLeads };
+    const machines = (all: SyntheticChange[]) => all.filter(isType('quorate_machine'));
+    return reviewSynthetic([
+      { address: 'quorate_cluster.vault', actions: ['no-op'], before, after: before },
+      ...machines(blueGreen()).map(({ address, before }) => ({ address, actions: ['no-op'], before, after: before })),
+      ...machines(second).map(({ address, before }) => ({ address, actions: ['delete'], before, after: null })),
+    ]);
+  }
+
+  it('counts the place that leads as its voters', () => {
+    expect(codes(withoutFollowers(null))).not.toContain('QRV-QUORUM-LOST');
+    expect(codes(withoutFollowers(true))).toContain('QRV-QUORUM-LOST');
+  });
+});

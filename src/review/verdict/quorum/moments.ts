@@ -2,7 +2,7 @@ import type { MembershipPlan, PartKind } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { counted, type SafeText, say } from '../../mask/safe-text.js';
 import type { Fate, Moment } from '../../model.js';
-import { quorumOf, type Situation } from './situation.js';
+import { quorumOf, type Situation, votesOf } from './situation.js';
 
 /** The apply as a sequence of moments, each with voters, quorum and tolerance. */
 export function momentsOf(situation: Situation, masker: Masker): Moment[] {
@@ -15,7 +15,7 @@ export function momentsOf(situation: Situation, masker: Masker): Moment[] {
 
   if (votersBefore !== 0) at(say`now`);
   if (destroyedFirst.length > 0) {
-    figures = lose(figures, destroyedFirst.filter(({ alive }) => alive).length);
+    figures = lose(figures, votesOf(situation, destroyedFirst));
     at(say`${counted(destroyedFirst.length, 'old machine')} destroyed`);
   }
   if (arriving.length > 0) at(say`${counted(arriving.length, 'new machine')} created`);
@@ -45,7 +45,7 @@ export function momentsOf(situation: Situation, masker: Masker): Moment[] {
   if (detached > 0) at(say`${counted(detached, 'old machine')} drained and detached`);
   const removed = leaving.filter(({ destroyedFirst: gone }) => !gone);
   if (removed.length > 0) {
-    if (!converges) figures = lose(figures, removed.filter(({ alive }) => alive).length);
+    if (!converges) figures = lose(figures, votesOf(situation, removed));
     at(say`${counted(removed.length, 'old machine')} destroyed`);
   }
   return moments;

@@ -3,14 +3,14 @@ import type { ClusterFact, MachineFact } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { counted, listed, say } from '../../mask/safe-text.js';
 import type { Draft } from '../draft.js';
-import { quorumOf, type Situation } from './situation.js';
+import { quorumOf, type Situation, votesOf } from './situation.js';
 
 /** Findings for machines that are destroyed before the convergence removes them from the voters. */
 export function orderFindings(situation: Situation, masker: Masker): Draft[] {
   const { destroyedFirst, votersBefore, deadBefore, tornDown } = situation;
   if (destroyedFirst.length === 0 || votersBefore === 0 || votersBefore === null || tornDown) return [];
   const quorum = quorumOf(votersBefore);
-  const left = Math.max(0, votersBefore - deadBefore - destroyedFirst.filter(({ alive }) => alive).length);
+  const left = Math.max(0, votersBefore - deadBefore - votesOf(situation, destroyedFirst));
   const detail = say`${namesOf(destroyedFirst, masker)}: destroyed first, then created; the convergence comes after both`;
   const cure = say`Set create_before_destroy on the machines, so that new ones join before old ones go.`;
   const gone = counted(destroyedFirst.length, 'voter is', 'voters are');
@@ -48,7 +48,7 @@ export function convergenceFindings(situation: Situation, masker: Masker): Draft
     },
   ];
   if (votersBefore !== null && votersBefore > 0) {
-    const left = Math.max(0, votersBefore - deadBefore - leaving.filter(({ alive }) => alive).length);
+    const left = Math.max(0, votersBefore - deadBefore - votesOf(situation, leaving));
     const quorum = quorumOf(votersBefore);
     if (left < quorum) {
       drafts.push({

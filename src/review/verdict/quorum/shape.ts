@@ -8,7 +8,7 @@ import { quorumOf, type Situation } from './situation.js';
 
 /** Findings about the number of voters and their zones after the apply. */
 export function shapeFindings(situation: Situation, masker: Masker): Draft[] {
-  const { cluster, votersBefore, votersAfter, members, tornDown } = situation;
+  const { cluster, votersBefore, votersAfter, voting, tornDown } = situation;
   if (cluster === undefined || tornDown || votersAfter === null || cluster.fate === 'destroy') return [];
   const address = masker.text(cluster.raw.address);
   const drafts: Draft[] = [];
@@ -25,9 +25,9 @@ export function shapeFindings(situation: Situation, masker: Masker): Draft[] {
     drafts.push({ code: 'QRV-QUORUM-SHRINK', address, title });
   }
   const now = crowdedZone(
-    members.filter((machine) => exists(machine) && !machine.deposed).map(({ zoneBefore }) => zoneBefore),
+    voting.filter((machine) => exists(machine) && !machine.deposed).map(({ zoneBefore }) => zoneBefore),
   );
-  const remaining = members.filter(({ fate, deposed }) => !deposed && fate !== 'destroy' && fate !== 'forget');
+  const remaining = voting.filter(({ fate, deposed }) => !deposed && fate !== 'destroy' && fate !== 'forget');
   const later = crowdedZone(remaining.map(({ zone }) => zone));
   if (later !== undefined && now === undefined) {
     drafts.push({

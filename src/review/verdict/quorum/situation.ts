@@ -1,3 +1,4 @@
+import { isInSecondPlace } from '../../../schema/index.js';
 import { refusesDeletion } from '../../changes/protection.js';
 import { arrives, type ClusterFact, exists, type Fleet, leaves, type MachineFact } from '../../fleet/index.js';
 
@@ -7,9 +8,11 @@ export interface Situation {
   readonly cluster: ClusterFact | undefined;
   /** Machines that are or become members. The machine of the seal is not one of them. */
   readonly members: readonly MachineFact[];
+  /** Those of the place that leads. The others are followers, whose loss costs no vote. */
+  readonly voting: readonly MachineFact[];
   readonly arriving: readonly MachineFact[];
   readonly leaving: readonly MachineFact[];
-  /** Machines that are destroyed before their replacement exists. */
+  /** Voters that are destroyed before their replacement exists. */
   readonly destroyedFirst: readonly MachineFact[];
   /** The plan updates or creates the resource that converges the membership. */
   readonly converges: boolean;
@@ -28,15 +31,18 @@ export interface Situation {
 export function situationOf(fleet: Fleet, errored = false): Situation {
   const cluster = fleet.clusters.find(({ fate }) => fate !== 'destroy') ?? fleet.clusters[0];
   const members = fleet.machines.filter(({ role }) => role !== 'seal');
+  const [lead] = (cluster?.before ?? cluster?.after)?.keys() ?? [];
+  const voting = members.filter(({ slot }) => !lead || !slot || isInSecondPlace(slot) === isInSecondPlace(lead));
   const leaving = members.filter(leaves);
   const goes = cluster?.fate === 'destroy' && !refusesDeletion(cluster.raw.change.before);
   return {
     fleet,
     cluster,
     members,
+    voting,
     arriving: members.filter(arrives),
     leaving,
-    destroyedFirst: leaving.filter(({ destroyedFirst }) => destroyedFirst),
+    destroyedFirst: voting.filter(leaves).filter(({ destroyedFirst }) => destroyedFirst),
     converges: cluster !== undefined && (cluster.fate === 'create' || cluster.fate === 'update'),
     clusterNotPlanned: errored && (cluster === undefined || cluster.outside),
     tornDown: goes === true && members.every(({ fate }) => fate === 'destroy'),
@@ -44,6 +50,11 @@ export function situationOf(fleet: Fleet, errored = false): Situation {
     deadBefore: deadBefore(cluster, members),
     votersAfter: votersAfter(cluster, members),
   };
+}
+
+/** The votes that go with these machines. */
+export function votesOf({ voting }: Situation, machines: readonly MachineFact[]): number {
+  return machines.filter((machine) => machine.alive && voting.includes(machine)).length;
 }
 
 /** Votes that must agree: more than half. */
