@@ -89,7 +89,10 @@ export class SshSession {
         readyTimeout: CONNECT_TIMEOUT_MS,
         hostVerifier,
       });
-      await once(client, 'ready', signal ? { signal } : {});
+      // The library reports no error when a server hangs up during the login, as sshd does while its system boots.
+      const hungUp = () => client.emit('error', new Error(`${nameOf(target)} closed the connection during the login`));
+      await once(client.once('close', hungUp), 'ready', signal ? { signal } : {});
+      client.off('close', hungUp);
       return new SshSession(client, socket);
     } catch (error) {
       client.on('error', () => undefined);
