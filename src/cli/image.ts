@@ -3,8 +3,17 @@ import { resolve } from 'node:path';
 import { Command } from 'commander';
 import * as z from 'zod';
 import { bakeImage, environmentPaths, imagesInUse, openEnvironment } from '../environment/index.js';
-import { assetsFolder, listImages, removeImage, type StoredImage, signImage } from '../image/index.js';
-import { accountOf, type DeclaredImage } from '../platforms/index.js';
+import {
+  assetsFolder,
+  bakeCache,
+  bakeDisk,
+  inspectImage,
+  listImages,
+  removeImage,
+  type StoredImage,
+  signImage,
+} from '../image/index.js';
+import { accountOf, type DeclaredImage, stockMachines } from '../platforms/index.js';
 import { paintFor, QuorateError, reasonOf } from '../schema/index.js';
 import { configSchema, quorateImage, required } from '../schema/resources/index.js';
 import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
@@ -15,11 +24,12 @@ import { configurationOf } from './synthesis.js';
 
 const SHORT = 'sha256:'.length + 12;
 
-/** `quorate image build | list | inspect | verify | sign | prune`: the images that machines are made from. */
+/** `quorate image build | disk | list | inspect | verify | sign | prune`: the images that machines are made from. */
 export function imageCommand(shell: Shell = processShell): Command {
   return new Command('image')
     .description('build, list, verify, sign and prune machine images')
     .addCommand(buildCommand(shell))
+    .addCommand(diskCommand(shell))
     .addCommand(listCommand(shell))
     .addCommand(inspectCommand(shell))
     .addCommand(verifyCommand(shell))
@@ -175,6 +185,43 @@ function buildCommand(shell: Shell): Command {
       }),
     );
   return withExitCodes(command, { 0: 'baked, or it was there', 1: 'failed; nothing of the bake is left' });
+}
+
+/** `quorate image disk ENV FILE`: a disk for the servers of `Platform.machines`. */
+function diskCommand(shell: Shell): Command {
+  const command = new Command('disk')
+    .description('bake a disk for the servers of Platform.machines, whose set-up then needs no mirror and no upload')
+    .argument('<environment>', 'stack of the project, for example prod')
+    .argument('<file>', 'to write; it ends with .qcow2, .raw or .vhd')
+    .action((name: string, given: string) =>
+      ending(shell, EXIT.failed, async () => {
+        environmentOf(shell.cwd, name);
+        const file = resolve(shell.cwd, given);
+        await interruptible((signal) => {
+          const work = { signal, progress: (line: string) => shell.note(line) };
+          return bakeDisk({ ...work, file, cache: bakeCache(), programs: () => programsFor(shell, name, work) });
+        });
+        shell.note(`baked: ${file}`);
+        return EXIT.done;
+      }),
+    );
+  return withExitCodes(command, { 0: 'baked', 1: 'failed; nothing of the bake is left' });
+}
+
+async function programsFor(shell: Shell, name: string, work: { signal: AbortSignal; progress(line: string): void }) {
+  const declared = await declaredImage(shell, name);
+  if (declared.form !== 'stock' || (declared.architecture ?? 'amd64') !== 'amd64') {
+    throw new QuorateError(
+      'QRT-IMAGE-DISK',
+      `a disk is for servers of Platform.machines with amd64, and the stack ${name} has none`,
+      'Its machines need no disk: a deploy makes their image.',
+    );
+  }
+  const projectDir = projectFolder(shell.cwd);
+  const { path: folder } = await bakeImage(declared, { ...work, projectDir, assets: assetsFolder() });
+  const image = await inspectImage(folder);
+  if (image.condition !== 'intact') throw notIntact(declared.digest, image);
+  return await (await stockMachines()).programsIn({ ...work, folder, manifest: image.manifest, architecture: 'amd64' });
 }
 
 async function declaredImage({ cwd, note }: Shell, name: string): Promise<DeclaredImage> {

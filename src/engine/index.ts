@@ -1,4 +1,5 @@
 export * from './acquire/index.js';
+export { findPrograms } from './acquire/sources/find-program.js';
 export {
   AUDIT_DEVICE,
   auditDifference,

@@ -7,6 +7,7 @@ export type { Builder, BuilderOrder, Builders } from './machine/builder.js';
 export { bakeCache } from './machine/cache.js';
 export { hostKeyOnConsole } from './machine/console-key.js';
 export { customize } from './machine/customize.js';
+export { bakeDisk } from './machine/disk.js';
 export { CLEAN_SCRIPT, FINDINGS_SCRIPT } from './machine/hygiene.js';
 export { type NodeProgram, nodeProgram } from './machine/node-runtime.js';
 export { manifestOf, programsOf } from './machine/programs.js';

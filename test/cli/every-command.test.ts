@@ -88,6 +88,7 @@ const APART: Readonly<Record<string, string>> = {
   'engine export': 'is about this computer',
   'engine import': 'is about this computer',
   'image build': 'is about images, which no cluster runs yet',
+  'image disk': 'is about images',
   'image list': 'is about images',
   'image inspect': 'is about images',
   'image verify': 'is about images',

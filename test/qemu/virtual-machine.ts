@@ -23,11 +23,17 @@ export const HAS_QEMU =
   existsSync('/dev/net/tun') &&
   Object.keys(programs).every((name) => ['/usr/bin', '/usr/sbin'].some((folder) => existsSync(join(folder, name))));
 
+/** A disk with a boot loader. Its machine has no shell for the test. */
+interface OwnLoader {
+  readonly file: string;
+  readonly format: 'qcow2';
+}
+
 interface Hardware {
   /** For the machine's disk, console and sockets. */
   readonly folder: string;
   /** Is never written to: the machine's disk holds the differences. */
-  readonly image: BootDisk;
+  readonly image: BootDisk | OwnLoader;
   readonly gibibytes: number;
   readonly network: { start(command: readonly string[]): Program };
   /** On a network with other machines. The machine knows it as `eth0`. */
@@ -51,33 +57,39 @@ const KERNEL_OPTIONS = [
 /** A machine in QEMU with one processor. It is emulated in software, because guests hang on some nested KVMs. */
 export class VirtualMachine {
   readonly mac: string;
-  readonly disk: BootDisk;
+  readonly #file: string;
   #qemu: Program | undefined;
 
   constructor(private readonly hardware: Hardware) {
     const random = [...randomBytes(5)].map((byte) => byte.toString(16).padStart(2, '0'));
     this.mac = hardware.link?.mac ?? `02:${random.join(':')}`;
-    this.disk = { ...hardware.image, file: join(hardware.folder, 'disk'), format: 'qcow2' };
+    this.#file = join(hardware.folder, 'disk');
+  }
+
+  /** For another machine to boot from. */
+  get disk(): BootDisk {
+    return { ...(this.hardware.image as BootDisk), file: this.#file, format: 'qcow2' };
   }
 
   async powerOn(): Promise<void> {
     const { folder, image, gibibytes, network, system, link, seed } = this.hardware;
-    const { kernel, initrd, file } = this.disk;
+    const file = this.#file;
+    const options = [...KERNEL_OPTIONS, ...(link ? ['net.ifnames=0'] : [])].join(' ');
     if (!existsSync(file))
       await execa('qemu-img', ['create', '-f', 'qcow2', '-b', image.file, '-F', image.format, file, `${gibibytes}G`]);
     this.#qemu = network.start([
       ...['qemu-system-x86_64', '-accel', 'tcg', '-cpu', 'Nehalem', '-smp', '1', '-m', '2048'],
       ...['-nodefaults', '-display', 'none', '-monitor', 'stdio', '-device', 'virtio-rng-pci'],
       ...['-smbios', ['type=1', ...Object.entries(system).map((field) => field.join('='))].join(',')],
+      ...('kernel' in image
+        ? ['-kernel', image.kernel, '-initrd', image.initrd, '-append', options]
+        : ['-device', 'VGA']),
       ...[
-        '-kernel',
-        kernel,
-        '-initrd',
-        initrd,
-        '-append',
-        [...KERNEL_OPTIONS, ...(link ? ['net.ifnames=0'] : [])].join(' '),
+        '-drive',
+        `id=root,if=none,format=qcow2,cache=unsafe,file=${file}`,
+        '-device',
+        'nvme,drive=root,serial=root,bootindex=1',
       ],
-      ...['-drive', `id=root,if=none,format=qcow2,cache=unsafe,file=${file}`, '-device', 'nvme,drive=root,serial=root'],
       ...['-netdev', `tap,id=net,ifname=${link?.tap ?? TAP},script=no,downscript=no`],
       ...['-device', `virtio-net-pci,netdev=net,mac=${this.mac},romfile=`],
       ...(seed ? ['-drive', `if=virtio,driver=vvfat,dir=${seed},label=cidata,read-only=on`] : []),

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { RigNetwork } from './network.js';
+import { macOf, type RigNetwork } from './network.js';
 import type { Image } from './systems.js';
 
 /** A machine of either kind. */
@@ -28,11 +28,13 @@ export interface GuestOrder {
 }
 
 /** Writes the files of cloud-init's data source NoCloud. */
-export async function writeSeed(folder: string, { name, userData }: GuestOrder): Promise<void> {
+export async function writeSeed(folder: string, { name, userData, image, address }: GuestOrder): Promise<void> {
+  // The kernel of an uploaded disk names its cards itself.
+  const card = image.endsWith('.qcow2') ? { match: { macaddress: macOf(address) } } : {};
   const files = {
     'user-data': userData,
     'meta-data': JSON.stringify({ 'instance-id': randomUUID(), 'local-hostname': name }),
-    'network-config': JSON.stringify({ version: 2, ethernets: { eth0: { dhcp4: true } } }),
+    'network-config': JSON.stringify({ version: 2, ethernets: { eth0: { ...card, dhcp4: true } } }),
   };
   await mkdir(folder, { recursive: true, mode: 0o700 });
   for (const [file, content] of Object.entries(files)) await writeFile(join(folder, file), content, { mode: 0o600 });

@@ -5,7 +5,7 @@ import type { Guest } from './guest.js';
 import { LEASES, type RigNetwork } from './network.js';
 import { nspawnGuest } from './nspawn-guest.js';
 import { qemuGuest } from './qemu-guest.js';
-import { IMAGES } from './systems.js';
+import { IMAGES, type Image } from './systems.js';
 
 export type Kind = 'nspawn' | 'qemu';
 export type State = 'running' | 'off' | 'gone';
@@ -44,7 +44,8 @@ export class Hypervisor {
     return this.#inTurn(async () => {
       if (!HOST_NAME.test(name)) throw new Error(`the name of a server must be a host name, received "${name}"`);
       if (this.#machines.has(name)) throw new Error(`server name ${name} is already used (uniqueness_error)`);
-      const image = IMAGES.find((known) => known === (wishes.image ?? 'debian-12'));
+      const uploaded = wishes.image?.endsWith('.qcow2') ? [wishes.image as Image] : [];
+      const image = [...IMAGES, ...uploaded].find((known) => known === (wishes.image ?? 'debian-12'));
       if (!image) throw new Error(`there is no image ${wishes.image}: expected one of ${IMAGES.join(', ')}`);
       const address = this.#lease(wishes.address);
       const home = await mkdtemp(join(this.folder, 'machine-'));

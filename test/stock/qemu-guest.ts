@@ -4,16 +4,18 @@ import { type Guest, type GuestOrder, writeSeed } from './guest.js';
 import { BRIDGE, macOf } from './network.js';
 import { stockDisk } from './systems.js';
 
-/** Stock Debian 12 with a kernel of its own. It finds its user data on a drive with the label `cidata`. */
+/** Stock Debian 12 with a kernel of its own, or an uploaded disk. It finds its user data on a drive with the label `cidata`. */
 export async function qemuGuest(order: GuestOrder): Promise<Guest> {
   const { home, address, network } = order;
-  if (order.image !== 'debian-12') throw new Error(`virtual machines have debian-12 only, received ${order.image}`);
+  const isOwn = order.image.endsWith('.qcow2');
+  if (order.image !== 'debian-12' && !isOwn)
+    throw new Error(`virtual machines have debian-12 only, received ${order.image}`);
   const tap = `tap${address.split('.')[3]}`;
   const seed = join(home, 'seed');
   await writeSeed(seed, order);
   const machine = new VirtualMachine({
     folder: home,
-    image: await stockDisk(),
+    image: isOwn ? { file: order.image, format: 'qcow2' } : await stockDisk(),
     gibibytes: 10,
     network,
     system: { manufacturer: 'QEMU' },

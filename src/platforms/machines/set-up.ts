@@ -82,9 +82,11 @@ interface Order extends Work {
  */
 export async function setUp(root: Runner, order: Order): Promise<void> {
   const { folder, manifest, steps, identity, signal, progress } = order;
-  progress('copy engine and agent');
   const programs = await programsIn(order);
-  await provision(root, { assets: folder, engineFile: manifest.engine.file, programs, quiet: QUIET }, signal);
+  const lacking = await lackingOf(root, programs, signal);
+  progress(lacking.length === 0 ? 'its disk has engine and agent' : 'copy engine and agent');
+  const engineFile = manifest.engine.file;
+  await provision(root, { assets: folder, engineFile, programs: lacking, quiet: QUIET }, signal);
   const { files: _, ...about } = manifest;
   await putJson(root, join(MACHINE_PROGRAM, 'manifest.json'), { ...about, files: filesOf(programs) }, signal);
   for (const { name, script } of steps) {
@@ -99,7 +101,25 @@ export async function setUp(root: Runner, order: Order): Promise<void> {
   await runOn(root, 'start its agent', START, signal);
 }
 
-async function programsIn({ folder, manifest, architecture, signal }: Order): Promise<ProgramFile[]> {
+/** The programs that the server does not have. A baked disk has them, or those of another image, which are deleted. */
+async function lackingOf(root: Runner, programs: readonly ProgramFile[], signal: AbortSignal): Promise<ProgramFile[]> {
+  const lines = programs.map(({ file, sha256: sum }) => `${sum}  ./${file}`);
+  const script = `cd ${MACHINE_PROGRAM} 2>/dev/null || exit 0
+find . ! -type d | while read -r file; do
+  line=$(sha256sum "$file" || true)
+  case $line in ${lines.map(quotedWord).join('|')}) echo "$line" ;; *) rm -f "$file" ;; esac
+done`;
+  const there = (await runOn(root, 'list its programs', script, signal)).split('\n');
+  return programs.filter((_, at) => !there.includes(lines[at] ?? ''));
+}
+
+/** The programs of an image, as a server gets them. */
+export async function programsIn({
+  folder,
+  manifest,
+  architecture,
+  signal,
+}: Pick<Order, 'folder' | 'manifest' | 'architecture' | 'signal'>): Promise<ProgramFile[]> {
   const node = await nodeProgram(join(bakeCache(), 'node'), signal, architecture);
   const own = Object.entries(manifest.files).filter(([file]) => !file.startsWith('templates/machine/'));
   return [
