@@ -1,16 +1,14 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { CACHE } from '../machines/nspawn/support/has-machines.js';
+import { offerOpenStack } from '../stock/openstack.js';
 import { EVERYTHING } from './support/everything.js';
 import { Lab } from './support/lab.js';
 
 const EXAMPLES = fileURLToPath(new URL('../../examples/machines', import.meta.url));
 const PROVIDERS = ['hetzner', 'proxmox', 'openstack', 'libvirt', 'vsphere'];
-const OPENSTACK = { name: 'terraform-provider-openstack', version: '3.4.0' };
 const HAS_GO = spawnSync('go', ['version']).status === 0;
 
 const MAIN = `
@@ -83,15 +81,8 @@ describe.runIf(EVERYTHING)('the examples for other providers', () => {
 
   // No registry that tests can reach has one of the other four.
   test.runIf(HAS_GO)('openstack is valid for the real provider', { timeout: 1_800_000 }, async () => {
-    const { name, version } = OPENSTACK;
-    const built = join(CACHE, `${name}-${version}`, name);
-    const install = ['install', `github.com/${name}/${name}/v3@v${version}`];
-    if (!existsSync(built)) await execa('go', install, { env: { GOBIN: join(built, '..') } });
     const folder = folderOf('openstack');
-    const platform = `linux_${process.arch.replace('x64', 'amd64')}`;
-    const mirror = join(folder, 'terraform.d/plugins/registry.terraform.io', name, 'openstack', version, platform);
-    mkdirSync(mirror, { recursive: true });
-    symlinkSync(built, join(mirror, name));
+    await offerOpenStack(join(folder, 'terraform.d/plugins'));
     await terraform(folder, 'init', '-input=false');
     expect(await terraform(folder, 'validate')).toContain('Success! The configuration is valid.');
   });

@@ -10,6 +10,7 @@ import { ENGINE } from './support/engine.js';
 import { EVERYTHING } from './support/everything.js';
 import { Lab } from './support/lab.js';
 import { LabAccess } from './support/lab-access.js';
+import { startTheirBalancer } from './support/their-balancer.js';
 
 const STACK = (environment: string) => `import { readFileSync } from 'node:fs';
 import { App, LocalBackend, TerraformStack } from 'cdktf';
@@ -20,7 +21,7 @@ const stack = new TerraformStack(app, '${environment}');
 new LocalBackend(stack, { path: '../../../.quorate/${environment}/terraform.tfstate' });
 new HaCluster(stack, 'vault', {
   engine: Engine.parse(engine),
-  platform: Platform.hosts(hosts, { entry: Entry.virtualIp(entry), ...networks }),
+  platform: Platform.hosts(hosts, { entry: Entry[entry.kind](entry.address), ...networks }),
   custody: Custody.lab(),
   performanceMultiplier,
   deletionProtection: false,
@@ -40,6 +41,7 @@ for (const { kind, possible, timeout, performanceMultiplier } of KINDS) {
     let lab: Lab;
     let access: LabAccess;
     let entry: string;
+    let balancer: Awaited<ReturnType<typeof startTheirBalancer>> | undefined;
     let one: Server;
     let two: Server;
     let three: Server;
@@ -54,7 +56,13 @@ for (const { kind, possible, timeout, performanceMultiplier } of KINDS) {
       const operators = [`${rig.operator}/32`];
       const networks = { operators, clients: operators, members: [rig.network] };
       const engine = `${ENGINE.name}@${version}`;
-      const settings = { hosts, entry, networks, engine, performanceMultiplier };
+      const settings = {
+        hosts,
+        entry: { kind: balancer ? 'at' : 'virtualIp', address: entry },
+        networks,
+        engine,
+        performanceMultiplier,
+      };
       writeFileSync(join(lab.folder, 'hosts.json'), JSON.stringify(settings));
     }
 
@@ -89,7 +97,9 @@ for (const { kind, possible, timeout, performanceMultiplier } of KINDS) {
 
     beforeAll(async () => {
       rig = await startRig({ kind });
-      entry = rig.freeAddress();
+      const places = async () => [...footprints.keys()].flatMap(({ nodeAddresses }) => nodeAddresses);
+      balancer = kind === 'qemu' ? await startTheirBalancer(places) : undefined;
+      entry = balancer?.address ?? rig.freeAddress();
       [one, two, three] = (await makeServer('one', 'two', 'three')) as [Server, Server, Server];
       // This computer keeps the store, as that of an operator does.
       lab = Lab.create({ label: 'hosts', main: STACK, variables: { CI: '' } });
@@ -98,6 +108,7 @@ for (const { kind, possible, timeout, performanceMultiplier } of KINDS) {
 
     afterAll(async () => {
       await access?.close();
+      await balancer?.stop();
       await rig?.stop();
       await lab?.remove();
     });

@@ -18,7 +18,7 @@ describe.runIf(EVERYTHING && HAS_RIG)('troubles on the machines of another provi
   const follower = async () => (await own.lab.status()).nodes.find(({ state }) => state === 'standby')?.id ?? '';
 
   beforeAll(async () => {
-    own = await OwnMachines.start('nspawn');
+    own = await OwnMachines.start({ kind: 'nspawn' });
   });
   afterAll(() => own.end());
 

@@ -7,16 +7,21 @@ import { EVERYTHING } from './support/everything.js';
 import { OwnMachines } from './support/own-machines.js';
 
 const KINDS = [
-  { kind: 'nspawn', runs: HAS_RIG, timeout: 900_000 },
-  { kind: 'qemu', runs: EVERYTHING && HAS_RIG && HAS_QEMU, timeout: 3_600_000 },
+  { kind: 'nspawn', server: 'rig_server', runs: HAS_RIG, timeout: 900_000 },
+  {
+    kind: 'qemu',
+    server: 'openstack_compute_instance_v2',
+    runs: EVERYTHING && HAS_RIG && HAS_QEMU,
+    timeout: 3_600_000,
+  },
 ] as const;
 
-for (const { kind, runs, timeout } of KINDS) {
+for (const { kind, server, runs, timeout } of KINDS) {
   describe.runIf(runs)(`a cluster on stock ${kind} machines of another provider`, { timeout }, () => {
     let own: OwnMachines;
     let nodes: string[];
     beforeAll(async () => {
-      own = await OwnMachines.start(kind);
+      own = await OwnMachines.start({ kind, openStack: server !== 'rig_server' });
     }, timeout);
     afterAll(() => own.end(), timeout);
 
@@ -43,8 +48,8 @@ for (const { kind, runs, timeout } of KINDS) {
       ]);
     });
 
-    test.runIf(EVERYTHING)('replaces the leader when it has lost its power, and loses no write', async () => {
-      const { leader } = await own.lab.status();
+    test('replaces the leader when it has lost its power, and loses no write', async () => {
+      const { leader } = await own.healthy();
       await own.whileCounting(async () => {
         await own.rig.cutPower(own.nameOf(leader));
         expect(await own.deploy()).toContain(`${leader} is stopped`);
@@ -56,20 +61,21 @@ for (const { kind, runs, timeout } of KINDS) {
 
     test('would replace servers that their provider changes in place', async () => {
       const { text } = await own.lab.quorate(['diff', own.lab.environment], { variables: { LABEL: '-larger' } });
-      expect(text.match(/(?:destroy \+ create|update) rig_server/g), text).toEqual(
-        Array(3).fill('destroy + create rig_server'),
+      expect(text.match(new RegExp(`(?:destroy \\+ create|update) ${server}`, 'g')), text).toEqual(
+        Array(3).fill(`destroy + create ${server}`),
       );
     });
 
-    test.runIf(EVERYTHING)('is upgraded blue/green, and loses no write', async () => {
+    test('is upgraded blue/green, and loses no write', async () => {
       await own.whileCounting(() => own.deploy({ ENGINE: 'openbao@2.7.2' }));
       expect((await own.whole()).filter((id) => nodes.includes(id))).toEqual([]);
-      expect((await own.lab.status()).nodes.map(({ version }) => version)).toEqual(['2.7.2', '2.7.2', '2.7.2']);
+      expect((await own.healthy()).nodes.map(({ version }) => version)).toEqual(['2.7.2', '2.7.2', '2.7.2']);
     });
 
     test('is destroyed with all of its servers', async () => {
       await own.quorate(['destroy', '--auto-approve'], { ENGINE: 'openbao@2.7.2' });
       expect(await own.rig.list()).toEqual([]);
+      expect(own.cloud?.unknown ?? []).toEqual([]);
     });
   });
 }

@@ -1,57 +1,31 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { CreateBucketCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { startAws } from '../aws/aws-server.js';
-import { SLOW_DOWN, Trouble } from '../aws/trouble.js';
+import { SLOW_DOWN } from '../aws/trouble.js';
+import { type BucketStore, startBucketStore } from './support/bucket-store.js';
 import { EVERYTHING } from './support/everything.js';
 import { Lab } from './support/lab.js';
 
-const BUCKET = 'environments';
-const root = mkdtempSync(path.join(tmpdir(), 'shared-store-'));
-const credentials = path.join(root, 'credentials');
-writeFileSync(credentials, '[default]\naws_access_key_id = tests\naws_secret_access_key = of-no-use-elsewhere\n');
-
 describe.runIf(EVERYTHING)('an environment whose store is a bucket', () => {
   let lab: Lab;
-  let server: Awaited<ReturnType<typeof startAws>>;
-  let trouble: Trouble;
-  let client: S3Client;
-
-  const keys = async () => {
-    const { Contents = [] } = await client.send(new ListObjectsV2Command({ Bucket: BUCKET, Prefix: lab.environment }));
-    return Contents.map(({ Key = '' }) => Key.slice(lab.environment.length + 1));
-  };
+  let bucket: BucketStore;
+  const keys = () => bucket.keysOf(lab);
 
   beforeAll(async () => {
-    server = await startAws();
-    trouble = new Trouble(server.url);
-    const endpoint = await trouble.listen();
-    client = new S3Client({
-      region: 'eu-west-1',
-      endpoint: server.url,
-      forcePathStyle: true,
-      credentials: { accessKeyId: 'tests', secretAccessKey: 'of-no-use-elsewhere' },
-    });
-    const CreateBucketConfiguration = { LocationConstraint: 'eu-west-1' } as const;
-    await client.send(new CreateBucketCommand({ Bucket: BUCKET, CreateBucketConfiguration }));
+    bucket = await startBucketStore();
     lab = Lab.create({ label: 'shared', variables: { QUORATE_LAB_NODES: '1', QUORATE_LAB_SEAL: 'shamir' } });
-    nameStore(lab, endpoint);
+    bucket.nameIn(lab);
   });
   afterAll(async () => {
-    trouble.mode = 'well';
+    bucket.trouble.mode = 'well';
     await lab.remove();
-    client.destroy();
-    await trouble.close();
-    await server.stop();
-    rmSync(root, { recursive: true, force: true });
+    await bucket.stop();
   });
 
   test('creates no machine while the bucket cannot be used', async () => {
-    trouble.mode = SLOW_DOWN;
+    bucket.trouble.mode = SLOW_DOWN;
     const { exitCode, text } = await lab.cdktf(['deploy', lab.environment, '--auto-approve']);
-    trouble.mode = 'well';
+    bucket.trouble.mode = 'well';
     expect(exitCode).not.toBe(0);
     expect(text).toMatch(/QRT-(WORKING-)?STORE/);
     expect(text).not.toContain('answers on 127.');
@@ -81,10 +55,3 @@ describe.runIf(EVERYTHING)('an environment whose store is a bucket', () => {
     expect(await keys()).toEqual([]);
   });
 });
-
-function nameStore(lab: Lab, endpoint: string): void {
-  const file = path.join(lab.folder, 'cdktf.json');
-  const place = { bucket: BUCKET, region: 'eu-west-1', prefix: `${lab.environment}/`, endpoint };
-  const stores = { [lab.environment]: { ...place, credentials_file: credentials } };
-  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), context: { quorate: { stores } } }));
-}

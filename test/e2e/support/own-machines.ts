@@ -2,39 +2,75 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
+import type { StatusReport } from '../../../src/schema/index.js';
+import { until } from '../../engine/support/until.js';
+import { offerOpenStack, startOpenStack } from '../../stock/openstack.js';
 import { type Rig, startRig } from '../../stock/rig.js';
 import { offerProvider } from '../../stock/server.js';
 import { CountingClient, whileCounting } from './counting-client.js';
 import { Lab } from './lab.js';
 import { LabAccess } from './lab-access.js';
+import { startTheirBalancer } from './their-balancer.js';
+
+interface Options {
+  readonly kind: 'nspawn' | 'qemu';
+  /** Whether the real provider of OpenStack makes the servers. @default the rig's own provider does */
+  readonly openStack?: boolean;
+  /** Of every command. */
+  readonly variables?: Readonly<Record<string, string>>;
+}
+
+const here = (file: string) => fileURLToPath(new URL(file, import.meta.url));
+
+/** Both providers would change a server in place for another label. */
+const SERVER = {
+  rig: `rig.server(scope, 'vm', { name, zone: zone + LABEL, userData, image: slot === 'c' ? IMAGE : IMAGES, inPlace: true })`,
+  openStack: `{
+    const resource = new Resource(scope, 'openstack_compute_instance_v2', 'vm', {
+      name,
+      availability_zone: zone,
+      image_name: 'debian-12' + LABEL,
+      flavor_name: 'm1.medium',
+      network: { name: 'private' },
+      user_data: userData,
+    });
+    return { resource, address: resource.getStringAttribute('access_ip_v4') };
+  }`,
+};
 
 /**
- * Text of `stacks/main.ts`: a cluster on servers of the rig, whose provider would change a server in place.
+ * Text of `stacks/main.ts`: a cluster on servers of the rig.
  *
- * Variables: `ENGINE` (`name@version`), `LABEL` (an argument of every server), `IMAGE` (of the slot c), `ASKS` (`no`:
- * without stateCommand), `CONSOLE` (`yes`: with consoleCommand).
+ * Variables: `ENGINE` (`name@version`), `NODES`, `FOLLOWERS`, `LABEL` (an argument of every server), `IMAGES` (of all
+ * slots), `IMAGE` (of the slot c), `ASKS` (`no`: without stateCommand), `CONSOLE` (`yes`: with consoleCommand).
  */
-const stack = (rig: Rig, entry: string) => (environment: string) =>
-  `
+const stack =
+  (rig: Rig, { kind, openStack }: Options, entry: string) =>
+  (environment: string) =>
+    `
 import { App, LocalBackend, TerraformStack } from 'cdktf';
 import { Custody, Engine, Entry, HaCluster, Platform } from '../src/constructs/index.js';
-import { rigAt } from '${fileURLToPath(new URL('../../stock/server.ts', import.meta.url))}';
+import { Provider, Resource } from '${here('../../../examples/machines/blocks.ts')}';
+import { rigAt } from '${here('../../stock/server.ts')}';
 
-const { ENGINE = 'openbao@2.6.2', LABEL = '', ASKS, CONSOLE, IMAGE } = process.env;
+const { ENGINE = 'openbao@2.6.2', NODES = '3', FOLLOWERS, LABEL = '', ASKS, CONSOLE, IMAGES, IMAGE = IMAGES } = process.env;
 const [engine, version] = ENGINE.split('@');
 const rig = rigAt('${rig.folder}');
 const app = new App();
 const stack = new TerraformStack(app, '${environment}');
 new LocalBackend(stack, { path: '../../../.quorate/${environment}/terraform.tfstate' });
+${openStack ? "new Provider(stack, 'terraform-provider-openstack/openstack', '~> 3.4');" : ''}
 new HaCluster(stack, 'vault', {
   engine: Engine[engine](version),
+  nodes: Number(NODES),
+  ...(FOLLOWERS && { followers: { zones: ['dc-2'], count: Number(FOLLOWERS) } }),
   custody: Custody.lab(),
   deletionProtection: false,
+  ${kind === 'qemu' ? 'performanceMultiplier: 10, // An emulated processor misses heartbeats.' : ''}
   platform: Platform.machines({
     zones: ['rack-1', 'rack-2', 'rack-3'],
-    machine: (scope, { slot, name, zone, userData }) =>
-      rig.server(scope, 'vm', { name, zone: zone + LABEL, userData, image: slot === 'c' ? IMAGE : undefined, inPlace: true }),
-    entry: Entry.virtualIp('${entry}'),
+    machine: (scope, { slot, name, zone, userData }) => ${openStack ? SERVER.openStack : SERVER.rig},
+    entry: Entry.${kind === 'qemu' ? 'at' : 'virtualIp'}('${entry}'),
     members: ['${rig.network}'],
     operators: ['${rig.operator}/32'],
     ...(ASKS !== 'no' && { stateCommand: rig.stateCommand + ' "$QUORATE_MACHINE_NAME" | sed s/off/stopped/' }),
@@ -46,26 +82,37 @@ app.synth();
 
 /** A project whose cluster runs on a rig of its own. */
 export class OwnMachines {
-  readonly access: LabAccess;
+  #access: LabAccess | undefined;
 
-  static async start(kind: 'nspawn' | 'qemu'): Promise<OwnMachines> {
-    const rig = await startRig({ kind });
-    const entry = rig.freeAddress();
+  static async start(options: Options): Promise<OwnMachines> {
+    const rig = await startRig(options);
+    const servers = async () => (await rig.list()).map(({ address }) => address);
+    const balancer = options.kind === 'qemu' ? await startTheirBalancer(servers) : undefined;
+    const entry = balancer?.address ?? rig.freeAddress();
     // Healing runs Terraform in a folder of its own, and no registry has the rig's provider.
     offerProvider(rig.folder, rig.folder);
     symlinkSync('terraform.d', join(rig.folder, 'terraform'));
+    if (options.openStack) await offerOpenStack(join(rig.folder, 'terraform.d/plugins'));
+    const cloud = options.openStack ? await startOpenStack(rig) : undefined;
     // A pipeline would need a store that outlasts it.
-    const variables = { CI: '', XDG_DATA_HOME: rig.folder };
-    return new OwnMachines(rig, Lab.create({ label: 'own', main: stack(rig, entry), variables }), entry);
+    const variables = { CI: '', XDG_DATA_HOME: rig.folder, ...cloud?.variables, ...options.variables };
+    const lab = Lab.create({ label: 'own', main: stack(rig, options, entry), variables });
+    return new OwnMachines(rig, lab, entry, cloud, balancer);
   }
 
   private constructor(
     readonly rig: Rig,
     readonly lab: Lab,
-    /** The virtual IP address. */
+    /** Where clients reach the cluster. */
     readonly entry: string,
-  ) {
-    this.access = new LabAccess(lab);
+    readonly cloud: Awaited<ReturnType<typeof startOpenStack>> | undefined,
+    private readonly balancer: { stop(): Promise<void> } | undefined,
+  ) {}
+
+  /** Opens the store at its first use: a test may name another one before. */
+  get access(): LabAccess {
+    this.#access ??= new LabAccess(this.lab);
+    return this.#access;
   }
 
   /** A command of Quorate for this environment. Expects this exit code, and returns what it printed. */
@@ -83,12 +130,20 @@ export class OwnMachines {
     return `${this.lab.environment}-${node}`;
   }
 
+  /** The next status that is healthy. An emulated engine does not always answer in time. */
+  healthy(): Promise<StatusReport> {
+    const look = async () => {
+      const status = await this.lab.status();
+      return status.healthy ? status : { not: status.problems };
+    };
+    return until('the cluster is healthy', look, 180_000);
+  }
+
   /** Expects three healthy voters, and no other server than theirs. Returns their ids by slot. */
   async whole(): Promise<string[]> {
-    await expect
-      .poll(() => this.lab.status(), { timeout: 120_000, interval: 1_000 })
-      .toMatchObject({ healthy: true, voters: 3 });
-    const ids = (await this.lab.status()).nodes.map(({ id }) => id).sort();
+    const { voters, nodes } = await this.healthy();
+    expect(voters).toBe(3);
+    const ids = nodes.map(({ id }) => id).sort();
     expect((await this.rig.list()).map(({ name }) => name).sort()).toEqual(ids.map((id) => this.nameOf(id)));
     return ids;
   }
@@ -107,6 +162,8 @@ export class OwnMachines {
       await this.lab.quorate(['destroy', this.lab.environment, '--auto-approve']);
       await this.lab.remove();
     } finally {
+      this.cloud?.stop();
+      await this.balancer?.stop();
       await this.rig.stop();
     }
   }
