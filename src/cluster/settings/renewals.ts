@@ -49,6 +49,12 @@ const mount: Setting = {
 };
 
 /**
+ * A change of issuers rewrites the chain and the revocation lists of each one. On slow storage that takes longer than
+ * other calls may, and an attempt that is given up leaves one more issuer for the next.
+ */
+const MANY_WRITES = { deadlineMs: 120_000 };
+
+/**
  * The issuer's key is in the engine's storage, so that anybody who had root on a node may have it. That is why the
  * issuer may sign only for the wanted nodes, lasts a year, and is replaced when the nodes change. Former issuers and
  * their keys are deleted, so that the next intruder does not find them.
@@ -75,16 +81,20 @@ function issuer({ name }: ClusterSpec, signer: Signer, authority: string, nodes:
         key_bits: 256,
       });
       const signed = await signer.signIssuer(String(made.data?.['csr']), nodes);
-      const set = await engine.write(`${RENEWAL_MOUNT}/intermediate/set-signed`, { certificate: signed.certificate });
+      const set = await engine.write(
+        `${RENEWAL_MOUNT}/intermediate/set-signed`,
+        { certificate: signed.certificate },
+        MANY_WRITES,
+      );
       const [id] = (set.data?.['imported_issuers'] ?? []) as readonly string[];
-      await engine.write(`${RENEWAL_MOUNT}/config/issuers`, { default: id });
+      await engine.write(`${RENEWAL_MOUNT}/config/issuers`, { default: id }, MANY_WRITES);
       // Certificates from former issuers stay valid, because nodes show the issuer's certificate with their own.
       for (const [kind, own] of [
         ['issuer', id],
         ['key', String(made.data?.['key_id'])],
       ] as const) {
         const former = (await engine.list(`${RENEWAL_MOUNT}/${kind}s`)).filter((each) => each !== own);
-        for (const each of former) await engine.remove(`${RENEWAL_MOUNT}/${kind}/${each}`);
+        for (const each of former) await engine.remove(`${RENEWAL_MOUNT}/${kind}/${each}`, MANY_WRITES);
       }
     },
   };
