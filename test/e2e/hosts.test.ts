@@ -10,6 +10,7 @@ import { ENGINE } from './support/engine.js';
 import { EVERYTHING } from './support/everything.js';
 import { Lab } from './support/lab.js';
 import { LabAccess } from './support/lab-access.js';
+import { patiently } from './support/patiently.js';
 import { startTheirBalancer } from './support/their-balancer.js';
 
 const STACK = (environment: string) => `import { readFileSync } from 'node:fs';
@@ -69,7 +70,7 @@ for (const { kind, possible, timeout, performanceMultiplier } of KINDS) {
     /** Deploys, and expects a healthy cluster with one voter of this version on each server, and no other machine. */
     async function deploy(servers: readonly Server[], version: string): Promise<string> {
       declare(servers, version);
-      const { exitCode, text } = await quorate('deploy', '--auto-approve');
+      const { exitCode, text } = await patiently(kind, () => quorate('deploy', '--auto-approve'));
       expect(exitCode, text).toBe(0);
       await whole(servers, version);
       for (const { name } of servers) expect(await rig.run(name, 'ls /var/lib/quorate-nodes | wc -l')).toBe('1');

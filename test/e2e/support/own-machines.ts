@@ -10,6 +10,7 @@ import { offerProvider } from '../../stock/server.js';
 import { CountingClient, whileCounting } from './counting-client.js';
 import { Lab } from './lab.js';
 import { LabAccess } from './lab-access.js';
+import { patiently } from './patiently.js';
 import { startTheirBalancer } from './their-balancer.js';
 
 interface Options {
@@ -97,10 +98,11 @@ export class OwnMachines {
     // A pipeline would need a store that outlasts it.
     const variables = { CI: '', XDG_DATA_HOME: rig.folder, ...cloud?.variables, ...options.variables };
     const lab = Lab.create({ label: 'own', main: stack(rig, options, entry), variables });
-    return new OwnMachines(rig, lab, entry, cloud, balancer);
+    return new OwnMachines(options.kind, rig, lab, entry, cloud, balancer);
   }
 
   private constructor(
+    private readonly kind: Options['kind'],
     readonly rig: Rig,
     readonly lab: Lab,
     /** Where clients reach the cluster. */
@@ -117,7 +119,8 @@ export class OwnMachines {
 
   /** A command of Quorate for this environment. Expects this exit code, and returns what it printed. */
   async quorate([command = '', ...rest]: readonly string[], variables = {}, exitCode = 0): Promise<string> {
-    const ended = await this.lab.quorate([command, this.lab.environment, ...rest], { variables });
+    const run = () => this.lab.quorate([command, this.lab.environment, ...rest], { variables });
+    const ended = await (command === 'deploy' ? patiently(this.kind, run) : run());
     expect(ended.exitCode, ended.text).toBe(exitCode);
     return ended.text;
   }
