@@ -151,7 +151,7 @@ export interface HaClusterProps {
   readonly allowUnknownVersionPair?: boolean;
   /**
    * Whether a deploy that changes members measures for how long writes are not acknowledged. The measurement logs in
-   * twenty times a second and uses none of your mounts.
+   * five times a second, twenty times while leadership moves, and uses none of your mounts.
    * @default true
    */
   readonly measure?: boolean;

@@ -10,13 +10,14 @@ import { ENGINE } from './support/engine.js';
 import { EVERYTHING } from './support/everything.js';
 import { Lab } from './support/lab.js';
 import { LabAccess } from './support/lab-access.js';
+import { PAUSE_MS } from './support/own-machines.js';
 import { patiently } from './support/patiently.js';
 import { startTheirBalancer } from './support/their-balancer.js';
 
 const STACK = (environment: string) => `import { readFileSync } from 'node:fs';
 import { App, LocalBackend, TerraformStack } from 'cdktf';
 import { Custody, Engine, Entry, HaCluster, Platform } from 'quorate';
-const { hosts, entry, networks, engine, performanceMultiplier } = JSON.parse(readFileSync('hosts.json', 'utf8'));
+const { hosts, entry, networks, engine, speed } = JSON.parse(readFileSync('hosts.json', 'utf8'));
 const app = new App();
 const stack = new TerraformStack(app, '${environment}');
 new LocalBackend(stack, { path: '../../../.quorate/${environment}/terraform.tfstate' });
@@ -24,19 +25,24 @@ new HaCluster(stack, 'vault', {
   engine: Engine.parse(engine),
   platform: Platform.hosts(hosts, { entry: Entry[entry.kind](entry.address), ...networks }),
   custody: Custody.lab(),
-  performanceMultiplier,
+  ...speed,
   deletionProtection: false,
 });
 app.synth();
 `;
 
 const KINDS = [
-  { kind: 'nspawn', possible: HAS_RIG, timeout: 1_200_000, performanceMultiplier: 5 },
-  // An emulated processor misses heartbeats.
-  { kind: 'qemu', possible: HAS_RIG && HAS_QEMU, timeout: 3_600_000, performanceMultiplier: 10 },
+  { kind: 'nspawn', possible: HAS_RIG, timeout: 1_200_000, speed: { performanceMultiplier: 5 } },
+  // An emulated processor misses heartbeats, and bears no five logins a second.
+  {
+    kind: 'qemu',
+    possible: HAS_RIG && HAS_QEMU,
+    timeout: 3_600_000,
+    speed: { performanceMultiplier: 10, measure: false },
+  },
 ] as const;
 
-for (const { kind, possible, timeout, performanceMultiplier } of KINDS) {
+for (const { kind, possible, timeout, speed } of KINDS) {
   describe.runIf(EVERYTHING && possible)(`a cluster on stock servers of the kind ${kind}`, { timeout }, () => {
     let rig: Rig;
     let lab: Lab;
@@ -62,7 +68,7 @@ for (const { kind, possible, timeout, performanceMultiplier } of KINDS) {
         entry: { kind: balancer ? 'at' : 'virtualIp', address: entry },
         networks,
         engine,
-        performanceMultiplier,
+        speed,
       };
       writeFileSync(join(lab.folder, 'hosts.json'), JSON.stringify(settings));
     }
@@ -85,7 +91,7 @@ for (const { kind, possible, timeout, performanceMultiplier } of KINDS) {
 
     async function counting<T>(work: () => Promise<T>): Promise<T> {
       await access.prepareMount(entry);
-      return await whileCounting(await CountingClient.start(access, entry, 200), work);
+      return await whileCounting(await CountingClient.start(access, entry, PAUSE_MS[kind]), work);
     }
 
     async function makeServer(...names: string[]): Promise<Server[]> {

@@ -13,7 +13,7 @@ const DEBIAN = ['http://deb.debian.org/debian'];
 const SYSTEMS = {
   'debian-12': ['bookworm', '-', ...DEBIAN],
   'debian-13': ['trixie', '-', ...DEBIAN],
-  'ubuntu-24.04': ['--include=apt', 'noble', '-', 'http://archive.ubuntu.com/ubuntu'],
+  'ubuntu-24.04': ['--include=apt,lsb-release', 'noble', '-', 'http://archive.ubuntu.com/ubuntu'],
 } as const;
 
 export type Image = keyof typeof SYSTEMS;

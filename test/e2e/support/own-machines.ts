@@ -21,6 +21,9 @@ interface Options {
   readonly variables?: Readonly<Record<string, string>>;
 }
 
+/** Of the client that counts. Each of its requests costs an emulated engine a good part of a second. */
+export const PAUSE_MS = { nspawn: 200, qemu: 5_000 };
+
 const here = (file: string) => fileURLToPath(new URL(file, import.meta.url));
 
 /** Both providers would change a server in place for another label. */
@@ -67,7 +70,7 @@ new HaCluster(stack, 'vault', {
   ...(FOLLOWERS && { followers: { zones: ['dc-2'], count: Number(FOLLOWERS) } }),
   custody: Custody.lab(),
   deletionProtection: false,
-  ${kind === 'qemu' ? 'performanceMultiplier: 10, // An emulated processor misses heartbeats.' : ''}
+  ${kind === 'qemu' ? 'performanceMultiplier: 10, measure: false, // An emulated processor misses heartbeats, and bears no five logins a second.' : ''}
   platform: Platform.machines({
     zones: ['rack-1', 'rack-2', 'rack-3'],
     machine: (scope, { slot, name, zone, userData }) => ${openStack ? SERVER.openStack : SERVER.rig},
@@ -155,7 +158,7 @@ export class OwnMachines {
   async whileCounting<T>(work: () => Promise<T>): Promise<T> {
     this.access.cluster.logins.forget();
     await this.access.prepareMount(this.entry);
-    return await whileCounting(await CountingClient.start(this.access, this.entry, 200), work);
+    return await whileCounting(await CountingClient.start(this.access, this.entry, PAUSE_MS[this.kind]), work);
   }
 
   async end(): Promise<void> {
