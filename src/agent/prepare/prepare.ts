@@ -73,25 +73,25 @@ function admit({ access }: IdentityDocument): void {
   if (!access) return;
   const { operators, members, balancers } = access;
   const elements = Object.entries({ operators, members, balancers }).filter(([, networks]) => networks.length > 0);
-  run(
-    'nft',
-    ['-f', '-'],
-    elements.map(([set, list]) => `add element inet quorate ${set} { ${list.join(', ')} }\n`).join(''),
-  );
+  filter(elements.map(([set, list]) => `add element inet quorate ${set} { ${list.join(', ')} }`));
 }
 
 function shareVirtualIp({ virtual_ip: virtualIp, address }: IdentityDocument): void {
   // For the machine's own address the rules would shut its operators out.
   if (!virtualIp || virtualIp.address === address) return;
-  run('nft', ['-f', '-'], `${virtualIpRules(virtualIp, address).join('\n')}\n`);
+  filter(virtualIpRules(virtualIp, address));
   // The service starts after this one, so waiting for it would never end.
   run('systemctl', ['start', '--no-block', 'quorate-entry.service']);
 }
 
-function run(program: string, args: readonly string[], input = ''): void {
+/** As an argument: the `nft` of Ubuntu 24.04 refuses a socket as its input, which the pipes of Node.js are. */
+function filter(commands: readonly string[]): void {
+  if (commands.length > 0) run('nft', [commands.join('\n')]);
+}
+
+function run(program: string, args: readonly string[]): void {
   execFileSync(program, args, {
-    input,
     env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' },
-    stdio: ['pipe', 'inherit', 'inherit'],
+    stdio: ['ignore', 'inherit', 'inherit'],
   });
 }

@@ -165,23 +165,22 @@ export async function plugIn(fabric: Fabric, zone: number, machine: string, want
 /** Drops all traffic between a zone and the other zones, and between a zone and the host. */
 export async function cutZone(fabric: Fabric, zone: number): Promise<void> {
   const drops = ['iifname', 'oifname'].map((side) => `add rule inet ${cutOf(zone)} forward ${side} zone${zone} drop`);
-  await command(
-    'ip',
-    ['netns', 'exec', namespaceOf(fabric), 'nft', '-f', '-'],
-    [
-      `add table inet ${cutOf(zone)}`,
-      `flush table inet ${cutOf(zone)}`,
-      `add chain inet ${cutOf(zone)} forward { type filter hook forward priority 0; }`,
-      ...drops,
-      '',
-    ].join('\n'),
-  );
+  await filter(fabric, [
+    `add table inet ${cutOf(zone)}`,
+    `flush table inet ${cutOf(zone)}`,
+    `add chain inet ${cutOf(zone)} forward { type filter hook forward priority 0; }`,
+    ...drops,
+  ]);
 }
 
 /** Connects the zone again. Nothing happens when it is connected. */
 export async function healZone(fabric: Fabric, zone: number): Promise<void> {
-  const lines = [`add table inet ${cutOf(zone)}`, `delete table inet ${cutOf(zone)}`, ''];
-  await command('ip', ['netns', 'exec', namespaceOf(fabric), 'nft', '-f', '-'], lines.join('\n'));
+  await filter(fabric, [`add table inet ${cutOf(zone)}`, `delete table inet ${cutOf(zone)}`]);
+}
+
+/** As an argument: newer versions of `nft` refuse a socket as their input, which the pipes of Node.js are. */
+async function filter(fabric: Fabric, commands: readonly string[]): Promise<void> {
+  await command('ip', ['netns', 'exec', namespaceOf(fabric), 'nft', commands.join('\n')]);
 }
 
 const cutOf = (zone: number) => `cut_zone${zone}`;
