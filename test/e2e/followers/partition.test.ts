@@ -113,7 +113,7 @@ describe.runIf(EVERYTHING)('a first place that is cut off and goes on running', 
 
   test('stays the place that votes when a snapshot of the other time is restored', async () => {
     const { lab } = places;
-    const restored = await lab.quorate(['restore', lab.environment, '--snapshot', snapshot, '--yes']);
+    const restored = await lab.quorate(['restore', lab.environment, '--snapshot', snapshot]);
     expect(restored.exitCode, restored.text).toBe(0);
     await places.expectLedBy('first');
   });
