@@ -11,7 +11,6 @@ import type { Node } from '../node.js';
 /** Milliseconds that a client waits here: longer than a planned move of leadership takes, shorter than clients wait. */
 const PATIENCE_MS = 10_000;
 const LOOK_MS = 50;
-const ANSWER_MS = 1_000;
 /** Health code of an engine that leads. */
 const LEADS = 200;
 /** A flood of connections must not use up the agent's files. */
@@ -55,32 +54,39 @@ function introduce({ remoteAddress, localAddress, remotePort, localPort }: Socke
   return `PROXY TCP4 ${remoteAddress} ${localAddress} ${remotePort} ${localPort}\r\n`;
 }
 
-/** The address whose engine takes writes: this node's, or that of a successor which leads; undefined for none in time. */
+/**
+ * The address whose engine takes writes: this node's, or that of a successor which leads; undefined for none in time.
+ * One answer may take all of the time: a busy cluster needs seconds for a write.
+ */
 async function untilWritable(node: Node, deadlineMs: number): Promise<string | undefined> {
-  const within = { deadlineMs: ANSWER_MS };
+  const ended = new AbortController();
+  const late = setTimeout(() => ended.abort(), deadlineMs);
+  const holding = setInterval(() => {
+    node.heldClientAt = performance.now();
+  }, LOOK_MS);
+  const within = { deadlineMs, signal: ended.signal };
   const ca = node.successors.length > 0 ? readFileSync(node.home.tls.serverCa, 'utf8') : '';
   const successors = node.successors.map((address) => ({
     address,
     engine: new EngineClient({ address: `https://${address}:${PORTS.api}`, tls: { ca } }),
   }));
-  const own = async (): Promise<string> => {
+  const own = async () => {
     const engine = node.engine.get();
     if (!(await engine.leader(within)).is_self) await engine.writeThrough(within);
     return node.identity.address;
   };
-  const leading = async ({ address, engine }: (typeof successors)[number]): Promise<string> => {
-    const { code } = await engine.health(within);
-    if (code === LEADS) return address;
-    throw new Error(`${address} answers ${code}`);
-  };
-  const takesWrites = () =>
-    Promise.any([own(), ...successors.map(leading)]).catch(() => {
-      node.heldClientAt = performance.now();
-      return undefined;
-    });
+  const leading = successors.map(({ address, engine }) => async () => {
+    return (await engine.health(within)).code === LEADS ? address : undefined;
+  });
+  const found = [own, ...leading].map((look) =>
+    waitUntil(() => look().catch(() => undefined), { ...within, intervalMs: LOOK_MS }),
+  );
   try {
-    return await waitUntil(takesWrites, { deadlineMs, intervalMs: LOOK_MS });
+    return await Promise.race(found).catch(() => undefined);
   } finally {
+    ended.abort();
+    clearTimeout(late);
+    clearInterval(holding);
     await Promise.all(successors.map(({ engine }) => engine.close()));
   }
 }

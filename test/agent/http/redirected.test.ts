@@ -4,6 +4,7 @@ import { createServer as createTls, request } from 'node:https';
 import { connect, createServer } from 'node:net';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { redirectedServer } from '../../../src/agent/http/redirected.js';
 import { PORTS } from '../../../src/schema/index.js';
@@ -48,6 +49,16 @@ test('a redirected client waits until the engine can forward writes, and is then
   expect(node.heldClientAt).toBeGreaterThan(0);
 });
 
+test('a redirected client gets through a cluster whose writes take longer than a second', async () => {
+  const writeThrough = async ({ deadlineMs = 0 } = {}) => {
+    await sleep(Math.min(deadlineMs, 1_500));
+    if (deadlineMs < 1_500) throw new Error(`no answer within ${deadlineMs} ms`);
+  };
+  const { answer, node } = await redirected({ leader: async () => ({ is_self: false }), writeThrough });
+  expect(await answer).toContain('hello');
+  expect(node.heldClientAt).toBeGreaterThan(0);
+});
+
 test('the node that leads takes redirected clients without a write of its own', async () => {
   const { answer, node } = await redirected({ leader: async () => ({ is_self: true }) });
   expect(await answer).toContain('hello');
@@ -68,7 +79,8 @@ test('a client goes on to the next leader, over a connection that it trusts, if 
   const successor = '127.64.205.10';
   const authority = await Authority.create('servers');
   const { node } = fakeNode(
-    { leader: () => Promise.reject(new Error('removed')) },
+    // Its own engine does not even answer.
+    { leader: () => new Promise<never>(() => undefined) },
     { identity: { ...IDENTITY, address: ADDRESS }, successors: ['127.64.205.11', successor] },
   );
   node.memory.update({ listener: 'public' });
