@@ -68,6 +68,14 @@ export function isEnrolled(node: Node): boolean {
 const ACTIVE = 200;
 
 /**
+ * How long the agent waits for an engine that it only looks at: a second times the cluster's performance multiplier,
+ * three at most, because the agent's own callers wait five. Each timeout costs a slow machine a new TLS handshake.
+ */
+export function briefly({ memory }: Pick<Node, 'memory'>): { readonly deadlineMs: number } {
+  return { deadlineMs: 1_000 * Math.min(memory.get().configuration?.performance_multiplier ?? 1, 3) };
+}
+
+/**
  * Whether the node may get traffic: it passed the trust gate, is no follower, its engine serves, and it gets what others write.
  *
  * @param code health code of its engine; null when it does not answer

@@ -2,10 +2,8 @@ import { readFileSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import { PORTS } from '../../schema/index.js';
-import { isEnrolled, isFitForTraffic, type Node } from '../node.js';
+import { briefly, isEnrolled, isFitForTraffic, type Node } from '../node.js';
 import { takeoversToTell } from '../watch/places.js';
-
-const HEALTH_DEADLINE_MS = 1_000;
 
 /**
  * Endpoints for load balancers and monitors, without a token: `/live`, `/ready`, `/metrics`. `/live` does not depend on
@@ -37,7 +35,7 @@ export async function isReady(node: Node): Promise<boolean> {
   if (!node.memory.get().admitted || node.supervisor.process !== 'running') return false;
   const health = await node.engine
     .get()
-    .health({ deadlineMs: HEALTH_DEADLINE_MS })
+    .health(briefly(node))
     .catch(() => undefined);
   return isFitForTraffic(node, health?.code ?? null);
 }

@@ -12,7 +12,7 @@ import {
   QuorateError,
   reasonOf,
 } from '../../schema/index.js';
-import { assertHasKeys, type Node } from '../node.js';
+import { assertHasKeys, briefly, type Node } from '../node.js';
 import { KEYS_VERB, peerTls } from './peer-server.js';
 
 /** The other node may ask its engine first, for up to three seconds. */
@@ -80,11 +80,11 @@ export async function assertMayRestart(node: Node): Promise<void> {
   );
 }
 
-async function isUnsealed({ engine, supervisor }: Node): Promise<boolean> {
-  if (supervisor.process !== 'running') return false;
-  const status = await engine
+async function isUnsealed(node: Node): Promise<boolean> {
+  if (node.supervisor.process !== 'running') return false;
+  const status = await node.engine
     .get()
-    .sealStatus({ deadlineMs: 1_000 })
+    .sealStatus(briefly(node))
     .catch(() => null);
   return status?.sealed === false;
 }

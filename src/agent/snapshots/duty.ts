@@ -1,6 +1,6 @@
 import type { RuntimeConfiguration, SnapshotSchedule, SnapshotState } from '../../schema/index.js';
 import type { SnapshotCopies } from '../../snapshots/index.js';
-import type { Node } from '../node.js';
+import { briefly, type Node } from '../node.js';
 import { copiesIn } from './copies.js';
 
 /** The snapshot schedule that the leader has to follow, and what it needs for that. */
@@ -42,7 +42,7 @@ async function leads(node: Node): Promise<boolean> {
   if (node.supervisor.process !== 'running') return false;
   const health = await node.engine
     .get()
-    .health({ deadlineMs: 1_000 })
+    .health(briefly(node))
     .catch(() => null);
   return health?.code === 200;
 }

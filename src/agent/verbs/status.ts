@@ -1,8 +1,15 @@
-import { type EngineClient, EngineUnreachable, engineState, type Leader, sealAhead } from '../../engine/index.js';
+import {
+  type CallOptions,
+  type EngineClient,
+  EngineUnreachable,
+  engineState,
+  type Leader,
+  sealAhead,
+} from '../../engine/index.js';
 import { isAlive } from '../../process/index.js';
 import { type AgentStatus, asPeerSeal } from '../../schema/index.js';
 import { holdsVirtualIp } from '../entry/holding.js';
-import type { Node } from '../node.js';
+import { briefly, type Node } from '../node.js';
 import { isWithPeerSeal } from '../state.js';
 import { filesOf } from './own-files.js';
 
@@ -24,9 +31,6 @@ type EngineAnswers = Pick<
   | 'active_since'
   | 'applied_index'
 >;
-
-/** An engine that hangs must not delay the agent's answer for longer. */
-const ENGINE_DEADLINE_MS = 1_000;
 
 const SILENT: EngineAnswers = {
   health_code: null,
@@ -55,7 +59,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
   const state = memory.get();
   const files = filesOf(node);
   const asked = engineToo && supervisor.process === 'running' && files.enrolled;
-  const answers = asked ? await answersOf(node.engine.get()) : SILENT;
+  const answers = asked ? await answersOf(node.engine.get(), briefly(node)) : SILENT;
   return {
     identity: node.identity,
     agent: {
@@ -96,15 +100,14 @@ function isPeerSealed({ peerKeys, faults, supervisor }: Node): boolean {
 }
 
 /** Asks a second time after an error, because a restart may have broken the connection, but not after a timeout. */
-async function answersOf(engine: EngineClient): Promise<EngineAnswers> {
-  return await ask(engine).catch((error: unknown) => {
+async function answersOf(engine: EngineClient, within: CallOptions): Promise<EngineAnswers> {
+  return await ask(engine, within).catch((error: unknown) => {
     const hangs = error instanceof EngineUnreachable && error.kind === 'timeout';
-    return hangs ? SILENT : ask(engine).catch(() => SILENT);
+    return hangs ? SILENT : ask(engine, within).catch(() => SILENT);
   });
 }
 
-async function ask(engine: EngineClient): Promise<EngineAnswers> {
-  const within = { deadlineMs: ENGINE_DEADLINE_MS };
+async function ask(engine: EngineClient, within: CallOptions): Promise<EngineAnswers> {
   const [health, seal, leader] = await Promise.all([
     engine.health(within),
     engine.sealStatus(within).catch((error: unknown) => sealAhead(error) ?? Promise.reject(error)),

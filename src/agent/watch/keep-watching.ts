@@ -1,7 +1,7 @@
 import type { Leader } from '../../engine/index.js';
 import { reasonOf } from '../../schema/index.js';
 import type { DiskWatch } from '../disk/disk-watch.js';
-import { isEnrolled, mayRun, type Node } from '../node.js';
+import { briefly, isEnrolled, mayRun, type Node } from '../node.js';
 import { DataWatch } from './data-watch.js';
 import { LogWatch } from './log-watch.js';
 import { OtherMembers } from './members.js';
@@ -9,7 +9,6 @@ import { PortWatch } from './port-watch.js';
 import { Succession } from './succession.js';
 
 const LOOK_MS = 2_000;
-const WITHIN = { deadlineMs: 1_000 };
 
 /** Looks every two seconds whether this node really takes part in its cluster, for as long as the agent runs. */
 export function keepWatching(node: Node, disk: LeaderGuard): void {
@@ -74,7 +73,7 @@ export class MemberWatch {
     // Only an unsealed engine answers this.
     return await engine
       .get()
-      .leader(WITHIN)
+      .leader(briefly(this.node))
       .catch(() => null);
   }
 }

@@ -1,7 +1,5 @@
 import type { EngineClient, Health, Leader } from '../../engine/index.js';
-import type { Node } from '../node.js';
-
-const WITHIN = { deadlineMs: 1_000 };
+import { briefly, type Node } from '../node.js';
 
 /** What another member says of itself to everybody. */
 export interface Heard {
@@ -38,7 +36,10 @@ export class OtherMembers {
     const client = this.#clients.get(address) ?? this.node.engine.at(address);
     this.#clients.set(address, client);
     try {
-      const [health, leader] = await Promise.all([client.health(WITHIN), client.leader(WITHIN)]);
+      const [health, leader] = await Promise.all([
+        client.health(briefly(this.node)),
+        client.leader(briefly(this.node)),
+      ]);
       return { address, health, leader };
     } catch {
       // The authorities may have changed: the next look makes a new client.

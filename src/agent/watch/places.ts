@@ -5,13 +5,12 @@ import * as z from 'zod';
 import { type Followed, followed, hasSecondPlace, PORTS, reasonOf } from '../../schema/index.js';
 import { DurableDocument } from '../durable-file.js';
 import { followAdmission } from '../entry/holding.js';
-import { isEnrolled, type Node } from '../node.js';
+import { briefly, isEnrolled, type Node } from '../node.js';
 import { OtherMembers } from './members.js';
 
 const LOOK_MS = 1_000;
 /** A node starts without the answer of a place that is silent for so long: no place may depend on the other. */
 const ANSWER_MS = 2_000;
-const WITHIN = { deadlineMs: 1_000 };
 
 const answer = z.object({ takeovers: z.number() });
 
@@ -40,10 +39,10 @@ export async function takeoversToTell(node: Node, above: number): Promise<z.infe
   return { takeovers: isLed ? takeovers : 0 };
 }
 
-async function leadsAt({ engine }: Node, url: string): Promise<boolean> {
+async function leadsAt(node: Node, url: string): Promise<boolean> {
   if (url === '') return false;
-  const client = engine.at(new URL(url).hostname);
-  const said = await client.leader(WITHIN).catch(() => null);
+  const client = node.engine.at(new URL(url).hostname);
+  const said = await client.leader(briefly(node)).catch(() => null);
   await client.close();
   return said?.is_self === true;
 }
@@ -86,11 +85,11 @@ function takeoversAt(host: string, ca: Buffer, above: number): Promise<number> {
   }).then((body) => answer.parse(JSON.parse(body)).takeovers);
 }
 
-async function ownLeader({ supervisor, engine }: Node) {
-  if (supervisor.process !== 'running') return null;
-  return await engine
+async function ownLeader(node: Node) {
+  if (node.supervisor.process !== 'running') return null;
+  return await node.engine
     .get()
-    .leader(WITHIN)
+    .leader(briefly(node))
     .catch(() => null);
 }
 

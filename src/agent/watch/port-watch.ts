@@ -1,13 +1,12 @@
 import type { Leader } from '../../engine/index.js';
 import { isBindable } from '../../process/index.js';
 import { PORTS } from '../../schema/index.js';
-import type { Node } from '../node.js';
+import { briefly, type Node } from '../node.js';
 import { restart } from '../verbs/lifecycle.js';
 import { noteFault } from './faults.js';
 import { isHeldByOther } from './port-holder.js';
 import type { Succession } from './succession.js';
 
-const WITHIN = { deadlineMs: 1_000 };
 /** An engine opens its cluster port when it is unsealed: only one that is missing at two looks is missing. */
 const CLOSED_LOOKS = 2;
 /** Two moves of leadership within ten seconds leave a cluster without a leader. */
@@ -72,7 +71,7 @@ export class PortWatch {
   /** An upgrade moves leadership by itself: meanwhile the others run another version. */
   async #mayHandOver({ active_time: since, raft_applied_index: index = 0 }: Leader, now: number): Promise<boolean> {
     if (since === undefined || now - Date.parse(since) < LED_MS) return false;
-    const { version } = await this.node.engine.get().sealStatus(WITHIN);
+    const { version } = await this.node.engine.get().sealStatus(briefly(this.node));
     return await this.succession.isReady(index, version);
   }
 }

@@ -21,7 +21,9 @@ import { runStep } from '../steps/run-step.js';
 import { HookRun } from './hook-run.js';
 import { PluginCheck } from './plugin-check.js';
 
+/** A wait pauses for as long as its last look took, within these bounds: looking all the time starves slow nodes. */
 const WAIT_MS = 50;
+const LONGEST_WAIT_MS = 3_000;
 /** A hook takes its time: looking often would only fill the audit log. */
 const HOOK_WAIT_MS = 500;
 
@@ -66,7 +68,9 @@ async function untilConverged(convergence: Running): Promise<Look> {
   let engine: string | undefined;
   for (;;) {
     signal.throwIfAborted();
+    const began = performance.now();
     const look = await lookAgain(convergence, facts);
+    const pauseMs = Math.min(Math.max(performance.now() - began, WAIT_MS), LONGEST_WAIT_MS);
     const leading = leaderOf(look)?.observed.report?.release?.name;
     // The cluster has moved to another engine, which has audit devices of its own.
     if (engine !== undefined && leading !== undefined && leading !== engine) convergence.settings.forget();
@@ -95,14 +99,14 @@ async function untilConverged(convergence: Running): Promise<Look> {
     await memory.write(facts);
     if (next.kind === 'nothing') return look;
     try {
-      facts = await runHead(convergence, head, facts, memory);
+      facts = await runHead({ ...convergence, pauseMs }, head, facts, memory);
       leaderlessSince = null;
     } catch (error) {
       if (!isLeaderless(error)) throw error;
       leaderlessSince ??= now;
       if (Date.now() - leaderlessSince > LEADERLESS_MS) throw error;
       facts = await memory.read();
-      await delay(WAIT_MS, undefined, { signal });
+      await delay(pauseMs, undefined, { signal });
     }
     await memory.write(facts);
   }
@@ -117,8 +121,11 @@ async function lookAgain({ access, spec, hook, plugins, settings }: Running, fac
   return { ...look, observed: { ...look.observed, missingPlugins, differences, facts: noted } };
 }
 
+/** With the milliseconds that a wait pauses. */
+type Paced = Running & { readonly pauseMs: number };
+
 async function runHead(
-  convergence: Running,
+  convergence: Paced,
   head: readonly PlannedStep[],
   before: OperationFacts,
   memory: FactsStore,
@@ -139,11 +146,12 @@ async function runHead(
 
 /** A finding about a node is for the planner to judge; any other failure ends the convergence. */
 async function runOne(
-  convergence: Running,
+  convergence: Paced,
   { step, reason, voters, quorum, tolerance }: PlannedStep,
 ): Promise<{ outcome: StepOutcome; error?: unknown }> {
   if (step.type === 'wait') {
-    await delay(step.until === 'hook' ? HOOK_WAIT_MS : WAIT_MS, undefined, { signal: convergence.signal });
+    const { pauseMs, signal } = convergence;
+    await delay(Math.max(pauseMs, step.until === 'hook' ? HOOK_WAIT_MS : 0), undefined, { signal });
     return { outcome: { ok: true } };
   }
   const entry = { step, reason, voters, quorum, tolerance };

@@ -62,7 +62,7 @@ export async function activeAddress(context: Pick<StepContext, 'access' | 'signa
   const found = await Promise.any(
     running.map(async ({ address }) => {
       const client = await logins.connect('operator', address);
-      const { code } = await client.health({ deadlineMs: 1_000, signal: context.signal });
+      const { code } = await client.health({ deadlineMs: 3_000, signal: context.signal });
       if (code === 200) return address;
       throw new Error(`${address} answers ${code}`);
     }),

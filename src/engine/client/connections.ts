@@ -2,7 +2,7 @@ import { Agent as PlainAgent, request as plainRequest } from 'node:http';
 import { Agent, type AgentOptions, request } from 'node:https';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { type ConnectionOptions, connect, type SecureContextOptions } from 'node:tls';
+import { type ConnectionOptions, connect, createSecureContext, type SecureContext } from 'node:tls';
 import type { EngineAnswer } from './answer.js';
 import type { Dial, EngineTls } from './options.js';
 
@@ -109,12 +109,14 @@ function failure(code: string, message: string): Error {
 
 /** Node's agent for these connections. They go directly to the address, or through `dial`. */
 export function agentOf(tls: EngineTls, dial: Dial | undefined, options: AgentOptions): Agent {
-  const agent = new Agent({ ...tlsOptions(tls), ...options });
-  if (dial === undefined) return agent;
-  agent.createConnection = (connection, tell) => {
+  const { servername } = tls;
+  const agent = new Agent({ ...(servername !== undefined && { servername }), ...options });
+  agent.createConnection = (given, tell) => {
+    const secured = () => ({ ...(given as ConnectionOptions), secureContext: contextOf(tls) });
+    if (dial === undefined) return connect(secured());
     // The code that waits for the connection also handles errors of its TLS handshake.
     dial().then(
-      (socket) => tell?.(null, connect({ ...(connection as ConnectionOptions), socket })),
+      (socket) => tell?.(null, connect({ ...secured(), socket })),
       (error: Error) => tell?.(error, undefined as never),
     );
     return undefined;
@@ -122,13 +124,22 @@ export function agentOf(tls: EngineTls, dial: Dial | undefined, options: AgentOp
   return agent;
 }
 
-/** TLS options for Node. Options that are not set have to be left out altogether. */
-function tlsOptions({ ca, cert, key, servername }: EngineTls): SecureContextOptions & { servername?: string } {
-  return {
-    // Trusts the given CA itself, even if it is not a root and the CA above it is not trusted here.
-    ...(ca === undefined ? {} : { ca: typeof ca === 'string' ? ca : [...ca], allowPartialTrustChain: true }),
-    ...(cert === undefined ? {} : { cert }),
-    ...(key === undefined ? {} : { key }),
-    ...(servername === undefined ? {} : { servername }),
-  };
+/** OpenSSL needs longer to read a key and certificates than for a handshake. A command has a few identities. */
+const KEPT_CONTEXTS = 8;
+const contexts = new Map<string, SecureContext>();
+
+function contextOf({ ca, cert, key }: EngineTls): SecureContext {
+  const name = JSON.stringify([ca, cert, key]);
+  const context =
+    contexts.get(name) ??
+    createSecureContext({
+      // Trusts the given CA itself, even if it is not a root and the CA above it is not trusted here.
+      ...(ca !== undefined && { ca: typeof ca === 'string' ? ca : [...ca], allowPartialTrustChain: true }),
+      ...(cert !== undefined && { cert }),
+      ...(key !== undefined && { key }),
+    });
+  contexts.delete(name);
+  contexts.set(name, context);
+  for (const old of [...contexts.keys()].slice(0, -KEPT_CONTEXTS)) contexts.delete(old);
+  return context;
 }

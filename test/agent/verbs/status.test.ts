@@ -5,6 +5,7 @@ import { status } from '../../../src/agent/verbs/status.js';
 import { EngineError } from '../../../src/engine/index.js';
 import { Authority } from '../../engine/support/authority.js';
 import { type FakeEngine, fakeNode } from '../support/fake-node.js';
+import { CONFIGURATION } from '../support/machine.js';
 
 const LEADER = { is_self: false, leader_address: 'https://a.test:8200', raft_applied_index: 118 };
 const AHEAD = new EngineError('GET', 'sys/seal-status', 500, [
@@ -12,8 +13,9 @@ const AHEAD = new EngineError('GET', 'sys/seal-status', 500, [
 ]);
 
 /** What the agent reports about an engine with these answers. */
-async function engineOf(answers: FakeEngine) {
+async function engineOf(answers: FakeEngine, performance_multiplier = 1) {
   const { node } = fakeNode(answers);
+  node.memory.update({ configuration: { ...CONFIGURATION, performance_multiplier } });
   await node.supervisor.start();
   const { pem } = await Authority.create('test authority');
   for (const file of [node.home.tls.certificate, node.home.tls.serverCa]) writeFileSync(file, pem);
@@ -51,4 +53,18 @@ it('believes the health and not the seal status of a follower whose storage was 
     leader: async () => LEADER,
   });
   expect(engine).toMatchObject({ sealed: false, seal_type: 'transit', shares: 0, cluster_id: 'the cluster' });
+});
+
+it.for([
+  [1, null],
+  [2, 200],
+  [10, 200],
+] as const)('with the performance multiplier %i an answer after 1.5 s counts as %s', async ([multiplier, code]) => {
+  const health = async ({ deadlineMs = 0 } = {}) => {
+    // The agent's callers give up after five seconds.
+    if (deadlineMs < 1_500 || deadlineMs > 4_000) throw new Error(`no answer within ${deadlineMs} ms`);
+    return { code: 200 };
+  };
+  const answers = { health, sealStatus: async () => ({ sealed: false }), leader: async () => LEADER };
+  expect((await engineOf(answers, multiplier)).health_code).toBe(code);
 });

@@ -91,7 +91,8 @@ function describe(nodes: readonly ObservedNode[]): string {
     if (report === null) return `${id} does not answer (machine ${machine})`;
     if (report.process !== 'running') return `${id} engine ${report.process}`;
     if (report.initialized === false) return `${id} empty`;
-    if (report.sealed !== false) return `${id} sealed${report.lastError === null ? '' : ` (${report.lastError})`}`;
+    const state = report.sealed === null ? 'engine does not answer' : 'sealed';
+    if (report.sealed !== false) return `${id} ${state}${report.lastError === null ? '' : ` (${report.lastError})`}`;
     return `${id} health ${report.healthCode ?? 'unknown'}`;
   });
   return states.join(', ');
