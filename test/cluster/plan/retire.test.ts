@@ -145,6 +145,26 @@ describe('the leader', () => {
     expect(decided(wanted, demoted)).toBe('demote a-1');
     expect(decided(wanted, withFacts(demoted, 'a-1', { demoteAskedAt: NOW - 100 }))).toBe('step-down a-1');
   });
+
+  test('of OpenBao stays for redirected clients while the other old nodes leave', () => {
+    const engine = { name: 'openbao', version: '2.5.5' } as const;
+    const wanted = desired(['a-1', 'b-1', 'c-1'], { engine });
+    const seen = withServers(withdrawn(['d-1', 'e-1'], running(FIVE, { release: engine, version: '2.5.5' })), (all) =>
+      all.map((each) => ({ ...each, voter: each.id < 'd-1' })),
+    );
+    const moved = (d: number, e: number) =>
+      withFacts(
+        withFacts({ ...seen, facts: { ...seen.facts, lastLeadershipMoveAt: NOW - 1_000 } }, 'd-1', {
+          demoteAskedAt: d,
+        }),
+        'e-1',
+        { demoteAskedAt: e },
+      );
+    expect(decided(wanted, moved(NOW - 1_100, NOW - 1_200))).toBe('remove e-1');
+    expect(decided(wanted, moved(NOW - 1_200, NOW - 1_100))).toBe('remove d-1');
+    // Demoted after the move: either may have led.
+    expect(decided(wanted, moved(NOW - 200, NOW - 100))).toBe('wait leadership-spacing d-1');
+  });
 });
 
 describe('a dead member', () => {

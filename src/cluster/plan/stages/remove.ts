@@ -26,6 +26,10 @@ export const remove: Stage = (situation) => {
     if (demoted !== null) return demoted;
     if (leader !== null && outgoing.includes(leader)) return null;
   }
+  // The others leave while the former leader has to stay.
+  const former = formerLeader(situation, voteless);
+  const other = former && voteless.find((id) => id !== former);
+  if (other) return takeOut(situation, other, `${other} is not wanted and has no vote`);
   const next = voteless[0] ?? followers[0];
   if (next === undefined) return null;
   return (
@@ -37,6 +41,13 @@ export const remove: Stage = (situation) => {
     )
   );
 };
+
+/** Which of these nodes led until we moved leadership: it was demoted last. Undefined after an election of its own. */
+function formerLeader(situation: Situation, nodes: readonly string[]): string | undefined {
+  const demoted = (id: string) => factsOf(situation, id).demoteAskedAt ?? Number.POSITIVE_INFINITY;
+  const last = nodes.toSorted((a, b) => demoted(a) - demoted(b)).at(-1);
+  return last !== undefined && demoted(last) <= (situation.facts.lastLeadershipMoveAt ?? 0) ? last : undefined;
+}
 
 /** Whether a node has the former engine while the new one leads: such a node applies no log entries (measured). */
 function cannotFollow(situation: Situation, id: string): boolean {
