@@ -45,6 +45,7 @@ export { quorumLost } from './status/cause.js';
 export { lostSlots } from './status/lost-slots.js';
 export type { SealServerView } from './status/problems.js';
 export { statusOf } from './status/report.js';
+export { virtualIpOf } from './status/virtual-ip.js';
 export { shareNamesCertificate } from './steps/configure.js';
 export { addressOf, type Convergence, type StepContext } from './steps/context.js';
 export { setUp } from './steps/secure.js';

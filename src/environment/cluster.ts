@@ -36,7 +36,7 @@ import {
 import { credentialsIdOf, hasPeerSeal } from '../schema/index.js';
 import { startAfterOutage } from './after-outage.js';
 import { clusterPlatform } from './cluster-platform.js';
-import { dialOf } from './entry.js';
+import { dialOf, untilVirtualIpIsHeld } from './entry.js';
 import type { Environment } from './environment.js';
 import { hookRunner } from './hook.js';
 import { measured } from './measurement/measured.js';
@@ -117,6 +117,7 @@ export async function convergeCluster(
         converge({ access, spec, lock, journal, signal: operation.signal, progress, follow, until }),
       );
       await shareNamesCertificate({ access, spec }, converged);
+      await untilVirtualIpIsHeld(access, spec, converged, { signal: operation.signal, progress });
       return converged;
     });
   });

@@ -2,9 +2,10 @@ import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { straightTo } from '../channel/index.js';
-import type { ClusterSpec } from '../cluster/index.js';
+import { type ClusterAccess, type ClusterSpec, type Look, virtualIpOf } from '../cluster/index.js';
 import { namesCertificate } from '../custody/index.js';
 import type { Dial } from '../engine/index.js';
+import { waitUntil } from '../process/index.js';
 import { PORTS, QuorateError, reasonOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
 
@@ -71,6 +72,27 @@ export async function namedEntryOf(environment: Reached, spec: EntrySpec): Promi
 async function addressesOf(name: string): Promise<readonly string[]> {
   const found = await lookup(name, { all: true }).catch(() => []);
   return found.map(({ address }) => address);
+}
+
+/** keepalived takes an address a few seconds after its node is ready. */
+const TAKEN_MS = 20_000;
+
+/** Waits until a node holds the cluster's virtual IP address, if it has one. If none does, `quorate status` says why. */
+export async function untilVirtualIpIsHeld(
+  { platform }: Pick<ClusterAccess, 'platform'>,
+  spec: ClusterSpec,
+  look: Look,
+  { signal, progress }: { readonly signal: AbortSignal; readonly progress: (line: string) => void },
+): Promise<void> {
+  const { virtual_ip: entry } = virtualIpOf(spec, look);
+  const ready = look.nodes.filter(({ status }) => status?.admitted);
+  if (entry === undefined || entry.holders.length > 0 || ready.length === 0) return;
+  progress(`wait until a node holds ${entry.address}`);
+  const holds = async ({ machine }: Look['nodes'][number]) =>
+    (await (await platform.agent(machine.id)).status({ engine: false, signal })).holds_virtual_ip;
+  const isHeld = async () =>
+    (await Promise.all(ready.map((node) => holds(node).catch(() => false)))).includes(true) || undefined;
+  await waitUntil(isHeld, { deadlineMs: TAKEN_MS, intervalMs: 250, signal });
 }
 
 /** How to connect to the engine on this address without a direct network route; undefined: only directly. */

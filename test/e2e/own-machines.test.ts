@@ -27,6 +27,7 @@ for (const { kind, server, runs, timeout } of KINDS) {
 
     test('is founded by cdktf deploy, and a second deploy has nothing to do', async () => {
       await own.lab.deploy();
+      if (kind === 'nspawn') expect((await own.lab.status()).virtual_ip?.holders).toHaveLength(1);
       nodes = await own.whole();
       const { stdout } = await own.lab.quorate(['deploy', own.lab.environment, '--auto-approve', '--json']);
       expect(JSON.parse(stdout).result).toBe('nothing');
