@@ -1,4 +1,4 @@
-import { type IdentitySeed, PORTS, serverName, virtualIp } from '../schema/index.js';
+import { type IdentitySeed, PORTS, serverName, VIRTUAL_IP_PACKAGE, virtualIp } from '../schema/index.js';
 import type { PlacementRequest } from './placement.js';
 
 /** Properties of a virtual IP address. */
@@ -56,7 +56,8 @@ export class Entry {
       );
     }
     const { routerId = Number(address.split('.')[3]) || 255 } = props;
-    if (virtualIp.shape.router_id.safeParse(routerId).success) return new Entry(address, ['keepalived'], routerId);
+    if (virtualIp.shape.router_id.safeParse(routerId).success)
+      return new Entry(address, [VIRTUAL_IP_PACKAGE], routerId);
     throw new Error(`A routerId is a whole number from 1 to 255, received ${routerId}`);
   }
 

@@ -96,3 +96,8 @@ export const RENEWAL_MOUNT = 'quorate-pki';
 export function machineIdOf(text: string): string | undefined {
   return machineId.safeParse(text).data;
 }
+
+/** Debian's package of systemd-nspawn. A host runs that of the image, so that nothing has to be installed on it. */
+export const NSPAWN_PACKAGE = 'systemd-container';
+/** Debian's package that holds a virtual IP address. */
+export const VIRTUAL_IP_PACKAGE = 'keepalived';

@@ -35,6 +35,12 @@ export interface ForMachines {
   readonly architecture?: Architecture;
 }
 
+interface ExportOptions extends ForMachines {
+  readonly out: string;
+  readonly machines: boolean;
+  readonly hosts?: boolean;
+}
+
 /** `quorate engine export`: one file with all that a computer without a network needs to make images. */
 export function exportCommand({
   print = processShell.print,
@@ -48,27 +54,28 @@ export function exportCommand({
     .argument('[releases...]', 'for example openbao@2.7.2; all that are in the cache when none is named')
     .requiredOption('--out <file>', 'file to write')
     .option('--no-machines', 'leave out what only machine images need: Debian base, Node runtime and packages')
+    .addOption(new Option('--hosts', 'also write the Debian bases of Platform.hosts').conflicts('machines'))
     .addOption(architectureOption())
-    .action(
-      (texts: readonly string[], { out, machines, architecture }: ForMachines & { out: string; machines: boolean }) =>
-        ending({ note }, EXIT.failed, async () => {
-          const releases =
-            texts.length > 0 ? texts.map(parseRelease) : await cachedHere(places, platformFor(architecture));
-          const onProgress = (event: AcquireEvent) => note(describeProgress(event));
-          const { names, sha256 } = await interruptible((signal) =>
-            exportCaches(resolve(out), releases, {
-              ...places,
-              cache: bakeCache(places.env),
-              machines,
-              architecture,
-              signal,
-              onProgress,
-            }),
-          );
-          for (const name of names) note(`exported ${name}`);
-          print(`quorate engine import ${out} --checksum ${sha256}`);
-          return EXIT.done;
-        }),
+    .action((texts: readonly string[], { out, machines, hosts = false, architecture }: ExportOptions) =>
+      ending({ note }, EXIT.failed, async () => {
+        const releases =
+          texts.length > 0 ? texts.map(parseRelease) : await cachedHere(places, platformFor(architecture));
+        const onProgress = (event: AcquireEvent) => note(describeProgress(event));
+        const { names, sha256 } = await interruptible((signal) =>
+          exportCaches(resolve(out), releases, {
+            ...places,
+            cache: bakeCache(places.env),
+            machines,
+            hosts,
+            architecture,
+            signal,
+            onProgress,
+          }),
+        );
+        for (const name of names) note(`exported ${name}`);
+        print(`quorate engine import ${out} --checksum ${sha256}`);
+        return EXIT.done;
+      }),
     );
   return withExitCodes(command, {
     0: 'written; the command that imports it is printed',

@@ -1,6 +1,6 @@
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
-import { hasSecondPlace, isInSecondPlace, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { hasSecondPlace, isInSecondPlace, NSPAWN_PACKAGE, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
 import type { Custody } from '../custody.js';
 import { Entry } from '../entry.js';
@@ -11,9 +11,6 @@ import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
 import { assertAdmitted, type CheckedHost, checkedHosts } from './checks.js';
 import type { HostProps, HostsPlatformProps } from './props.js';
-
-/** Debian's package of systemd-nspawn. A host runs that of the image, so that nothing has to be installed on it. */
-const NSPAWN = 'systemd-container';
 
 /** A cluster on servers that exist already. Each has one node, as a systemd-nspawn machine with an address of its own. */
 export class HostsPlatform implements Platform {
@@ -40,7 +37,7 @@ export class HostsPlatform implements Platform {
     this.#hosts = checkedHosts(hosts, props.entry);
     this.zones = this.#hosts.map(({ zone }) => zone);
     this.architecture = architectureNamed(props.architecture ?? USUAL_ARCHITECTURE);
-    this.imagePackages = [NSPAWN, ...props.entry.packages];
+    this.imagePackages = [NSPAWN_PACKAGE, ...props.entry.packages];
     this.#access = accessOf(props);
     assertAdmitted(this.#hosts, this.#access.members);
   }

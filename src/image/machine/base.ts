@@ -86,28 +86,26 @@ export async function unpackedBase(cache: string, { file, sha256 }: OwnBase, sig
   });
 }
 
+/** Which Debian base is meant. */
+export interface BaseKind {
+  readonly architecture: Architecture;
+  /** Packages beside {@link BASE_PACKAGES}. */
+  readonly more: readonly string[];
+}
+
 /** Name of the packed Debian base. Each way of making a base has its own. */
-export const packedBase = (architecture: Architecture): string => `${nameOf(architecture).slice(0, 16)}.tar`;
+export const packedBase = ({ architecture, more }: BaseKind): string =>
+  `${nameOf(architecture, more).slice(0, 16)}.tar`;
 
 /** Packs the Debian base of this cache folder for another one. */
-export async function packBase(
-  cache: string,
-  archive: string,
-  architecture: Architecture,
-  signal: AbortSignal,
-): Promise<void> {
-  const { root } = await debianBase(cache, signal, architecture);
+export async function packBase(cache: string, archive: string, kind: BaseKind, signal: AbortSignal): Promise<void> {
+  const { root } = await debianBase(cache, signal, kind.architecture, kind.more);
   await program('tar', ['-cpf', archive, '-C', dirname(root), '--numeric-owner', 'base.json', 'root'], { signal });
 }
 
 /** Unpacks what {@link packBase} made into this cache folder, unless it has the base already. */
-export async function takeInBase(
-  cache: string,
-  archive: string,
-  architecture: Architecture,
-  signal: AbortSignal,
-): Promise<void> {
-  await kept(cache, nameOf(architecture), async (draft) => {
+export async function takeInBase(cache: string, archive: string, kind: BaseKind, signal: AbortSignal): Promise<void> {
+  await kept(cache, nameOf(kind.architecture, kind.more), async (draft) => {
     await program('tar', ['-xpf', archive, '-C', draft, '--numeric-owner'], { signal });
   });
 }

@@ -12,7 +12,7 @@ export type Runner = Pick<SshSession, 'run'>;
 export async function runOn(session: Runner, what: string, script: string, signal?: AbortSignal): Promise<string> {
   const { code, stdout, stderr } = await session.run('sh -eu', Buffer.from(script), signal);
   if (code === 0) return stdout;
-  throw new Error(`the builder could not ${what} (exit ${code}): ${endOfOutput(stderr) || endOfOutput(stdout)}`);
+  throw new Error(`the machine could not ${what} (exit ${code}): ${endOfOutput(stderr) || endOfOutput(stdout)}`);
 }
 
 interface Arriving {
@@ -66,7 +66,7 @@ async function arrive(
     `echo '${sha256}  '${quotedWord(path)} | sha256sum --check --status`,
   ].join(' && ');
   const { code, stderr } = await session.run(command, input, signal);
-  if (code !== 0) throw new Error(`${path} did not arrive on the builder as it was sent: ${endOfOutput(stderr, 3)}`);
+  if (code !== 0) throw new Error(`${path} did not arrive on the machine as it was sent: ${endOfOutput(stderr, 3)}`);
 }
 
 const BOOT_DEADLINE_MS = 60_000;

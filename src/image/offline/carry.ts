@@ -24,7 +24,7 @@ export interface Caches extends Omit<AcquireOptions, 'policy' | 'signal'> {
 export async function exportCaches(
   target: string,
   releases: readonly EngineRelease[],
-  { machines, cache, ...options }: Caches & { readonly machines: boolean },
+  { machines, hosts = false, cache, ...options }: Caches & { readonly machines: boolean; readonly hosts?: boolean },
 ): Promise<{ readonly sha256: string; readonly names: readonly string[] }> {
   return await withScratch(cache, async (scratch) => {
     const engines: CarriedFile[] = [];
@@ -33,7 +33,8 @@ export async function exportCaches(
       engines.push({ name: `${ENGINES}${carriedName(engine)}`, path: engine.path });
     }
     const architecture = options.architecture ?? ownArchitecture() ?? USUAL_ARCHITECTURE;
-    const files = [...engines, ...(machines ? await machineFiles(cache, scratch, architecture, options.signal) : [])];
+    const others = machines ? await machineFiles(cache, scratch, { architecture, hosts }, options.signal) : [];
+    const files = [...engines, ...others];
     const sha256 = await writeArchive(target, files, options.signal);
     return { sha256, names: files.map(({ name }) => name) };
   });

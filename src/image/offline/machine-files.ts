@@ -1,30 +1,44 @@
 import { chmod, mkdir, rename } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { type Architecture, architecture as architectures, QuorateError } from '../../schema/index.js';
+import {
+  type Architecture,
+  architecture as architectures,
+  NSPAWN_PACKAGE,
+  QuorateError,
+  VIRTUAL_IP_PACKAGE,
+} from '../../schema/index.js';
 import { packBase, packedBase, takeInBase } from '../machine/base.js';
 import { NODE_RUNTIME, nodeFile, nodeProgram } from '../machine/node-runtime.js';
 import { CARRIED, carriedPackages } from '../machine/stock-packages.js';
 import { sha256Of } from '../sha256.js';
 import type { CarriedFile } from './archive.js';
 
+/** Further packages in the bases of `Platform.hosts`, without and with a virtual IP address. */
+const FOR_HOSTS = [[NSPAWN_PACKAGE], [NSPAWN_PACKAGE, VIRTUAL_IP_PACKAGE]];
+
 /**
  * All that machine images are baked from beside the engine: the Debian base, the Node runtime, and the packages that
  * images on EC2 need. What is missing in the cache is fetched.
  *
- * @param scratch folder for the packed base
+ * @param scratch folder for the packed bases
+ * @param hosts whether the bases of `Platform.hosts` are among them
  */
 export async function machineFiles(
   cache: string,
   scratch: string,
-  architecture: Architecture,
+  { architecture, hosts }: { readonly architecture: Architecture; readonly hosts: boolean },
   signal: AbortSignal,
 ): Promise<CarriedFile[]> {
-  const base = join(scratch, packedBase(architecture));
-  await packBase(join(cache, 'bases'), base, architecture, signal);
+  const bases: CarriedFile[] = [];
+  for (const more of [[], ...(hosts ? FOR_HOSTS : [])]) {
+    const name = packedBase({ architecture, more });
+    await packBase(join(cache, 'bases'), join(scratch, name), { architecture, more }, signal);
+    bases.push({ name: `bases/${name}`, path: join(scratch, name) });
+  }
   const node = await nodeProgram(join(cache, 'node'), signal, architecture);
   const packages = await carriedPackages(join(cache, 'packages'), signal, architecture);
   return [
-    { name: `bases/${basename(base)}`, path: base },
+    ...bases,
     { name: `node/${basename(node.path)}`, path: node.path },
     ...packages.map(({ from }) => ({ name: `packages/${basename(from)}`, path: from })),
   ];
@@ -46,7 +60,9 @@ export function isPinned(name: string): boolean {
 /** Moves such a file into this cache. @throws QuorateError `QRT-ARCHIVE` when this version of Quorate uses another */
 export async function takeInMachineFile(cache: string, file: CarriedFile, signal: AbortSignal): Promise<void> {
   const { name, path } = file;
-  const based = architectures.options.find((architecture) => name === `bases/${packedBase(architecture)}`);
+  const based = architectures.options
+    .flatMap((architecture) => [[], ...FOR_HOSTS].map((more) => ({ architecture, more })))
+    .find((kind) => name === `bases/${packedBase(kind)}`);
   if (based !== undefined) return await takeInBase(join(cache, 'bases'), path, based, signal);
   if (!isPinned(name) || (await sha256Of(path)) !== PINNED[name]) {
     throw new QuorateError(

@@ -1,6 +1,7 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { Entry, Platform } from '../../../src/constructs/index.js';
 import { acquireEngine } from '../../../src/engine/index.js';
 import { bakeProcessImage, readImageInputs } from '../../../src/image/index.js';
 import { debianBase, packBase, packedBase } from '../../../src/image/machine/base.js';
@@ -82,20 +83,28 @@ test('what nobody there knows the checksum of is taken in only with that of the 
   expect((await acquireEngine(RELEASE, there())).source).toBe('vendor');
 });
 
-test('a packed base is the base of another cache, and one that was made in another way is refused', async () => {
-  const id = packedBase('amd64').replace('.tar', '');
+const hostPackages = (entry: Entry) =>
+  Platform.hosts([{ address: '10.0.0.11', nodeAddresses: ['10.0.0.21'] }], { entry }).imagePackages;
+
+test.for([
+  { of: 'machines', more: [] },
+  { of: 'hosts', more: hostPackages(Entry.at('vault.example.com')) },
+  { of: 'hosts with a virtual IP address', more: hostPackages(Entry.virtualIp('10.0.0.10')) },
+])('a packed base of $of is that of another cache, and one made in another way is refused', async ({ more }) => {
+  const kind = { architecture: 'amd64', more } as const;
+  const id = packedBase(kind).replace('.tar', '');
   const made = join(workspace.root, 'bases', id);
   await mkdir(join(made, 'root', 'etc'), { recursive: true });
   await writeFile(join(made, 'root', 'etc', 'debian_version'), '12.12\n');
   const record = { sha256: 'f'.repeat(64), packages: { systemd: '252' } };
   await writeFile(join(made, 'base.json'), JSON.stringify(record));
-  await packBase(join(workspace.root, 'bases'), archive, 'amd64', signal);
+  await packBase(join(workspace.root, 'bases'), archive, kind, signal);
   const other = join(workspace.root, 'there');
   await expect(takeInMachineFile(other, { name: 'bases/0000.tar', path: archive }, signal)).rejects.toMatchObject({
     code: 'QRT-ARCHIVE',
   });
   await takeInMachineFile(other, { name: `bases/${id}.tar`, path: archive }, signal);
-  const base = await debianBase(join(other, 'bases'), signal);
+  const base = await debianBase(join(other, 'bases'), signal, 'amd64', more);
   expect(base).toEqual({ root: join(other, 'bases', id, 'root'), ...record });
   expect(await readFile(join(base.root, 'etc', 'debian_version'), 'utf8')).toBe('12.12\n');
 });
