@@ -52,6 +52,8 @@ const KERNEL_OPTIONS = [
   'no_timer_check tsc=reliable systemd.default_timeout_start_sec=900',
   // QEMU would translate every program anew at each random address, and empty its caches at each system call.
   'norandmaps mitigations=off',
+  // A quarter of each boot, for no program of a node.
+  'systemd.mask=apparmor.service systemd.mask=e2scrub_reap.service',
 ];
 
 /** A machine in QEMU with one processor. It is emulated in software, because guests hang on some nested KVMs. */

@@ -17,7 +17,10 @@ export async function makeServers(rig: Rig, names: readonly string[]): Promise<S
   await writeFile(identityFile, privateKey, { mode: 0o600 });
   const users = [{ name: 'admin', sudo: 'ALL=(ALL) NOPASSWD:ALL', ssh_authorized_keys: [publicKey] }];
   const make = async (name: string): Promise<Server> => {
-    const { address } = await rig.create({ name, userData: `#cloud-config\n${JSON.stringify({ users })}` });
+    const { address } = await rig.create({
+      name,
+      userData: `#cloud-config\n${JSON.stringify({ users, ssh_genkeytypes: ['ed25519'] })}`,
+    });
     await rig.booted(name);
     const hostKey = await rig.run(name, 'cat /etc/ssh/ssh_host_ed25519_key.pub');
     const nodeAddresses = [rig.freeAddress(), rig.freeAddress()];
