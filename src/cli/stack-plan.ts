@@ -2,11 +2,20 @@ import { chmodSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StoredObject } from '../platforms/index.js';
 import { parseJson, planMaskOf } from '../review/index.js';
-import { QuorateError } from '../schema/index.js';
+import { environmentName, QuorateError } from '../schema/index.js';
 import { halfMadeIn, keepWhole, wayOut } from './half-made.js';
+import { PlanningProvider, wasInitialized } from './planning-provider.js';
 import { privateFolder } from './private-folder.js';
-import { type SynthesisedStack, synthesise } from './synthesis.js';
-import { assertTerraform, planningFailed, runTerraform, showPlan, terraformVersion } from './terraform.js';
+import { projectFolder } from './project.js';
+import { type SynthesisedStack, stackFolder, synthesise } from './synthesis.js';
+import {
+  assertTerraform,
+  planningFailed,
+  runTerraform,
+  showPlan,
+  terraformBinary,
+  terraformVersion,
+} from './terraform.js';
 
 /** A plan that was just made from the project's stack. */
 export interface StackPlan {
@@ -50,7 +59,41 @@ export interface PlanOptions {
  *
  * @throws QuorateError `QRT-REVIEW-PLAN` when there is no plan afterwards; also throws the errors of synthesis
  */
-export async function planStack(name: string, options: PlanOptions): Promise<StackPlan> {
+export function planStack(name: string, options: PlanOptions): Promise<StackPlan> {
+  return withProvider((provider) => {
+    startEarly(provider, options.cwd, name);
+    return planProject(name, options, provider);
+  });
+}
+
+/**
+ * Plans the configuration in a folder: initialization, refresh, plan.
+ *
+ * @throws QuorateError `QRT-REVIEW-PLAN` when there is no plan afterwards
+ */
+export function planIn(stack: SynthesisedStack, options: Partial<PlanOptions> = {}): Promise<StackPlan> {
+  return withProvider((provider) => planFolder(stack, options, provider));
+}
+
+async function withProvider(plan: (provider: PlanningProvider) => Promise<StackPlan>): Promise<StackPlan> {
+  const provider = new PlanningProvider();
+  try {
+    return await plan(provider);
+  } finally {
+    await provider.end();
+  }
+}
+
+/** The provider of the last synthesis is nearly always that of the next one. */
+function startEarly(provider: PlanningProvider, cwd: string, name: string): void {
+  try {
+    provider.start(stackFolder(projectFolder(cwd), environmentName.parse(name)));
+  } catch {
+    // Synthesis says what is wrong with the name or the project.
+  }
+}
+
+async function planProject(name: string, options: PlanOptions, provider: PlanningProvider): Promise<StackPlan> {
   const asked = terraformVersion();
   const stack = await synthesise(options.cwd, name, options).catch(async (error: unknown) => {
     // Constructs need Terraform's version, too: if Terraform is missing, say that instead of showing their error.
@@ -59,47 +102,51 @@ export async function planStack(name: string, options: PlanOptions): Promise<Sta
   });
   const version = await asked;
   assertTerraform(version, readFileSync(stack.configurationFile, 'utf8'));
-  const plan = await planIn(stack, options);
+  const plan = await planFolder(stack, options, provider);
   const isOutdated = await options.learn?.(plan.json).catch((error: unknown) => {
     plan.dispose();
     throw error;
   });
   if (!isOutdated) return plan;
   plan.dispose();
-  return await planIn(stack, options);
+  return await planFolder(stack, options, provider);
 }
 
-/**
- * Plans the configuration in a folder: initialization, refresh, plan.
- *
- * @throws QuorateError `QRT-REVIEW-PLAN` when there is no plan afterwards
- */
-export async function planIn(
+async function planFolder(
   stack: SynthesisedStack,
-  { destroy = false, replace = [], isWhole, note }: Partial<PlanOptions> = {},
+  { destroy = false, replace = [], isWhole, note }: Partial<PlanOptions>,
+  provider: PlanningProvider,
 ): Promise<StackPlan> {
-  await initialize(stack);
+  const { folder, configurationFile } = stack;
+  provider.start(folder);
+  const skipsInit = wasInitialized(folder) && !hasInitArguments(process.env);
+  if (!skipsInit) await initialize(stack);
+  const env = await provider.variables(folder);
   const { path: own, remove: dispose } = privateFolder('plan');
   try {
-    const { folder, configurationFile } = stack;
     closePlan(join(folder, 'plan'));
     const file = join(own, 'plan');
     const chosen = [...(destroy ? ['-destroy'] : []), ...replace.map((address) => `-replace=${address}`)];
     const args = ['plan', '-input=false', '-no-color', `-out=${file}`, ...chosen];
-    let planned = await runTerraform(args, { folder });
+    let planned = await runTerraform(args, { folder, env });
+    // Terraform itself notices that providers, modules or the backend have changed.
+    if (skipsInit && !planned.succeeded && !planned.interrupted && ASKS_FOR_INIT.test(planned.output)) {
+      await initialize(stack);
+      planned = await runTerraform(args, { folder, env });
+    }
     const halfMade = planned.succeeded || destroy ? [] : await halfMadeIn(stack, planned.output);
     if (isWhole && (await keepWhole(stack, halfMade, isWhole))) {
       note?.(
         `kept, because they are whole although their creation failed: ${halfMade.map(({ address }) => address).join(', ')}`,
       );
-      planned = await runTerraform(args, { folder });
+      planned = await runTerraform(args, { folder, env });
     }
     const said = halfMade.length === 0 ? planned.output : `${planned.output}\n${wayOut(halfMade)}`;
     const failure = planned.succeeded ? null : planningFailed(`planning ${stack.name} failed`, said);
     // A plan that failed but left a file is shown, together with its errors.
     if (failure && (planned.interrupted || !existsSync(file))) throw failure;
     closePlan(file);
-    const json = parseJson(await showPlan(file, folder));
+    const json = parseJson(await showPlan(file, folder, terraformBinary(), env));
     if (planned.succeeded && !destroy)
       for (const text of ownWarnings(planned.output)) note?.(planMaskOf(json).message(text));
     return {
@@ -128,6 +175,13 @@ export function ownWarnings(output: string): readonly string[] {
 /** Closes a plan to other users: `cdktf diff` leaves one in the stack's folder, and earlier versions of Quorate did. */
 function closePlan(file: string): void {
   if (existsSync(file)) chmodSync(file, 0o600);
+}
+
+const ASKS_FOR_INIT = /\b(?:terraform|tofu)\s+init\b/;
+
+/** They may name another backend, which a plan would not notice. */
+function hasInitArguments(env: NodeJS.ProcessEnv): boolean {
+  return Boolean(env['TF_CLI_ARGS'] || env['TF_CLI_ARGS_init']);
 }
 
 /** Initializes the stack; upgrades providers whose constraint excludes the locked version, like `cdktf deploy`. */

@@ -89,9 +89,15 @@ function cannotStart(program: string, error: Error): QuorateError {
  * @param folder - initialised folder of the stack, where the providers are
  * @throws QuorateError `QRT-REVIEW-PLAN` when Terraform cannot show it, `QRT-TERRAFORM` when it cannot be started
  */
-export async function showPlan(path: string, folder: string, program = terraformBinary()): Promise<string> {
+export async function showPlan(
+  path: string,
+  folder: string,
+  program = terraformBinary(),
+  env: TerraformOptions['env'] = {},
+): Promise<string> {
   const shown = await execa(program, ['show', '-json', '-no-color', path], {
     cwd: folder,
+    env,
     reject: false,
     stdin: 'ignore',
     maxBuffer: 520 * 1024 * 1024,

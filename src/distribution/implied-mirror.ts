@@ -20,6 +20,7 @@ import { type ProviderPackage, providerPackage } from './provider-package.js';
 const KEPT_PACKAGES = 3;
 
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386' };
+const OWN_PLATFORM = `${process.platform}_${ARCHITECTURES[process.arch] ?? process.arch}`;
 
 /** Terraform's names of platforms. A stack that was synthesised on one may be planned or applied on another. */
 const PLATFORMS = ['darwin_amd64', 'darwin_arm64', 'linux_amd64', 'linux_arm64'];
@@ -32,17 +33,23 @@ const PLATFORMS = ['darwin_amd64', 'darwin_arm64', 'linux_amd64', 'linux_arm64']
  * @param folder the stack's folder
  */
 export function writeImpliedMirror(folder: string, provider: ProviderPackage): void {
-  const versions = path.join(folder, 'terraform.d', 'plugins', PROVIDER.source);
+  const versions = versionsIn(folder);
   writeVersion(versions, provider);
   prune(versions, provider.version);
 }
 
+/** The script that Node.js runs as this version of the provider, in the mirror of a stack's folder. */
+export function mirroredScript(folder: string, version: string): string {
+  return path.join(versionsIn(folder), version, OWN_PLATFORM, 'provider.mjs');
+}
+
+const versionsIn = (folder: string): string => path.join(folder, 'terraform.d', 'plugins', PROVIDER.source);
+
 /** Puts a package into the folder of its provider in a mirror, beside other versions. */
 function writeVersion(versions: string, provider: ProviderPackage): void {
-  const platform = `${process.platform}_${ARCHITECTURES[process.arch] ?? process.arch}`;
-  const target = path.join(versions, provider.version, platform);
+  const target = path.join(versions, provider.version, OWN_PLATFORM);
   if (!isComplete(target, provider)) install(target, provider);
-  for (const other of PLATFORMS) if (other !== platform) offer(path.join(versions, provider.version, other), platform);
+  for (const other of PLATFORMS) if (other !== OWN_PLATFORM) offer(path.join(versions, provider.version, other));
 }
 
 function isComplete(target: string, { files }: ProviderPackage): boolean {
@@ -65,10 +72,10 @@ function install(target: string, { files, launcher }: ProviderPackage): void {
 }
 
 /** The package is a script that runs on every platform: folders of other platforms are links to this one's. */
-function offer(link: string, platform: string): void {
+function offer(link: string): void {
   if (existsSync(link)) return;
   const draft = `${link}.${process.pid}.draft`;
-  symlinkSync(platform, draft);
+  symlinkSync(OWN_PLATFORM, draft);
   renameSync(draft, link);
 }
 

@@ -30,5 +30,8 @@ function commandOf(command: string, environment: string): string {
  */
 export const PROGRESS_FILE = 'QUORATE_PROGRESS_FILE';
 
+/** Variable with the id of the process that has started the provider for several runs of Terraform. */
+export const SERVES_PROCESS = 'QUORATE_PROVIDER_SERVES';
+
 /** Variable in which whoever starts an operation says who approved it. It is kept in the journal. */
 export const APPROVED_BY = 'QUORATE_APPROVED_BY';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
-import { PROGRESS_FILE, reasonOf } from '../../schema/index.js';
+import { PROGRESS_FILE, reasonOf, SERVES_PROCESS } from '../../schema/index.js';
 import { createServerIdentity } from './certificate.js';
 import { serviceDefinition } from './descriptor.js';
 import { InFlight } from './interruption.js';
@@ -22,19 +22,36 @@ const SHUTDOWN_MS = 1_000;
 const REFUSAL_MS = 1_000;
 
 /**
- * Serves a provider to the Terraform that started this process, until Terraform ends it or is gone. If something else
- * started the process, it prints what it is and exits with 1.
+ * Serves a provider to the Terraform that started this process, until Terraform ends it or is gone. Started by the
+ * command `quorate`, it prints its socket and serves until that ends. If something else started the process, it prints
+ * what it is and exits with 1.
  */
 export async function serveProvider(service: ProviderService): Promise<void> {
   try {
-    await serve(service, readHandshake(process.env));
+    const command = Number(process.env[SERVES_PROCESS]);
+    delete process.env[SERVES_PROCESS];
+    await (command > 0 ? serveCommand(service, command) : serveTerraform(service, readHandshake(process.env)));
   } catch (error) {
     process.stderr.write(`${reasonOf(error)}\n`);
     process.exit(1);
   }
 }
 
-async function serve(service: ProviderService, handshake: Handshake): Promise<void> {
+async function serveTerraform(service: ProviderService, { clientCertificatePem }: Handshake): Promise<void> {
+  const parent = process.ppid;
+  const { certificatePem, privateKeyPem, handshake } = await createServerIdentity();
+  const own = { cert_chain: Buffer.from(certificatePem), private_key: Buffer.from(privateKeyPem) };
+  const credentials = ServerCredentials.createSsl(Buffer.from(clientCertificatePem), [own], true);
+  process.stdout.write(handshakeLine(await serve(service, credentials, parent), handshake));
+}
+
+/** Terraform speaks no TLS to a provider that runs already. The socket is in a folder that only this user can open. */
+async function serveCommand(service: ProviderService, command: number): Promise<void> {
+  process.stdout.write(`${await serve(service, ServerCredentials.createInsecure(), command)}\n`);
+}
+
+/** Listens until the process `parent` is gone, and returns the socket. */
+async function serve(service: ProviderService, credentials: ServerCredentials, parent: number): Promise<string> {
   const folder = mkdtempSync(path.join(process.env['PLUGIN_UNIX_SOCKET_DIR'] ?? tmpdir(), 'tfp-'));
   const inFlight = new InFlight();
   const terminal = new Terminal(process.env[PROGRESS_FILE]);
@@ -42,9 +59,8 @@ async function serve(service: ProviderService, handshake: Handshake): Promise<vo
     rmSync(folder, { recursive: true, force: true });
     process.exit(0);
   };
-  followParent(inFlight, exit);
+  followParent(parent, inFlight, exit);
 
-  const identity = await createServerIdentity();
   const server = new Server({
     'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
     'grpc.max_send_message_length': MAX_MESSAGE_BYTES,
@@ -57,15 +73,10 @@ async function serve(service: ProviderService, handshake: Handshake): Promise<vo
     setTimeout(end, SHUTDOWN_MS);
   });
   const socket = path.join(folder, 'provider.sock');
-  const credentials = ServerCredentials.createSsl(
-    Buffer.from(handshake.clientCertificatePem),
-    [{ cert_chain: Buffer.from(identity.certificatePem), private_key: Buffer.from(identity.privateKeyPem) }],
-    true,
-  );
   await new Promise<void>((resolve, reject) => {
     server.bindAsync(`unix:${socket}`, credentials, (error) => (error ? reject(error) : resolve()));
   });
-  process.stdout.write(handshakeLine(socket, identity.handshake));
+  return socket;
 }
 
 function addServices(
@@ -127,7 +138,7 @@ const WIND_DOWN_MS = 20_000;
  *
  * SIGHUP and broken pipes do not end it: they arrive when Terraform dies, and the work still has to write its journal.
  */
-function followParent(inFlight: InFlight, exit: () => void): void {
+function followParent(parent: number, inFlight: InFlight, exit: () => void): void {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.on(signal, () => {
       inFlight.interrupt(signal);
@@ -136,7 +147,6 @@ function followParent(inFlight: InFlight, exit: () => void): void {
   }
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 
-  const parent = process.ppid;
   const watch = setInterval(() => {
     if (process.ppid === parent) return;
     clearInterval(watch);
