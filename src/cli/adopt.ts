@@ -44,7 +44,6 @@ export function adoptCommand(shell: Shell = processShell, input: ShareInput = ow
     .description(
       'bring a Vault or OpenBao cluster that Quorate did not make into waiting machines: from its snapshot, or by joining it while it serves',
     )
-    .summary('take over a cluster that Quorate did not make')
     .argument('[environment]', "environment whose stack has standbyOf: 'outside'")
     .option('--snapshot <file>', 'file that `vault operator raft snapshot save` wrote')
     .option('--join <url>', 'have the machines join this running cluster, by the root token in VAULT_TOKEN')

@@ -13,7 +13,6 @@ const DAY_MS = 24 * 3600_000;
 /** `quorate certs status|renew|rollover ENV` */
 export function certsCommand(shell: Shell = processShell): Command {
   return new Command('certs')
-    .description('show, renew and replace the certificates of the nodes')
     .addCommand(statusCommand(shell))
     .addCommand(renewCommand(shell))
     .addCommand(rolloverCommand(shell));

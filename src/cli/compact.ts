@@ -44,7 +44,6 @@ After an interruption the command goes on with the nodes that are left.`;
 export function compactCommand(shell: Shell = processShell): Command {
   const command = new Command('compact')
     .description('replace one node after the other, to free the disk space of deleted data')
-    .summary('free the disk space of deleted data')
     .argument('<environment>', 'environment, for example prod')
     .option('--all', 'also replace nodes that would free little or nothing', false);
   return dayTwoOptions(command)

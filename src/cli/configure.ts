@@ -17,7 +17,6 @@ export function configureCommand(shell: Shell = processShell, input: ShareInput 
     .description(
       "set audit devices, policies and auth methods to what was deployed last, as a deploy does. With --root this works even if Quorate's own logins are gone",
     )
-    .summary('repair the settings of the engine')
     .argument('<environment>', 'environment, for example lab')
     .option('--root', 'read a root token from standard input; it is revoked at the end', false);
   return dayTwoOptions(command).action((name: string, { root, ...options }: ConfigureOptions) =>

@@ -18,7 +18,6 @@ export function connectCommand(shell: Shell = processShell): Command {
     .description(
       'open a port of this computer that leads to the cluster, until Ctrl-C; TLS stays between client and node',
     )
-    .summary('reach a private cluster from here')
     .argument('<environment>', 'environment, for example prod')
     .option('--port <port>', `port on ${HERE}; 0 takes a free one`, portOf, PORTS.api)
     .addHelpText('after', '\nIt prints the variables that `vault` and `bao` need in another terminal.')

@@ -46,7 +46,6 @@ Exit codes: 0 applied or nothing to do, 1 failed, 4 refused, 64 wrong usage.`;
 /** `quorate deploy ENV`: plan, review, confirmation, apply; with no cdktf-cli. */
 export function deployCommand(shell: Shell = processShell): Command {
   return new Command('deploy')
-    .description('deploy a stack of the project: plan it, review it, apply it')
     .argument('<environment>', 'stack of the project, for example lab')
     .option('--auto-approve', 'apply without asking', false)
     .option('--approved <file>', 'apply only if the changes are those of this approved review (JSON)')
@@ -60,7 +59,6 @@ export function deployCommand(shell: Shell = processShell): Command {
 /** `quorate destroy ENV`: destroys everything in the stack, on any platform. */
 export function destroyCommand(shell: Shell = processShell): Command {
   const command = new Command('destroy')
-    .description('destroy everything in a stack; refused where deletion protection is on')
     .argument('<environment>', 'stack of the project, for example lab')
     .option('--auto-approve', 'destroy without asking', false)
     .option('--json', 'print the result as JSON; needs --auto-approve', false)

@@ -9,9 +9,7 @@ import { forJobLog, processShell } from './shell.js';
 
 /** `quorate diff ENV`: plan and review in the terminal, in one step. */
 export function diffCommand(): Command {
-  const command = new Command('diff')
-    .description('plan a stack and show what would change, and whether the cluster keeps its quorum')
-    .argument('<environment>', 'stack of the project, for example lab');
+  const command = new Command('diff').argument('<environment>', 'stack of the project, for example lab');
   return addReportOptions(command)
     .addHelpText(
       'after',

@@ -15,7 +15,6 @@ interface DoctorOptions {
 /** `quorate doctor [ENV]`: whether this computer has what a deploy needs. Changes nothing but the release data in the cache. */
 export function doctorCommand(shell: Shell = processShell): Command {
   const command = new Command('doctor')
-    .description('check that this computer has what a deploy needs, and say how to install what is missing')
     .argument('[environment]', 'check its stack, its address and the release of its engine as well')
     .option('--json', 'print the checks as JSON', false)
     .option('--quiet', 'print only what is missing or wrong', false)

@@ -16,7 +16,6 @@ import { terraformBinary } from './terraform.js';
 /** `quorate down ENV`: removes a local environment completely, even if Terraform does not know all of it. */
 export function downCommand(shell: Shell = processShell): Command {
   const command = new Command('down')
-    .description('remove a local environment: processes, data, keys and Terraform state')
     .argument('<environment>', 'environment, for example lab')
     .option('--force', 'even if deletion protection is on or an operation is running', false)
     .option('--yes', 'do not ask at a terminal; without a terminal it never asks', false)

@@ -7,7 +7,7 @@ import { processShell, type Shell } from './shell.js';
 
 /** `quorate drill failover|partition|reboot|restore|heal ENV` */
 export function drillCommand(shell: Shell = processShell): Command {
-  const drill = new Command('drill').description('cause a fault, measure its effect, and undo it');
+  const drill = new Command('drill');
   for (const command of [...faultCommands(shell), restoreDrillCommand(shell)]) drill.addCommand(command);
   return drill;
 }

@@ -32,9 +32,6 @@ import { processShell } from './shell.js';
  */
 export function engineCommand(context: EngineCommandContext = {}): Command {
   return new Command('engine')
-    .description(
-      'list, add, fetch and verify engine binaries, learn of new releases, and carry engines to offline sites',
-    )
     .addCommand(listCommand(context))
     .addCommand(newsCommand(context))
     .addCommand(addCommand(context))

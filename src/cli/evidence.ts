@@ -28,7 +28,6 @@ export function evidenceCommand(shell: Shell = processShell): Command {
     .description(
       'report who deployed what with whose approval, ceremonies, restore drills, renewed certificates and keys, and lost machines of one year, as a signed page',
     )
-    .summary('report to auditors what happened in a year')
     .argument('<environment>', 'environment, for example prod')
     // Required, but not for the command below, which has options of its own.
     .option('--year <year>', 'year (UTC)', yearOf)

@@ -18,7 +18,6 @@ const NOT_RUN = 127;
 /** `quorate exec ENV -- COMMAND`: runs a program as a client of the cluster. */
 export function execCommand(shell: Shell = processShell): Command {
   const command = new Command('exec')
-    .summary('run a command as a client of the cluster')
     .description(
       "run a command with the cluster's address and authority; in a lab also with a token, which is revoked afterwards",
     )

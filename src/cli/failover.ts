@@ -24,7 +24,6 @@ export function failoverCommand(shell: Shell = processShell, input: ShareInput =
     .description(
       'move a cluster to another place: to standby machines, which loses what was written after the newest snapshot, or to its followers, which loses what had not reached them',
     )
-    .summary('have a standby environment, or the followers, take a cluster over')
     .argument('<environment>', 'environment whose cluster is lost, or is to move')
     .option('--to <environment>', 'environment of the standby machines')
     .addOption(

@@ -45,7 +45,6 @@ Run it as a service, which --install writes for systemd, or every few minutes as
 export function healCommand(shell: Shell = processShell): Command {
   const command = new Command('heal')
     .description('replace machines of the last deploy that are lost, repair members, and change nothing else')
-    .summary('replace lost machines, repair members')
     .argument('<environment>', 'environment, for example prod')
     .option('--patience <minutes>', 'how long a machine has to be lost before it is replaced', minutes, 5)
     .option('--most <number>', 'most machines that are replaced within an hour', count, 3)

@@ -27,7 +27,6 @@ const SHORT = 'sha256:'.length + 12;
 /** `quorate image build | disk | list | inspect | verify | sign | prune`: the images that machines are made from. */
 export function imageCommand(shell: Shell = processShell): Command {
   return new Command('image')
-    .description('build, list, verify, sign and prune machine images')
     .addCommand(buildCommand(shell))
     .addCommand(diskCommand(shell))
     .addCommand(listCommand(shell))

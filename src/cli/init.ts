@@ -35,7 +35,6 @@ interface InitOptions {
 /** `quorate init`: creates a small project that works as it is, or adds to an existing one what it lacks. */
 export function initCommand(shell: Shell = processShell): Command {
   const command = new Command('init')
-    .description('create a project in this folder, or add what an existing one lacks; no file is overwritten')
     .option('--yes', 'ask nothing', false)
     .option('--with-configuration', 'also write a stack for secrets engines, logins and their policies', false)
     .option('--no-install', 'list missing packages instead of installing them')

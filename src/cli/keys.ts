@@ -21,7 +21,6 @@ import { ownInput, type ShareInput } from './unseal/read-share.js';
 /** `quorate keys status|rotate|rekey|verify|ssh|export|credentials|root ENV` */
 export function keysCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
   return new Command('keys')
-    .description('show, rotate, replace and verify keys and key shares')
     .addCommand(statusCommand(shell))
     .addCommand(rotateCommand(shell))
     .addCommand(rekeyCommand(shell, input))

@@ -7,7 +7,7 @@ import { drawsLists, processShell, type Shell } from './shell.js';
 
 /** `quorate lab exercise 1|2|3|4|all [ENV]`: a course in four exercises, each step explained and shown. */
 export function labCommand(shell: Shell = processShell): Command {
-  return new Command('lab').description('guided exercises on a lab').addCommand(exerciseCommand(shell));
+  return new Command('lab').addCommand(exerciseCommand(shell));
 }
 
 function exerciseCommand(shell: Shell): Command {

@@ -13,7 +13,6 @@ import { processShell, type Shell } from './shell.js';
 export function loginCommand(shell: Shell = processShell): Command {
   const command = new Command('login')
     .description('log in with a certificate through the load balancer, and print only the token')
-    .summary('print a token')
     .argument('<environment>', 'environment, for example lab')
     .option('--role <role>', `one of ${ROLES.join(', ')}`, 'admin')
     .action((name: string, { role }: { role: string }) =>
@@ -41,7 +40,6 @@ interface EnvOptions {
 /** `quorate env ENV`: prints the variables with which standard clients and libraries find and trust the cluster. */
 export function envCommand(shell: Shell = processShell): Command {
   const command = new Command('env')
-    .description('print the environment variables with which `vault` and `bao` find and trust the cluster')
     .argument('<environment>', 'environment, for example lab')
     .addOption(new Option('--shell <shell>', 'syntax of this shell').choices(SHELLS).default('sh'))
     .option('--unset', 'print the commands that unset them', false)

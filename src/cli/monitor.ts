@@ -22,7 +22,6 @@ export function monitorCommand(shell: Shell = processShell): Command {
     .description(
       'write a scrape configuration and alerts for Prometheus, and a dashboard for Grafana. Operations keep the list of machines in that folder up to date',
     )
-    .summary('write what Prometheus and Grafana need')
     .argument('<environment>', 'environment, for example lab')
     .requiredOption('--out <folder>', 'folder for the files; existing ones are replaced')
     .option(

@@ -10,7 +10,6 @@ import { processShell, type Shell } from './shell.js';
 export function pauseCommand(shell: Shell = processShell): Command {
   const command = new Command('pause')
     .description('stop a running deploy before its next change, and refuse new ones; the cluster goes on serving')
-    .summary('refuse all changes until it is resumed')
     .argument('<environment>', 'environment, for example lab')
     .action((name: string) =>
       ending(shell, EXIT.failed, async () => {
@@ -32,7 +31,6 @@ export function pauseCommand(shell: Shell = processShell): Command {
 /** `quorate resume ENV`: ends a pause. */
 export function resumeCommand(shell: Shell = processShell): Command {
   const command = new Command('resume')
-    .description('end a pause; the next deploy continues what was stopped')
     .argument('<environment>', 'environment, for example lab')
     .action((name: string) =>
       ending(shell, EXIT.failed, async () => {

@@ -10,7 +10,6 @@ import { processShell, type Shell } from './shell.js';
 /** `quorate peers ENV`: shows the Raft configuration, with slot and zone of each server from the platform. */
 export function peersCommand(shell: Shell = processShell): Command {
   const command = new Command('peers')
-    .description('show the Raft configuration, as the active node reports it')
     .argument('<environment>', 'environment, for example lab')
     .option('--json', 'print it as JSON', false)
     .action((name: string, { json }: { json: boolean }) =>

@@ -16,7 +16,6 @@ export function permissionsCommand(shell: Shell = processShell): Command {
     .description(
       'print the IAM policies that a stack on AWS needs, as JSON: for deployers, for reviewers, and for the break-glass role. Sends no request to AWS',
     )
-    .summary('print the IAM policies that a stack on AWS needs')
     .argument('<environment>', 'stack of the project, for example prod')
     .action((name: string) =>
       ending(shell, EXIT.failed, async () => {

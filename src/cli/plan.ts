@@ -14,7 +14,6 @@ export const PLAN_EXIT: Readonly<Record<PlanReport['outcome'], number>> = { noth
 export function planCommand(shell: Shell = processShell): Command {
   const command = new Command('plan')
     .description('show the steps that bring the cluster to what the stack declares; changes nothing')
-    .summary('show what would be done to the membership')
     .argument('<environment>', 'environment, for example lab')
     .option('--json', 'print the plan as JSON', false)
     .addHelpText(

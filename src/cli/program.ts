@@ -2,73 +2,204 @@ import { Command } from 'commander';
 import packageJson from '../../package.json' with { type: 'json' };
 import { processShell, type Shell } from './shell.js';
 
+type Listed = readonly [summary: string, load: (shell: Shell) => Promise<Command>];
+
 /** Commands by their heading in the help. Each is loaded only when it is called, so that `quorate` starts fast. */
-const GROUPS: Readonly<Record<string, Readonly<Record<string, (shell: Shell) => Promise<Command>>>>> = {
+const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
   'Begin here:': {
-    init: async (shell) => (await import('./init.js')).initCommand(shell),
-    deploy: async (shell) => (await import('./deploy.js')).deployCommand(shell),
-    status: async (shell) => (await import('./status.js')).statusCommand(shell),
-    env: async (shell) => (await import('./login.js')).envCommand(shell),
-    down: async (shell) => (await import('./down.js')).downCommand(shell),
+    init: [
+      'create a project in this folder, or add what an existing one lacks; no file is overwritten',
+      async (shell) => (await import('./init.js')).initCommand(shell),
+    ],
+    deploy: [
+      'deploy a stack of the project: plan it, review it, apply it',
+      async (shell) => (await import('./deploy.js')).deployCommand(shell),
+    ],
+    status: [
+      'show the cluster: leader, voters, tolerance, problems and their cure',
+      async (shell) => (await import('./status.js')).statusCommand(shell),
+    ],
+    env: [
+      'print the environment variables with which `vault` and `bao` find and trust the cluster',
+      async (shell) => (await import('./login.js')).envCommand(shell),
+    ],
+    down: [
+      'remove a local environment: processes, data, keys and Terraform state',
+      async (shell) => (await import('./down.js')).downCommand(shell),
+    ],
   },
   'Every day:': {
-    login: async (shell) => (await import('./login.js')).loginCommand(shell),
-    exec: async (shell) => (await import('./exec.js')).execCommand(shell),
-    diff: async () => (await import('./diff.js')).diffCommand(),
-    plan: async (shell) => (await import('./plan.js')).planCommand(shell),
-    watch: async (shell) => (await import('./watch.js')).watchCommand(shell),
-    peers: async (shell) => (await import('./peers.js')).peersCommand(shell),
-    snapshot: async (shell) => (await import('./snapshot.js')).snapshotCommand(shell),
-    monitor: async (shell) => (await import('./monitor.js')).monitorCommand(shell),
-    drill: async (shell) => (await import('./drill.js')).drillCommand(shell),
-    compact: async (shell) => (await import('./compact.js')).compactCommand(shell),
-    connect: async (shell) => (await import('./connect.js')).connectCommand(shell),
-    lab: async (shell) => (await import('./lab.js')).labCommand(shell),
-    rehearse: async (shell) => (await import('./rehearse.js')).rehearseUpgradeCommand(shell),
-    adopt: async (shell) => (await import('./adopt.js')).adoptCommand(shell),
-    destroy: async (shell) => (await import('./deploy.js')).destroyCommand(shell),
+    login: ['print a token', async (shell) => (await import('./login.js')).loginCommand(shell)],
+    exec: ['run a command as a client of the cluster', async (shell) => (await import('./exec.js')).execCommand(shell)],
+    diff: [
+      'plan a stack and show what would change, and whether the cluster keeps its quorum',
+      async () => (await import('./diff.js')).diffCommand(),
+    ],
+    plan: [
+      'show what would be done to the membership',
+      async (shell) => (await import('./plan.js')).planCommand(shell),
+    ],
+    watch: ['follow an operation live', async (shell) => (await import('./watch.js')).watchCommand(shell)],
+    peers: [
+      'show the Raft configuration, as the active node reports it',
+      async (shell) => (await import('./peers.js')).peersCommand(shell),
+    ],
+    snapshot: [
+      'take, list, verify, copy and prune snapshots',
+      async (shell) => (await import('./snapshot.js')).snapshotCommand(shell),
+    ],
+    monitor: [
+      'write what Prometheus and Grafana need',
+      async (shell) => (await import('./monitor.js')).monitorCommand(shell),
+    ],
+    drill: [
+      'cause a fault, measure its effect, and undo it',
+      async (shell) => (await import('./drill.js')).drillCommand(shell),
+    ],
+    compact: [
+      'free the disk space of deleted data',
+      async (shell) => (await import('./compact.js')).compactCommand(shell),
+    ],
+    connect: [
+      'reach a private cluster from here',
+      async (shell) => (await import('./connect.js')).connectCommand(shell),
+    ],
+    lab: ['guided exercises on a lab', async (shell) => (await import('./lab.js')).labCommand(shell)],
+    rehearse: [
+      'try an upgrade on a fenced copy of any Vault or OpenBao',
+      async (shell) => (await import('./rehearse.js')).rehearseUpgradeCommand(shell),
+    ],
+    adopt: [
+      'take over a cluster that Quorate did not make',
+      async (shell) => (await import('./adopt.js')).adoptCommand(shell),
+    ],
+    destroy: [
+      'destroy everything in a stack; refused where deletion protection is on',
+      async (shell) => (await import('./deploy.js')).destroyCommand(shell),
+    ],
   },
   'When something is wrong:': {
-    doctor: async (shell) => (await import('./doctor.js')).doctorCommand(shell),
-    heal: async (shell) => (await import('./heal.js')).healCommand(shell),
-    secret: async (shell) => (await import('./secret.js')).secretCommand(shell),
-    restore: async (shell) => (await import('./restore.js')).restoreCommand(shell),
-    recover: async (shell) => (await import('./recover.js')).recoverCommand(shell),
-    rollback: async (shell) => (await import('./rollback.js')).rollbackCommand(shell),
-    failover: async (shell) => (await import('./failover.js')).failoverCommand(shell),
-    pause: async (shell) => (await import('./pause.js')).pauseCommand(shell),
-    resume: async (shell) => (await import('./pause.js')).resumeCommand(shell),
-    'step-down': async (shell) => (await import('./rejoin.js')).stepDownCommand(shell),
-    remove: async (shell) => (await import('./rejoin.js')).removeCommand(shell),
-    join: async (shell) => (await import('./rejoin.js')).joinCommand(shell),
-    rejoin: async (shell) => (await import('./rejoin.js')).rejoinCommand(shell),
-    configure: async (shell) => (await import('./configure.js')).configureCommand(shell),
+    doctor: [
+      'check that this computer has what a deploy needs, and say how to install what is missing',
+      async (shell) => (await import('./doctor.js')).doctorCommand(shell),
+    ],
+    heal: ['replace lost machines, repair members', async (shell) => (await import('./heal.js')).healCommand(shell)],
+    secret: [
+      'compare single secrets with a snapshot, restore them, and rescue those that only one node can read',
+      async (shell) => (await import('./secret.js')).secretCommand(shell),
+    ],
+    restore: ['restore a snapshot', async (shell) => (await import('./restore.js')).restoreCommand(shell)],
+    recover: [
+      'repair the storage, or recover from a lost quorum',
+      async (shell) => (await import('./recover.js')).recoverCommand(shell),
+    ],
+    rollback: [
+      'go back while no node of the new version has led',
+      async (shell) => (await import('./rollback.js')).rollbackCommand(shell),
+    ],
+    failover: [
+      'have a standby environment, or the followers, take a cluster over',
+      async (shell) => (await import('./failover.js')).failoverCommand(shell),
+    ],
+    pause: [
+      'refuse all changes until it is resumed',
+      async (shell) => (await import('./pause.js')).pauseCommand(shell),
+    ],
+    resume: [
+      'end a pause; the next deploy continues what was stopped',
+      async (shell) => (await import('./pause.js')).resumeCommand(shell),
+    ],
+    'step-down': [
+      'move leadership away from the active node',
+      async (shell) => (await import('./rejoin.js')).stepDownCommand(shell),
+    ],
+    remove: ['remove a member', async (shell) => (await import('./rejoin.js')).removeCommand(shell)],
+    join: [
+      'join an empty node of the stack to the cluster',
+      async (shell) => (await import('./rejoin.js')).joinCommand(shell),
+    ],
+    rejoin: [
+      'remove a node from the cluster, wipe its data, and join it again',
+      async (shell) => (await import('./rejoin.js')).rejoinCommand(shell),
+    ],
+    configure: [
+      'repair the settings of the engine',
+      async (shell) => (await import('./configure.js')).configureCommand(shell),
+    ],
   },
   'Keys and people:': {
-    keys: async (shell) => (await import('./keys.js')).keysCommand(shell),
-    unseal: async (shell) => (await import('./unseal.js')).unsealCommand(shell),
-    certs: async (shell) => (await import('./certs.js')).certsCommand(shell),
-    evidence: async (shell) => (await import('./evidence.js')).evidenceCommand(shell),
-    store: async (shell) => (await import('./store.js')).storeCommand(shell),
+    keys: [
+      'show, rotate, replace and verify keys and key shares',
+      async (shell) => (await import('./keys.js')).keysCommand(shell),
+    ],
+    unseal: [
+      'give one share to every sealed node',
+      async (shell) => (await import('./unseal.js')).unsealCommand(shell),
+    ],
+    certs: [
+      'show, renew and replace the certificates of the nodes',
+      async (shell) => (await import('./certs.js')).certsCommand(shell),
+    ],
+    evidence: [
+      'report to auditors what happened in a year',
+      async (shell) => (await import('./evidence.js')).evidenceCommand(shell),
+    ],
+    store: [
+      'the environment store: lock, journal, key shares and keys that operators share',
+      async (shell) => (await import('./store.js')).storeCommand(shell),
+    ],
   },
   'For CI and build machines:': {
-    review: async () => (await import('./review.js')).reviewCommand(),
-    permissions: async (shell) => (await import('./permissions.js')).permissionsCommand(shell),
-    image: async (shell) => (await import('./image.js')).imageCommand(shell),
-    engine: async (shell) => (await import('./engine.js')).engineCommand({ print: shell.print, note: shell.note }),
-    provider: async (shell) => (await import('./provider.js')).providerCommand(shell),
+    review: [
+      'review a plan: what changes and why, security, quorum',
+      async () => (await import('./review.js')).reviewCommand(),
+    ],
+    permissions: [
+      'print the IAM policies that a stack on AWS needs',
+      async (shell) => (await import('./permissions.js')).permissionsCommand(shell),
+    ],
+    image: [
+      'build, list, verify, sign and prune machine images',
+      async (shell) => (await import('./image.js')).imageCommand(shell),
+    ],
+    engine: [
+      'list, add, fetch and verify engine binaries, learn of new releases, and carry engines to offline sites',
+      async (shell) => (await import('./engine.js')).engineCommand({ print: shell.print, note: shell.note }),
+    ],
+    provider: [
+      'use the provider in Terraform and OpenTofu configurations (HCL)',
+      async (shell) => (await import('./provider.js')).providerCommand(shell),
+    ],
   },
 };
 
 const COMMANDS = Object.entries(GROUPS).flatMap(([group, commands]) =>
-  Object.entries(commands).map(([name, load]) => ({ group, name, load })),
+  Object.entries(commands).map(([name, [summary, load]]) => ({ group, name, summary, load })),
 );
 
-/** The program with the one command that the arguments name, or with all commands when they name none. */
-export async function programFor(args: readonly string[], shell: Shell = processShell): Promise<Command> {
-  const commands = await Promise.all(
-    neededFor(args[0]).map(async ({ group, load }) => (await load(shell)).helpGroup(group)),
-  );
+/** The program with the one command that the arguments name. When they name none, it only lists the commands. */
+export async function programFor([first, second]: readonly string[], shell: Shell = processShell): Promise<Command> {
+  const named = COMMANDS.find(({ name }) => name === (first === 'help' ? second : first));
+  if (named) return programOf([await loaded(named, shell)]);
+  // Commander also finds a command after options, as in `quorate -- status`.
+  if (second !== undefined) return await wholeProgram(shell);
+  return programOf(COMMANDS.map(({ name, summary, group }) => new Command(name).summary(summary).helpGroup(group)));
+}
+
+/** The program with all commands. */
+export async function wholeProgram(shell: Shell = processShell): Promise<Command> {
+  return programOf(await Promise.all(COMMANDS.map((one) => loaded(one, shell))));
+}
+
+async function loaded({ group, summary, load }: (typeof COMMANDS)[number], shell: Shell): Promise<Command> {
+  const command = await load(shell);
+  return command
+    .summary(summary)
+    .description(command.description() || summary)
+    .helpGroup(group);
+}
+
+function programOf(commands: readonly Command[]): Command {
   const program = new Command('quorate')
     .description('Immutable, highly available Vault and OpenBao clusters, the Terraform way')
     .version(packageJson.version)
@@ -77,12 +208,6 @@ export async function programFor(args: readonly string[], shell: Shell = process
   for (const command of commands) program.addCommand(command);
   throwInsteadOfExiting(program);
   return program;
-}
-
-function neededFor(first: string | undefined): typeof COMMANDS {
-  if (first === '--version' || first === '-V') return [];
-  const named = COMMANDS.find(({ name }) => name === first);
-  return named ? [named] : COMMANDS;
 }
 
 function throwInsteadOfExiting(command: Command): void {

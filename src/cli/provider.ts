@@ -15,10 +15,7 @@ import { terraformBinary } from './terraform.js';
 
 /** `quorate provider install|export`: for configurations that are written in HCL, without CDKTF. */
 export function providerCommand(shell: Shell = processShell): Command {
-  return new Command('provider')
-    .description('use the provider in Terraform and OpenTofu configurations (HCL)')
-    .addCommand(installCommand(shell))
-    .addCommand(exportCommand(shell));
+  return new Command('provider').addCommand(installCommand(shell)).addCommand(exportCommand(shell));
 }
 
 function installCommand(shell: Shell): Command {

@@ -24,7 +24,6 @@ export function recoverCommand(shell: Shell = processShell, input: ShareInput = 
     .description(
       "repair the storage in the engine's recovery mode, while the cluster is down; or recover from a lost quorum",
     )
-    .summary('repair the storage, or recover from a lost quorum')
     .addCommand(startCommand(shell))
     .addCommand(tokenCommand(shell, input))
     .addCommand(listCommand(shell))

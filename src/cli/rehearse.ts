@@ -54,7 +54,6 @@ const PATIENCE_MS = 15_000;
 /** `quorate rehearse` upgrades a fenced copy of any cluster and reports what breaks. It needs no project. */
 export function rehearseUpgradeCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
   const command = new Command('rehearse')
-    .summary('try an upgrade on a fenced copy of any Vault or OpenBao')
     .description(
       'upgrade a fenced copy of any Vault or OpenBao with Raft storage, and report what breaks; needs no project',
     )

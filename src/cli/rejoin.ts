@@ -6,23 +6,20 @@ import { processShell, type Shell } from './shell.js';
 
 /** `quorate join ENV NODE`: joins an empty node to the cluster. */
 export function joinCommand(shell: Shell = processShell): Command {
-  return memberCommand(shell, 'join', 'join an empty node of the stack to the cluster', joinJob);
+  return memberCommand(shell, 'join', joinJob);
 }
 
 /** `quorate rejoin ENV NODE`: wipes a node and joins it to the cluster again. */
 export function rejoinCommand(shell: Shell = processShell): Command {
-  const description = 'remove a node from the cluster, wipe its data, and join it again';
-  return memberCommand(shell, 'rejoin', description, rejoinJob);
+  return memberCommand(shell, 'rejoin', rejoinJob);
 }
 
 function memberCommand(
   shell: Shell,
   kind: string,
-  description: string,
   job: (node: string) => ReturnType<DayTwoCommand<RejoinedMember>['prepare']>,
 ): Command {
   const command = new Command(kind)
-    .description(description)
     .argument('<environment>', 'environment, for example lab')
     .argument('<node>', 'id of the node, as `quorate status` shows it');
   return dayTwoOptions(command).action((name: string, node: string, options: { plan: boolean; json: boolean }) =>
@@ -38,7 +35,6 @@ function memberCommand(
 export function stepDownCommand(shell: Shell = processShell): Command {
   const command = new Command('step-down')
     .description('make the active node step down; another voter is elected, and it cannot be chosen')
-    .summary('move leadership away from the active node')
     .argument('<environment>', 'environment, for example lab');
   return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
     runDayTwo(shell, name, options, {
@@ -55,7 +51,6 @@ export function removeCommand(shell: Shell = processShell): Command {
     .description(
       'remove a dead or non-voting node from the Raft configuration; refused if the cluster would then survive fewer failures',
     )
-    .summary('remove a member')
     .argument('<environment>', 'environment, for example lab')
     .argument('<node>', 'id of the node, as `quorate peers` shows it')
     .option('--lost', 'confirm that this node, which cannot be reached, is off and stays off', false);

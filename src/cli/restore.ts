@@ -10,7 +10,6 @@ export function restoreCommand(shell: Shell = processShell): Command {
     .description(
       'restore a snapshot, after taking a safety snapshot. What was written after it is lost; --plan says how much',
     )
-    .summary('restore a snapshot')
     .argument('<environment>', 'environment, for example lab')
     .requiredOption('--snapshot <id>', 'id of the snapshot, or latest')
     .option('--lost <nodes...>', 'machines that cannot be reached and will not come back', []);

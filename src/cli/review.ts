@@ -57,7 +57,6 @@ Exit codes: 0 nothing to do, 2 changes, 3 needs approval or cannot tell, 4 block
 /** `quorate review PLAN`, `quorate review --stack ENV`: what a plan does, and whether it may be applied. */
 export function reviewCommand(): Command {
   const command = new Command('review')
-    .description('review a plan: what changes and why, security, quorum')
     .argument('[plan...]', 'plans as JSON, plan files, or - (default: what is piped in)')
     .option('--stack <env>', 'plan this stack of the project first')
     .option('--environment <name>', 'name of the environment in reports (default: from the plan)')

@@ -31,7 +31,6 @@ export function rollbackCommand(shell: Shell = processShell): Command {
     .description(
       'roll back an unfinished rollout: remove its new nodes from Raft and load balancer; the old ones go on serving',
     )
-    .summary('go back while no node of the new version has led')
     .argument('<environment>', 'environment, for example lab')
     .option('--plan', 'show the steps, change nothing', false)
     .option('--yes', 'do not ask', false)

@@ -56,11 +56,7 @@ export function secretCommand(shell: Shell = processShell): Command {
       render: ({ engine, secrets }) => `every node can read the ${secrets} secrets in ${engine}`,
     }),
   );
-  return new Command('secret')
-    .description('compare single secrets with a snapshot, restore them, and rescue those that only one node can read')
-    .addCommand(diff)
-    .addCommand(restore)
-    .addCommand(rescue);
+  return new Command('secret').addCommand(diff).addCommand(restore).addCommand(rescue);
 }
 
 function tokenOf({ env }: Shell): string | undefined {

@@ -29,7 +29,6 @@ import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
 /** `quorate snapshot take|escrow|list|inspect|verify|pull|copies|fetch|prune ENV`. */
 export function snapshotCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
   return new Command('snapshot')
-    .description('take, list, verify, copy and prune snapshots')
     .addCommand(takeCommand(shell))
     .addCommand(escrowCommand(shell, input))
     .addCommand(listCommand(shell))

@@ -18,7 +18,6 @@ interface StatusOptions {
 /** `quorate status ENV`: exit 0 healthy, 1 not, 2 cannot tell. */
 export function statusCommand(shell: Shell = processShell): Command {
   const command = new Command('status')
-    .description('show the cluster: leader, voters, tolerance, problems and their cure')
     .argument('<environment>', 'environment, for example lab')
     .option('--json', 'print the report as JSON; with --watch one line a report', false)
     .option('--watch', 'print again every second, until Ctrl-C', false)

@@ -27,9 +27,7 @@ const synthesised = z.looseObject({
 
 /** `quorate store move ENV` */
 export function storeCommand(shell: Shell = processShell): Command {
-  return new Command('store')
-    .description('the environment store: lock, journal, key shares and keys that operators share')
-    .addCommand(moveCommand(shell));
+  return new Command('store').addCommand(moveCommand(shell));
 }
 
 function moveCommand(shell: Shell): Command {

@@ -15,7 +15,6 @@ export function unsealCommand(shell: Shell = processShell, input: ShareInput = o
     .description(
       'read one key share from standard input and unseal every sealed node with it; with a peer seal, give the nodes its key',
     )
-    .summary('give one share to every sealed node')
     .argument('<environment>', 'environment, for example lab')
     .option('--node <id>', 'only to this node')
     .option(

@@ -12,7 +12,6 @@ import type { OperationView } from './watch/view.js';
 export function watchCommand(shell: Shell = processShell): Command {
   const command = new Command('watch')
     .description('show the latest operation step by step; one that is running is followed to its end')
-    .summary('follow an operation live')
     .argument('<environment>', 'environment, for example lab')
     .option('--follow', 'also follow the operations after it, until Ctrl-C', false)
     .action((name: string, { follow }: { follow: boolean }) =>

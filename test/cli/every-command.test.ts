@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { programFor } from '../../src/cli/program.js';
+import { programFor, wholeProgram } from '../../src/cli/program.js';
 import type { Environment } from '../../src/environment/index.js';
 import { decodeJson, OperationLock } from '../../src/operation/index.js';
 import { journalEntry } from '../../src/operation/journal.js';
@@ -122,7 +122,7 @@ function leavesOf(command: Command, path = command.name()): readonly (readonly [
   return below.length === 0 || command.registeredArguments.length > 0 ? [[path, command], ...below] : below;
 }
 
-const leaves = new Map((await programFor([])).commands.flatMap((command) => leavesOf(command)));
+const leaves = new Map((await wholeProgram()).commands.flatMap((command) => leavesOf(command)));
 const longOptions = (name: string) => leaves.get(name)?.options.map(({ long }) => long) ?? [];
 
 /** Calls a command as the program does. */

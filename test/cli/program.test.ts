@@ -49,13 +49,20 @@ const COMMANDS = [
   'provider',
 ];
 
-test('without the name of a command, all commands are loaded', async () => {
+test('without the name of a command, all are listed and none is loaded', async () => {
   expect((await programFor([])).commands.map((command) => command.name())).toEqual(COMMANDS);
   expect((await programFor(['--help'])).commands).toHaveLength(COMMANDS.length);
   for (const name of ['no-such-command', 'constructor']) {
     expect((await programFor([name])).commands).toHaveLength(COMMANDS.length);
   }
-  expect((await programFor(['--version'])).commands).toEqual([]);
+  for (const first of ['--version', '--help']) {
+    expect((await programFor([first])).commands.flatMap(({ options }) => options)).toEqual([]);
+  }
+});
+
+test('`help COMMAND` describes that command', async () => {
+  const [command] = (await programFor(['help', 'status'])).commands;
+  expect(command?.helpInformation()).toMatch(/<environment>\n\nshow the cluster.*--watch/s);
 });
 
 test.each(COMMANDS)('%s is loaded alone, and its help states its exit codes', async (name) => {

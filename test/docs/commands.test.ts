@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 import { beforeAll, describe, expect, test } from 'vitest';
 import packageJson from '../../package.json' with { type: 'json' };
-import { programFor } from '../../src/cli/program.js';
+import { wholeProgram } from '../../src/cli/program.js';
 import { deployCommand, destroyCommand, rehearseCommand } from '../../src/schema/index.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -60,7 +60,7 @@ function phrases(text: string): Phrase[] {
 
 let program: Command;
 beforeAll(async () => {
-  program = await programFor(['--help']);
+  program = await wholeProgram();
 }, 600_000);
 
 /** What is wrong with a command as it is written; null when it can be typed. */

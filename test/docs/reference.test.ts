@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { programFor } from '../../src/cli/program.js';
+import { wholeProgram } from '../../src/cli/program.js';
 import type { ResourceSchema } from '../../src/schema/resources/index.js';
 import * as declarations from '../../src/schema/resources/index.js';
 import { commandsPage } from './commands.js';
@@ -96,5 +96,5 @@ test('docs/reference describes every construct', async () => {
 });
 
 test('docs/reference describes every command', async () => {
-  await expect(commandsPage(await programFor(['--help']))).toMatchFileSnapshot(path.join(FOLDER, 'commands.md'));
+  await expect(commandsPage(await wholeProgram())).toMatchFileSnapshot(path.join(FOLDER, 'commands.md'));
 });
