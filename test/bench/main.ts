@@ -1,5 +1,6 @@
 import { benchAws } from './aws.js';
 import { benchBalancer } from './balancer.js';
+import { benchCommand } from './command.js';
 import { benchHundredMegabytes } from './hundred-megabytes.js';
 import { benchImages, benchMachines } from './machines.js';
 import { benchMainJob, type MainJobFigure } from './main-job.js';
@@ -13,6 +14,7 @@ type Bench = (runs: number) => Promise<readonly MainJobFigure[]> | readonly Main
 
 const BENCHES: Readonly<Record<string, Bench>> = {
   'main-job': benchMainJob,
+  command: benchCommand,
   images: benchImages,
   machines: benchMachines,
   leadership: (runs) => benchLeadership(4 * runs),
