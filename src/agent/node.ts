@@ -7,6 +7,7 @@ import {
   peerKeysNeeded,
   SERVING_CODES,
   type SnapshotState,
+  slownessOf,
 } from '../schema/index.js';
 import type { AuditShipper } from './audit/ship.js';
 import { renderEngineConfiguration } from './configuration/render.js';
@@ -67,12 +68,10 @@ export function isEnrolled(node: Node): boolean {
 
 const ACTIVE = 200;
 
-/**
- * How long the agent waits for an engine that it only looks at: a second times the cluster's performance multiplier,
- * three at most, because the agent's own callers wait five. Each timeout costs a slow machine a new TLS handshake.
- */
+/** How long the agent waits for an engine that it only looks at. Each timeout costs a slow machine a new TLS handshake. */
 export function briefly({ memory }: Pick<Node, 'memory'>): { readonly deadlineMs: number } {
-  return { deadlineMs: 1_000 * Math.min(memory.get().configuration?.performance_multiplier ?? 1, 3) };
+  const { configuration } = memory.get();
+  return { deadlineMs: 1_000 * (configuration ? slownessOf(configuration) : 1) };
 }
 
 /**

@@ -48,9 +48,16 @@ export class AgentClient {
   constructor(private readonly channel: AgentChannel) {}
 
   /** With `engine: false` the agent does not ask its engine, which may hang for a second. @default it asks */
-  async status({ engine = true, signal }: { engine?: boolean; signal?: AbortSignal } = {}): Promise<AgentStatus> {
+  async status({
+    engine = true,
+    ...limits
+  }: {
+    engine?: boolean;
+    signal?: AbortSignal;
+    timeoutMs?: number;
+  } = {}): Promise<AgentStatus> {
     const path = engine ? '/v1/status' : '/v1/status?engine=unasked';
-    return agentStatus.parse(await this.call({ method: 'GET', path, signal }));
+    return agentStatus.parse(await this.call({ method: 'GET', path, ...limits }));
   }
 
   /** A certificate request for the machine's own key. The private key never leaves the machine. */

@@ -69,8 +69,8 @@ export interface HaClusterProps {
   readonly port?: number;
   /**
    * The engine's `performance_multiplier`, 1 to 10: how long nodes wait for a silent leader before an election, in
-   * multiples of one second. 1 suits a network with low latency. Agents, too, wait that long for an engine's answer,
-   * three seconds at most, before they take it for silent.
+   * multiples of one second. 1 suits a network with low latency. Agents and deploys wait that many times as long for a node,
+   * too, up to three times.
    * @default 1
    */
   readonly performanceMultiplier?: number;

@@ -30,6 +30,7 @@ export * from './seal-type.js';
 export * from './seconds.js';
 export * from './secret-shapes.js';
 export * from './site.js';
+export * from './slowness.js';
 export * from './snapshots.js';
 export * from './status-report.js';
 export type { CommandStep } from './steps/commands.js';

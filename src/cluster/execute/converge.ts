@@ -21,9 +21,10 @@ import { runStep } from '../steps/run-step.js';
 import { HookRun } from './hook-run.js';
 import { PluginCheck } from './plugin-check.js';
 
-/** A wait pauses for as long as its last look took, within these bounds: looking all the time starves slow nodes. */
+/** Bounds of the pause in a wait. It grows with what a look takes beyond the usual: constant looks starve slow nodes. */
 const WAIT_MS = 50;
 const LONGEST_WAIT_MS = 3_000;
+const USUAL_LOOK_MS = 200;
 /** A hook takes its time: looking often would only fill the audit log. */
 const HOOK_WAIT_MS = 500;
 
@@ -70,7 +71,7 @@ async function untilConverged(convergence: Running): Promise<Look> {
     signal.throwIfAborted();
     const began = performance.now();
     const look = await lookAgain(convergence, facts);
-    const pauseMs = Math.min(Math.max(performance.now() - began, WAIT_MS), LONGEST_WAIT_MS);
+    const pauseMs = Math.min(Math.max(performance.now() - began - USUAL_LOOK_MS, WAIT_MS), LONGEST_WAIT_MS);
     const leading = leaderOf(look)?.observed.report?.release?.name;
     // The cluster has moved to another engine, which has audit devices of its own.
     if (engine !== undefined && leading !== undefined && leading !== engine) convergence.settings.forget();

@@ -1,4 +1,11 @@
-import { type AgentStatus, asKeptBy, digestOf, type InitState, type RuntimeConfiguration } from '../../schema/index.js';
+import {
+  type AgentStatus,
+  asKeptBy,
+  digestOf,
+  type InitState,
+  type RuntimeConfiguration,
+  slownessOf,
+} from '../../schema/index.js';
 import type { ClusterView, MachineView } from '../access.js';
 import {
   type ConfigurationState,
@@ -11,6 +18,8 @@ import {
 } from '../model/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 import { nodeConfigurationOf } from '../spec/runtime.js';
+
+const ANSWER_MS = 5_000;
 
 /** One node with the full status from its agent: `quorate status` shows more than planning needs. */
 export interface SeenNode {
@@ -32,13 +41,11 @@ export async function observeNodes(
 ): Promise<readonly SeenNode[]> {
   const [machines, targets] = await Promise.all([platform.machines(), platform.targets()]);
   const desired = new Set(Object.values(spec.members).map(({ machine_id }) => machine_id));
+  const timeoutMs = ANSWER_MS * slownessOf(spec.settings);
   return await Promise.all(
     machines.map(async (machine) => {
-      const { status, init, skewMs } = await ask(
-        platform,
-        machine,
-        desired.has(machine.id) || !hasLeft(facts, machine.id),
-      );
+      const engine = desired.has(machine.id) || !hasLeft(facts, machine.id);
+      const { status, init, skewMs } = await ask(platform, machine, { engine, timeoutMs });
       const wanted = nodeConfigurationOf(spec, machine.id, facts);
       const observed: ObservedNode = {
         id: machine.id,
@@ -58,14 +65,14 @@ export async function observeNodes(
 async function ask(
   platform: ClusterView['platform'],
   machine: MachineView,
-  engine: boolean,
+  question: { readonly engine: boolean; readonly timeoutMs: number },
 ): Promise<Pick<SeenNode, 'status' | 'skewMs'> & { init: InitState['state'] }> {
   const silent = { status: null, init: 'none', skewMs: null } as const;
   if (machine.state !== 'running') return silent;
   try {
     const agent = await platform.agent(machine.id);
     const asked = Date.now();
-    const status = await agent.status({ engine });
+    const status = await agent.status(question);
     const skewMs = skewOf(status, asked, Date.now());
     // A node opens only after its keys are in custody: only a closed one may still hold them, even if it is active.
     return { status, skewMs, init: status.listener === 'closed' ? (await agent.initialization()).state : 'none' };

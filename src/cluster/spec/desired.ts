@@ -1,10 +1,12 @@
 import { type EngineCapabilities, engineCapabilities } from '../../engine/index.js';
+import { slownessOf } from '../../schema/index.js';
 import { describeHolders } from '../keys/shares.js';
 import {
   type AutopilotSettings,
   type Desired,
   type Observed,
   PRODUCTION_AUTOPILOT,
+  type Timing,
   timingFor,
 } from '../model/index.js';
 import { type ClusterSpec, membersOf } from './cluster-spec.js';
@@ -25,7 +27,7 @@ export function desiredOf(spec: ClusterSpec): Desired {
     seal: spec.seal.type,
     formerSeal: spec.former_seal?.type ?? null,
     autopilot: autopilotOf(spec),
-    timing: timingFor(AUTOPILOT_INTERVAL_MS),
+    timing: slowed(timingFor(AUTOPILOT_INTERVAL_MS), slownessOf(spec.settings)),
     unattendedUnseal: spec.custody.type === 'lab',
     ...(spec.custody.type === 'pgp' && { holders: describeHolders(spec.custody) }),
     allowUnknownVersionPair: spec.allow_unknown_version_pair,
@@ -52,4 +54,8 @@ function autopilotOf({ autopilot }: ClusterSpec): AutopilotSettings {
     maxTrailingLogs: max_trailing_logs ?? PRODUCTION_AUTOPILOT.maxTrailingLogs,
     serverStabilizationTime: server_stabilization_time ?? PRODUCTION_AUTOPILOT.serverStabilizationTime,
   };
+}
+
+function slowed(timing: Timing, slowness: number): Timing {
+  return { ...timing, gate: timing.gate * slowness, patience: timing.patience * slowness };
 }

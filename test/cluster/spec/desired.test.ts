@@ -8,6 +8,15 @@ describe('the desired state', () => {
     expect(nodes.map(({ id }) => id)).toEqual(THREE);
   });
 
+  it.for([
+    [1, 60_000],
+    [2, 120_000],
+    [10, 180_000],
+  ] as const)('with the performance multiplier %i waits %i ms for a leader', ([performance_multiplier, patience]) => {
+    const { timing } = desiredOf(spec(THREE, { settings: { performance_multiplier, ui: false, measure: true } }));
+    expect(timing).toMatchObject({ patience, gate: 2 * patience });
+  });
+
   it('waits for a balancer only where there is one', () => {
     expect(desiredOf(spec(THREE)).balancer).toBe(true);
     expect(desiredOf(spec(THREE, { balancer_address: null })).balancer).toBe(false);
