@@ -1,6 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Environment, openEnvironment } from '../environment/index.js';
+import { type Environment, environmentPaths, openEnvironment } from '../environment/index.js';
 import { deployCommand, environmentName, QuorateError } from '../schema/index.js';
 
 /**
@@ -9,7 +9,12 @@ import { deployCommand, environmentName, QuorateError } from '../schema/index.js
  * @throws QuorateError `QRT-ENVIRONMENT` when the name is not valid.
  */
 export function environmentOf(cwd: string, name: string): Environment {
-  return openEnvironment(projectFolder(cwd), validName(name));
+  return openEnvironment(isAppliedIn(cwd, validName(name)) ? cwd : projectFolder(cwd), name);
+}
+
+/** Whether this folder is a configuration in HCL that has the environment. It may lie inside a CDKTF project. */
+function isAppliedIn(folder: string, name: string): boolean {
+  return existsSync(environmentPaths(folder, name).home) && readdirSync(folder).some((file) => file.endsWith('.tf'));
 }
 
 /** @throws QuorateError `QRT-ENVIRONMENT` when the name is not valid. */
