@@ -12,6 +12,20 @@ process.env['QUORATE_ENGINE_NEWS'] = 'off';
 /** Files at a time: two cores are what every machine has, and starved engines lose elections that no test is about. */
 const WORKERS = 2;
 
+const unit = { testTimeout: 120_000, expect: { poll: { timeout: 60_000 } }, maxWorkers: WORKERS };
+
+/** These change nothing in their process, and share it: loading the sources takes longer than most of their tests. */
+const PURE = [
+  'cluster/model',
+  'cluster/plan',
+  'cluster/spec',
+  'custody',
+  'property',
+  'review',
+  'rollout-report',
+  'schema',
+].map((folder) => `test/${folder}/**/*.test.ts`);
+
 const e2e = {
   testTimeout: 600_000,
   hookTimeout: 600_000,
@@ -42,17 +56,8 @@ export default defineConfig({
     // Sources are transformed once, and not in every run and worker again.
     experimental: { fsModuleCache: true },
     projects: [
-      {
-        resolve,
-        test: {
-          name: 'unit',
-          include: ['test/**/*.test.ts'],
-          exclude: ['test/e2e/**'],
-          testTimeout: 120_000,
-          expect: { poll: { timeout: 60_000 } },
-          maxWorkers: WORKERS,
-        },
-      },
+      { resolve, test: { ...unit, name: 'unit', include: ['test/**/*.test.ts'], exclude: ['test/e2e/**', ...PURE] } },
+      { resolve, test: { ...unit, name: 'unit-pure', include: PURE, isolate: false } },
       {
         resolve,
         test: {
