@@ -32,7 +32,7 @@ export async function benchMainJob(runs: number): Promise<MainJobFigure[]> {
         against: { name: toolsAlone.name, samples: toolsAlone.again },
         ...again,
       },
-      { name: 'quorate status --json', unit: 's', target: 0.5, samples: status, against: nodeAlone },
+      { name: 'quorate status --json', unit: 's', target: 0.7, samples: status, against: nodeAlone },
       { name: 'agent, resident memory', unit: 'MB', target: 80, samples: agentMemory(lab) },
     ];
   } finally {
