@@ -1,5 +1,6 @@
 import { chmodSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { mirrorObstacle } from '../distribution/index.js';
 import type { StoredObject } from '../platforms/index.js';
 import { parseJson, planMaskOf } from '../review/index.js';
 import { environmentName, QuorateError } from '../schema/index.js';
@@ -119,7 +120,7 @@ async function planFolder(
 ): Promise<StackPlan> {
   const { folder, configurationFile } = stack;
   provider.start(folder);
-  const skipsInit = wasInitialized(folder) && !hasInitArguments(process.env);
+  const skipsInit = wasInitialized(folder) && !concernsInit(process.env);
   if (!skipsInit) await initialize(stack);
   const env = await provider.variables(folder);
   const { path: own, remove: dispose } = privateFolder('plan');
@@ -179,9 +180,9 @@ function closePlan(file: string): void {
 
 const ASKS_FOR_INIT = /\b(?:terraform|tofu)\s+init\b/;
 
-/** They may name another backend, which a plan would not notice. */
-function hasInitArguments(env: NodeJS.ProcessEnv): boolean {
-  return Boolean(env['TF_CLI_ARGS'] || env['TF_CLI_ARGS_init']);
+/** What a plan would not notice: arguments that may name another backend, and settings that hide our provider. */
+function concernsInit(env: NodeJS.ProcessEnv): boolean {
+  return Boolean(env['TF_CLI_ARGS'] || env['TF_CLI_ARGS_init']) || mirrorObstacle(env) !== null;
 }
 
 /** Initializes the stack; upgrades providers whose constraint excludes the locked version, like `cdktf deploy`. */
