@@ -3,10 +3,6 @@
 import './node-version.cjs';
 import './plug-n-play.mjs';
 import { existsSync } from 'node:fs';
-import module from 'node:module';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 // Yarn 1 lays the whole repository below node_modules, and builds nothing.
 const isInstalled = import.meta.url.includes('/node_modules/');
@@ -23,9 +19,4 @@ if (!existsSync(new URL('../dist/quorate/main.mjs', import.meta.url))) {
   );
   process.exit(1);
 }
-// Where Node has it (22 and later), compiled code is kept: beside the bundle of a checkout, and never in a project's node_modules.
-const caches = process.env.XDG_CACHE_HOME || join(homedir(), '.cache');
-module.enableCompileCache?.(
-  isCheckout ? fileURLToPath(new URL('../dist/cache', import.meta.url)) : join(caches, 'quorate', 'compiled'),
-);
 await import('../dist/quorate/main.mjs');

@@ -25,8 +25,9 @@ const PROGRAMS = {
   balancer: 'src/machines/balancer/main.ts',
   fence: 'src/machines/fence/main.ts',
   metadata: 'src/machines/nspawn/metadata/main.ts',
-  provider: 'src/provider/launch/main.ts',
 };
+/** They run the script beside them with the code that V8 compiled in an earlier run. */
+const LAUNCHERS = { provider: 'src/provider/launch.ts', 'quorate/main': 'src/cli/launch.ts' };
 /** The program that the provider's launcher runs. A script, not a module: V8 can only cache the code of scripts. */
 const SCRIPTS = { provider: 'src/provider/main.ts' };
 /** A script, because loading modules costs 4 MB. In parts, because libraries that it rarely needs cost memory, too. */
@@ -40,7 +41,8 @@ const PEERS = ['cdktf', 'constructs'];
 const STACKS = { stacks: 'stacks/main.ts' };
 /** Sources of the programs. Programs that are older than any of them are bundled again. */
 const SOURCES = ['src', 'templates', 'engines', 'scripts', 'package-lock.json'];
-const STACK_SOURCES = ['src', 'stacks', 'scripts', 'package-lock.json'];
+/** The stacks are older than their sources, too, when the programs had to be bundled again. */
+const STACK_SOURCES = ['stacks', 'dist/stamp'];
 
 /** CommonJS libraries use `require`, `__filename` and `__dirname`, which an ES module does not have. */
 const BANNER =
@@ -73,8 +75,8 @@ const SCRIPT_OPTIONS = {
   banner: { js: "const __bundleUrl = require('node:url').pathToFileURL(__filename).href;" },
 };
 
-// In a module, even dynamic imports would load Node's loader for ES modules.
-const AGENT_OPTIONS = { ...SCRIPT_OPTIONS, supported: { 'dynamic-import': false } };
+// `import()` would load Node's loader for ES modules, and fails in code that comes from V8's cache (Node.js 20).
+const REQUIRING = { ...SCRIPT_OPTIONS, supported: { 'dynamic-import': false } };
 
 /** Files below a folder, or the file itself, as absolute paths in a stable order. */
 function filesOf(path) {
@@ -89,7 +91,8 @@ function newestChange(path) {
   const found = statSync(path);
   const { mtimeMs } = found;
   if (!found.isDirectory()) return mtimeMs;
-  return Math.max(mtimeMs, ...readdirSync(path).map((name) => newestChange(join(path, name))));
+  // `join` would take as long as the file system.
+  return Math.max(mtimeMs, ...readdirSync(path).map((name) => newestChange(`${path}/${name}`)));
 }
 
 function sha256(file) {
@@ -152,7 +155,7 @@ async function bundle() {
     { onDemandAws },
     { writeDeclarations },
     { licencesOf },
-    { requiredBuiltins },
+    { asScripts },
     { pureSources },
   ] = await Promise.all([
     import('esbuild'),
@@ -161,7 +164,7 @@ async function bundle() {
     import('./setup/on-demand-aws.mjs'),
     import('./setup/declarations.mjs'),
     import('./setup/licences.mjs'),
-    import('./setup/required-builtins.mjs'),
+    import('./setup/as-scripts.mjs'),
     import('./setup/pure-sources.mjs'),
   ]);
   // Sources that change meanwhile count as newer than the bundle.
@@ -171,9 +174,10 @@ async function bundle() {
   try {
     const made = await Promise.all([
       build({ ...OPTIONS, entryPoints: PROGRAMS, outdir: draft }),
+      build({ ...OPTIONS, entryPoints: LAUNCHERS, outdir: draft, plugins: [pureSources] }),
       // Keeping names would cost an object per function.
       build({
-        ...AGENT_OPTIONS,
+        ...REQUIRING,
         keepNames: false,
         entryPoints: AGENT,
         outdir: join(draft, 'agent'),
@@ -181,19 +185,23 @@ async function bundle() {
       }),
       ...partSources.map(([name, contents]) =>
         build({
-          ...AGENT_OPTIONS,
+          ...REQUIRING,
           stdin: { contents, resolveDir: root },
           outfile: join(draft, 'agent', `${name}.cjs`),
         }),
       ),
-      build({ ...SCRIPT_OPTIONS, entryPoints: SCRIPTS, outdir: draft }),
+      build({ ...REQUIRING, entryPoints: SCRIPTS, outdir: draft }),
       build({
         ...OPTIONS,
         entryPoints: COMMAND,
         outdir: join(draft, 'quorate'),
+        outExtension: SCRIPT_OPTIONS.outExtension,
         splitting: true,
-        plugins: [dynamicCommonJs, requiredBuiltins, pureSources],
-      }),
+        banner: {},
+        define: {},
+        write: false,
+        plugins: [dynamicCommonJs, pureSources],
+      }).then(asScripts),
       build({
         ...SCRIPT_OPTIONS,
         minify: false,

@@ -1,5 +1,5 @@
 // `npm test [-- OPTIONS OF VITEST]`: all set-up that the tests need, then the tests. In CI these are all but the longest;
-// elsewhere those that prove the essentials in ten minutes, unless options are given.
+// elsewhere those that prove the essentials, unless options are given.
 import { installAwsProvider } from './setup/aws-provider.mjs';
 import { runQuorate, runTool } from './setup/child.mjs';
 import { fromCondaForge } from './setup/conda-forge.mjs';

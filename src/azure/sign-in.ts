@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import * as z from 'zod';
-import { type AccessToken, endOfOutput, keptToken, webJson } from '../process/index.js';
+import { type AccessToken, endOfOutput, inTime, keptToken, webJson } from '../process/index.js';
 import { METADATA_ADDRESS, QuorateError, reasonOf } from '../schema/index.js';
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -84,11 +84,9 @@ async function asMachine(resource: string, client: string | undefined, env: Vari
 async function asPerson(resource: string, subscription: string | undefined): Promise<AccessToken> {
   const args = ['account', 'get-access-token', '--output', 'json', '--resource', resource];
   const options = { reject: false, stdin: 'ignore', timeout: DEADLINE_MS } as const;
-  const { failed, code, stdout, stderr } = await execa(
-    'az',
-    [...args, ...(subscription ? ['--subscription', subscription] : [])],
-    options,
-  );
+  const asked = execa('az', [...args, ...(subscription ? ['--subscription', subscription] : [])], options);
+  const { failed, timedOut, code, stdout, stderr } = await inTime(asked, DEADLINE_MS);
+  if (timedOut) throw new Error(`the Azure CLI did not answer within ${DEADLINE_MS / 1000} s`);
   if (failed) throw new Error(code === 'ENOENT' ? 'the Azure CLI is not installed' : endOfOutput(stderr, 2));
   const { accessToken, expires_on: seconds, expiresOn } = ofCli.parse(JSON.parse(stdout));
   // Versions before 2.54 only tell the local time.

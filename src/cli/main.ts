@@ -10,13 +10,23 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
   if (SHOWING.has(args[0] ?? '')) process.exit();
 });
-try {
-  await (await programFor(args)).parseAsync(args, { from: 'user' });
-} catch (error) {
-  // Commander has printed the error. It also throws after printing help or the version, with exit code 0.
-  if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.usage;
-  else {
-    printError(error);
-    process.exitCode = EXIT.failed;
+// As in a module with top-level await: a command that is left waiting for nothing must not end with 0.
+const unsettled = () => {
+  process.exitCode ??= EXIT.failed;
+};
+process.once('beforeExit', unsettled);
+// This is bundled as a script, so that the launcher beside it can keep its compiled code.
+void run().then(() => process.off('beforeExit', unsettled));
+
+async function run(): Promise<void> {
+  try {
+    await (await programFor(args)).parseAsync(args, { from: 'user' });
+  } catch (error) {
+    // Commander has printed the error. It also throws after printing help or the version, with exit code 0.
+    if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.usage;
+    else {
+      printError(error);
+      process.exitCode = EXIT.failed;
+    }
   }
 }

@@ -16,6 +16,7 @@ import {
   REVIEW_FILE,
 } from '../review/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
+import { toBeReviewed } from './large-plan.js';
 import { type ArchivedFile, isArchive, readArchive } from './review-archive.js';
 
 /** V8 cannot hold a much longer string; a plan of this size has hundreds of thousands of resources. */
@@ -106,13 +107,13 @@ async function plansOf(content: Content): Promise<readonly InputPlan[]> {
   if (layers > MOST_LAYERS)
     throw new QuorateError('QRT-REVIEW-INPUT', `${name} is packed again and again`, 'Unpack it.');
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) return plansOf({ ...inner, bytes: unpacked(bytes, name) });
-  if (!isArchive(bytes)) return plansIn(textOf(bytes));
+  if (!isArchive(bytes)) return plansIn(toBeReviewed(textOf(bytes)));
   const archive = await readArchive(bytes, name, LARGEST_BYTES);
   if ('files' in archive) return plansOfArtifact(archive.files, inner);
   if (!trust.programs) throw notAReview(name);
   const { showPlanFile } = await import('./review-plan-file.js');
   const { json, apply } = await showPlanFile({ bytes, name, path, madeBy: archive.madeBy });
-  return plansIn(json).map((plan) => ({ ...plan, apply }));
+  return plansIn(toBeReviewed(json)).map((plan) => ({ ...plan, apply }));
 }
 
 /**

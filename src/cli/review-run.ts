@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { setFlagsFromString } from 'node:v8';
 import { isReviewJson, type Review, reviewPlan, securityOnly, toPlan, toReview } from '../review/index.js';
 import { QuorateError } from '../schema/index.js';
 import { readAcknowledgements, readJsonFile } from './review-input.js';
@@ -7,10 +6,6 @@ import { approvalKeyOfStack } from './review-key.js';
 import type { ReportOptions } from './review-options.js';
 import { processShell } from './shell.js';
 import type { PlanOptions, StackPlan } from './stack-plan.js';
-
-// Before a plan is read: Node.js lets the space for new objects grow, which makes reviews of large plans slower and costs
-// up to 90 MB.
-setFlagsFromString('--semi-space-growth-factor=1');
 
 /** A plan, or a review that was written before, and where it comes from. */
 export interface Source {

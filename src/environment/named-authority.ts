@@ -9,7 +9,7 @@ import {
   type Vouch,
   type WorkingStore,
 } from '../custody/index.js';
-import { howItFailed, writeFileAtomically } from '../process/index.js';
+import { howItFailed, inTime, writeFileAtomically } from '../process/index.js';
 import { type AuthorityPlace, QuorateError, reasonOf } from '../schema/index.js';
 import type { EnvironmentPaths } from './paths.js';
 
@@ -51,7 +51,7 @@ export async function certifiedBy(
 ): Promise<string> {
   const env = { QUORATE_ENVIRONMENT: environment };
   const options = { cwd: projectDir, input: request, timeout, env, encoding: 'buffer', reject: false } as const;
-  const ended = await execa(file, args, options);
+  const ended = await inTime(execa(file, args, options), timeout);
   if (ended.failed) throw new Error(howItFailed(ended));
   return certificatesOf(ended.stdout);
 }

@@ -1,5 +1,7 @@
 export { type AtomicFileOptions, createFileExclusively, writeFileAtomically } from './atomic-file.js';
 export { isBindable } from './bindable.js';
+export { runWithCodeCache } from './code-cache.js';
+export { inTime } from './in-time.js';
 export { type AccessToken, keptToken } from './kept-token.js';
 export { pathWithin } from './path-within.js';
 export { processIdentity, readLivePid, readPidFile, writePidFile } from './pid-file.js';

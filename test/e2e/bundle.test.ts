@@ -1,5 +1,5 @@
 import { isAscii } from 'node:buffer';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { Lab } from './support/lab.js';
@@ -27,6 +27,17 @@ test('a bundled command finds everything that it loads, also CommonJS packages',
 
 test('the provider, which every deploy starts seven times, is in the encoding that is read fastest', async () => {
   expect(isAscii(readFileSync(path.join(lab.folder, 'dist/provider.cjs')))).toBe(true);
+});
+
+test('no program that runs from kept code calls import(), which Node.js 20 cannot do there', () => {
+  const parts = readdirSync(path.join(lab.folder, 'dist/quorate')).filter((name) => name.endsWith('.cjs'));
+  expect(parts.length).toBeGreaterThan(10);
+  for (const name of ['provider.cjs', ...parts.map((part) => `quorate/${part}`)]) {
+    expect(
+      readFileSync(path.join(lab.folder, 'dist', name), 'utf8').match(/(?<![.\w])import\("[^"]+"\)/g),
+      name,
+    ).toBeNull();
+  }
 });
 
 test('a syntax error in a stack is reported with its line and no stack trace, and commands still work', async () => {

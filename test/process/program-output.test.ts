@@ -41,6 +41,6 @@ describe('how a command of the user’s failed', () => {
 
   test('names a program that is missing, and one that takes too long', async () => {
     expect(howItFailed(await execa('/not/there', { reject: false }))).toBe('it could not be started (ENOENT)');
-    expect(await failure('sleep 60', 100)).toBe('it did not end in time');
+    expect(await failure('exec sleep 60', 100)).toBe('it did not end in time');
   });
 });

@@ -1,10 +1,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { afterAll, expect, test } from 'vitest';
 // @ts-expect-error -- scripts run before anything is installed, so they are plain JavaScript without types
+import { asScripts } from '../../scripts/setup/as-scripts.mjs';
+// @ts-expect-error -- the same
 import { dynamicCommonJs } from '../../scripts/setup/dynamic-commonjs.mjs';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'dynamic-commonjs-'));
@@ -21,7 +23,7 @@ test.for(Object.entries(FORMS))(
   async ([name, text]) => {
     const file = path.join(folder, `${name}.cjs`);
     writeFileSync(file, text);
-    await build({
+    const made = await build({
       stdin: { contents: `export const load = () => import('${name}-package');`, resolveDir: folder },
       alias: { [`${name}-package`]: file },
       bundle: true,
@@ -29,10 +31,12 @@ test.for(Object.entries(FORMS))(
       format: 'esm',
       platform: 'node',
       outdir: path.join(folder, name),
-      outExtension: { '.js': '.mjs' },
+      outExtension: { '.js': '.cjs' },
+      write: false,
       plugins: [dynamicCommonJs],
     });
-    const { load } = await import(pathToFileURL(path.join(folder, name, 'stdin.mjs')).href);
+    await asScripts(made);
+    const { load } = createRequire(import.meta.url)(path.join(folder, name, 'stdin.cjs'));
     const { Name } = await load();
     expect(new Name()).toBeInstanceOf(Name);
   },

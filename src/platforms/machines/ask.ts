@@ -1,6 +1,6 @@
 import { execa } from 'execa';
 import type { MachineState } from '../../cluster/index.js';
-import { endOfOutput } from '../../process/index.js';
+import { endOfOutput, inTime } from '../../process/index.js';
 import { maskShapes, type ProviderSite } from '../../schema/index.js';
 import type { Generation } from './records.js';
 
@@ -53,7 +53,7 @@ async function askProvider(command: string, folder: string, { name, zone, server
     QUORATE_MACHINE_ADDRESS: server?.address ?? '',
   };
   const options = { shell: true, cwd: folder, env, stdin: 'ignore', timeout: COMMAND_MS, reject: false } as const;
-  const { failed, timedOut, exitCode, stdout, stderr } = await execa(command, options);
+  const { failed, timedOut, exitCode, stdout, stderr } = await inTime(execa(command, options), COMMAND_MS);
   if (!failed) return { printed: stdout };
   if (timedOut) return { failure: `it did not end within ${COMMAND_MS / 1000} s` };
   return { failure: `it ended with ${exitCode}: ${maskShapes(endOfOutput(stderr, 3))}` };
