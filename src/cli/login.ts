@@ -77,7 +77,7 @@ export async function clientEntry(environment: Environment, spec: ClusterSpec) {
 export async function requestToken(environment: Environment, spec: ClusterSpec, role: string): Promise<TokenGrant> {
   if (!isRole(role)) throw noSuchRole(environment.name, role, 'roles are');
   const { host, ...through } = await entryOf(environment, spec);
-  return await withCluster(environment, spec.name, async ({ logins }) => {
+  return await withCluster(environment, spec, async ({ logins }) => {
     try {
       const client = await logins.connect(role, host, through);
       return await client.cert(CERTIFICATE_MOUNT).login(role);

@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import type { ClusterAccess, MachineView } from '../cluster/index.js';
+import type { ClusterAccess, ClusterSpec, MachineView } from '../cluster/index.js';
 import { type Environment, withCluster } from '../environment/index.js';
 import { type AgentStatus, type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { deployed } from './day-two.js';
@@ -15,7 +15,7 @@ export function peersCommand(shell: Shell = processShell): Command {
     .action((name: string, { json }: { json: boolean }) =>
       ending(shell, EXIT.failed, async () => {
         const { environment, spec } = await deployed(shell.cwd, name);
-        const report = await readPeers(environment, spec.name);
+        const report = await readPeers(environment, spec);
         shell.print(
           json ? JSON.stringify(report, null, 2) : renderPeers(report, paintFor(shell.interactive, shell.env)),
         );
@@ -59,8 +59,8 @@ interface Node {
  *
  * @throws QuorateError `QRT-NO-LEADER` when no node is active.
  */
-async function readPeers(environment: Environment, clusterName: string): Promise<PeersReport> {
-  return await withCluster(environment, clusterName, async (access) => {
+async function readPeers(environment: Environment, spec: ClusterSpec): Promise<PeersReport> {
+  return await withCluster(environment, spec, async (access) => {
     const nodes = await askNodes(access);
     const active = nodes
       .filter(({ engine }) => engine?.health_code === 200)

@@ -235,7 +235,7 @@ function reading(
       ending(shell, EXIT.failed, async () => {
         const { environment, spec } = await deployed(shell.cwd, name);
         const id = typeof rest[0] === 'string' ? rest[0] : undefined;
-        return await withCluster(environment, spec.name, (access) => read(access, command.opts(), id));
+        return await withCluster(environment, spec, (access) => read(access, command.opts(), id));
       }),
     );
   return withExitCodes(command, { 0: 'shown, and whole', 1: 'broken, unknown or failed' });

@@ -32,10 +32,14 @@ export class Logins {
   private readonly sessions = new Map<string, Session>();
   private readonly plain = new Map<string, EngineClient>();
 
-  /** @param dial returns how to open a connection to the engine at an address. @default directly */
+  /**
+   * @param dial returns how to open a connection to the engine at an address. @default directly
+   * @param slowness how many times as long as usual a request may take. @default 1
+   */
   constructor(
     private readonly identity: (role: string) => Promise<ClientIdentity>,
     private readonly dial: (address: string) => Promise<Dial | undefined> = async () => undefined,
+    private readonly slowness = 1,
   ) {}
 
   /** A client of the node at this address, logged in with this role. */
@@ -64,6 +68,7 @@ export class Logins {
     const client = new EngineClient({
       address: `https://${address}:${port ?? PORTS.api}`,
       dial: await this.dial(address),
+      slowness: this.slowness,
       tls: {
         ca: pinned ? `${serverCa}${pinned}` : serverCa,
         cert: certificate,

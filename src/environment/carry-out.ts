@@ -14,7 +14,7 @@ export async function foresee(
   signal: AbortSignal,
 ): Promise<readonly { readonly step: string; readonly reason: string }[]> {
   const brokenOff = await brokenOffSteps(environment.store, kind);
-  return await withCluster(environment, spec.name, async (access) => {
+  return await withCluster(environment, spec, async (access) => {
     const { steps } = await prepare({ access, spec, signal }, brokenOff);
     return steps.map(({ step, reason }) => ({ step: describeStep(step), reason }));
   });
@@ -27,7 +27,7 @@ export async function lookInto<T>(
   read: (context: JobContext) => Promise<T>,
   signal: AbortSignal,
 ): Promise<T> {
-  return await withCluster(environment, spec.name, (access) => read({ access, spec, signal }));
+  return await withCluster(environment, spec, (access) => read({ access, spec, signal }));
 }
 
 /**
@@ -45,7 +45,7 @@ export async function carryOut<R>(
 ): Promise<R> {
   const work = async ({ lock, journal, signal: ending }: Operation) => {
     const brokenOff = await brokenOffSteps(environment.store, kind, lock.token);
-    return await withCluster(environment, spec.name, (access) =>
+    return await withCluster(environment, spec, (access) =>
       runJob({ access, spec, lock, journal, signal: ending, progress }, prepare, brokenOff),
     );
   };

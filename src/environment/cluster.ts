@@ -33,7 +33,7 @@ import {
   sealCredentials,
   storageCredentials,
 } from '../custody/index.js';
-import { credentialsIdOf, hasPeerSeal } from '../schema/index.js';
+import { credentialsIdOf, hasPeerSeal, slownessOf } from '../schema/index.js';
 import { startAfterOutage } from './after-outage.js';
 import { clusterPlatform } from './cluster-platform.js';
 import { dialOf, untilVirtualIpIsHeld } from './entry.js';
@@ -45,10 +45,13 @@ import { operate } from './operate.js';
 import { tryPlanningAccess } from './planning/access.js';
 import { versionTrial } from './restore-drill/trial.js';
 
+/** A cluster's name, and the settings that say how long to wait for its engines. */
+type Named = Pick<ClusterSpec, 'name'> & Partial<Pick<ClusterSpec, 'settings'>>;
+
 /** Opens what is needed to work on the environment's cluster. Close its logins after use. */
-export function clusterAccess(environment: Environment, clusterName: string): ClusterAccess {
+export function clusterAccess(environment: Environment, { name, settings }: Named): ClusterAccess {
   const { store, working, signer, snapshots } = environment;
-  const sealed = new SealedStore(store, clusterName);
+  const sealed = new SealedStore(store, name);
   const access: ClusterAccess = {
     store,
     working,
@@ -65,6 +68,7 @@ export function clusterAccess(environment: Environment, clusterName: string): Cl
         return { ...identity, serverCa: bundle((await signer.authorities()).server) };
       },
       (address) => dialOf(environment, address),
+      settings && slownessOf(settings),
     ),
     tryVersion: versionTrial(environment, () => access),
   };
@@ -74,10 +78,10 @@ export function clusterAccess(environment: Environment, clusterName: string): Cl
 /** Runs `use` with access to the cluster and closes every connection afterwards. */
 export async function withCluster<T>(
   environment: Environment,
-  clusterName: string,
+  cluster: Named,
   use: (access: ClusterAccess) => Promise<T>,
 ): Promise<T> {
-  const access = clusterAccess(environment, clusterName);
+  const access = clusterAccess(environment, cluster);
   try {
     return await use(access);
   } finally {
@@ -111,7 +115,7 @@ export async function convergeCluster(
     await takeUpAgain(environment);
     await startAfterOutage(environment, progress);
     const { lock, journal } = operation;
-    return await withCluster(environment, spec.name, async (access) => {
+    return await withCluster(environment, spec, async (access) => {
       await preparePeerSeal({ access, spec, progress });
       const converged = await measured({ environment, access, spec, operation, progress }, (follow) =>
         converge({ access, spec, lock, journal, signal: operation.signal, progress, follow, until }),
@@ -157,7 +161,7 @@ async function looked(
   const spec = await readSpec(environment.store);
   if (!spec) return undefined;
   const facts = await new FactsStore(environment.store).read();
-  return { spec, look: await withCluster(environment, spec.name, (access) => look(access, spec, facts)) };
+  return { spec, look: await withCluster(environment, spec, (access) => look(access, spec, facts)) };
 }
 
 /**

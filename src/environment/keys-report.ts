@@ -41,7 +41,7 @@ export interface KeysReport {
 
 /** Null before the cluster is initialized. Changes nothing. */
 export async function readKeys(environment: Environment, spec: ClusterSpec): Promise<KeysReport | null> {
-  return await withCluster(environment, spec.name, async (access) => {
+  return await withCluster(environment, spec, async (access) => {
     const entry = await access.sealed.read();
     if (entry?.state === 'reply') {
       const { seal, kind, shares, threshold, recipients: holders } = entry;

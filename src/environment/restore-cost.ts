@@ -29,7 +29,7 @@ export interface RestoreCost {
 
 /** What would be lost by restoring the last snapshot of an older version; null when there is none. Changes nothing. */
 export async function restoreCost(environment: Environment, spec: ClusterSpec): Promise<RestoreCost | null> {
-  return await withCluster(environment, spec.name, async (access) => {
+  return await withCluster(environment, spec, async (access) => {
     const facts = await new FactsStore(environment.store).read();
     const look = await observe(access, spec, facts);
     const { observed } = look;

@@ -32,7 +32,7 @@ export async function rollBack(
   progress: (line: string) => void,
 ): Promise<string> {
   return await operate(environment, 'rollback', signal, async ({ lock, journal, signal: ending }) => {
-    return await withCluster(environment, spec.name, async (access) => {
+    return await withCluster(environment, spec, async (access) => {
       const memory = new FactsStore(environment.store);
       const facts = await memory.read();
       const { observed } = await observe(access, spec, facts);

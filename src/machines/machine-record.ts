@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { processIdentity } from '../process/index.js';
@@ -76,7 +76,8 @@ interface RecordKind<T> {
 export async function readRecord<T>(path: string, { of, schema, code }: RecordKind<T>): Promise<T | null> {
   let content: string;
   try {
-    content = await readFile(path, 'utf8');
+    // Every look at a cluster reads dozens of these small files: through the pool of threads that costs ten times as much.
+    content = readFileSync(path, 'utf8');
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code;
     if (reason === 'ENOENT' || reason === 'ENOTDIR') return null;

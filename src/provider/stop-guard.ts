@@ -29,7 +29,7 @@ export async function assertMayStop(environment: Environment, machineId: string)
   let facts = await new FactsStore(environment.store).read();
   if (facts.dissolved) return;
   const until = Date.now() + PATIENCE_MS;
-  await withCluster(environment, spec.name, async (access) => {
+  await withCluster(environment, spec, async (access) => {
     for (;;) {
       const { observed } = await observe(access, spec, facts);
       facts = noteObservation(observed, Date.now());

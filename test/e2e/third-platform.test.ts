@@ -72,12 +72,12 @@ test('a platform that no source file knows founds a cluster and upgrades it', as
 
   const policy = 'path "kept/*" { capabilities = ["read"] }';
   const first = await deploy('2.6.2');
-  await withCluster(environment, 'vault', async ({ logins }) =>
+  await withCluster(environment, { name: 'vault' }, async ({ logins }) =>
     (await logins.as('admin', first)).policies.put('kept', policy),
   );
   const second = await deploy('2.7.2');
   expect(
-    await withCluster(environment, 'vault', async ({ logins }) =>
+    await withCluster(environment, { name: 'vault' }, async ({ logins }) =>
       (await logins.as('admin', second)).policies.get('kept'),
     ),
   ).toBe(policy);

@@ -96,7 +96,7 @@ export class Practice {
   async asAdmin<T>(use: (admin: EngineClient) => Promise<T>): Promise<T> {
     const { environment, spec } = await this.deployed();
     const { host, ...through } = await entryOf(environment, spec);
-    return await withCluster(environment, spec.name, async ({ logins }) => {
+    return await withCluster(environment, spec, async ({ logins }) => {
       let last: unknown;
       const attempt = async () => {
         try {

@@ -12,6 +12,9 @@ export interface Setting {
 /** Said of a setting that the client may not read before an earlier one is corrected. */
 const OUT_OF_REACH = 'cannot be read yet';
 
+/** Settings that are read at a time. Each opens a connection, and its handshake takes longer than several reads. */
+const AT_A_TIME = 4;
+
 /**
  * The differences, in the order in which they are corrected.
  *
@@ -48,7 +51,12 @@ async function differing(
     if (error instanceof EngineError && error.status === 403) return hidden;
     throw error;
   };
-  const found = await Promise.all(settings.map((setting) => setting.differs(engine).catch(unlessOutOfReach)));
+  const found: (string | null)[] = [];
+  const unread = settings.entries();
+  const read = async () => {
+    for (const [index, setting] of unread) found[index] = await setting.differs(engine).catch(unlessOutOfReach);
+  };
+  await Promise.all(Array.from({ length: AT_A_TIME }, read));
   return settings.flatMap((setting, index): [Setting, string][] => {
     const difference = found[index];
     return difference ? [[setting, difference]] : [];

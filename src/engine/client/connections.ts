@@ -41,13 +41,16 @@ export interface EngineWire {
 export class Connections implements EngineWire {
   readonly #agent: PlainAgent;
   readonly #isPlain: boolean;
+  readonly #connectMs: number;
   #closed = false;
 
   constructor(
     private readonly origin: string,
     tls: EngineTls,
     dial?: Dial,
+    slowness = 1,
   ) {
+    this.#connectMs = CONNECT_MS * slowness;
     this.#isPlain = origin.startsWith('http:');
     this.#agent = this.#isPlain
       ? new PlainAgent()
@@ -74,8 +77,8 @@ export class Connections implements EngineWire {
       sent
         .once('socket', (socket) => {
           if (sent.reusedSocket) return;
-          const late = () => sent.destroy(failure(NOT_CONNECTED, `no connection within ${CONNECT_MS} ms`));
-          const timer = setTimeout(late, CONNECT_MS);
+          const late = () => sent.destroy(failure(NOT_CONNECTED, `no connection within ${this.#connectMs} ms`));
+          const timer = setTimeout(late, this.#connectMs);
           socket
             .once(this.#isPlain ? 'connect' : 'secureConnect', () => clearTimeout(timer))
             .once('close', () => clearTimeout(timer));

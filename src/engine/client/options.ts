@@ -30,8 +30,10 @@ export interface EngineClientOptions {
   readonly dial?: Dial | undefined;
   /** Called for every request, so that a renewed token is used. @default no token is sent */
   readonly token?: () => string | undefined;
-  /** Milliseconds that a request may take, including its answer. @default 10000 */
+  /** Milliseconds that a request may take, including its answer. @default 10000 times `slowness` */
   readonly deadlineMs?: number;
+  /** How many times as long as usual the engine may take to connect and to answer. @default 1 */
+  readonly slowness?: number;
 }
 
 /** Options of one call. */

@@ -41,12 +41,12 @@ export class Transport {
       throw new Error(`An engine is only talked to over TLS: expected https://host:port, received ${options.address}`);
     }
     const tls = options.tls ?? {};
-    const connections = new Connections(url.origin, tls, options.dial);
+    const connections = new Connections(url.origin, tls, options.dial, options.slowness);
     return new Transport(
       url.origin,
       connections,
       options.token ?? (() => undefined),
-      options.deadlineMs ?? 10_000,
+      options.deadlineMs ?? 10_000 * (options.slowness ?? 1),
       options,
     );
   }

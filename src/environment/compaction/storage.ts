@@ -30,7 +30,7 @@ export async function readFree(environment: Environment): Promise<number | null>
   const seen = await lookAtCluster(environment);
   const leader = seen && leaderOf(seen.look);
   if (!leader) return null;
-  return await withCluster(environment, seen.spec.name, async ({ logins }) => {
+  return await withCluster(environment, seen.spec, async ({ logins }) => {
     const look = async () => {
       const engine = await logins.as('observer', leader.machine.address);
       return freeBytes(await engine.system.metrics()) ?? undefined;

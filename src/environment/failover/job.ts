@@ -171,7 +171,7 @@ async function restoreInto(work: Work, { keys }: Origin, manifest: SnapshotManif
 
 async function lastSnapshot({ environment, spec }: Origin, { signal, progress }: Work): Promise<SnapshotManifest> {
   return await operate(environment, 'failover', signal, async ({ lock, signal: ending }) =>
-    withCluster(environment, spec.name, (access) =>
+    withCluster(environment, spec, (access) =>
       snapshot({ access, spec, lock, signal: ending, progress }, 'manual', 'the last one before a failover'),
     ),
   );

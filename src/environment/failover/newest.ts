@@ -20,14 +20,14 @@ export async function bringNewest(origin: Origin, to: Environment): Promise<Snap
   if ((await to.snapshots.list()).some(({ id }) => id === newest.id)) return newest;
   const kept = (await ownKept(origin)).find(({ manifest }) => manifest.id === newest.id);
   if (kept) {
-    await withCluster(origin.environment, origin.spec.name, (access) => copyKept(access, kept, to.snapshots));
+    await withCluster(origin.environment, origin.spec, (access) => copyKept(access, kept, to.snapshots));
     return newest;
   }
   return await withCopies(origin.environment, origin.spec, (copies) => fetchSnapshot(to, copies, newest.id));
 }
 
 async function ownKept({ environment, spec, keys }: Origin): Promise<readonly KeptSnapshot[]> {
-  const { kept } = await withCluster(environment, spec.name, keptSnapshots);
+  const { kept } = await withCluster(environment, spec, keptSnapshots);
   return kept.filter(({ manifest }) => manifest.cluster_id === keys.cluster_id && isOrdinary(manifest));
 }
 

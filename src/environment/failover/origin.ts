@@ -39,7 +39,7 @@ export async function originOf(
   const { name } = environment;
   const keys = await new SealedStore(environment.store, spec.name).read();
   if (keys?.state !== 'confirmed') throw noKeys(name);
-  const situation = await withCluster(environment, spec.name, (access) => situationNow({ access, spec, signal }));
+  const situation = await withCluster(environment, spec, (access) => situationNow({ access, spec, signal }));
   const { observed, leader } = situation;
   const silent = observed.nodes.filter(
     ({ id, machine, report }) => report === null && machine !== 'gone' && machine !== 'stopped' && !lost.includes(id),

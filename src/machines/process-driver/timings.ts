@@ -11,9 +11,10 @@ export interface DriverTimings {
    */
   readonly agentGraceMs: number;
   /**
-   * The same when the machine is destroyed. An engine that was removed from its cluster would take 5 s to shut down.
+   * The same when the machine is destroyed. An engine that was removed from its cluster would take 5 s to shut down,
+   * and its data is deleted anyway.
    *
-   * @default 1500
+   * @default 500
    */
   readonly wipeGraceMs: number;
   /** Between SIGTERM and SIGKILL of an engine whose agent is gone. @default 5000 */
@@ -26,7 +27,7 @@ export const DEFAULT_TIMINGS: DriverTimings = {
   startMs: 10_000,
   answerMs: 1_000,
   agentGraceMs: 20_000,
-  wipeGraceMs: 1_500,
+  wipeGraceMs: 500,
   engineGraceMs: 5_000,
   creatorMs: 3_000,
 };

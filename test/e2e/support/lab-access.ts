@@ -20,7 +20,7 @@ export class LabAccess {
     name: string = lab.environment,
   ) {
     this.environment = openEnvironment(lab.folder, name);
-    this.cluster = clusterAccess(this.environment, CLUSTER);
+    this.cluster = clusterAccess(this.environment, { name: CLUSTER });
   }
 
   /** A client of the engine at this address, logged in as an administrator. */

@@ -160,6 +160,18 @@ test('if a server hangs in the TLS handshake, the call ends at its deadline, not
   expect(failure).toMatchObject({ kind: 'timeout' });
 });
 
+test('slowness scales the limits for an answer and for a connection', async () => {
+  answer = () => undefined;
+  expect((await failureOf(open({ slowness: 0.1 }).stepDown())).message).toContain('no answer within 1000 ms');
+  const hanging = createServer().listen(0, HOST);
+  onTestFinished(() => void hanging.close());
+  await once(hanging, 'listening');
+  const address = `https://${HOST}:${(hanging.address() as AddressInfo).port}`;
+  expect((await failureOf(open({ address, slowness: 0.1 }).stepDown())).message).toContain(
+    'no connection within 500 ms',
+  );
+});
+
 test("a call's own deadline has precedence over the client's", async () => {
   answer = () => undefined;
   const failure = await failureOf(open().stepDown({ deadlineMs: 50 }));

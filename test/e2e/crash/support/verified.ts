@@ -85,7 +85,7 @@ async function expectGoodKeys(
   const leader = report.nodes.find(({ id }) => id === report.leader);
   const { engine: release } = report;
   if (!release) throw new Error('nobody tells which engine runs');
-  await withCluster(environment, 'vault', async (access) => {
+  await withCluster(environment, { name: 'vault' }, async (access) => {
     const { engine: ceremonies } = await ceremonyEngine(
       { access, spec: { engine: release } },
       leader?.id ?? 'no leader',
