@@ -5,9 +5,10 @@ import type { StoredObject } from '../platforms/index.js';
 import { parseJson, planMaskOf } from '../review/index.js';
 import { environmentName, QuorateError } from '../schema/index.js';
 import { halfMadeIn, keepWhole, wayOut } from './half-made.js';
-import { PlanningProvider, wasInitialized } from './planning-provider.js';
+import { toBeReviewed } from './large-plan.js';
 import { privateFolder } from './private-folder.js';
 import { projectFolder } from './project.js';
+import { RunningProvider, wasInitialized } from './running-provider.js';
 import { type SynthesisedStack, stackFolder, synthesise } from './synthesis.js';
 import {
   assertTerraform,
@@ -32,7 +33,9 @@ export interface StackPlan {
   readonly refreshed: boolean;
   /** Terraform's errors when planning failed but still left a plan, else null. */
   readonly complaint: string | null;
-  /** Removes the plan. */
+  /** The provider that made it, and goes on running for its apply. */
+  readonly provider: RunningProvider;
+  /** Removes the plan, and ends the provider. */
   readonly dispose: () => void;
 }
 
@@ -76,17 +79,26 @@ export function planIn(stack: SynthesisedStack, options: Partial<PlanOptions> = 
   return withProvider((provider) => planFolder(stack, options, provider));
 }
 
-async function withProvider(plan: (provider: PlanningProvider) => Promise<StackPlan>): Promise<StackPlan> {
-  const provider = new PlanningProvider();
+/** A plan whose `dispose` leaves the provider running. */
+type Planned = Omit<StackPlan, 'provider'>;
+
+async function withProvider(plan: (provider: RunningProvider) => Promise<Planned>): Promise<StackPlan> {
+  const provider = new RunningProvider();
   try {
-    return await plan(provider);
-  } finally {
+    const planned = await plan(provider);
+    const dispose = () => {
+      planned.dispose();
+      void provider.end();
+    };
+    return { ...planned, provider, dispose };
+  } catch (error) {
     await provider.end();
+    throw error;
   }
 }
 
 /** The provider of the last synthesis is nearly always that of the next one. */
-function startEarly(provider: PlanningProvider, cwd: string, name: string): void {
+function startEarly(provider: RunningProvider, cwd: string, name: string): void {
   try {
     provider.start(stackFolder(projectFolder(cwd), environmentName.parse(name)));
   } catch {
@@ -94,7 +106,7 @@ function startEarly(provider: PlanningProvider, cwd: string, name: string): void
   }
 }
 
-async function planProject(name: string, options: PlanOptions, provider: PlanningProvider): Promise<StackPlan> {
+async function planProject(name: string, options: PlanOptions, provider: RunningProvider): Promise<Planned> {
   const asked = terraformVersion();
   const stack = await synthesise(options.cwd, name, options).catch(async (error: unknown) => {
     // Constructs need Terraform's version, too: if Terraform is missing, say that instead of showing their error.
@@ -116,8 +128,8 @@ async function planProject(name: string, options: PlanOptions, provider: Plannin
 async function planFolder(
   stack: SynthesisedStack,
   { destroy = false, replace = [], isWhole, note }: Partial<PlanOptions>,
-  provider: PlanningProvider,
-): Promise<StackPlan> {
+  provider: RunningProvider,
+): Promise<Planned> {
   const { folder, configurationFile } = stack;
   provider.start(folder);
   const skipsInit = wasInitialized(folder) && !concernsInit(process.env);
@@ -147,7 +159,7 @@ async function planFolder(
     // A plan that failed but left a file is shown, together with its errors.
     if (failure && (planned.interrupted || !existsSync(file))) throw failure;
     closePlan(file);
-    const json = parseJson(await showPlan(file, folder, terraformBinary(), env));
+    const json = parseJson(toBeReviewed(await showPlan(file, folder, terraformBinary(), env)));
     if (planned.succeeded && !destroy)
       for (const text of ownWarnings(planned.output)) note?.(planMaskOf(json).message(text));
     return {

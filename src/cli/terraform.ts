@@ -26,6 +26,8 @@ interface TerraformOptions {
   readonly folder: string;
   /** Variables beside those of this process. @default none */
   readonly env?: Readonly<Record<string, string>>;
+  /** Receives the id of its process at once. @default none */
+  readonly onStart?: (pid: number) => void;
   /** Receives every line as soon as it is printed. @default none */
   readonly onLine?: (line: string) => void;
   /** Called after an interruption was passed on to Terraform. @default none */
@@ -51,6 +53,7 @@ export async function runTerraform(args: readonly string[], options: TerraformOp
       stdio: ['ignore', output, output],
       detached: true,
     });
+    if (child.pid !== undefined) options.onStart?.(child.pid);
     const interrupt = () => {
       if (!interrupted) child.kill('SIGINT');
       interrupted = true;

@@ -33,5 +33,13 @@ export const PROGRESS_FILE = 'QUORATE_PROGRESS_FILE';
 /** Variable with the id of the process that has started the provider for several runs of Terraform. */
 export const SERVES_PROCESS = 'QUORATE_PROVIDER_SERVES';
 
+/** What that process writes to the provider's standard input, as a line of JSON, once it has started an apply. */
+export interface HandOver {
+  /** Id of Terraform's process. */
+  readonly terraform: number;
+  /** What a provider that this Terraform started would inherit. */
+  readonly variables: Readonly<Record<string, string>>;
+}
+
 /** Variable in which whoever starts an operation says who approved it. It is kept in the journal. */
 export const APPROVED_BY = 'QUORATE_APPROVED_BY';

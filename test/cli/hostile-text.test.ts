@@ -62,7 +62,7 @@ test('each progress line reaches the terminal of Terraform as one visible line',
   const file = `${await temporaryFolder()}/tty`;
   const { readFileSync, writeFileSync } = await import('node:fs');
   writeFileSync(file, '');
-  const terminal = new Terminal(file);
+  const terminal = new Terminal(() => file);
   terminal.progress(HOSTILE);
   terminal.close();
   expect(readFileSync(file, 'utf8').replace(/\r\n$/, '')).not.toMatch(CONTROL);

@@ -101,8 +101,13 @@ export async function applyPlan(
   };
   try {
     const args = ['apply', '-input=false', '-json', plan.file];
-    const env = { [PROGRESS_FILE]: file, ...(approved !== undefined && { [APPROVED_BY]: approved }) };
-    const { succeeded, interrupted } = await runTerraform(args, { folder: plan.folder, env, onLine, onInterrupt });
+    const { provider, folder } = plan;
+    const own = { [PROGRESS_FILE]: file, ...(approved !== undefined && { [APPROVED_BY]: approved }) };
+    const env = { ...own, ...(await provider.variablesToApply()) };
+    const onStart = (pid: number) => provider.handOver(pid, own);
+    const { succeeded, interrupted } = await runTerraform(args, { folder, env, onStart, onLine, onInterrupt });
+    // Interrupted work closes its journal and gives up the lock.
+    await provider.end();
     const seconds = (performance.now() - started) / 1000;
     return { succeeded, interrupted, problems, errors, log: log.join('\n'), outputs, seconds };
   } finally {

@@ -11,7 +11,8 @@ const FLAGS = constants.O_WRONLY | constants.O_APPEND | constants.O_NOCTTY | con
 export class Terminal {
   #file: number | null | undefined;
 
-  constructor(private readonly path = '/dev/tty') {}
+  /** @param named returns the file that stands in for the terminal. A running provider is told of it late. */
+  constructor(private readonly named: () => string | undefined) {}
 
   /** Writes one line; line ends inside it become spaces. False where there is no terminal. */
   progress(line: string): boolean {
@@ -33,7 +34,7 @@ export class Terminal {
 
   #open(): number | null {
     try {
-      return openSync(this.path, FLAGS);
+      return openSync(this.named() ?? '/dev/tty', FLAGS);
     } catch {
       return null;
     }

@@ -1,8 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { createInterface } from 'node:readline';
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
-import { PROGRESS_FILE, reasonOf, SERVES_PROCESS } from '../../schema/index.js';
+import { identityOf, isAlive } from '../../process/index.js';
+import { type HandOver, PROGRESS_FILE, reasonOf, SERVES_PROCESS } from '../../schema/index.js';
 import { createServerIdentity } from './certificate.js';
 import { serviceDefinition } from './descriptor.js';
 import { InFlight } from './interruption.js';
@@ -23,7 +25,7 @@ const REFUSAL_MS = 1_000;
 
 /**
  * Serves a provider to the Terraform that started this process, until Terraform ends it or is gone. Started by the
- * command `quorate`, it prints its socket and serves until that ends. If something else started the process, it prints
+ * command `quorate`, it prints its socket and serves until that ends, or the apply to which it was handed over. If something else started the process, it prints
  * what it is and exits with 1.
  */
 export async function serveProvider(service: ProviderService): Promise<void> {
@@ -42,24 +44,35 @@ async function serveTerraform(service: ProviderService, { clientCertificatePem }
   const { certificatePem, privateKeyPem, handshake } = await createServerIdentity();
   const own = { cert_chain: Buffer.from(certificatePem), private_key: Buffer.from(privateKeyPem) };
   const credentials = ServerCredentials.createSsl(Buffer.from(clientCertificatePem), [own], true);
-  process.stdout.write(handshakeLine(await serve(service, credentials, parent), handshake));
+  process.stdout.write(handshakeLine(await serve(service, credentials, () => process.ppid === parent), handshake));
 }
 
 /** Terraform speaks no TLS to a provider that runs already. The socket is in a folder that only this user can open. */
 async function serveCommand(service: ProviderService, command: number): Promise<void> {
-  process.stdout.write(`${await serve(service, ServerCredentials.createInsecure(), command)}\n`);
+  let isNeeded = () => process.ppid === command;
+  createInterface({ input: process.stdin }).once('line', (line) => {
+    const { terraform, variables } = JSON.parse(line) as HandOver;
+    Object.assign(process.env, variables);
+    const applying = identityOf(terraform);
+    isNeeded = () => applying !== null && isAlive(applying);
+  });
+  process.stdout.write(`${await serve(service, ServerCredentials.createInsecure(), () => isNeeded())}\n`);
 }
 
-/** Listens until the process `parent` is gone, and returns the socket. */
-async function serve(service: ProviderService, credentials: ServerCredentials, parent: number): Promise<string> {
+/** Listens for as long as it is needed, and returns the socket. */
+async function serve(
+  service: ProviderService,
+  credentials: ServerCredentials,
+  isNeeded: () => boolean,
+): Promise<string> {
   const folder = mkdtempSync(path.join(process.env['PLUGIN_UNIX_SOCKET_DIR'] ?? tmpdir(), 'tfp-'));
   const inFlight = new InFlight();
-  const terminal = new Terminal(process.env[PROGRESS_FILE]);
+  const terminal = new Terminal(() => process.env[PROGRESS_FILE]);
   const exit = () => {
     rmSync(folder, { recursive: true, force: true });
     process.exit(0);
   };
-  followParent(parent, inFlight, exit);
+  followParent(isNeeded, inFlight, exit);
 
   const server = new Server({
     'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
@@ -88,13 +101,13 @@ function addServices(
 ): void {
   let refusedAt: number | null = null;
   // `quorate deploy` names a file, and puts each line below its resource.
-  const isRead = process.env[PROGRESS_FILE] !== undefined;
+  const isRead = () => process.env[PROGRESS_FILE] !== undefined;
   const context: CallContext = {
     run: (work) => inFlight.run(work),
-    progress: (line, resource) => terminal.progress(isRead ? `${resource} ${line}` : line),
+    progress: (line, resource) => terminal.progress(isRead() ? `${resource} ${line}` : line),
     refuse: (reason) => {
       // It reads Terraform's output to the end: the error is in there.
-      if (isRead) return;
+      if (isRead()) return;
       if (terminal.progress(reason)) refusedAt = performance.now();
     },
   };
@@ -138,7 +151,7 @@ const WIND_DOWN_MS = 20_000;
  *
  * SIGHUP and broken pipes do not end it: they arrive when Terraform dies, and the work still has to write its journal.
  */
-function followParent(parent: number, inFlight: InFlight, exit: () => void): void {
+function followParent(isNeeded: () => boolean, inFlight: InFlight, exit: () => void): void {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.on(signal, () => {
       inFlight.interrupt(signal);
@@ -148,7 +161,7 @@ function followParent(parent: number, inFlight: InFlight, exit: () => void): voi
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 
   const watch = setInterval(() => {
-    if (process.ppid === parent) return;
+    if (isNeeded()) return;
     clearInterval(watch);
     inFlight.interrupt('Terraform is gone');
     void leave(inFlight, exit);

@@ -171,6 +171,7 @@ export class Lab {
   start(file: string, args: readonly string[], options: RunOptions = {}): Started {
     const child = execa(file, args, { ...this.options(options), all: true, detached: true, cleanup: false });
     if (child.pid === undefined) throw new Error(`${file} did not start`);
+    if (options.onLine) createInterface({ input: child.all }).on('line', options.onLine);
     return { pid: child.pid, ended: child.then(outcomeOf) };
   }
 

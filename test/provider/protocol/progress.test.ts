@@ -14,7 +14,7 @@ describe('progress', () => {
   it('is one line per call, with the line ending of terminals', () => {
     const file = path.join(folder, 'tty');
     writeFileSync(file, '');
-    const terminal = new Terminal(file);
+    const terminal = new Terminal(() => file);
     terminal.progress('node a joined');
     terminal.progress('two\nlines ');
     terminal.close();
@@ -22,7 +22,7 @@ describe('progress', () => {
   });
 
   it('is dropped if there is no terminal, and after it was closed', () => {
-    const terminal = new Terminal(path.join(folder, 'none'));
+    const terminal = new Terminal(() => path.join(folder, 'none'));
     expect(() => terminal.progress('unseen')).not.toThrow();
     terminal.close();
     expect(() => terminal.progress('unseen')).not.toThrow();

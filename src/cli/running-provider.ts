@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
 import { mirroredScript } from '../distribution/index.js';
-import { SERVES_PROCESS } from '../schema/index.js';
+import { type HandOver, SERVES_PROCESS } from '../schema/index.js';
 import { PROVIDER } from '../schema/resources/index.js';
 
 const REATTACH = 'TF_REATTACH_PROVIDERS';
@@ -18,17 +18,15 @@ const withOneProvider = z.object({
 interface Running {
   /** Differs for another version, and for a folder that was made again. */
   readonly of: string;
+  readonly script: string;
   readonly child: ChildProcess;
   /** Null when it does not serve: the provider of an earlier release refuses. */
   readonly socket: Promise<string | null>;
   readonly ended: Promise<unknown>;
 }
 
-/**
- * One process of Quorate's provider for `terraform plan` and `show`, which would start it four times. An apply starts
- * its own: that one has to outlive this command, and to end with Terraform.
- */
-export class PlanningProvider {
+/** One process of Quorate's provider for `terraform plan`, `show` and `apply`, which would start it six times. */
+export class RunningProvider {
   #running: Running | undefined;
 
   /** Starts the provider that lies in a stack's folder, unless it runs. Does nothing where there is none. */
@@ -38,12 +36,32 @@ export class PlanningProvider {
     const of = script !== null && existsSync(script) ? `${script} ${statSync(folder).ino}` : undefined;
     if (of === this.#running?.of) return;
     void this.end();
-    if (of !== undefined && script !== null) this.#running = { of, ...launch(script, folder) };
+    if (of !== undefined && script !== null) this.#running = { of, script, ...launch(script, folder) };
   }
 
   /** Variables with which Terraform uses it. Without any, Terraform starts the provider itself. */
   async variables(folder: string): Promise<Readonly<Record<string, string>>> {
     this.start(folder);
+    return await this.#reattach();
+  }
+
+  /**
+   * The same for the apply of its plan, which has to {@link handOver} then. None if its files are gone, where processes
+   * cannot be followed, and with Terraform's log, which shows what a provider of its own prints.
+   */
+  async variablesToApply(): Promise<Readonly<Record<string, string>>> {
+    const { child, script = '' } = this.#running ?? {};
+    const serves = child?.exitCode === null && child.signalCode === null && existsSync(script);
+    return serves && process.platform === 'linux' && !process.env['TF_LOG'] ? await this.#reattach() : {};
+  }
+
+  /** From now on the provider ends with this process, and outlives the command: a closed terminal loses no state. */
+  handOver(terraform: number, variables: HandOver['variables']): void {
+    const message: HandOver = { terraform, variables };
+    this.#running?.child.stdin?.on('error', () => undefined).end(`${JSON.stringify(message)}\n`);
+  }
+
+  async #reattach(): Promise<Readonly<Record<string, string>>> {
     const { child, socket } = this.#running ?? {};
     const path = await socket;
     if (!path) return {};
@@ -78,11 +96,11 @@ function versionIn(folder: string): string | null {
   }
 }
 
-function launch(script: string, folder: string): Omit<Running, 'of'> {
+function launch(script: string, folder: string): Omit<Running, 'of' | 'script'> {
   const child = spawn(process.execPath, [script], {
     cwd: folder,
     env: { ...process.env, [SERVES_PROCESS]: String(process.pid) },
-    stdio: ['ignore', 'pipe', 'ignore'],
+    stdio: ['pipe', 'pipe', 'ignore'],
     // Ctrl-C reaches it through Terraform.
     detached: true,
   });

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } 
 import path from 'node:path';
 import { execaSync } from 'execa';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { PlanningProvider } from '../../src/cli/planning-provider.js';
+import { RunningProvider } from '../../src/cli/running-provider.js';
 import { mirroredScript } from '../../src/distribution/index.js';
 import { Lab } from '../e2e/support/lab.js';
 import { smallProject } from './support/small-project.js';
@@ -43,7 +43,7 @@ test('Terraform starts no provider of Quorate for a plan, and the second plan ne
 });
 
 test('the socket is in a folder that only this user can open, and goes with the provider', async () => {
-  const provider = new PlanningProvider();
+  const provider = new RunningProvider();
   const socket = socketOf(await provider.variables(stack));
   expect(statSync(socket).isSocket()).toBe(true);
   expect(statSync(path.dirname(socket)).mode & 0o777).toBe(0o700);
@@ -63,7 +63,7 @@ test('the provider ends when the command was killed', async () => {
 
   // As the provider of an earlier release does, which only Terraform may start.
   writeFileSync(mirroredScript(stack, version), 'process.exit(1)');
-  expect(await new PlanningProvider().variables(stack)).toEqual({});
+  expect(await new RunningProvider().variables(stack)).toEqual({});
 });
 
 test('a stack is initialized again when it gets a module, and always when init has arguments', async () => {
