@@ -5,6 +5,7 @@ import { LongestFirst } from './test/e2e/support/longest-first.js';
 import { ON_MACHINES } from './test/e2e/support/on-machines.js';
 import { ON_OPENBAO, ON_VAULT_2 } from './test/e2e/support/repeated.js';
 import { HAS_MACHINES } from './test/machines/nspawn/support/has-machines.js';
+import { sharingAProcess } from './test/sharing.js';
 
 // No test asks the vendors for their releases. Workers and the programs that they start inherit this.
 process.env['QUORATE_ENGINE_NEWS'] = 'off';
@@ -14,29 +15,21 @@ const WORKERS = 2;
 
 const unit = { testTimeout: 120_000, expect: { poll: { timeout: 60_000 } }, maxWorkers: WORKERS };
 
-/** These change nothing in their process, and share it: loading the sources takes longer than most of their tests. */
-const PURE = [
-  'cluster/model',
-  'cluster/plan',
-  'cluster/spec',
-  'custody',
-  'property',
-  'review',
-  'rollout-report',
-  'schema',
-].map((folder) => `test/${folder}/**/*.test.ts`);
+const SHARING = sharingAProcess();
 
 const e2e = {
   testTimeout: 600_000,
   hookTimeout: 600_000,
   maxWorkers: WORKERS,
+  // After the unit tests, which compete with no engine then. One group, or a worker would idle at each project's end.
+  sequence: { groupOrder: 1 },
 };
 
 /** Stacks are tested with the constructs as they are, not as they were last built. */
 const resolve = { alias: { quorate: fileURLToPath(new URL('src/index.ts', import.meta.url)) } };
 
 /** Suites of the end-to-end tests once more, with other labs. */
-const again = (name: string, suites: readonly string[], env: Record<string, string>, groupOrder: number) => ({
+const again = (name: string, suites: readonly string[], env: Record<string, string>, groupOrder = 1) => ({
   resolve,
   test: {
     ...e2e,
@@ -46,9 +39,9 @@ const again = (name: string, suites: readonly string[], env: Record<string, stri
     sequence: { groupOrder },
   },
 });
-const openbao = again('openbao', ON_OPENBAO, { QUORATE_TEST_ENGINE: 'openbao' }, 2);
-const vault2 = again('vault2', ON_VAULT_2, { QUORATE_TEST_ENGINE: 'vault2' }, 3);
-const machines = again('machines', ON_MACHINES, { QUORATE_TEST_MACHINES: 'nspawn' }, 4);
+const openbao = again('openbao', ON_OPENBAO, { QUORATE_TEST_ENGINE: 'openbao' });
+const vault2 = again('vault2', ON_VAULT_2, { QUORATE_TEST_ENGINE: 'vault2' });
+const machines = again('machines', ON_MACHINES, { QUORATE_TEST_MACHINES: 'nspawn' }, 2);
 
 export default defineConfig({
   test: {
@@ -56,18 +49,12 @@ export default defineConfig({
     // Sources are transformed once, and not in every run and worker again.
     experimental: { fsModuleCache: true },
     projects: [
-      { resolve, test: { ...unit, name: 'unit', include: ['test/**/*.test.ts'], exclude: ['test/e2e/**', ...PURE] } },
-      { resolve, test: { ...unit, name: 'unit-pure', include: PURE, isolate: false } },
       {
         resolve,
-        test: {
-          ...e2e,
-          name: 'e2e',
-          include: ['test/e2e/**/*.test.ts'],
-          // After the others, which compete with no engine then.
-          sequence: { groupOrder: 1 },
-        },
+        test: { ...unit, name: 'unit', include: ['test/**/*.test.ts'], exclude: ['test/e2e/**', ...SHARING] },
       },
+      { resolve, test: { ...unit, name: 'unit-shared', include: SHARING, isolate: false } },
+      { resolve, test: { ...e2e, name: 'e2e', include: ['test/e2e/**/*.test.ts'] } },
       openbao,
       vault2,
       ...(EVERYTHING && HAS_MACHINES ? [machines] : []),

@@ -76,7 +76,7 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
 }`,
 };
 
-// `npx vitest run --project unit test/docs/reference.test.ts -u` writes the pages.
+// `npx vitest run test/docs/reference.test.ts -u` writes the pages.
 test.each(schemas.map((schema) => [schema.type, schema] as const))(
   'docs/reference describes %s',
   async (type, schema) => {

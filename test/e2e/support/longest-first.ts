@@ -2,15 +2,22 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Test files that take minutes: if one started last, it would run alone at the end. Their size does not show this. */
 const LONG = [
-  'troubles/hour',
-  'troubles/each',
-  'crash/smoke',
-  'review/lab',
-  'rollout',
-  'scale',
-  'outage',
-  'crash/lost-reply',
-  'rollback',
+  'property/laws',
+  'e2e/troubles/hour',
+  'e2e/troubles/each',
+  'e2e/own-machines',
+  'e2e/day-two',
+  'e2e/secret-restore',
+  'e2e/crash/smoke',
+  'e2e/review/lab',
+  'e2e/rollout',
+  'e2e/scale',
+  'e2e/outage',
+  'e2e/crash/lost-reply',
+  'e2e/rollback',
+  'e2e/shamir',
+  'e2e/repair',
+  'e2e/create',
 ];
 
 /** Vitest's own order, but within a group of projects the long files come first; the rest goes by size. */
@@ -26,6 +33,6 @@ function groupOf({ project }: TestSpecification): number {
 }
 
 function rankOf({ moduleId }: TestSpecification): number {
-  const rank = LONG.findIndex((name) => moduleId.endsWith(`test/e2e/${name}.test.ts`));
+  const rank = LONG.findIndex((name) => moduleId.endsWith(`test/${name}.test.ts`));
   return rank === -1 ? LONG.length : rank;
 }
