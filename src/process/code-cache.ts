@@ -81,6 +81,8 @@ function readOwn(entry: string): Code {
 function keep(entry: string, code: Code, compiled: ReadonlyMap<string, Script>): void {
   const folder = path.dirname(entry);
   try {
+    // Only this folder is private: engines lie beside it.
+    mkdirSync(path.dirname(folder), { recursive: true });
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     // Root with another user's home would delete that user's entries, and never read its own.
     if (statSync(folder).uid !== process.getuid?.()) return;

@@ -13,6 +13,8 @@ test('a process is running, and counts as gone once it was killed, even while it
     const fields = () => readFileSync(`/proc/${pid}/stat`, 'utf8').split(' ');
     const identity = { ...ownProcess(), pid, startTime: Number(fields()[21]) };
     expect(processState(identity)).toBe('running');
+    // Until it has become `sleep`, the shell would wait for its child.
+    await expect.poll(() => readFileSync(`/proc/${shell.pid}/comm`, 'utf8')).toBe('sleep\n');
     process.kill(pid, 'SIGKILL');
     const deadline = performance.now() + 60_000;
     while (fields()[2] !== 'Z') expect(performance.now(), fields()[2]).toBeLessThan(deadline);

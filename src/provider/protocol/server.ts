@@ -25,8 +25,8 @@ const REFUSAL_MS = 1_000;
 
 /**
  * Serves a provider to the Terraform that started this process, until Terraform ends it or is gone. Started by the
- * command `quorate`, it prints its socket and serves until that ends, or the apply to which it was handed over. If something else started the process, it prints
- * what it is and exits with 1.
+ * command `quorate`, it prints its socket and serves until that ends, or the apply to which it was handed over. If
+ * something else started the process, it prints what it is and exits with 1.
  */
 export async function serveProvider(service: ProviderService): Promise<void> {
   try {
