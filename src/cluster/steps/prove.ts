@@ -1,20 +1,36 @@
-import { EngineError } from '../../engine/index.js';
-import { CERTIFICATE_MOUNT } from '../../schema/index.js';
+import { setTimeout as delay } from 'node:timers/promises';
+import { type EngineClient, EngineError } from '../../engine/index.js';
+import { CERTIFICATE_MOUNT, slownessOf } from '../../schema/index.js';
 import { addressOf, type StepContext } from './context.js';
+
+/** After an election a sound standby answers 307 for up to 3 s, until it has connected to the leader anew (measured). */
+const RECONNECT_MS = 5_000;
+const AGAIN_MS = 250;
 
 /**
  * Writes through the node with redirects off: a certificate login whose service token is revoked again. No mount of the
- * user's is touched. A standby that cannot forward answers 307: that rules the node out, while other errors do not.
+ * user's is touched. A standby that cannot forward goes on answering 307: that rules the node out, other errors do not.
  */
 export async function prove(context: StepContext, id: string): Promise<void> {
-  const address = await addressOf(context, id);
-  const client = await context.access.logins.connect('operator', address);
+  const client = await context.access.logins.connect('operator', await addressOf(context, id));
+  const deadline = performance.now() + RECONNECT_MS * slownessOf(context.spec.settings);
+  while (!(await takesWrite(client))) {
+    if (performance.now() > deadline) {
+      throw new GateFinding(`${id} answered a write with 307 instead of forwarding it to the leader`);
+    }
+    await delay(AGAIN_MS, undefined, { signal: context.signal });
+  }
+}
+
+/** False if the node redirects. */
+async function takesWrite(client: EngineClient): Promise<boolean> {
   try {
     const grant = await client.cert(CERTIFICATE_MOUNT).login('gate');
     await client.withToken(grant.client_token).token.revokeSelf();
+    return true;
   } catch (error) {
-    if (!(error instanceof EngineError) || error.status !== 307) throw error;
-    throw new GateFinding(`${id} answered a write with 307 instead of forwarding it to the leader`);
+    if (error instanceof EngineError && error.status === 307) return false;
+    throw error;
   }
 }
 

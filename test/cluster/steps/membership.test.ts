@@ -102,7 +102,16 @@ describe('the proof of a write', () => {
     expect(revoked).toEqual(['proof']);
   });
 
-  it('is a finding about the node when it answers 307: it cannot forward', async () => {
+  it('succeeds when the node redirects only until it has found the leader again', async () => {
+    let asked = 0;
+    const { steps, revoked } = writer(async () =>
+      ++asked < 3 ? Promise.reject(refused(307)) : { client_token: 'late' },
+    );
+    await prove(steps, B);
+    expect(revoked).toEqual(['late']);
+  });
+
+  it('is a finding about the node when it goes on answering 307: it cannot forward', async () => {
     const { steps } = writer(() => Promise.reject(refused(307)));
     await expect(prove(steps, B)).rejects.toMatchObject({ name: 'GateFinding', message: expect.stringContaining(B) });
   });
