@@ -71,5 +71,9 @@ test('a running voter that does not answer at the moment is looked at again befo
   expect(weighed(running(THREE), 'b-1')).toBe(true);
   expect(weighed(silent(running(THREE), 'c-1'), 'b-1')).toBe(false);
   expect(weighed(silent(running(THREE), 'c-1'), 'c-1')).toBe(true);
+  const doubted = withServers(running(THREE), (servers) =>
+    servers.map((server) => ({ ...server, healthy: server.id !== 'c-1' })),
+  );
+  expect(weighed(doubted, 'c-1')).toBe(false);
   expect(weighed(stopped(running(THREE), 'c-1'), 'b-1')).toBe(true);
 });

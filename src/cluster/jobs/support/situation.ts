@@ -10,8 +10,9 @@ import { capabilitiesNow, desiredOf } from '../../spec/desired.js';
 import { activeAddress, type StepContext } from '../../steps/context.js';
 import type { JobContext } from '../job.js';
 
-/** Elections take two to five seconds. */
+/** Elections take two to five seconds, and the next leader may call its standbys unhealthy for up to eight. */
 const SETTLING_MS = 6_000;
+const WEIGHING_MS = 10_000;
 
 /** Observes the cluster once, as planning does. Changes nothing, not even the saved facts. */
 export async function situationNow({ access, spec }: JobContext): Promise<Situation> {
@@ -26,27 +27,31 @@ export async function situationNow({ access, spec }: JobContext): Promise<Situat
  * answer, it observes again for a few seconds. There may still be no leader then: the caller has to check.
  */
 export function situationOnceLed(context: JobContext): Promise<Situation> {
-  return situationOnce(context, isLed);
+  return situationOnce(context, SETTLING_MS, isLed);
 }
 
 /**
- * The same for a command that counts the voters: they count as lost only if they run and still do not serve after those
+ * The same for a command that counts the voters: they count as lost only if they run and still do not serve after ten
  * seconds.
  *
- * @param node from which the command takes a vote: whether it serves does not matter
+ * @param node from which the command takes a vote: it is not waited for if its agent is silent
  */
 export function situationOnceWeighed(context: JobContext, node?: string): Promise<Situation> {
-  return situationOnce(context, (seen) => isLed(seen) && isWeighed(seen, node));
+  return situationOnce(context, WEIGHING_MS, (seen) => isLed(seen) && isWeighed(seen, node));
 }
 
-async function situationOnce(context: JobContext, isSettled: (seen: Situation) => boolean): Promise<Situation> {
+async function situationOnce(
+  context: JobContext,
+  deadlineMs: number,
+  isSettled: (seen: Situation) => boolean,
+): Promise<Situation> {
   let seen = await situationNow(context);
   const settled = async () => {
     if (isSettled(seen)) return true;
     seen = await situationNow(context);
     return undefined;
   };
-  await waitUntil(settled, { deadlineMs: SETTLING_MS, intervalMs: 300, signal: context.signal });
+  await waitUntil(settled, { deadlineMs, intervalMs: 300, signal: context.signal });
   return seen;
 }
 
@@ -54,12 +59,15 @@ function isLed({ observed: { cluster, nodes } }: Situation): boolean {
   return cluster?.membership != null || !nodes.some(({ report }) => report?.hasData === true);
 }
 
-/** Whether all voters but this node serve, or are known not to. */
+/**
+ * Whether all voters serve, or are known not to. For some seconds after an election autopilot calls sound ones
+ * unhealthy: a command that believed it would take the vote of a live voter.
+ */
 export function isWeighed({ observed, voters, live }: Situation, node?: string): boolean {
-  const silent = observed.nodes.filter(({ id }) => id !== node && voters.includes(id) && !live.has(id));
+  const silent = observed.nodes.filter(({ id }) => voters.includes(id) && !live.has(id));
   return !silent.some(
-    ({ machine, report }) =>
-      machine === 'running' && (report === null || (report.process === 'running' && report.sealed !== true)),
+    ({ id, machine, report }) =>
+      machine === 'running' && (report === null ? id !== node : report.process === 'running' && report.sealed !== true),
   );
 }
 
