@@ -1,5 +1,5 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { type EngineClient, EngineError } from '../../engine/index.js';
+import { waitUntil } from '../../process/index.js';
 import { CERTIFICATE_MOUNT, slownessOf } from '../../schema/index.js';
 import { addressOf, type StepContext } from './context.js';
 
@@ -13,23 +13,19 @@ const AGAIN_MS = 250;
  */
 export async function prove(context: StepContext, id: string): Promise<void> {
   const client = await context.access.logins.connect('operator', await addressOf(context, id));
-  const deadline = performance.now() + RECONNECT_MS * slownessOf(context.spec.settings);
-  while (!(await takesWrite(client))) {
-    if (performance.now() > deadline) {
-      throw new GateFinding(`${id} answered a write with 307 instead of forwarding it to the leader`);
-    }
-    await delay(AGAIN_MS, undefined, { signal: context.signal });
-  }
+  const deadlineMs = RECONNECT_MS * slownessOf(context.spec.settings);
+  if (await waitUntil(() => takesWrite(client), { deadlineMs, intervalMs: AGAIN_MS, signal: context.signal })) return;
+  throw new GateFinding(`${id} answered a write with 307 instead of forwarding it to the leader`);
 }
 
-/** False if the node redirects. */
-async function takesWrite(client: EngineClient): Promise<boolean> {
+/** Undefined if the node redirects. */
+async function takesWrite(client: EngineClient): Promise<true | undefined> {
   try {
     const grant = await client.cert(CERTIFICATE_MOUNT).login('gate');
     await client.withToken(grant.client_token).token.revokeSelf();
     return true;
   } catch (error) {
-    if (error instanceof EngineError && error.status === 307) return false;
+    if (error instanceof EngineError && error.status === 307) return undefined;
     throw error;
   }
 }
