@@ -13,6 +13,14 @@ export async function sweep(environment, { force = false } = {}) {
   if (!/^[a-z][a-z0-9-]{0,30}$/.test(environment))
     throw new Error(`"${environment}" is not the name of an environment`);
   const folder = join(root, '.quorate', environment);
+  const owner = ownerOf(folder) ?? environment;
+  if (owner !== environment) {
+    process.stderr.write(
+      `QRT-FOREIGN-STORE: ${folder} holds the records of the environment ${owner}: if it is a copy, delete it with rm\n`,
+    );
+    process.exitCode = 1;
+    return;
+  }
   if (isElsewhere(folder, environment)) {
     process.stderr.write(
       `QRT-ELSEWHERE: machines or keys of ${environment} are not on this computer: run \`npm ci\` first, so that they can be looked at\n`,
@@ -35,7 +43,7 @@ export async function sweep(environment, { force = false } = {}) {
   const agents = pidFiles.filter((file) => basename(file) === 'agent.pid');
   await end(agents.map(identityIn));
   await end(pidFiles.map(identityIn));
-  rmSync(folder, { recursive: true, force: true });
+  for (const one of [folder, `${folder}.refusal.json`]) rmSync(one, { recursive: true, force: true });
   process.stdout.write(`${environment} is gone\n`);
 }
 
@@ -80,6 +88,14 @@ function identityIn(file) {
   } catch {
     return null;
   }
+}
+
+/** The environment that the machines in this folder were created for; undefined without machines. */
+function ownerOf(folder) {
+  const records = filesBelow(join(folder, 'balancer')).filter((file) => basename(file) === 'balancer.json');
+  const machines = join(folder, 'machines');
+  if (existsSync(machines)) records.push(...readdirSync(machines).map((id) => join(machines, id, 'machine.json')));
+  return records.map((file) => identityIn(file)?.environment).find(Boolean);
 }
 
 function isProtected(folder) {

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { type ClusterSpec, type Preparation, readSpec } from '../cluster/index.js';
-import { carryOut, type Environment, foresee } from '../environment/index.js';
+import { assertOwnStore, carryOut, type Environment, foresee } from '../environment/index.js';
 import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
 import { environmentOf, notDeployed } from './project.js';
 import type { Shell } from './shell.js';
@@ -69,6 +69,7 @@ export async function deployed(
   name: string,
 ): Promise<{ readonly environment: Environment; readonly spec: ClusterSpec }> {
   const environment = environmentOf(cwd, name);
+  await assertOwnStore(environment);
   const spec = await readSpec(environment.store);
   if (!spec) throw notDeployed(environment);
   return { environment, spec };

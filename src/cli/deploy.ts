@@ -17,7 +17,8 @@ import { type Applied, type ApplyView, applyPlan, outputsOf } from './deploy/app
 import { isOnThisComputer, newCustodyOf, noteHolders } from './deploy/new-custody.js';
 import { type DeployResult, tell } from './deploy/result.js';
 import { EXIT, ending, printError, withExitCodes } from './exit.js';
-import { noteDeletedServers } from './generations.js';
+import { DeletedServers } from './generations.js';
+import { originalName } from './project.js';
 import { wrap } from './render/wrap.js';
 import { reviewStack } from './review-run.js';
 import { drawsLists, processShell, type Shell } from './shell.js';
@@ -30,6 +31,7 @@ interface Options {
   readonly post?: 'github';
   readonly json: boolean;
   readonly destroy?: boolean;
+  readonly rebuildState?: boolean;
 }
 
 const HELP = `
@@ -50,6 +52,7 @@ export function deployCommand(shell: Shell = processShell): Command {
     .option('--auto-approve', 'apply without asking', false)
     .option('--approved <file>', 'apply only if the changes are those of this approved review (JSON)')
     .option('--ack <file>', 'acknowledged findings (default: review-acknowledgements.json, where there is one)')
+    .option('--rebuild-state', "Terraform's state is lost for good: move the cluster to new machines", false)
     .addOption(new Option('--post <where>', 'post the result to the pull request').choices(['github']))
     .option('--json', 'print the result as JSON; needs --auto-approve or --approved', false)
     .addHelpText('after', HELP)
@@ -82,6 +85,11 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
   }
   const { ack } = options;
   const report = { securityOnly: false, fail: false, verbose: false, ...(ack !== undefined && { ack }) };
+  if (options.rebuildState) {
+    const { REBUILD_STATE } = await import('../platforms/index.js');
+    process.env[REBUILD_STATE] = originalName(shell.cwd, name);
+  }
+  const deleted = new DeletedServers(shell);
   const { plan, review } = await reviewStack(name, report, {
     ...shell,
     destroy: options.destroy === true,
@@ -90,7 +98,7 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
       const { accountOf } = await import('../platforms/index.js');
       return await (await accountOf([object.type])).isWhole(object);
     },
-    learn: (json) => noteDeletedServers(shell, json),
+    learn: (json) => deleted.assume(json),
   });
   const end = (result: DeployResult, applied?: Applied) =>
     tell(shell, options.json, {
@@ -121,7 +129,8 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
       shell.note('Nothing was changed.');
       return EXIT.failed;
     }
-    if (options.destroy) await (await import('./deploy/unenrolled.js')).unprotectUnenrolled(shell, name, plan.json);
+    await deleted.record();
+    if (options.destroy) await (await import('./deploy/unenrolled.js')).releaseUnfinished(shell, name, plan.json);
     const applied = await apply(shell, plan, options.json, approvalOf(shell, approved, asks));
     if (options.post === 'github') await postResult(review, applied);
     return await end(applied.succeeded ? 'applied' : 'failed', applied);

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { Command } from 'commander';
 import * as z from 'zod';
-import { type Environment, takeDown, terraformAtWork } from '../environment/index.js';
+import { assertOwnStore, type Environment, takeDown, terraformAtWork } from '../environment/index.js';
 import { findBalancer } from '../machines/index.js';
 import { currentHolder, DiskStore } from '../operation/index.js';
 import { QuorateError } from '../schema/index.js';
@@ -22,6 +22,7 @@ export function downCommand(shell: Shell = processShell): Command {
     .action((name: string, { force, yes }: { force: boolean; yes: boolean }) =>
       ending(shell, EXIT.failed, async () => {
         const environment = environmentOf(shell.cwd, name);
+        await assertOwnStore(environment);
         if (!force) await refuseDuringOperation(environment);
         const what = await inventory(environment);
         if (shell.interactive && process.stdin.isTTY && !shell.env['CI'] && !force && !yes && what !== '') {
@@ -31,7 +32,7 @@ export function downCommand(shell: Shell = processShell): Command {
           await refuseDuringOperation(environment);
         }
         await takeDown(environment, force);
-        const left = removeState(projectFolder(shell.cwd), name);
+        const left = removeState(projectFolder(shell.cwd), environment.name);
         if (left !== null) shell.note(left);
         shell.note(what === '' ? `${name}: there is nothing here` : `${name} is gone: ${what}`);
         return EXIT.done;
@@ -79,7 +80,12 @@ async function inventory({ driver, name, paths, store }: Environment): Promise<s
 const initialised = z.object({
   backend: z.object({ type: z.string(), config: z.looseObject({ path: z.string().nullish() }) }),
 });
-const state = z.object({ resources: z.array(z.object({ mode: z.string(), type: z.string(), name: z.string() })) });
+const instance = z.object({ attributes: z.object({ environment: z.unknown().optional() }).optional() });
+const state = z.object({
+  resources: z.array(
+    z.object({ mode: z.string(), type: z.string(), name: z.string(), instances: z.array(instance).default([]) }),
+  ),
+});
 
 /**
  * Deletes the Terraform state of a removed environment if it is not in the environment's own folder: the next deploy
@@ -99,6 +105,11 @@ function removeState(root: string, name: string): string | null {
   const read = state.safeParse(JSON.parse(readFileSync(file, 'utf8') || '{}'));
   const resources = read.data?.resources ?? [];
   const isOurs = ({ type }: { type: string }) => type.startsWith('quorate_');
+  const owner = resources
+    .filter(isOurs)
+    .flatMap(({ instances }) => instances.map(({ attributes }) => attributes?.environment))
+    .find((one) => typeof one === 'string' && one !== name);
+  if (owner) return `${relative(root, file)} is the state of ${owner}, and is kept.`;
   if (resources.some((each) => each.mode === 'managed' && !isOurs(each))) {
     const ours = resources.filter(isOurs).map(({ type, name: id }) => `${type}.${id}`);
     if (ours.length === 0) return null;

@@ -40,20 +40,48 @@ export function deletedServersIn(json: unknown): ReturnType<typeof generationsIn
   return generationsIn(json).filter(({ resources: [server] }) => server !== undefined && deleted.includes(server));
 }
 
-/** Records those servers as gone, so that the next plan replaces their generations. Returns whether any is news. */
-export async function noteDeletedServers({ cwd, note }: Pick<Shell, 'cwd' | 'note'>, json: unknown): Promise<boolean> {
-  const deleted = deletedServersIn(json);
-  if (deleted.length === 0) return false;
-  const [{ stockMachines }, { environmentOf }] = await Promise.all([
-    import('../platforms/index.js'),
-    import('./project.js'),
-  ]);
-  const { noteDeleted } = await stockMachines();
-  let isNews = false;
-  for (const { environment, id, name } of deleted) {
-    if (!(await noteDeleted(environmentOf(cwd, environment), id))) continue;
-    note(`the provider of ${name} says that it was deleted: planning its replacement …`);
-    isNews = true;
+/** Servers that a plan assumes to be deleted. Only an approved deploy records that. */
+export class DeletedServers {
+  #assumed: ReturnType<typeof generationsIn> = [];
+
+  constructor(private readonly shell: Pick<Shell, 'cwd' | 'note'>) {}
+
+  /** Variables with which the provider plans their replacement; null when the refresh has found no new ones. */
+  async assume(json: unknown): Promise<Readonly<Record<string, string>> | null> {
+    const deleted = deletedServersIn(json);
+    if (deleted.length === 0) return null;
+    const { DELETED_SERVERS, isNewlyDeleted, open } = await this.#load();
+    const isNews = await Promise.all(deleted.map(({ environment, id }) => isNewlyDeleted(open(environment), id)));
+    this.#assumed = deleted.filter((_, index) => isNews[index]);
+    if (this.#assumed.length === 0) return null;
+    const { note } = this.shell;
+    for (const { name } of this.#assumed)
+      note(`the provider of ${name} says that it was deleted: planning its replacement …`);
+    if (this.#assumed.length > generationsIn(json).length / 2) {
+      note(
+        'Warning: most servers were not found. Wrong credentials or a wrong project look the same: check those before you apply this plan.',
+      );
+    }
+    return { [DELETED_SERVERS]: this.#assumed.map(({ id }) => id).join() };
   }
-  return isNews;
+
+  async record(): Promise<void> {
+    if (this.#assumed.length === 0) return;
+    const { noteDeleted, open } = await this.#load();
+    for (const { environment, id } of this.#assumed) await noteDeleted(open(environment), id);
+  }
+
+  async #load() {
+    const [{ DELETED_SERVERS, stockMachines }, { environmentOf }] = await Promise.all([
+      import('../platforms/index.js'),
+      import('./project.js'),
+    ]);
+    const { isNewlyDeleted, noteDeleted } = await stockMachines();
+    return {
+      DELETED_SERVERS,
+      isNewlyDeleted,
+      noteDeleted,
+      open: (name: string) => environmentOf(this.shell.cwd, name),
+    };
+  }
 }

@@ -4,7 +4,7 @@ import { placesOf } from '../environment/index.js';
 import { accountOf } from '../platforms/index.js';
 import { deployCommand } from '../schema/index.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { projectFolder } from './project.js';
+import { originalName, projectFolder } from './project.js';
 import { processShell, type Shell } from './shell.js';
 import { configurationOf } from './synthesis.js';
 
@@ -20,9 +20,10 @@ export function permissionsCommand(shell: Shell = processShell): Command {
       'print the IAM policies (AWS) or custom roles (Azure, Google Cloud) that a stack needs, as JSON: for deployers, for reviewers, and on AWS for the break-glass role. Sends no request',
     )
     .argument('<environment>', 'stack of the project, for example prod')
-    .action((name: string) =>
+    .action((given: string) =>
       ending(shell, EXIT.failed, async () => {
-        const configuration = await configurationOf(shell.cwd, name, shell);
+        const configuration = await configurationOf(shell.cwd, given, shell);
+        const name = originalName(shell.cwd, given);
         const place = placesOf(projectFolder(shell.cwd)).stores[name];
         const { resource } = synthesised.parse(configuration);
         const account = await accountOf(Object.keys(resource), Object.values(resource.quorate_operator ?? {})[0]?.site);

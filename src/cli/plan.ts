@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { lookClosely } from '../environment/index.js';
+import { assertCurrentStore, assertOwnStore, lookClosely } from '../environment/index.js';
 import { paintFor } from '../schema/index.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { type PlanReport, planReportOf } from './plan/report.js';
@@ -23,8 +23,10 @@ export function planCommand(shell: Shell = processShell): Command {
     .action((name: string, { json }: { json: boolean }) =>
       ending(shell, EXIT.failed, async () => {
         const environment = environmentOf(shell.cwd, name);
+        await assertOwnStore(environment);
         const seen = await lookClosely(environment);
         if (!seen) throw notDeployed(environment);
+        await assertCurrentStore(environment, seen.look);
         const report = planReportOf(seen.spec, seen.look, Date.now());
         shell.print(
           json ? JSON.stringify(report, null, 2) : renderPlan(report, paintFor(shell.interactive, shell.env)),

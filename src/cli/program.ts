@@ -73,6 +73,10 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       'take over a cluster that Quorate did not make',
       async (shell) => (await import('./adopt.js')).adoptCommand(shell),
     ],
+    rename: [
+      'give an environment another name, and keep its machines',
+      async (shell) => (await import('./rename.js')).renameCommand(shell),
+    ],
     destroy: [
       'destroy everything in a stack; refused where deletion protection is on',
       async (shell) => (await import('./deploy.js')).destroyCommand(shell),

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Environment, environmentPaths, openEnvironment } from '../environment/index.js';
+import { type Environment, environmentPaths, openEnvironment, placesOf } from '../environment/index.js';
 import { deployCommand, environmentName, QuorateError } from '../schema/index.js';
 
 /**
@@ -9,7 +9,22 @@ import { deployCommand, environmentName, QuorateError } from '../schema/index.js
  * @throws QuorateError `QRT-ENVIRONMENT` when the name is not valid.
  */
 export function environmentOf(cwd: string, name: string): Environment {
-  return openEnvironment(isAppliedIn(cwd, validName(name)) ? cwd : projectFolder(cwd), name);
+  if (isAppliedIn(cwd, validName(name))) return openEnvironment(cwd, name);
+  return openEnvironment(projectFolder(cwd), originalName(cwd, name));
+}
+
+/** The name that an environment was created with, which differs after `quorate rename`. */
+export function originalName(cwd: string, name: string): string {
+  return renamesOf(cwd).find(([stack]) => stack === name)?.[1] ?? name;
+}
+
+/** The id that the stack of an environment has, or is to get, after `quorate rename`. */
+export function stackName(cwd: string, name: string): string {
+  return renamesOf(cwd).find(([, original]) => original === name)?.[0] ?? name;
+}
+
+function renamesOf(cwd: string): readonly (readonly [stack: string, original: string])[] {
+  return Object.entries(placesOf(projectFolder(cwd)).renamed);
 }
 
 /** Whether this folder is a configuration in HCL that has the environment. It may lie inside a CDKTF project. */
@@ -42,7 +57,7 @@ export function notDeployed({ name, paths }: Environment): QuorateError {
   return new QuorateError(
     'QRT-NOT-DEPLOYED',
     `${name} has no cluster here: nothing was deployed from this project, or it was destroyed`,
-    `Deploy it with \`${deployCommand(name)}\`, or run the command in the project's folder.${here}`,
+    `If somebody else deployed it, get its store from them first (.quorate/${name}). Otherwise deploy it with \`${deployCommand(name)}\`, or run the command in the project's folder.${here}`,
   );
 }
 

@@ -38,7 +38,7 @@ export async function reviewStack(
     const source = { ...plan, environment: name };
     const review = reviewSource(source, options);
     // The key is only needed when the plan has masked values.
-    if (review.approval?.masked.length === 0) return { plan, review };
+    if (review.approval?.masked.length === 0 || plan.complaint !== null) return { plan, review };
     const approvalKey = await approvalKeyOfStack(name, (text) => process.stderr.write(`${text}\n`));
     return { plan, review: approvalKey === undefined ? review : reviewSource({ ...source, approvalKey }, options) };
   } catch (error) {

@@ -53,8 +53,8 @@ export interface PlanOptions {
    * function the plan only says how.
    */
   readonly isWhole?: (object: StoredObject) => Promise<boolean>;
-  /** Records what the refresh has found. If it returns true, that changes the plan, which is made again. */
-  readonly learn?: (json: unknown) => Promise<boolean>;
+  /** Reads what the refresh has found. If it returns variables, the plan is made again with them. */
+  readonly learn?: (json: unknown) => Promise<Readonly<Record<string, string>> | null>;
 }
 
 /**
@@ -116,12 +116,15 @@ async function planProject(name: string, options: PlanOptions, provider: Running
   const version = await asked;
   assertTerraform(version, readFileSync(stack.configurationFile, 'utf8'));
   const plan = await planFolder(stack, options, provider);
-  const isOutdated = await options.learn?.(plan.json).catch((error: unknown) => {
+  const variables = await options.learn?.(plan.json).catch((error: unknown) => {
     plan.dispose();
     throw error;
   });
-  if (!isOutdated) return plan;
+  if (!variables) return plan;
   plan.dispose();
+  // Every Terraform and provider that this command starts from now on inherits them.
+  Object.assign(process.env, variables);
+  await provider.end();
   return await planFolder(stack, options, provider);
 }
 

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { moveStore, ownPrefix, placesOf } from '../environment/index.js';
 import { cloudBucketAt, QuorateError, type StorePlace, storePlace } from '../schema/index.js';
 import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
-import { projectFolder, validName } from './project.js';
+import { originalName, projectFolder, validName } from './project.js';
 import { processShell, type Shell } from './shell.js';
 import { configurationOf, hasStacks } from './synthesis.js';
 
@@ -48,10 +48,11 @@ function moveCommand(shell: Shell): Command {
     .option('--endpoint <url>', 'URL of S3-compatible object storage (default: S3)')
     .option('--credentials-file <path>', 'credentials for the bucket (default: where the AWS tools find them)')
     .option('--json', 'print the old and the new place as JSON', false)
-    .action((name: string, options: MoveOptions) =>
+    .action((given: string, options: MoveOptions) =>
       ending(shell, EXIT.failed, async () => {
         const projectDir = projectFolder(shell.cwd);
-        const to = await placeOf(projectDir, validName(name), options, shell.note);
+        const name = originalName(projectDir, validName(given));
+        const to = await placeOf(projectDir, name, options, shell.note);
         const progress = options.json ? () => undefined : shell.note;
         const moved = await interruptible((signal) => moveStore({ projectDir, name, to, signal, progress }));
         shell.print(options.json ? JSON.stringify(moved, null, 2) : sentence(name, moved));

@@ -4,7 +4,7 @@ import { execa } from 'execa';
 import * as z from 'zod';
 import { environmentName, maskShapes, QuorateError, reasonOf } from '../schema/index.js';
 import { ownFrames } from './own-frames.js';
-import { projectFolder } from './project.js';
+import { originalName, projectFolder, stackName } from './project.js';
 
 /** A stack as it was just synthesised. */
 export interface SynthesisedStack {
@@ -103,7 +103,7 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
       'Its last line has to be app.synth(), with `const app = new App()` and no outdir of its own.',
     );
   }
-  return stackOf(join(root, output), name, options.note);
+  return stackOf(join(root, output), [name, stackName(root, name), originalName(root, name)], options.note);
 }
 
 /**
@@ -125,7 +125,7 @@ export async function configurationOf(cwd: string, name: string, options: Synthe
 /** The folder that Terraform runs in for a stack, whether or not it was ever synthesised. */
 export function stackFolder(root: string, name: string): string {
   const { output } = projectFile.parse(JSON.parse(readFileSync(join(root, 'cdktf.json'), 'utf8')));
-  return join(root, output, 'stacks', name);
+  return join(root, output, 'stacks', stackName(root, name));
 }
 
 function readProject(root: string, cwd: string) {
@@ -156,8 +156,14 @@ function wrongProject(root: string, what: string): QuorateError {
   );
 }
 
-function stackOf(output: string, name: string, note: SynthesisOptions['note']): SynthesisedStack {
+/** @param names of the same environment: the one that was asked for, then those before and after a rename */
+function stackOf(
+  output: string,
+  names: readonly [string, ...string[]],
+  note: SynthesisOptions['note'],
+): SynthesisedStack {
   const { stacks } = manifest.parse(JSON.parse(readFileSync(join(output, 'manifest.json'), 'utf8')));
+  const name = names.find((one) => Object.hasOwn(stacks, one)) ?? names[0];
   const found = stacks[name];
   if (!found) {
     throw new QuorateError(

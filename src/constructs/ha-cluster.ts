@@ -20,6 +20,7 @@ import { policiesOf } from './policies.js';
 import { QuorateProvider } from './provider/index.js';
 import { proxyOf } from './proxy.js';
 import { environmentOf, isRehearsal, RehearsalPlatform, RehearsalState } from './rehearsal.js';
+import { keepRenamedState, originalName } from './renamed.js';
 import { assertSealPossible } from './seal-rules.js';
 
 const NO_REPLICATION =
@@ -48,7 +49,9 @@ export class HaCluster extends Construct {
     const unknown = Object.keys(props).filter((name) => !Object.hasOwn(PROPERTIES, name));
     if (unknown.length > 0) Annotations.of(this).addWarning(`HaCluster has no ${unknown.join(', ')}: it is ignored`);
     const rehearsal = isRehearsal();
-    const environment = environmentOf(TerraformStack.of(this), rehearsal);
+    const stack = TerraformStack.of(this);
+    const environment = environmentOf(stack, rehearsal);
+    if (!rehearsal) keepRenamedState(stack);
     new RehearsalState(this, 'state', rehearsal);
     const { engine, snapshots } = props;
     const platform = rehearsal ? new RehearsalPlatform(props.platform) : props.platform;
@@ -127,7 +130,7 @@ export class HaCluster extends Construct {
       ...(props.authMethods && { authMethods: authMethodsOf(props.authMethods) }),
       ...catalogueOf(props.image?.plugins),
       ...(props.hook === undefined ? {} : { hook: hookOf(props.hook) }),
-      ...(props.standbyOf !== undefined && { standbyOf: standbyOf(props.standbyOf, environment) }),
+      ...(props.standbyOf !== undefined && { standbyOf: standbyOf(originalName(stack, props.standbyOf), environment) }),
       allowUnknownVersionPair: props.allowUnknownVersionPair ?? false,
       members: {},
       ...(placement.hosts && { hosts: placement.hosts }),

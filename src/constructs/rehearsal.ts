@@ -8,6 +8,7 @@ import type { Custody } from './custody.js';
 import { LocalPlatform } from './local/platform.js';
 import type { Placement, PlacementRequest } from './placement.js';
 import type { Platform } from './platform.js';
+import { originalName } from './renamed.js';
 
 /** cdktf's hook for constructs that write files during synthesis; `cdktn` has the same. */
 const CUSTOM_SYNTHESIS = Symbol.for('cdktf/customSynthesis');
@@ -21,7 +22,7 @@ export function isRehearsal(env: NodeJS.ProcessEnv = process.env): boolean {
 
 /** Environment of a stack. A rehearsal has a separate environment, so that it never touches the real one. */
 export function environmentOf(stack: TerraformStack, rehearsal: boolean): string {
-  return rehearsal ? `${stack.node.id}${REHEARSAL_SUFFIX}` : stack.node.id;
+  return rehearsal ? `${stack.node.id}${REHEARSAL_SUFFIX}` : originalName(stack);
 }
 
 /**

@@ -4,6 +4,7 @@ import { describeStep } from '../schema/index.js';
 import { withCluster } from './cluster.js';
 import type { Environment } from './environment.js';
 import { type Operation, operate } from './operate.js';
+import { assertCurrentStore } from './outdated-store.js';
 
 /** The steps that an operator's command would run now, in order. Takes no lock and changes nothing. */
 export async function foresee(
@@ -13,6 +14,7 @@ export async function foresee(
   prepare: Preparation<unknown>,
   signal: AbortSignal,
 ): Promise<readonly { readonly step: string; readonly reason: string }[]> {
+  await assertCurrentStore(environment);
   const brokenOff = await brokenOffSteps(environment.store, kind);
   return await withCluster(environment, spec, async (access) => {
     const { steps } = await prepare({ access, spec, signal }, brokenOff);

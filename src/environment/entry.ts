@@ -6,7 +6,7 @@ import { type ClusterAccess, type ClusterSpec, type Look, virtualIpOf } from '..
 import { namesCertificate } from '../custody/index.js';
 import type { Dial } from '../engine/index.js';
 import { waitUntil } from '../process/index.js';
-import { PORTS, QuorateError, reasonOf } from '../schema/index.js';
+import { PORTS, QuorateError, reasonOf, slownessOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
 
 /** Where clients on this computer reach the cluster. */
@@ -75,9 +75,13 @@ async function addressesOf(name: string): Promise<readonly string[]> {
 }
 
 /** keepalived takes an address a few seconds after its node is ready. */
-const TAKEN_MS = 20_000;
+const TAKEN_MS = 30_000;
 
-/** Waits until a node holds the cluster's virtual IP address, if it has one. If none does, `quorate status` says why. */
+/**
+ * Waits until a node holds the cluster's virtual IP address, if it has one.
+ *
+ * @throws QuorateError `QRT-VIRTUAL-IP-FREE` when none takes it: clients would not reach this cluster
+ */
 export async function untilVirtualIpIsHeld(
   { platform }: Pick<ClusterAccess, 'platform'>,
   spec: ClusterSpec,
@@ -92,7 +96,13 @@ export async function untilVirtualIpIsHeld(
     (await (await platform.agent(machine.id)).status({ engine: false, signal })).holds_virtual_ip;
   const isHeld = async () =>
     (await Promise.all(ready.map((node) => holds(node).catch(() => false)))).includes(true) || undefined;
-  await waitUntil(isHeld, { deadlineMs: TAKEN_MS, intervalMs: 250, signal });
+  const deadlineMs = TAKEN_MS * slownessOf(spec.settings);
+  if (await waitUntil(isHeld, { deadlineMs, intervalMs: 250, signal })) return;
+  throw new QuorateError(
+    'QRT-VIRTUAL-IP-FREE',
+    `no node of ${spec.environment} has taken ${entry.address} within ${deadlineMs / 1_000} s, so clients do not reach this cluster there`,
+    'Check that no other cluster or machine has this address or announces it with VRRP, then deploy again.',
+  );
 }
 
 /** How to connect to the engine on this address without a direct network route; undefined: only directly. */

@@ -24,8 +24,10 @@ export interface Environment {
   site(): Promise<Site>;
   /** How Prometheus finds the machines by itself; null when it needs a list of them. */
   discovery(): Promise<Discovery | null>;
-  /** Records that the machines are elsewhere than on this computer. */
-  moveSite<P extends Place>(place: P): Promise<void>;
+  /** The site that the environment would have at this place. */
+  siteAt(place: Place): Promise<Site>;
+  /** Records where the machines are; null for the local host. */
+  moveSite<P extends Place>(place: P | null): Promise<void>;
   readonly snapshots: SnapshotFolder;
   /** @throws QuorateError `QRT-NO-MACHINE` when there is no such machine. */
   agent(machineId: string): Promise<AgentClient>;
@@ -41,9 +43,10 @@ export function openEnvironment(projectDir: string, name: string, platforms = PL
   const driver = new LocalDriver(paths.root, () => operatorKey(working));
   const sshKey = async () => (await operatorKey(working)).privateKey;
   const platform = () => readPlatform(store, platforms);
+  const owner = { name, store, paths, driver, sshKey };
   let opened: Promise<Site> | undefined;
   const site = () => {
-    opened ??= platform().then((found) => found.platform.site({ name, store, paths, driver, sshKey }, found.place));
+    opened ??= platform().then((found) => found.platform.site(owner, found.place));
     opened.catch(() => {
       opened = undefined;
     });
@@ -58,6 +61,11 @@ export function openEnvironment(projectDir: string, name: string, platforms = PL
     driver,
     site,
     discovery: () => platform().then((found) => found.platform.discovery(name, found.place)),
+    siteAt: async (place) => {
+      const found = platforms.find(({ type }) => type === place.type);
+      if (!found) throw new Error(`there is no platform ${place.type}`);
+      return await found.site(owner, found.place.parse(place));
+    },
     moveSite: async (place) => {
       await writePlace(store, place);
       opened = undefined;

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { readSpec } from '../cluster/index.js';
 import { isProbe, TOMBSTONE, WorkingStore } from '../custody/index.js';
 import {
   decodeJson,
@@ -12,9 +13,11 @@ import {
   listDocuments,
   newOperationId,
   OperationLock,
+  readIdentity,
   WHOLE,
 } from '../operation/index.js';
 import { QuorateError, type StorePlace, storePlace } from '../schema/index.js';
+import { foreignStore } from './own-store.js';
 import { type EnvironmentPaths, environmentPaths } from './paths.js';
 import { MOVED, openStore } from './store-of.js';
 import { assertOwnPlace, placesOf, writeStorePlace } from './store-places.js';
@@ -63,6 +66,8 @@ export async function moveStore({ projectDir, name, to, signal, progress }: Stor
   assertOwnPlace(stores, name);
   const here = stores[name];
   const from = openStore(here, paths);
+  const owner = (await readIdentity(from))?.environment ?? (await readSpec(from))?.environment ?? name;
+  if (owner !== name) throw foreignStore({ name, store: from, paths }, owner);
   const mark = await from.get(MOVED);
   const place = mark ? decodeJson(moved, mark.body, MOVED).to : to ? keptSigner(name, here, to) : here;
   if (place === undefined) throw nowhere(name);

@@ -14,6 +14,8 @@ import {
 import { QuorateError, reasonOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
 import { updateMonitoring } from './monitoring.js';
+import { assertCurrentStore } from './outdated-store.js';
+import { assertOwnStore } from './own-store.js';
 import { leavePlanningAccess } from './planning/access.js';
 
 /** A running operation, with the environment's lock and its journal. */
@@ -31,7 +33,8 @@ const HAND_OVER_MS = 1_000;
 /**
  * Runs `work` under the environment's lock, and records its start and its end in the journal.
  *
- * @throws QuorateError `QRT-LOCKED` naming who holds the lock and since when, and `QRT-LOCK-LOST` when it was lost.
+ * @throws QuorateError `QRT-LOCKED` naming who holds the lock and since when, `QRT-LOCK-LOST` when it was lost, and
+ * `QRT-FOREIGN-STORE` or `QRT-STORE-OUTDATED` when the store does not describe this environment's machines.
  */
 export async function operate<T>(
   environment: Environment,
@@ -40,6 +43,8 @@ export async function operate<T>(
   work: (operation: Operation) => Promise<T>,
   { wait = HAND_OVER_MS }: { readonly wait?: number } = {},
 ): Promise<T> {
+  await assertOwnStore(environment);
+  await assertCurrentStore(environment);
   const id = newOperationId(kind);
   const others = await copiedFrom(environment);
   const lock = await JointLock.acquire(environment.store, others, { operation: id, signal, wait });

@@ -1,36 +1,46 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname } from 'node:path';
 import * as z from 'zod';
-import { type SealServerView, statusOf } from '../cluster/index.js';
+import { type Look, type SealServerView, statusOf } from '../cluster/index.js';
 import { knownReleaseData } from '../engine/index.js';
 import { readLatestOperation, WHOLE, who } from '../operation/index.js';
-import { type Refusal, refusal, type StatusReport, safetyOf, supportGap } from '../schema/index.js';
+import { QuorateError, type Refusal, refusal, type StatusReport, safetyOf, supportGap } from '../schema/index.js';
 import { lookClosely } from './cluster.js';
 import type { Environment } from './environment.js';
+import { assertCurrentStore } from './outdated-store.js';
+import { assertOwnStore } from './own-store.js';
 import type { EnvironmentPaths } from './paths.js';
 import { lastDrill } from './restore-drill/record.js';
 import { findSealServer } from './seal-server.js';
 
 type Home = Pick<EnvironmentPaths, 'home'>;
 
-const FILE = 'last-refusal.json';
 const kept = refusal.extend({ schema: z.literal(1) });
 
 /**
  * Records why the provider refused something to Terraform, so that the user can read it again: what a program prints
- * right before it ends may not reach the terminal. In the project's folder, because a plan may write nowhere else.
+ * right before it ends may not reach the terminal. It is kept outside the environment, which no plan may change.
  *
  * @param what the refused action; its next success deletes the record
  */
-export function noteRefusal({ home }: Home, what: string, reason: string): void {
+export function noteRefusal(paths: Home, what: string, reason: string): void {
   const note: z.infer<typeof kept> = { schema: 1, when: new Date().toISOString(), who: who(), what, reason };
-  mkdirSync(home, { recursive: true });
-  writeFileSync(join(home, FILE), `${JSON.stringify(note, null, 2)}\n`, { mode: 0o600 });
+  mkdirSync(dirname(fileOf(paths)), { recursive: true });
+  writeFileSync(fileOf(paths), `${JSON.stringify(note, null, 2)}\n`, { mode: 0o600 });
 }
 
 /** Deletes the record after the refused action has succeeded. */
 export function endRefusal(paths: Home, what: string): void {
-  if (readNote(paths)?.what === what) rmSync(join(paths.home, FILE), { force: true });
+  if (readNote(paths)?.what === what) forgetRefusal(paths);
+}
+
+/** Deletes the record, whatever it is about. */
+export function forgetRefusal(paths: Home): void {
+  rmSync(fileOf(paths), { force: true });
+}
+
+function fileOf({ home }: Home): string {
+  return `${home}.refusal.json`;
 }
 
 /** The last refusal or failure that no later success has made obsolete; null when there is none. */
@@ -44,9 +54,9 @@ export async function lastRefusal({ paths, store }: Pick<Environment, 'paths' | 
   return { when: last.when, who: last.who, what: last.kind, reason: last.result ?? 'no reason was recorded' };
 }
 
-function readNote({ home }: Home): Refusal | null {
+function readNote(paths: Home): Refusal | null {
   try {
-    const { when, who: by, what, reason } = kept.parse(JSON.parse(readFileSync(join(home, FILE), 'utf8')));
+    const { when, who: by, what, reason } = kept.parse(JSON.parse(readFileSync(fileOf(paths), 'utf8')));
     return { when, who: by, what, reason };
   } catch {
     return null;
@@ -55,6 +65,7 @@ function readNote({ home }: Home): Refusal | null {
 
 /** The report of `quorate status`; undefined before the first deploy. Changes nothing. */
 export async function readStatus(environment: Environment): Promise<StatusReport | undefined> {
+  await assertOwnStore(environment);
   const [seen, balancer, sealServer, drill, snapshots, last_refusal] = await Promise.all([
     // As `quorate plan` does: what it finds to do is not healthy.
     lookClosely(environment),
@@ -73,12 +84,24 @@ export async function readStatus(environment: Environment): Promise<StatusReport
   const releases = await knownReleaseData(process.env, now);
   return {
     ...report,
+    ...(await ifOutdated(environment, seen.look)),
     engine_support: supportGap(seen.spec.engine, releases),
     engine_safety: safetyOf(seen.spec.engine, releases, now),
     restore_drill: restoreDrill,
     escrow,
     last_refusal,
   };
+}
+
+/** With an outdated store every other problem is a misreading, and its fix could harm the cluster. */
+async function ifOutdated(environment: Environment, look: Look): Promise<Partial<StatusReport>> {
+  try {
+    await assertCurrentStore(environment, look);
+    return {};
+  } catch (error) {
+    if (!(error instanceof QuorateError && error.code === 'QRT-STORE-OUTDATED')) throw error;
+    return { healthy: false, problems: [{ code: error.code, message: error.message, fix: error.cure }] };
+  }
 }
 
 /** Whether members could unseal now, as the agent of the seal server reports it; null without a seal server. */

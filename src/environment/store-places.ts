@@ -4,7 +4,14 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { writeFileAtomically } from '../process/index.js';
-import { authorityPlace, QuorateError, reasonOf, type StorePlace, storePlace } from '../schema/index.js';
+import {
+  authorityPlace,
+  environmentName,
+  QuorateError,
+  reasonOf,
+  type StorePlace,
+  storePlace,
+} from '../schema/index.js';
 
 const PROJECT_FILE = 'cdktf.json';
 /** Some editors write it at the beginning of a file, where JSON does not allow it. */
@@ -24,6 +31,8 @@ const project = z.looseObject({
         .strictObject({
           stores: z.record(z.string(), storePlace).default({}),
           authorities: z.record(z.string(), authorityPlace).default({}),
+          /** By the id of a stack: the name that its environment was created with. */
+          renamed: z.record(environmentName, environmentName).default({}),
         })
         .optional(),
     })
@@ -31,6 +40,8 @@ const project = z.looseObject({
 });
 
 type Places = NonNullable<NonNullable<z.infer<typeof project>['context']>['quorate']>;
+
+const NOTHING: Places = { stores: {}, authorities: {}, renamed: {} };
 
 /**
  * The places of the stores and authorities of a project's environments, from `context.quorate` of its `cdktf.json`.
@@ -40,9 +51,9 @@ type Places = NonNullable<NonNullable<z.infer<typeof project>['context']>['quora
  */
 export function placesOf(projectDir: string): Places {
   const file = join(projectDir, PROJECT_FILE);
-  if (!existsSync(file)) return { stores: {}, authorities: {} };
+  if (!existsSync(file)) return NOTHING;
   const found = understood(file, () => project.parse(JSON.parse(textOf(file).body))).context?.quorate;
-  return found ?? { stores: {}, authorities: {} };
+  return found ?? NOTHING;
 }
 
 /**
@@ -75,8 +86,18 @@ function isSamePlace(one: StorePlace, other: StorePlace): boolean {
   return one.secrets_prefix !== null && isDeepStrictEqual(secrets(one), secrets(other));
 }
 
-/** Writes the place of an environment's store to `cdktf.json`, and keeps the file's indentation and line ends. */
+/** Writes the place of an environment's store to `cdktf.json`. */
 export async function writeStorePlace(projectDir: string, name: string, place: StorePlace): Promise<void> {
+  await change(projectDir, ({ stores }) => ({ stores: { ...(stores as Members), [name]: withoutDefaults(place) } }));
+}
+
+/** Writes to `cdktf.json` which stacks operate an environment that was created under another name. */
+export async function writeRenamed(projectDir: string, renamed: Places['renamed']): Promise<void> {
+  await change(projectDir, () => ({ renamed: Object.keys(renamed).length > 0 ? renamed : undefined }));
+}
+
+/** Changes members of `context.quorate`, and keeps the file's indentation and line ends. */
+async function change(projectDir: string, changed: (quorate: Members) => Members): Promise<void> {
   placesOf(projectDir);
   const named = join(projectDir, PROJECT_FILE);
   const file = existsSync(named) ? await realpath(named) : named;
@@ -84,8 +105,7 @@ export async function writeStorePlace(projectDir: string, name: string, place: S
   const content = JSON.parse(body) as Members;
   const context = (content['context'] ?? {}) as Members;
   const quorate = (context['quorate'] ?? {}) as Members;
-  const stores = { ...(quorate['stores'] as Members | undefined), [name]: withoutDefaults(place) };
-  const next = { ...content, context: { ...context, quorate: { ...quorate, stores } } };
+  const next = { ...content, context: { ...context, quorate: { ...quorate, ...changed(quorate) } } };
   const indentation = /\n([ \t]+)"/.exec(body)?.[1] ?? '  ';
   const text = `${JSON.stringify(next, null, indentation)}${body.endsWith('\n') ? '\n' : ''}`;
   const permissions = existsSync(file) ? (await stat(file)).mode & 0o777 : 0o644;

@@ -5,18 +5,22 @@ import { DiskStore } from '../operation/index.js';
 import { QuorateError } from '../schema/index.js';
 import { assertMadeHere, assertNoCloud } from './elsewhere.js';
 import type { Environment } from './environment.js';
+import { assertOwnStore } from './own-store.js';
+import { forgetRefusal } from './refusal.js';
 import { drillSockets } from './restore-drill/copy.js';
 
 /**
  * Removes an environment of the local platform without Terraform: its processes, by their pid files and including those
  * of killed creates, its folder with its state, and its store if that is elsewhere. Can be repeated.
  *
- * @throws QuorateError `QRT-ELSEWHERE` while its machines run in a cloud. Without `force` also when another project made
+ * @throws QuorateError `QRT-FOREIGN-STORE` for the records of another environment, `QRT-ELSEWHERE` while its machines
+ * run in a cloud. Without `force` also when another project made
  * them, `QRT-PROTECTED` when the cluster is protected against deletion, `QRT-JOINING` while its machines vote in a
  * cluster that Quorate did not create.
  */
 export async function takeDown(environment: Environment, force: boolean): Promise<void> {
   const { driver, name, paths, store } = environment;
+  await assertOwnStore(environment);
   await assertNoCloud(environment);
   if (!force) {
     // An unreadable document must not count as one that does not protect.
@@ -32,6 +36,7 @@ export async function takeDown(environment: Environment, force: boolean): Promis
   if (!(store instanceof DiskStore)) await store.erase('');
   for (const folder of [await drillSockets(environment), paths.home])
     await rm(folder, { recursive: true, force: true });
+  forgetRefusal(paths);
 }
 
 function isProtected(name: string): QuorateError {

@@ -38,6 +38,8 @@ export const machineRecord = z.object({
   created_by: processIdentity,
   /** Whether the machine is in Terraform's state. An unclaimed one comes from a killed create. */
   claimed: z.boolean(),
+  /** ID of its environment; absent until a deploy has finished. */
+  identity: z.string().optional(),
 });
 export type MachineRecord = z.infer<typeof machineRecord>;
 

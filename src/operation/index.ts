@@ -15,6 +15,7 @@ export {
   type StoredValue,
 } from './environment-store.js';
 export { pruneJournal, readHistory } from './history.js';
+export { ensureIdentity, type Identity, missingStore, outdatedStore, readIdentity } from './identity.js';
 export { type HeldLock, JointLock } from './joint-lock.js';
 export type { JournalEntry, JournalNote } from './journal.js';
 export {

@@ -1,4 +1,5 @@
 import { get } from 'node:https';
+import { checkServerIdentity, type TLSSocket } from 'node:tls';
 import { type AgentChannel, AgentClient } from '../channel/index.js';
 import { readSpec } from '../cluster/index.js';
 import type { EnvironmentStore } from '../operation/index.js';
@@ -42,12 +43,15 @@ export type Health = 'healthy' | 'unhealthy';
 /**
  * Asks the agent on this address whether its node takes traffic, as a load balancer does; null without an answer. Behind
  * the balancer of a cloud, a node is only healthy once that one knows it. The certificate is not checked: nothing is sent, and no answer here can prove that a machine is down.
+ *
+ * @param name only a certificate with this name counts as an answer
  */
-export function healthAt(address: string, deadlineMs: number): Promise<Health | null> {
+export function healthAt(address: string, deadlineMs: number, name?: string): Promise<Health | null> {
   const options = { host: address, port: PORTS.probe, path: '/ready', rejectUnauthorized: false, agent: false };
   return new Promise((resolve) => {
     get({ ...options, signal: AbortSignal.timeout(deadlineMs) }, (answer) => {
       answer.on('error', () => undefined).resume();
+      if (name && checkServerIdentity(name, (answer.socket as TLSSocket).getPeerCertificate())) return resolve(null);
       const isKnown = Number(answer.headers[BALANCER_HEADER] ?? CONVINCED_MS) >= CONVINCED_MS;
       resolve(answer.statusCode === 200 && isKnown ? 'healthy' : 'unhealthy');
     }).on('error', () => resolve(null));

@@ -7,6 +7,7 @@ import { google } from './google/platform.js';
 import { hosts } from './hosts/platform.js';
 import { local } from './local/platform.js';
 import { machines } from './machines/platform.js';
+import { eraseRecords } from './pins.js';
 import type { Account, Images, Place, Platform } from './platform.js';
 
 /** All platforms. Only this file chooses between them. */
@@ -32,9 +33,15 @@ export async function readPlatform(
   return decodeJson(z.union(known), value.body, KEY);
 }
 
-/** Records the place, for commands that run outside of Terraform. */
-export async function writePlace<P extends Place>(store: EnvironmentStore, place: P): Promise<void> {
+/**
+ * Records the place, for commands that run outside of Terraform; null for the local host. On another platform than
+ * before, the records of machines are deleted, because each platform has its own form: none of them may still exist.
+ */
+export async function writePlace<P extends Place>(store: EnvironmentStore, place: P | null): Promise<void> {
   const [known, record] = [await store.get(KEY), encodeJson(place)];
+  const before = known && decodeJson(z.looseObject({ type: z.string() }), known.body, KEY);
+  if (before && before.type !== place?.type) await eraseRecords(store);
+  if (place === null) return known && (await store.delete(KEY));
   if (known === undefined || Buffer.compare(known.body, record) !== 0) await store.put(KEY, record);
 }
 

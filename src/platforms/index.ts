@@ -8,5 +8,7 @@ export {
   stockMachines,
   writePlace,
 } from './choose.js';
+export { hasRecordOf } from './pins.js';
 export type * from './platform.js';
 export type { Hosting, ListedMachine, Machine, Site } from './site.js';
+export { DELETED_SERVERS, REBUILD_STATE } from './variables.js';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from '../operation/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson, isStoreKey, StoreConflict } from '../operation/index.js';
 import { host, imageDigest, machineId } from '../schema/index.js';
 
 const FOLDER = 'machines/';
@@ -25,6 +25,8 @@ const pin = z.object({
   host: host.optional(),
   /** Only for such a machine. `waiting`: an older one still has its address. `wiped`: its host has nothing of it. */
   phase: z.enum(['waiting', 'started', 'wiped']).optional(),
+  /** Only for such a machine: the environment's ID, once its host has it. */
+  identity: z.string().optional(),
 });
 export type Pin = z.infer<typeof pin>;
 
@@ -52,10 +54,23 @@ export class Pins {
     }
   }
 
-  async change(id: string, change: Partial<Pick<Pin, 'claimed' | 'released' | 'host' | 'phase'>>): Promise<void> {
+  async change(
+    id: string,
+    change: Partial<Pick<Pin, 'claimed' | 'released' | 'host' | 'phase' | 'identity'>>,
+  ): Promise<void> {
     const known = await this.get(id);
     if (known) await this.store.put(keyOf(id), encodeJson({ ...known, ...change }));
   }
+}
+
+/** Whether the store has a record of this machine, on any platform but the local one. */
+export async function hasRecordOf(store: EnvironmentStore, id: string): Promise<boolean> {
+  return (await store.get(keyOf(id))) !== undefined;
+}
+
+/** Deletes the records of all machines. */
+export async function eraseRecords(store: EnvironmentStore): Promise<void> {
+  for (const key of (await store.list(FOLDER)).filter(isStoreKey)) await store.delete(key);
 }
 
 function keyOf(id: string): string {

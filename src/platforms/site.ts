@@ -41,6 +41,10 @@ export interface Site {
   release(id: string): Promise<void>;
   /** Records that Terraform's state has lost the machine, so that Terraform will not destroy it. */
   disown(id: string): Promise<void>;
+  /** Records the environment's ID on the machine. Absent where only the agent could be asked to. Can be repeated. */
+  mark?(id: string, identity: string): Promise<void>;
+  /** Ids of this environment's running machines that have no record. Absent where they cannot be listed. */
+  unrecorded?(): Promise<readonly string[]>;
   /** Destroys the machine and its data. The caller has to know that this is safe. */
   sweep(id: string): Promise<void>;
   /** What the load balancer says about its targets; null when it does not answer. */
@@ -54,11 +58,20 @@ export interface Site {
   readonly hosting?: Hosting;
 }
 
+/** The addresses that a stack's node on a host may take. */
+export interface HostAddresses {
+  readonly nodes: readonly string[];
+  /** The cluster's virtual IP address, if it has one. */
+  readonly virtual: string | undefined;
+}
+
 /** A machine that is to be made in a server. */
 export interface HostedOrder extends Pick<Machine, 'slot' | 'zone' | 'image' | 'address'> {
   readonly host: Host;
   /** Whether it is not started, because another machine still has its address. */
   readonly waits: boolean;
+  /** Those that no other environment may have on the host. @default its own address */
+  readonly addresses?: HostAddresses;
   readonly gateway: string | null;
   readonly architecture: Architecture;
   /** Folder of its image on this computer. */
@@ -71,6 +84,12 @@ export interface HostedOrder extends Pick<Machine, 'slot' | 'zone' | 'image' | '
 
 /** Makes machines in servers that exist, and removes them. */
 export interface Hosting {
+  /**
+   * Checks that the host has no node that the store does not list, of this environment or on its addresses.
+   *
+   * @throws QuorateError `QRT-STORE-MISSING`, `QRT-STORE-OUTDATED`, `QRT-ADDRESS-IN-USE`, or `QRT-HOST-…` for the login
+   */
+  assertFree(host: Host, addresses: HostAddresses, signal?: AbortSignal): Promise<void>;
   /** Makes a machine and returns its id. Unless it waits, its agent answers by then. A failure leaves nothing. */
   create(order: HostedOrder): Promise<string>;
   /** Starts a machine that is off or waits, and waits for its agent. */

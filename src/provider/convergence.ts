@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import {
   type ClusterSpec,
   capabilitiesNow,
@@ -9,6 +10,7 @@ import {
   noteObservation,
   plan,
 } from '../cluster/index.js';
+import { withUnixLineEnds } from '../schema/index.js';
 
 /**
  * Whether a deploy would find nothing to do; `unknown` when too little of the cluster could be observed. The state is
@@ -27,6 +29,15 @@ export function isConverged(spec: ClusterSpec, { observed }: Look): boolean | 'u
     ({ machine, report }) => machine === 'unknown' || (machine === 'running' && !report),
   );
   return unseen && observed.cluster === null ? 'unknown' : false;
+}
+
+/**
+ * Whether the store has another configuration than the state: that of a deploy that failed or was killed. The cluster
+ * may have converged to it, so that a reverted stack equals the state and still has to be applied (law 16).
+ */
+export function isOfFailedDeploy(spec: ClusterSpec, prior: ClusterSpec): boolean {
+  const names = Object.keys(spec) as (keyof ClusterSpec)[];
+  return names.some((name) => !isDeepStrictEqual(withUnixLineEnds(spec[name]), withUnixLineEnds(prior[name])));
 }
 
 /** Last entry of `drift` when the deploy has more to do than to correct it. */

@@ -1,20 +1,54 @@
 import { basename, dirname, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { type Environment, endRefusal, environmentPaths, noteRefusal, openEnvironment } from '../environment/index.js';
+import {
+  type Environment,
+  endRefusal,
+  environmentPaths,
+  noteRefusal,
+  openEnvironment,
+  useLocalHost,
+} from '../environment/index.js';
+import { type Identity, readIdentity } from '../operation/index.js';
 import { environmentName } from '../schema/index.js';
-import { resourceDefiner } from './framework/index.js';
+import { type Guarded, resourceDefiner } from './framework/index.js';
 import { assertNotPaused } from './pause.js';
 
 /** Terraform sends its requests for resources that it creates in parallel within this time. Milliseconds. */
 const SAME_TIME_MS = 30;
+
+/** What the calls of one Terraform run have shown so far. */
+class Run {
+  /** Ids of the objects that the state has. */
+  readonly stored = new Set<string>();
+  /**
+   * Machines that this apply has created a resource for. If it then deletes one for the same machine, that is the
+   * older half of a replacement, and the machine has to stay.
+   */
+  readonly created = new Set<string>();
+  /** The environment's ID in the state. */
+  mark: string | undefined;
+  hasRefreshed = false;
+  hasApplied = false;
+
+  note({ call, prior, mark }: Guarded<unknown>): void {
+    if (typeof prior?.['id'] === 'string') this.stored.add(prior['id']);
+    this.mark ??= mark ?? undefined;
+    this.hasRefreshed ||= call === 'read';
+    this.hasApplied ||= call === 'apply';
+  }
+}
 
 /** Shared by all resources of one Terraform run. */
 export class Deployment {
   private readonly opened = new Map<string, Environment>();
   /** Environments whose stacks declare machines that are not on this computer. */
   readonly elsewhere = new Set<string>();
+  /** Where clients reach clusters on the user's own servers, by environment: whether that is a virtual IP address. */
+  readonly hasVirtualIp = new Map<string, boolean>();
+  readonly run = new Run();
   private readonly checked = new Map<string, Promise<void>>();
+  private readonly identities = new Map<string, Identity>();
   private underWay: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -45,11 +79,29 @@ export class Deployment {
    */
   async usable(name: string): Promise<Environment> {
     const environment = this.environment(name);
-    const checked = this.checked.get(name) ?? prepared(environment);
-    this.checked.set(name, checked);
-    await checked;
+    await this.once(`keys of ${name}`, () => prepared(environment));
     await assertNotPaused(environment);
     return environment;
+  }
+
+  /** The same for a machine on the local host. @throws QuorateError also `QRT-SITE-CHANGED` */
+  async usableHere(name: string): Promise<Environment> {
+    await this.once(`site of ${name}`, () => useLocalHost(this.environment(name)));
+    return await this.usable(name);
+  }
+
+  /** The identity in an environment's store. It never changes, so that it is only read until there is one. */
+  async identity(name: string): Promise<Identity | undefined> {
+    const identity = this.identities.get(name) ?? (await readIdentity(this.environment(name).store));
+    if (identity) this.identities.set(name, identity);
+    return identity;
+  }
+
+  /** Does this work once in a run of Terraform. Later calls get the same result. */
+  once(what: string, work: () => Promise<void>): Promise<void> {
+    const done = this.checked.get(what) ?? work();
+    this.checked.set(what, done);
+    return done;
   }
 
   /**

@@ -1,10 +1,18 @@
+import * as z from 'zod';
 import type { ClusterSpec } from '../cluster/index.js';
-import { assertMayBegin, checkStoreIsKept, type FirstDeploy, isDenied } from '../environment/index.js';
-import { reasonOf } from '../schema/index.js';
+import {
+  assertMayBegin,
+  assertNotRunning,
+  checkStoreIsKept,
+  type Endpoint,
+  type FirstDeploy,
+  isDenied,
+} from '../environment/index.js';
+import { PORTS, reasonOf } from '../schema/index.js';
 import type { quorateCluster } from '../schema/resources/index.js';
 import type { Deployment } from './deployment.js';
 import type { PlanWork } from './framework/index.js';
-import { isWhollyKnown } from './protocol/index.js';
+import { isUnknown, isWhollyKnown } from './protocol/index.js';
 
 type Work = PlanWork<(typeof quorateCluster)['attributes'], Deployment>;
 
@@ -21,6 +29,10 @@ export async function checkFirstDeploy({ prior, config, provider, warn }: Work):
   if (typeof environment === 'string') {
     const elsewhere = provider.elsewhere.has(environment);
     await checkStoreIsKept(provider.environment(environment), { elsewhere, known: false });
+    await assertNotRunning(
+      provider.environment(environment),
+      endpointOf(config, provider.hasVirtualIp.get(environment)),
+    );
   }
   if (!isKnown(stack)) return;
   try {
@@ -32,6 +44,28 @@ export async function checkFirstDeploy({ prior, config, provider, warn }: Work):
       `this identity may plan the first deploy of ${stack.environment}, but not apply it`,
       `It may not open the store that keys are kept in, so whether a deploy can begin was not checked: ${reasonOf(error)}`,
     );
+  }
+}
+
+/** @param isVirtual undefined where the platform creates the endpoint */
+function endpointOf(
+  { balancer_address: host, port, standby_of }: Work['config'],
+  isVirtual?: boolean,
+): Endpoint | null {
+  if (isVirtual === undefined || typeof host !== 'string' || isUnknown(port) || standby_of !== null) return null;
+  return { host, port: port ?? PORTS.api, isVirtual };
+}
+
+const seed = z.looseObject({ virtual_ip: z.unknown().optional(), balancer: z.unknown().optional() });
+
+/** Notes how clients will reach the cluster, from the JSON that a planned machine boots with. */
+export function noteEndpoint(provider: Deployment, environment: unknown, json: unknown): void {
+  if (typeof environment !== 'string' || typeof json !== 'string') return;
+  try {
+    const { virtual_ip, balancer } = seed.parse(JSON.parse(json));
+    if (!balancer) provider.hasVirtualIp.set(environment, Boolean(virtual_ip));
+  } catch {
+    // The machine's create reports what is wrong with it.
   }
 }
 

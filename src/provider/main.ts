@@ -1,6 +1,7 @@
 import { PROVIDER, providerAttributes } from '../schema/resources/index.js';
 import { Deployment } from './deployment.js';
-import { defineProvider } from './framework/index.js';
+import { defineProvider, guardedBy } from './framework/index.js';
+import { ownership } from './ownership.js';
 import { serveProvider } from './protocol/index.js';
 import { attachment } from './resources/attachment.js';
 import { cluster } from './resources/cluster.js';
@@ -35,6 +36,6 @@ void serveProvider(
       loadBalancer,
       attachment,
       cluster,
-    ],
+    ].map((resource) => guardedBy(ownership, resource)),
   }),
 );

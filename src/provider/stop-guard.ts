@@ -10,6 +10,7 @@ import {
   readSpec,
 } from '../cluster/index.js';
 import { type Environment, lookAtCluster, withCluster } from '../environment/index.js';
+import { outdatedStore } from '../operation/index.js';
 import { QuorateError } from '../schema/index.js';
 
 /** Refusals that can pass by themselves: during an election, on a busy computer, until a removal is read back twice. */
@@ -25,7 +26,7 @@ const INTERVAL_MS = 500;
  */
 export async function assertMayStop(environment: Environment, machineId: string): Promise<void> {
   const spec = await readSpec(environment.store);
-  if (!spec) return;
+  if (!spec) return await assertEmpty(environment, machineId);
   let facts = await new FactsStore(environment.store).read();
   if (facts.dissolved) return;
   const until = Date.now() + PATIENCE_MS;
@@ -35,11 +36,24 @@ export async function assertMayStop(environment: Environment, machineId: string)
       facts = noteObservation(observed, Date.now());
       const verdict = mayStop(machineId, { ...observed, facts }, 2 * AUTOPILOT_INTERVAL_MS);
       if (verdict.may) return;
+      // The convergence has swept it, and kept no record of its removal.
+      const isUnconfirmed = verdict.problem.code === 'QRT-REMOVAL-UNCONFIRMED';
+      if (isUnconfirmed && (await (await environment.site()).state(machineId)) === 'gone') return;
       const isPassing = PASSING.includes(verdict.problem.code) && observed.nodes.some(isRunning);
       if (!isPassing || Date.now() > until) throw problemError(verdict.problem);
       await delay(INTERVAL_MS);
     }
   });
+}
+
+/** A store records its cluster before any node gets data. If a node has some, this store is older than that cluster. */
+async function assertEmpty(environment: Environment, machineId: string): Promise<void> {
+  if ((await (await environment.site()).state(machineId)) !== 'running') return;
+  const status = await environment
+    .agent(machineId)
+    .then((agent) => agent.status())
+    .catch(() => null);
+  if (status?.engine.has_data) throw outdatedStore(environment, `${machineId} has the data of a cluster`);
 }
 
 function isRunning({ report }: ObservedNode): boolean {

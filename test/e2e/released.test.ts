@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { StatusReport } from '../../src/schema/index.js';
@@ -19,7 +19,7 @@ const RELEASED = [
 ] as const;
 const isWanted = EVERYTHING && (await hasRelease(RELEASED[0].commit));
 
-function stack(environment: string, { engine, version }: (typeof RELEASED)[number]): string {
+function stack(environment: string, { engine, version }: { engine: string; version: string }): string {
   return [
     "import { App, LocalBackend, TerraformStack } from 'cdktf';",
     "import { Engine, HaCluster, Platform } from '../src/constructs/index.js';",
@@ -120,5 +120,42 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     const { exitCode, text } = await lab.quorate(['restore', lab.environment, '--snapshot', snapshot]);
     expect(exitCode, text).toBe(0);
     expect((await (await secrets()).get('kept'))?.data).toEqual({ value: 'from the release' });
+  });
+});
+
+describe.runIf(isWanted)('a running cluster that the release 9994b5cf created', () => {
+  const release = { commit: '9994b5cf', engine: 'openbao', version: '2.7.2' } as const;
+  let lab: Lab;
+  let created: StatusReport;
+
+  beforeAll(async () => {
+    lab = Lab.create({
+      label: 'released',
+      main: (name) => stack(name, release),
+      checkout: await releasedCheckout(release.commit),
+    });
+    await lab.deploy();
+    created = await lab.status();
+    lab.takeSources();
+  });
+  afterAll(() => lab?.remove());
+
+  test('is healthy, and a deploy has nothing to do', async () => {
+    expect(await lab.status()).toMatchObject({ healthy: true, problems: [] });
+    expect((await lab.deploy()).text).toContain('No changes.');
+  });
+
+  test('gets its identity from the next change, and keeps its machines', async () => {
+    const main = stack(lab.environment, release).replace('timeoutSeconds: 60', 'timeoutSeconds: 61');
+    writeFileSync(path.join(lab.folder, 'stacks', 'main.ts'), main);
+    await lab.deploy();
+    const { id } = JSON.parse(readFileSync(path.join(lab.store, 'identity'), 'utf8'));
+    const machines = await new LabAccess(lab).environment.driver.list(lab.environment);
+    expect(machines.filter(({ role }) => role === 'member')).toMatchObject(
+      created.nodes.map((node) => ({ id: node.id, identity: id })),
+    );
+    expect(readFileSync(path.join(lab.store, 'terraform.tfstate'), 'utf8')).toContain(
+      Buffer.from(id).toString('base64'),
+    );
   });
 });

@@ -9,6 +9,9 @@ import { askingAt, type Listed } from './ask.js';
 
 const ask = askingAt(process.env['RIG_FOLDER'] ?? '');
 
+/** Credentials of another account: it has none of the servers, and no quota for any. */
+const isOtherAccount = process.env['RIG_ACCOUNT'] === 'other';
+
 const rigServer = resourceSchema('rig_server', 'A stock machine.', {
   name: required(z.string()),
   zone: required(z.string()),
@@ -25,11 +28,12 @@ const server = resourceDefiner<null>()(rigServer).handledBy({
     for (const name of ['name', 'zone', 'user_data', 'image'] as const) replace(name);
   },
   create: async ({ config: { name, image, user_data } }) => {
+    if (isOtherAccount) throw new Error('this account has no quota for a server');
     const id = randomUUID();
     return { id, address: await ask('create', { id, name, image }, user_data) };
   },
   read: async ({ prior }) =>
-    (JSON.parse(await ask('list')) as Listed[]).some(({ id }) => id === prior.id) ? {} : null,
+    !isOtherAccount && (JSON.parse(await ask('list')) as Listed[]).some(({ id }) => id === prior.id) ? {} : null,
   // As OpenStack rebuilds a server: id and address stay, the disk does not.
   update: async ({ prior: { id, address }, config: { name, image, user_data } }) => {
     await ask('destroy', { name: id });

@@ -60,6 +60,8 @@ export function rigAt(folder: string) {
     command: join(folder, 'rig'),
     /** With a name after it, prints `running`, `off` or `gone`. It fails when the rig does not answer. */
     stateCommand: `${join(folder, 'rig')} state`,
+    /** Declares the provider, which Terraform needs as long as its state has a server. */
+    provider: (stack: TerraformStack) => new RigProvider(stack, folder),
     /** Declares a `rig_server`, and its provider unless the stack has it. */
     server(scope: Construct, id: string, props: ServerProps): { resource: TerraformResource; address: string } {
       const stack = TerraformStack.of(scope);

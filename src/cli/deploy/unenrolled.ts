@@ -1,3 +1,5 @@
+import { FactsStore, membersOf, readSpec } from '../../cluster/index.js';
+import { dissolveCluster } from '../../environment/index.js';
 import { isElsewhere } from '../../platforms/index.js';
 import { environmentName } from '../../schema/index.js';
 import { machineAddress } from '../heal/only-replaces.js';
@@ -5,12 +7,12 @@ import { environmentOf } from '../project.js';
 import type { Shell } from '../shell.js';
 
 /**
- * Lifts the termination protection of machines that a plan destroys and that were never enrolled: their deploy was
- * killed, or another instance failed to launch. They have no `quorate_member`, which does this for all others.
+ * Lets Terraform destroy what an unfinished first deploy has left. Machines that were never enrolled have no
+ * `quorate_member` to lift their termination protection, and voters have no `quorate_cluster` to dissolve their cluster.
  *
  * @param plan a confirmed plan to destroy the stack, as JSON
  */
-export async function unprotectUnenrolled(
+export async function releaseUnfinished(
   { cwd, note }: Pick<Shell, 'cwd' | 'note'>,
   name: string,
   plan: unknown,
@@ -18,6 +20,12 @@ export async function unprotectUnenrolled(
   // A stack without a cluster may have any name.
   if (!environmentName.safeParse(name).success) return;
   const environment = environmentOf(cwd, name);
+  const spec = await readSpec(environment.store);
+  const { established } = await new FactsStore(environment.store).read();
+  const isDestroyed = ({ machine_id }: { machine_id: string }) => machineAddress(plan, machine_id) !== undefined;
+  if (spec && !spec.deletion_protection && established === null && membersOf(spec).every(isDestroyed)) {
+    await dissolveCluster(environment, new AbortController().signal);
+  }
   if (!(await isElsewhere(environment))) return;
   const site = await environment.site();
   const unenrolled = (await site.machines())

@@ -10,6 +10,7 @@ import { PORTS, QuorateError, reasonOf } from '../../schema/index.js';
 import { checkAccount } from './account.js';
 import { type Check, type Finding, fail, ok, outputOf, type Surroundings, warn } from './finding.js';
 import { checkHosts } from './hosts.js';
+import { checkStore } from './store.js';
 import { checkSupport } from './support.js';
 import { checkTerraform } from './terraform.js';
 
@@ -134,7 +135,7 @@ const CHECKS: readonly Check[] = [
 
 /** Runs all checks. The findings are in the order in which to fix them. */
 export async function examine(surroundings: Surroundings): Promise<readonly Finding[]> {
-  const hosts = checkHosts(surroundings);
+  const hosts = Promise.all([checkStore(surroundings), checkHosts(surroundings)]).then((found) => found.flat());
   const findings = await Promise.all(
     CHECKS.map(async (check) => {
       try {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { openEnvironment } from '../../environment/index.js';
 import { HostShell, lackedByHost } from '../../machines/index.js';
 import { architecture, hostLogin, QuorateError, reasonOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { type Finding, fail, ok, type Surroundings, warn } from './finding.js';
@@ -11,12 +12,15 @@ const declared = z.object({
     identity_file: hostLogin.shape.identity_file.default(null),
   }),
 });
+const seed = z.object({ virtual_ip: z.object({ address: z.string() }).optional() });
 const synthesised = z.object({
   resource: z.object({
     quorate_hosted_machine: z.object({
       machines: z.object({
         for_each: z.record(z.string(), declared),
         architecture: architecture.default(USUAL_ARCHITECTURE),
+        environment: z.string(),
+        seed: z.string(),
       }),
     }),
   }),
@@ -26,6 +30,8 @@ const synthesised = z.object({
 export async function checkHosts({ configuration, project }: Surroundings): Promise<readonly Finding[]> {
   const machines = synthesised.safeParse(configuration).data?.resource.quorate_hosted_machine.machines;
   if (machines === undefined) return [];
+  const { hosting } = await openEnvironment(project, machines.environment).siteAt({ type: 'hosts' });
+  const virtual = seed.parse(JSON.parse(machines.seed)).virtual_ip?.address;
   const check = async ({ address, login, node_addresses: addresses }: z.infer<typeof declared>): Promise<Finding[]> => {
     const name = `host ${address}`;
     try {
@@ -34,6 +40,7 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
         lackedByHost(shell, needs),
       );
       if (lacked.length > 0) return lacked.map(({ lacks, cure }) => fail(name, lacks, cure));
+      await hosting?.assertFree({ ...login, address }, { nodes: addresses, virtual });
       const fit = `can run a node on ${addresses.join(' and ')}`;
       if (addresses.length > 1) return [ok(name, fit)];
       return [warn(name, `${fit}, and no new one beside it`, 'A second address in `nodeAddresses` gives blue/green.')];

@@ -1,6 +1,7 @@
 import { text } from 'node:stream/consumers';
 import { Command } from 'commander';
 import { keepSealCredentials } from '../../custody/index.js';
+import { assertOwnStore } from '../../environment/index.js';
 import { QuorateError, sealSecretId } from '../../schema/index.js';
 import { EXIT, ending, withExitCodes } from '../exit.js';
 import { environmentOf } from '../project.js';
@@ -21,13 +22,15 @@ export function credentialsCommand(shell: Shell, { stdin }: ShareInput): Command
     .option('--id <name>', 'the name that the stack has as credentialsId', '1')
     .action((name: string, { id }: { id: string }) =>
       ending(shell, EXIT.failed, async () => {
-        const { working } = environmentOf(shell.cwd, name);
+        const environment = environmentOf(shell.cwd, name);
+        const { working } = environment;
         if (!sealSecretId.safeParse(id).success) throw unusable(`"${id}" is no name for them`);
         if (stdin.isTTY === true) throw unusable('standard input is a terminal, which would show them');
         // Editors end a file with a line end, which is not a part of a secret.
         const credentials = (await text(stdin)).trimEnd();
         if (credentials === '') throw unusable('standard input is empty');
         if (credentials.length > LONGEST) throw unusable(`standard input has more than ${LONGEST} characters`);
+        await assertOwnStore(environment);
         await working.check();
         const isNew = await keepSealCredentials(working, id, credentials);
         shell.note(isNew ? `stored as ${id}; the next deploy gives them to the nodes` : `${id} was stored before`);

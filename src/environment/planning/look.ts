@@ -11,13 +11,14 @@ import {
   SettingsCheck,
   specialPlugins,
 } from '../../cluster/index.js';
-import { KnownAuthorities } from '../../custody/index.js';
+import { KnownAuthorities, WorkingStore } from '../../custody/index.js';
 import { EngineError, EngineUnreachable, executableAudit } from '../../engine/index.js';
 import { isDenied } from '../../operation/index.js';
 import { isElsewhere } from '../../platforms/index.js';
 import { lookClosely } from '../cluster.js';
 import { clusterPlatform } from '../cluster-platform.js';
 import type { Environment } from '../environment.js';
+import { knownOperatorKey } from '../operator-key.js';
 import { observerLogins, type PlanningAccess, readPlanningAccess } from './access.js';
 import { statusFromOutside } from './outside.js';
 
@@ -55,11 +56,21 @@ export async function lookToPlan(environment: Environment): Promise<PlanningLook
     if (look) return { spec, ...look, as: 'observer' };
   }
   try {
-    return { spec, look: (await lookClosely(environment))?.look ?? null, as: 'deployer', special: null };
+    return {
+      spec,
+      look: (await lookClosely({ ...environment, working: new UnsavedLogins(store) }))?.look ?? null,
+      as: 'deployer',
+      special: null,
+    };
   } catch (error) {
     if (isDenied(error)) return { spec, look: null, as: 'deployer', special: null };
     throw error;
   }
+}
+
+/** A login that is renewed for a plan is not kept: plans write nothing. */
+class UnsavedLogins extends WorkingStore {
+  override async write(): Promise<void> {}
 }
 
 /** Undefined when the engine rejects the observer's login. */
@@ -147,8 +158,10 @@ async function platformFromOutside(
 export async function operatorKeyToPlan(environment: Environment): Promise<string | undefined> {
   const access = await readPlanningAccess(environment.store);
   if (access?.operator_key) return access.operator_key;
-  return await environment.operatorKey().catch((error: unknown) => {
+  try {
+    return (await knownOperatorKey(environment.working)) ?? undefined;
+  } catch (error) {
     if (isDenied(error)) return undefined;
     throw error;
-  });
+  }
 }

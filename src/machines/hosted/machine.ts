@@ -1,7 +1,8 @@
 import { createReadStream } from 'node:fs';
 import { dirname } from 'node:path';
+import * as z from 'zod';
 import { quotedWord } from '../../process/index.js';
-import { type IdentityDocument, MACHINE_IDENTITY } from '../../schema/index.js';
+import { environmentName, type IdentityDocument, MACHINE_IDENTITY, machineId } from '../../schema/index.js';
 import type { MachineState } from '../driver.js';
 import type { HostShell } from './shell.js';
 import { bootScriptOf, HOSTED, type HostedName, placesOf, unitOf } from './unit.js';
@@ -9,6 +10,41 @@ import { bootScriptOf, HOSTED, type HostedName, placesOf, unitOf } from './unit.
 /** One change of a host at a time. A lock on a folder that every host has leaves no file behind. */
 const LOCK = 'exec 9< /var/lib; flock 9';
 const HOST_KEY = 'upper/etc/ssh/ssh_host_ed25519_key';
+const IDENTITY = 'environment-id';
+
+/** A node of any environment, as its host has it. */
+export interface NodeOnHost extends HostedName {
+  readonly address: string;
+  readonly virtualIp: string | null;
+  /** ID of its environment; null until a deploy has finished. */
+  readonly identity: string | null;
+}
+
+const booted = z.object({
+  environment: environmentName,
+  machine_id: machineId,
+  address: z.string(),
+  virtual_ip: z.object({ address: z.string() }).optional(),
+});
+
+/** The nodes on a host, running or not. What a create left before it stored an image is no node. */
+export async function nodesOnHost(shell: HostShell): Promise<readonly NodeOnHost[]> {
+  const script = `for home in ${HOSTED}/*; do
+  [ -e "$home/root.sha256" ] || continue
+  echo "$(cat "$home/${IDENTITY}" 2>/dev/null || echo -) $(tr -d '\\n' < "$home/upper${MACHINE_IDENTITY}")"
+done`;
+  const lines = (await shell.run('list its nodes', script)).matchAll(/^(\S+) (\{.*\})$/gm);
+  return [...lines].map(([, identity = '-', json = '']) => {
+    const { environment, machine_id: id, address, virtual_ip } = booted.parse(JSON.parse(json));
+    return {
+      environment,
+      id,
+      address,
+      virtualIp: virtual_ip?.address ?? null,
+      identity: identity === '-' ? null : identity,
+    };
+  });
+}
 
 /** What `systemctl is-active` says, or that the machine's folder is gone. Anything else is on its way. */
 const STATES: Readonly<Record<string, MachineState>> = {
@@ -62,6 +98,11 @@ echo '${sha256}  root.squashfs' > root.sha256
 sha256sum --check --quiet root.sha256 >&2
 chmod 0444 root.squashfs`;
     await this.shell.run('store the image', sent, createReadStream(file, { highWaterMark: 1 << 18 }));
+  }
+
+  /** Records the ID of its environment beside it. */
+  async mark(identity: string): Promise<void> {
+    await this.shell.run(`mark ${this.name.id}`, `echo ${quotedWord(identity)} > ${this.#places.home}/${IDENTITY}`);
   }
 
   /** Boots it, now and whenever the host starts. */

@@ -1,15 +1,6 @@
 import { join, resolve } from 'node:path';
-import * as z from 'zod';
 import { type AgentChannel, unixChannel } from '../../channel/index.js';
-import {
-  identityOf,
-  isAlive,
-  promptly,
-  readLivePid,
-  socketPath,
-  terminateProcess,
-  waitUntil,
-} from '../../process/index.js';
+import { isAlive, promptly, readLivePid, waitUntil } from '../../process/index.js';
 import { QuorateError } from '../../schema/index.js';
 import type { MachineDriver, MachineState } from '../driver.js';
 import type { MachineSpec } from '../machine-record.js';
@@ -28,7 +19,7 @@ import {
   writeMachine,
 } from './record-files.js';
 import { recordNewMachine } from './record-new.js';
-import { removeMachine, stopMachine, wipe, withPlugins } from './remove.js';
+import { removeMachine, stopHomeless, stopMachine, wipe } from './remove.js';
 import { type Reservation, reservationsOf } from './reservation.js';
 import { agentOf, startAgent } from './start.js';
 import { DEFAULT_TIMINGS, type DriverTimings } from './timings.js';
@@ -165,7 +156,7 @@ export class ProcessDriver implements MachineDriver {
       await wipe(folder);
     };
     const sweepReservation = async ({ machine, release }: Reservation): Promise<void> => {
-      await stopHomeless(machine, this.#timings, signal);
+      await stopHomeless(join(machines, machine), this.#timings, signal);
       await release();
     };
     await promptly(signal, async () => {
@@ -205,29 +196,6 @@ async function hasLiveAgent(machine: FoundMachine): Promise<boolean> {
   const folders = await ownFolders(machine);
   const agents = await Promise.all(folders.map((folder) => readLivePid(machineFiles(folder).agentPid)));
   return agents.some((agent) => agent !== null);
-}
-
-const status = z.object({
-  identity: z.object({ machine_id: z.string() }),
-  agent: z.object({ pid: z.number() }),
-  engine: z.object({ pid: z.number().nullable() }).optional(),
-});
-
-/**
- * Stops a machine whose folder was removed by hand while it ran: its pid files are gone, but its agent still answers
- * and reports the pids. Nothing happens when no agent answers.
- */
-async function stopHomeless(id: string, timings: DriverTimings, signal?: AbortSignal): Promise<void> {
-  const channel = unixChannel(await socketPath(id));
-  const request = { method: 'GET', path: '/v1/status', timeoutMs: timings.answerMs, signal } as const;
-  const reply = await channel.request(request).catch(() => null);
-  const parsed = status.safeParse(reply?.body);
-  if (!parsed.success || parsed.data.identity.machine_id !== id) return;
-  const [agent, engine] = [parsed.data.agent.pid, parsed.data.engine?.pid].map((pid) => (pid ? identityOf(pid) : null));
-  await withPlugins([engine], signal, async () => {
-    if (agent) await terminateProcess(agent, { graceMs: timings.agentGraceMs, signal });
-    if (engine) await terminateProcess(engine, { graceMs: timings.engineGraceMs, signal });
-  });
 }
 
 /**

@@ -63,9 +63,17 @@ export async function findMachine(root: string, id: string): Promise<FoundMachin
   if (!machineId.safeParse(id).success) return null;
   for (const environment of await subfolders(root)) {
     const found = await readMachine(join(machinesFolder(root, environment), id));
-    if (found !== null) return found;
+    // A copy of the environment's directory under another name has records of the same machines.
+    if (found?.record.environment === environment) return found;
   }
   return null;
+}
+
+/** Records the ID of its environment with a machine. Does nothing when the machine is gone. */
+export async function markMachine(root: string, id: string, identity: string): Promise<void> {
+  const found = await findMachine(root, id);
+  if (found === null || found.record.identity === identity) return;
+  await writeMachine({ ...found, record: { ...found.record, identity } });
 }
 
 /** Writes a record to the machine's home, and to the folder it was found in when that is a copy. */

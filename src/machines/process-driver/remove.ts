@@ -1,8 +1,8 @@
-import { readdirSync, readFileSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { identityOf, type ProcessIdentity, readLivePid, terminate, terminateProcess } from '../../process/index.js';
+import { type ProcessIdentity, readLivePid, terminate, terminateProcess } from '../../process/index.js';
 import { machineFiles } from '../machine-record.js';
+import { agentRunningIn, childrenOf } from './processes.js';
 import { type FoundMachine, ownFolders } from './record-files.js';
 import { releaseAddress } from './reservation.js';
 import type { DriverTimings } from './timings.js';
@@ -32,19 +32,13 @@ export async function withPlugins(
   for (const plugin of plugins) await terminateProcess(plugin, { graceMs: 0, signal });
 }
 
-function childrenOf({ pid }: ProcessIdentity): ProcessIdentity[] {
-  return readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name) && parentOf(name) === pid)
-    .map((name) => identityOf(Number(name)))
-    .filter((identity) => identity !== null);
-}
-
-function parentOf(pid: string): number | undefined {
-  try {
-    return Number(/^PPid:\t(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
-  } catch {
-    return undefined;
-  }
+/** Stops a machine whose folder, with its pid files, was removed by hand while it ran. */
+export async function stopHomeless(home: string, timings: DriverTimings, signal?: AbortSignal): Promise<void> {
+  const agent = agentRunningIn(home);
+  if (agent === undefined) return;
+  await withPlugins([agent, ...childrenOf(agent)], signal, () =>
+    terminateProcess(agent, { graceMs: timings.agentGraceMs, signal }).then(() => undefined),
+  );
 }
 
 /** Stops a machine and deletes everything that belongs to it. */

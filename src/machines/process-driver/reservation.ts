@@ -1,5 +1,6 @@
+import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
-import { dirname, join, sep } from 'node:path';
+import { dirname, join, resolve, sep } from 'node:path';
 import * as z from 'zod';
 import {
   createFileExclusively,
@@ -11,7 +12,9 @@ import {
 } from '../../process/index.js';
 import { PORTS, QuorateError } from '../../schema/index.js';
 import { randomMachineAddress } from '../loopback.js';
-import type { MachineRecord } from '../machine-record.js';
+import { type MachineRecord, machineFiles } from '../machine-record.js';
+import { agentRunningIn } from './processes.js';
+import { machinesFolder } from './record-files.js';
 
 /** One file per reserved address, in the runtime directory: all checkouts of a user share the loopback network. */
 const reservation = z.object({ machine: z.string(), home: z.string(), creator: processIdentity });
@@ -80,6 +83,14 @@ export async function reservationsOf(machines: string): Promise<Reservation[]> {
       ? [{ machine, creator, release: () => rm(file, { force: true }) }]
       : [],
   );
+}
+
+/** Machines of an environment that still run, although their directories were removed or replaced by a backup. */
+export async function unrecordedMachines(root: string, environment: string): Promise<readonly string[]> {
+  const machines = machinesFolder(resolve(root), environment);
+  const isUnrecorded = (home: string) => !existsSync(machineFiles(home).record) && agentRunningIn(home) !== undefined;
+  const ids = (await reservationsOf(machines)).map(({ machine }) => machine);
+  return ids.filter((id) => isUnrecorded(join(machines, id))).sort();
 }
 
 async function read(file: string) {

@@ -5,9 +5,11 @@ import { type Host, identityDocument, QuorateError } from '../../schema/index.js
 import type { Pin, Pins } from '../pins.js';
 import type { SiteOwner } from '../platform.js';
 import type { HostedOrder, Hosting } from '../site.js';
+import { assertNoOtherNodes } from './other-nodes.js';
 
 /** Makes machines in hosts and removes them. The store has a machine before its host has more than a key of it. */
-export function hostingOf({ name: environment, paths }: SiteOwner, pins: Pins, start: Hosting['start']): Hosting {
+export function hostingOf(owner: SiteOwner, pins: Pins, start: Hosting['start']): Hosting {
+  const { name: environment, paths } = owner;
   const on = <T>(host: Host, signal: AbortSignal | undefined, work: (shell: HostShell) => Promise<T>) =>
     HostShell.on(host, { project: dirname(paths.root), signal, patient: true }, work);
 
@@ -21,6 +23,7 @@ export function hostingOf({ name: environment, paths }: SiteOwner, pins: Pins, s
 
   async function make(shell: HostShell, order: HostedOrder): Promise<string> {
     const { host, slot, zone, image, address, waits, progress } = order;
+    await assertNoOtherNodes(shell, owner, order.addresses ?? { nodes: [address], virtual: undefined });
     for (const { id } of (await leftBehind()).filter(({ instance }) => instance === host.address)) {
       await wipeIn(shell, id);
       progress(`machine ${id} had stayed on ${host.address} with old data, and is wiped`);
@@ -60,6 +63,10 @@ export function hostingOf({ name: environment, paths }: SiteOwner, pins: Pins, s
 
   return {
     start,
+    assertFree: (host, addresses, signal) =>
+      HostShell.on(host, { project: dirname(paths.root), signal }, (shell) =>
+        assertNoOtherNodes(shell, owner, addresses),
+      ),
     create: (order) => on(order.host, order.signal, (shell) => make(shell, order)),
     holders: async () =>
       (await pins.all())

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { type AgentChannel, SshPool } from '../../channel/index.js';
 import { FactsStore, type Faults, type MachineState } from '../../cluster/index.js';
-import { HostedMachine, HostShell } from '../../machines/index.js';
+import { HostedMachine, HostShell, nodesOnHost } from '../../machines/index.js';
 import { AGENT_SOCKET, MACHINE_USERS, QuorateError, reasonOf, type StatusReport } from '../../schema/index.js';
 import { entryAsBalancer, type Health, healthAt, silenceOf } from '../ask-agent.js';
 import { type Pin, Pins } from '../pins.js';
@@ -107,6 +107,26 @@ export class HostsSite implements Site {
 
   async disown(id: string): Promise<void> {
     await this.#pins.change(id, { claimed: false });
+  }
+
+  async mark(id: string, identity: string): Promise<void> {
+    const pin = await this.#known(id);
+    if (pin.identity === identity) return;
+    await this.#on(pin, (machine) => machine.mark(identity));
+    await this.#pins.change(id, { identity });
+  }
+
+  async unrecorded(): Promise<readonly string[]> {
+    const { name, paths } = this.owner;
+    const pins = await this.#pins.all();
+    const hosts = new Map(pins.flatMap(({ host, released }) => (host && !released ? [[host.address, host]] : [])));
+    const listed = [...hosts.values()].map((host) =>
+      HostShell.on(host, { project: dirname(paths.root), signal: AbortSignal.timeout(ANSWER_MS) }, nodesOnHost).catch(
+        () => [],
+      ),
+    );
+    const own = (await Promise.all(listed)).flat().filter(({ environment }) => environment === name);
+    return own.map(({ id }) => id).filter((id) => pins.every((pin) => pin.id !== id));
   }
 
   /** A machine that Terraform's state has stays listed, as gone, until Terraform releases it. */

@@ -1,6 +1,6 @@
 import type { TargetState } from '../../cluster/index.js';
 import { imageFolder } from '../../image/index.js';
-import { type BalancerStatus, findBalancer } from '../../machines/index.js';
+import { type BalancerStatus, findBalancer, markMachine, unrecordedMachines } from '../../machines/index.js';
 import type { StatusReport } from '../../schema/index.js';
 import type { SiteOwner } from '../platform.js';
 import { noMachine, type Site } from '../site.js';
@@ -29,6 +29,8 @@ export function localSite({ name, driver, paths }: SiteOwner): Site {
     start: null,
     release: async () => undefined,
     disown: (id) => driver.disown(id),
+    mark: (id, identity) => markMachine(paths.root, id, identity),
+    unrecorded: () => unrecordedMachines(paths.root, name),
     sweep: async (id) => {
       const found = await balancer();
       if (found?.state === 'running') await found.client.detach(id);

@@ -49,15 +49,17 @@ export async function forget({ store }: Owner, id: string): Promise<void> {
   await new Generations(store).remove(id);
 }
 
-/** Records the word of the server's own provider that it does not exist any more. Returns whether that is news. */
-export async function noteDeleted(owner: Owner, id: string): Promise<boolean> {
-  const records = new Generations(owner.store);
-  const record = await records.get(id);
+/** Whether it is news, and credible, that the server's own provider did not find it. */
+export async function isNewlyDeleted(owner: Owner, id: string): Promise<boolean> {
+  const record = await new Generations(owner.store).get(id);
   // Terraform may mean a second server of this generation.
   if (record === undefined || record.deleted || record.twinned) return false;
-  if ((await (await siteOf(owner)).state(id)) === 'running') return false;
-  await records.change(id, { deleted: true });
-  return true;
+  return (await (await siteOf(owner)).state(id)) !== 'running';
+}
+
+/** Records that the server's own provider did not find it. */
+export async function noteDeleted({ store }: Owner, id: string): Promise<void> {
+  await new Generations(store).change(id, { deleted: true });
 }
 
 /**
@@ -69,7 +71,8 @@ export async function noteDeleted(owner: Owner, id: string): Promise<boolean> {
 export async function conditionOf(owner: Owner, id: string) {
   const record = await new Generations(owner.store).get(id);
   if (record === undefined) throw noRecord(owner, id);
-  if (record.deleted) return { state: 'gone' } as const;
+  // Its provider may have been asked with the wrong credentials.
+  if (record.deleted && (await (await siteOf(owner)).state(id)) !== 'running') return { state: 'gone' } as const;
   if (record.server === null) return { state: 'unused' } as const;
   if (record.twinned || record.released || record.set_up === 'begun') return { state: 'spoiled' } as const;
   return record.set_up === 'no' ? ({ state: 'running' } as const) : await (await siteOf(owner)).explainedState(id);

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../../operation/index.js';
 import { imageDigest, machineId } from '../../schema/index.js';
+import { DELETED_SERVERS } from '../variables.js';
 
 const FOLDER = 'machines/';
 
@@ -47,7 +48,9 @@ export class Generations {
 
   async get(id: string): Promise<Generation | undefined> {
     const value = await this.store.get(`${FOLDER}${id}`);
-    return value && decodeJson(record, value.body, `${FOLDER}${id}`);
+    const known = value && decodeJson(record, value.body, `${FOLDER}${id}`);
+    const isAssumedDeleted = process.env[DELETED_SERVERS]?.split(',').includes(id);
+    return known && isAssumedDeleted ? { ...known, deleted: true } : known;
   }
 
   async add(made: Generation): Promise<void> {

@@ -57,15 +57,17 @@ export class StockSite implements Site {
     const all = await this.#records.machines();
     const record = all.find((one) => one.id === id);
     if (record === undefined) return { state: 'unknown' };
-    if (record.deleted) return { state: 'gone' };
     if ((await this.#probe(record, all)) !== null) return { state: 'running' };
+    if (record.deleted) return { state: 'gone' };
     const { state } = this.provider;
     return state ? await this.#told.of(id, () => state(record)) : { state: 'unknown' };
   }
 
   async channel(id: string): Promise<AgentChannel> {
     const record = (await this.#records.machines()).find((one) => one.id === id);
-    if (record === undefined || record.deleted) throw noMachine(this.owner.name, id);
+    if (record === undefined || (record.deleted && (await this.state(id)) === 'gone')) {
+      throw noMachine(this.owner.name, id);
+    }
     const { server, host_key: hostKey } = record;
     const privateKey = await this.owner.sshKey();
     return this.#pool.channel(
@@ -130,10 +132,15 @@ export class StockSite implements Site {
     if (record?.server) await this.provider.protect?.(record, isProtected);
   }
 
-  /** A provider may give the address of a deleted server to the next one: an answer there is that of the newest. */
+  /**
+   * A provider may give the address of a deleted server to the next one: an answer there is that of the newest. A server
+   * that was reported as deleted still counts if it answers under its own name: the report came from the wrong account.
+   */
   async #probe({ id, server, deleted }: SetUp, all: readonly SetUp[]): Promise<Health | null> {
     const isTaken = all.some((other) => other.server.address === server.address && other.server.since > server.since);
-    return deleted || isTaken ? null : await this.#probed.of(id, () => healthAt(server.address, PROBE_MS));
+    return isTaken
+      ? null
+      : await this.#probed.of(id, () => healthAt(server.address, PROBE_MS, deleted ? id : undefined));
   }
 }
 

@@ -34,6 +34,8 @@ function assemble<A extends Attributes, TContext>(
   return {
     type,
     schema: terraformSchema(attributes, shapes, description),
+    decode: (value) => schema.decode(value),
+    absent: schema.encode(null),
     validate: (request, context) => validateResource(schema, handlers, request, new CallWork(context, undefined, type)),
     upgrade: (request, context) => upgradeResource(schema, request, new CallWork(context, undefined, type)),
     read: (request, context, provider) =>

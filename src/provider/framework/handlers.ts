@@ -6,7 +6,7 @@ import type {
   PlannedOf,
   StateOf,
 } from '../../schema/resources/index.js';
-import type { CallContext, ProviderCalls, WireSchema } from '../protocol/index.js';
+import type { CallContext, CtyObject, DynamicValue, ProviderCalls, WireSchema } from '../protocol/index.js';
 import type { Planned, PlannedMembers } from './planned.js';
 
 type Awaitable<T> = T | Promise<T>;
@@ -95,6 +95,10 @@ type Call<K extends keyof ProviderCalls, TContext> = (
 export interface Resource<TContext> {
   readonly type: string;
   readonly schema: WireSchema;
+  /** An object of this type as plain values; null for none. */
+  readonly decode: (value: DynamicValue) => CtyObject | null;
+  /** What the state has of an object that does not exist. */
+  readonly absent: DynamicValue;
   readonly validate: Call<'ValidateResourceConfig', unknown>;
   readonly upgrade: Call<'UpgradeResourceState', unknown>;
   readonly read: Call<'ReadResource', TContext>;

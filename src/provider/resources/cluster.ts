@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type ClusterSpec, describeHolders, FactsStore, type Look, lostSlots } from '../../cluster/index.js';
 import {
+  assertCurrentStore,
   assertSameName,
   convergeCluster,
   dissolveCluster,
@@ -13,11 +14,20 @@ import {
 } from '../../environment/index.js';
 import { hasSecondPlace, QuorateError } from '../../schema/index.js';
 import { quorateCluster } from '../../schema/resources/index.js';
-import { driftOf, isConverged, markedDrift, restoredFromEscrow, restoredSince } from '../convergence.js';
-import { defineResource } from '../deployment.js';
+import {
+  driftOf,
+  isConverged,
+  isOfFailedDeploy,
+  markedDrift,
+  restoredFromEscrow,
+  restoredSince,
+} from '../convergence.js';
+import { type Deployment, defineResource } from '../deployment.js';
 import { refuseOptions, refuseOtherTransit } from '../engine-options.js';
 import { checkFirstDeploy } from '../first-deploy.js';
+import type { Work } from '../framework/index.js';
 import { replaceInTurn } from '../in-turn.js';
+import { checkStateIsCurrent, claimMembers, disownLost, identify } from '../lost-state.js';
 import { planMembership } from '../membership-plan.js';
 import { readVoters } from '../outage.js';
 import { pauseNotice } from '../pause.js';
@@ -33,6 +43,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     if (typeof environment === 'string' && typeof name === 'string') {
       await assertSameName(work.provider.environment(environment), name);
     }
+    await checkStateIsCurrent(work);
     if (work.prior === null) {
       work.set('plugins', []);
       work.set('executable_audit', []);
@@ -50,49 +61,41 @@ export const cluster = defineResource(quorateCluster).handledBy({
     warnOfOtherHolders(work, holders);
     await warnOfMovedReads(work);
     await checkFirstDeploy(work);
-    await warnOfUnknownCluster(work);
   },
   planDelete: ({ prior }) => refuseProtected(prior.environment, prior.deletion_protection),
-  create: async ({ provider, config, planned, signal, progress }) => {
-    const environment = provider.environment(config.environment);
-    await disownOthers(environment, config);
-    await replaceInTurn(environment, config, { signal, progress });
-    const look = await convergeCluster(environment, config, signal, progress);
-    await keepFor(environment, progress);
-    return { id: config.environment, cluster_id: clusterIdOf(look, config), ...unplanned(planned) };
-  },
-  update: async ({ provider, config, planned, signal, progress }) => {
-    const environment = provider.environment(config.environment);
-    await replaceInTurn(environment, config, { signal, progress });
-    const look = await convergeCluster(environment, config, signal, progress);
-    await keepFor(environment, progress);
-    return { cluster_id: clusterIdOf(look, config), ...unplanned(planned) };
-  },
+  create: async (work) => ({ id: work.config.environment, ...(await apply(work, null)) }),
+  update: async (work) => await apply(work, work.prior),
   read: async ({ provider, prior, warn }) => {
     const seen = await lookToPlan(provider.environment(prior.environment));
+    await assertCurrentStore(provider.environment(prior.environment), seen?.look ?? undefined);
+    // A state from before the protection was switched on must not get around it.
+    const protection = seen?.spec.deletion_protection ? { deletion_protection: true } : {};
     const verdict = seen?.look ? isConverged(seen.spec, seen.look) : 'unknown';
     if (!seen?.look || verdict === 'unknown') {
       warn(`the cluster of ${prior.environment} could not be observed`, whyUnseen(seen));
-      return { membership_plan: null };
+      return { ...protection, membership_plan: null };
     }
     // The login for plans only exists once the cluster is secured, and never on standby machines.
     const lacksLogin = seen.as === 'deployer' && seen.look.observed.secured;
     if (lacksLogin) warn(...noPlanningLogin(prior.environment));
     const due = await namesCertificateDue(provider.environment(prior.environment), seen.spec);
+    const isLeftOver = verdict && isOfFailedDeploy(seen.spec, prior);
     // A failover gives standby machines a cluster without Terraform.
     const arrived = seen.look.observed.cluster?.clusterId;
     const cluster_id = prior.cluster_id === '' && arrived !== undefined ? { cluster_id: arrived } : {};
     return {
       ...cluster_id,
+      ...protection,
       ...restoredSince(prior, seen.spec, seen.look),
       ...restoredFromEscrow(prior, seen.spec, seen.look),
-      converged: verdict && !lacksLogin && due === null,
+      converged: verdict && !lacksLogin && due === null && !isLeftOver,
       down: lostSlots(seen.spec, seen.look),
       drift: markedDrift(
         [
           ...driftOf(seen.spec, seen.look),
           ...(lacksLogin ? ['the login for plans is missing'] : []),
           ...(due === null ? [] : [due]),
+          ...(isLeftOver ? ['it has the configuration of a deploy that did not finish'] : []),
         ],
         seen.spec,
         seen.look,
@@ -126,6 +129,25 @@ export const cluster = defineResource(quorateCluster).handledBy({
     await dissolveCluster(provider.environment(prior.environment), signal);
   },
 });
+
+interface ApplyWork extends Work<Deployment> {
+  readonly config: ClusterSpec;
+  readonly planned: { readonly membership_plan: unknown };
+}
+
+async function apply({ provider, config, planned, signal, progress }: ApplyWork, prior: ClusterSpec | null) {
+  const environment = provider.environment(config.environment);
+  await disownLost(environment, config, prior);
+  try {
+    await replaceInTurn(environment, config, { signal, progress });
+    const look = await convergeCluster(environment, config, signal, progress);
+    await identify(environment, config, provider.run.mark);
+    await keepFor(environment, progress);
+    return { cluster_id: clusterIdOf(look, config), ...unplanned(planned) };
+  } finally {
+    if (!signal.aborted) await claimMembers(environment, config);
+  }
+}
 
 /** Keeps the configuration that Terraform runs with, for `quorate heal`. */
 async function keepFor(environment: Environment, progress: (line: string) => void): Promise<void> {
@@ -185,29 +207,6 @@ async function returnOf({ config, provider }: PlanWork) {
 /** A membership plan that was unknown at plan time becomes null after the apply. */
 function unplanned({ membership_plan }: { readonly membership_plan: unknown }): { membership_plan?: null } {
   return isUnknown(membership_plan) ? { membership_plan: null } : {};
-}
-
-/** Disowns members that Terraform's state does not know, so that they are removed once they have left the cluster. */
-async function disownOthers(environment: Environment, { members }: Pick<ClusterSpec, 'members'>): Promise<void> {
-  const wanted = new Set(Object.values(members).map(({ machine_id }) => machine_id));
-  const site = await environment.site();
-  const others = (await site.machines()).filter(({ id, role }) => role === 'member' && !wanted.has(id));
-  await Promise.all(others.map(({ id }) => site.disown(id)));
-}
-
-async function warnOfUnknownCluster({ prior, config, provider, warn }: PlanWork): Promise<void> {
-  if (prior !== null || typeof config.environment !== 'string') return;
-  const seen = await lookToPlan(provider.environment(config.environment));
-  const cluster = seen?.look?.observed.cluster;
-  if (!cluster) return;
-  // An interrupted first deploy: the state has the machines, and this deploy keeps them.
-  const members = isUnknown(config.members) ? [] : Object.values(config.members);
-  if (members.some((member) => !isUnknown(member) && member.machine_id === cluster.active)) return;
-  warn(
-    `Terraform's state does not know the cluster ${cluster.clusterId} of ${config.environment}, which is running`,
-    `If the state was lost, bring it back and plan again; or import the cluster: terraform import quorate_cluster.cluster ${config.environment}. ` +
-      'If neither is done, this deploy moves the cluster to machines that its state knows, and removes the others.',
-  );
 }
 
 /** The cluster's id; empty for standby machines, which have no cluster yet. */

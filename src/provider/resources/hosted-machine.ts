@@ -1,22 +1,31 @@
 import * as z from 'zod';
-import { FactsStore } from '../../cluster/index.js';
+import { FactsStore, readSpec } from '../../cluster/index.js';
 import { concludeDissolution, drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
 import type { Hosting } from '../../platforms/index.js';
 import { QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { type ConfigOf, quorateHostedMachine } from '../../schema/resources/index.js';
 import { bootable } from '../bootable.js';
 import { defineResource } from '../deployment.js';
+import { noteEndpoint } from '../first-deploy.js';
 import { isWhollyKnown } from '../protocol/index.js';
 import { assertMayStop } from '../stop-guard.js';
 
 type Config = ConfigOf<(typeof quorateHostedMachine)['attributes']>;
 
-const seed = z.looseObject({ access: z.looseObject({}) });
+const seed = z.looseObject({
+  access: z.looseObject({}),
+  virtual_ip: z.looseObject({ address: z.string() }).optional(),
+});
 
 /** A machine in a server that exists. One that is off is started; one whose host does not answer is kept (law 9). */
 export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
-  plan: async ({ prior, provider, config, set, replace, warn }) => {
-    if (prior === null) return set('status', 'running');
+  plan: async ({ prior, provider, config, signal, set, replace, warn }) => {
+    noteEndpoint(provider, config.environment, config.seed);
+    if (prior === null) {
+      if (isConfig(config) && !provider.run.hasApplied)
+        await checkHost(provider.environment(config.environment), config, signal);
+      return set('status', 'running');
+    }
     const addresses = config.node_addresses;
     if (isWhollyKnown(addresses) && Array.isArray(addresses) && !addresses.includes(prior.address)) {
       replace('node_addresses');
@@ -51,6 +60,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     const id = await hosting.create({
       ...config,
       host,
+      addresses: addressesOf(config),
       architecture: config.architecture ?? USUAL_ARCHITECTURE,
       seed: { ...told, access: { ...told.access, operator_key: await environment.operatorKey() } },
       ...{ imagePath, address, waits, signal, progress },
@@ -95,6 +105,25 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     );
   },
 });
+
+function isConfig(config: object): config is Config {
+  return isWhollyKnown(config);
+}
+
+function addressesOf({ node_addresses: nodes, seed: json }: Config) {
+  return { nodes, virtual: seed.parse(JSON.parse(json)).virtual_ip?.address };
+}
+
+/** Looks for other nodes on the host of a first deploy. If a plan cannot log in to it, the create does that. */
+async function checkHost(environment: Environment, config: Config, signal: AbortSignal): Promise<void> {
+  if (await readSpec(environment.store)) return;
+  const { hosting } = await environment.siteAt({ type: 'hosts' });
+  await hosting
+    ?.assertFree({ ...config.login, address: config.host }, addressesOf(config), signal)
+    .catch((error: unknown) => {
+      if (!(error instanceof QuorateError && error.code.startsWith('QRT-HOST'))) throw error;
+    });
+}
 
 async function hostingOf({ name, site }: Environment): Promise<Hosting> {
   const { hosting } = await site();

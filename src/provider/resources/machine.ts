@@ -1,5 +1,6 @@
 import { FactsStore, isFollower, readSpec } from '../../cluster/index.js';
 import {
+  assertSamePlatform,
   concludeDissolution,
   drain,
   type Environment,
@@ -16,9 +17,12 @@ import { assertMayStop } from '../stop-guard.js';
 /** A machine of the local platform. One that stopped is replaced; one that does not answer is kept (law 9). */
 export const machine = defineResource(quorateMachine).handledBy({
   plan: async ({ prior, provider, config, set, replace, warn }) => {
-    if (prior === null) return set('status', 'running');
-    const { driver, store } = provider.environment(prior.environment);
-    await driver.claim(prior.id);
+    if (prior === null) {
+      if (typeof config.environment === 'string')
+        await assertSamePlatform(provider.environment(config.environment), null);
+      return set('status', 'running');
+    }
+    const { store } = provider.environment(prior.environment);
     if (prior.status === 'running') return;
     const { movedTo } = await new FactsStore(store).read();
     if (movedTo !== null && prior.role === 'member')
@@ -39,9 +43,10 @@ export const machine = defineResource(quorateMachine).handledBy({
       warn(`${prior.id} has stopped`, 'It is replaced: its peer leaves the cluster once the new machine is in.');
   },
   create: async ({ provider, config, signal, progress }) => {
-    const environment = await provider.usable(config.environment);
+    const environment = await provider.usableHere(config.environment);
     const { driver, paths } = environment;
     await provider.afterTheFirst();
+    await provider.once(`claims of ${config.environment}`, () => claimEstablished(environment));
     const { id, address } = await driver.create(
       {
         ...config,
@@ -51,6 +56,7 @@ export const machine = defineResource(quorateMachine).handledBy({
       },
       signal,
     );
+    provider.run.created.add(id);
     if (config.role === 'member') await noteImage(paths, config.image);
     await tellMonitoring(environment);
     progress(`machine ${id} answers on ${address}`);
@@ -66,11 +72,12 @@ export const machine = defineResource(quorateMachine).handledBy({
     const { driver } = environment;
     const state = await driver.state(prior.id, signal);
     if (state === 'gone') return null;
-    await driver.claim(prior.id);
     return { status: state === 'stopped' && (await isWorthStarting(environment, prior.id)) ? 'halted' : state };
   },
   delete: async ({ provider, prior, signal, progress }) => {
     const environment = provider.environment(prior.environment);
+    // The replacement has adopted this very machine, because no deploy had claimed it yet.
+    if (provider.run.created.has(prior.id)) return;
     if (prior.role === 'member') await assertMayStop(environment, prior.id);
     if (prior.role === 'member') await drain(environment, prior.id);
     await environment.driver.destroy(prior.id, signal);
@@ -80,6 +87,12 @@ export const machine = defineResource(quorateMachine).handledBy({
   },
 });
 
+/** Earlier releases left the machines of a finished deploy unclaimed until the next plan. */
+async function claimEstablished({ driver, store }: Environment): Promise<void> {
+  const { established } = await new FactsStore(store).read();
+  await Promise.all((established ?? []).map((id) => driver.claim(id)));
+}
+
 /** A failure here does not fail the machine; the next operation tries again. */
 async function tellMonitoring(environment: Environment): Promise<void> {
   await updateMonitoring(environment).catch(() => undefined);
@@ -88,9 +101,13 @@ async function tellMonitoring(environment: Environment): Promise<void> {
 /** Whether to start a stopped machine again, because its disk may have the only copy of the cluster or of its keys. */
 async function isWorthStarting(environment: Environment, id: string): Promise<boolean> {
   // The cluster has gone on without this machine, which must never run again with its old data.
-  if ((await new FactsStore(environment.store).read()).declaredLost.includes(id)) return false;
+  const { declaredLost, established } = await new FactsStore(environment.store).read();
+  if (declaredLost.includes(id)) return false;
+  const record = await environment.driver.get(id);
   // A real machine that is off is intact and is switched on again; a process may have ended because of a fault.
-  if ((await environment.driver.get(id))?.driver === 'nspawn') return true;
+  if (record?.driver === 'nspawn') return true;
+  // Its deploy was killed. A replacement would only adopt it.
+  if (record?.claimed === false && !established?.includes(id)) return true;
   return (await isInitializing(environment, id)) || (await isOutage(environment));
 }
 

@@ -1,4 +1,9 @@
-import { checkStoreIsKept, operatorKeyToPlan } from '../../environment/index.js';
+import {
+  assertNoMachinesAt,
+  assertSamePlatform,
+  checkStoreIsKept,
+  operatorKeyToPlan,
+} from '../../environment/index.js';
 import { quorateOperator } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 
@@ -21,6 +26,12 @@ export const operator = defineResource(quorateOperator).handledBy({
     }
     provider.elsewhere.add(config.environment);
     const environment = provider.environment(config.environment);
+    const { type, region } = next;
+    if (typeof type === 'string') {
+      const place = { type, ...(typeof region === 'string' && { region }) };
+      await assertSamePlatform(environment, place);
+      if (prior === null) await assertNoMachinesAt(environment, place);
+    }
     const problem = await checkStoreIsKept(environment, { elsewhere: true, known: prior !== null });
     if (problem) warn(`${problem.code}: ${problem.message}`, problem.cure);
   },

@@ -21,7 +21,7 @@ export const seal = defineResource(quorateSeal).handledBy({
     if (prior === null || prior.status !== 'running') set('status', 'running');
   },
   create: async (work) => {
-    const environment = await work.provider.usable(work.config.environment);
+    const environment = await work.provider.usableHere(work.config.environment);
     const image = await bootable(environment.paths.images, work.config.image);
     const spec = { ...specOf(work.config), ...image, assets: work.provider.assets };
     const machine = await work.provider.first(takenUpOrMade(environment, spec, work.signal));
@@ -41,7 +41,6 @@ export const seal = defineResource(quorateSeal).handledBy({
     const { driver } = provider.environment(prior.environment);
     const state = await driver.state(prior.id, signal);
     if (state === 'gone') return null;
-    await driver.claim(prior.id);
     return { status: state };
   },
   delete: async ({ provider, prior, signal }) => {

@@ -1,14 +1,19 @@
-import { operatorKey, updateMonitoring } from '../../environment/index.js';
+import { concludeDissolution, drain, operatorKey, updateMonitoring } from '../../environment/index.js';
 import { stockMachines } from '../../platforms/index.js';
-import { USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { quorateStockMachine } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
+import { noteEndpoint } from '../first-deploy.js';
 import { assertMayStop, isStillWanted } from '../stop-guard.js';
 
 /** Sets another provider's server up. Terraform destroys the server only after this resource, which guards it. */
 export const stockMachine = defineResource(quorateStockMachine).handledBy({
-  plan: ({ prior, config, warn }) => {
+  plan: async ({ prior, config, provider, warn }) => {
+    noteEndpoint(provider, config.environment, config.identity);
     if (prior === null || config.generation !== prior.generation || config.server_id === prior.server_id) return;
+    const environment = provider.environment(prior.environment);
+    const isRunning = async () => (await (await environment.site()).state(prior.id)) === 'running';
+    if ((await isStillWanted(environment, prior.id)) && (await isRunning())) throw stillRunning(prior);
     // Only a warning: Terraform plans a destroy like a deploy first, so an error here would refuse that as well.
     warn(
       `QRT-SERVER-TWIN: a second server would get the name and the user data of ${prior.id}`,
@@ -20,17 +25,32 @@ export const stockMachine = defineResource(quorateStockMachine).handledBy({
     const { privateKey: sshKey } = await operatorKey(environment.working);
     const architecture = config.architecture ?? USUAL_ARCHITECTURE;
     await (await stockMachines()).takeOn(environment, config, { sshKey, architecture, signal, progress });
+    provider.run.created.add(config.generation);
     await updateMonitoring(environment).catch(() => undefined);
     return { id: config.generation };
   },
   read: async () => ({}),
-  delete: async ({ provider, prior }) => {
+  delete: async ({ provider, prior, signal }) => {
+    // Only this resource is replaced, and its server stays.
+    if (provider.run.created.has(prior.id)) return;
     const environment = provider.environment(prior.environment);
-    if (await isStillWanted(environment, prior.id)) return;
     const site = await environment.site();
-    // The end of its enrolment has released it, unless it had none.
-    if ((await site.machine(prior.id)) !== null) await assertMayStop(environment, prior.id);
+    // The end of its enrolment has released it, unless it had none, or `-target` has left that out.
+    const isListed = (await site.machine(prior.id)) !== null;
+    if (isListed) {
+      await assertMayStop(environment, prior.id);
+      await drain(environment, prior.id);
+    }
     await site.release(prior.id);
+    if (isListed) await concludeDissolution(environment, signal);
     await updateMonitoring(environment).catch(() => undefined);
   },
 });
+
+function stillRunning({ id, server_id }: { readonly id: string; readonly server_id: string }): QuorateError {
+  return new QuorateError(
+    'QRT-SERVER-RUNNING',
+    `Terraform would create the server of ${id} again, although that member is running on ${server_id}`,
+    "Nothing was changed. If the server's provider did not find it, check the provider's credentials, project and region. To replace a running server, name its quorate_generation in -replace; undo a taint with `terraform untaint`.",
+  );
+}

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { unprotectUnenrolled } from '../../../src/cli/deploy/unenrolled.js';
+import { releaseUnfinished } from '../../../src/cli/deploy/unenrolled.js';
 import { environmentOf } from '../../../src/cli/project.js';
 import { aws } from '../../../src/platforms/aws/platform.js';
 import { Ec2Site } from '../../../src/platforms/aws/site/site.js';
@@ -30,7 +30,7 @@ test('a destroy lifts the protection of its machines without a member, and of no
   }));
   const note = vi.fn();
 
-  await unprotectUnenrolled({ cwd, note }, 'prod', { resource_changes });
+  await releaseUnfinished({ cwd, note }, 'prod', { resource_changes });
 
   expect(ec2.asked.filter((asked) => asked !== 'tags')).toEqual([`protect ${unenrolled} false`]);
   expect(note.mock.calls).toEqual([[expect.stringContaining('a-11111111')]]);

@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Environment, openEnvironment } from '../../../src/environment/index.js';
-import { conditionOf, issue, noteDeleted, takeOn } from '../../../src/platforms/machines/life.js';
+import { conditionOf, isNewlyDeleted, issue, noteDeleted, takeOn } from '../../../src/platforms/machines/life.js';
 import { machines } from '../../../src/platforms/machines/platform.js';
 import { Generations } from '../../../src/platforms/machines/records.js';
 import { PORTS } from '../../../src/schema/index.js';
@@ -76,7 +76,10 @@ describe('a machine that does not answer (law 9)', () => {
   it('is gone once its provider has told Terraform so', async () => {
     const environment = await environmentWith();
     const id = await setUp(environment, 'a');
-    expect([await noteDeleted(environment, id), await noteDeleted(environment, id)]).toEqual([true, false]);
+    expect(await isNewlyDeleted(environment, id)).toBe(true);
+    expect(await (await environment.site()).state(id)).toBe('unknown');
+    await noteDeleted(environment, id);
+    expect(await isNewlyDeleted(environment, id)).toBe(false);
     expect(await (await environment.site()).state(id)).toBe('gone');
   });
 });
@@ -107,7 +110,7 @@ describe('a generation', () => {
     const second = { generation: id, server_id: 'another', address: await silentAddress() };
     await expect(takeOn(environment, second as never, {} as never)).rejects.toMatchObject({ code: 'QRT-SERVER-TWIN' });
     expect(await conditionOf(environment, id)).toEqual({ state: 'spoiled' });
-    expect(await noteDeleted(environment, id)).toBe(false);
+    expect(await isNewlyDeleted(environment, id)).toBe(false);
     expect(await (await environment.site()).machine(id)).toEqual(before);
   });
 });

@@ -11,7 +11,8 @@ export function called(schema: ResourceSchema, resource: Resource<Deployment>, p
   const type = ctyObjectOf(schema.shapes);
   const encode = (value: Values | null) =>
     encodeDynamicValue(value && Object.fromEntries(Object.keys(schema.shapes).map((n) => [n, value[n] ?? null])), type);
-  const provider = new Deployment(projectDir, projectDir);
+  // Every call is of another run of Terraform.
+  const provider = () => new Deployment(projectDir, projectDir);
   const lines: string[] = [];
   const context: CallContext = {
     run: (work) => work(new AbortController().signal),
@@ -24,7 +25,11 @@ export function called(schema: ResourceSchema, resource: Resource<Deployment>, p
     async plan(prior: Values | null, config: Values) {
       const proposed_new_state = encode({ ...computedOf(schema, prior), ...config });
       const request = { prior_state: encode(prior), config: encode(config), proposed_new_state };
-      const reply = await resource.plan({ type_name, ...request, prior_private: new Uint8Array() }, context, provider);
+      const reply = await resource.plan(
+        { type_name, ...request, prior_private: new Uint8Array() },
+        context,
+        provider(),
+      );
       return { ...reply, planned: decodeDynamicValue(reply.planned_state, type) };
     },
     async apply(prior: Values | null, planned: Values | null) {
@@ -33,18 +38,18 @@ export function called(schema: ResourceSchema, resource: Resource<Deployment>, p
       const reply = await resource.apply(
         { type_name, ...request, planned_private: new Uint8Array() },
         context,
-        provider,
+        provider(),
       );
       return { ...reply, state: decodeDynamicValue(reply.new_state, type) };
     },
     async upgrade(stored: Values) {
       const raw_state = { json: Buffer.from(JSON.stringify(stored)) };
-      const reply = await resource.upgrade({ type_name, version: 0, raw_state }, context, provider);
+      const reply = await resource.upgrade({ type_name, version: 0, raw_state }, context, provider());
       return decodeDynamicValue(reply.upgraded_state, type);
     },
     async read(prior: Values) {
       const request = { type_name, current_state: encode(prior), private: new Uint8Array() };
-      const reply = await resource.read(request, context, provider);
+      const reply = await resource.read(request, context, provider());
       return { ...reply, state: decodeDynamicValue(reply.new_state, type) };
     },
   };

@@ -1,6 +1,7 @@
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { AgentClient } from '../../../src/channel/index.js';
 import { FactsStore, NO_FACTS, writeSpec } from '../../../src/cluster/index.js';
 import { SealedStore } from '../../../src/custody/index.js';
 import { imageFolder } from '../../../src/image/index.js';
@@ -26,6 +27,8 @@ async function project() {
   const make = async (slot = 'a') => {
     const { state, diagnostics } = await resource.apply(null, { ...CONFIG, slot, ...NEW });
     expect(diagnostics).toEqual([]);
+    // As the end of a deploy does.
+    await place.driver.claim(String((state as { id: string }).id));
     return state as { id: string; address: string; status: string };
   };
   const kill = async (id: string) => {
@@ -149,4 +152,32 @@ test('a machine that was never in a cluster is deleted', async () => {
   expect(diagnostics).toEqual([]);
   expect(state).toBeNull();
   expect(await driver.state(made.id)).toBe('gone');
+});
+
+test('a refresh and a plan leave a machine unclaimed, so that the next create still adopts it', async () => {
+  const { resource, make, driver } = await project();
+  const made = await make();
+  await driver.disown(made.id);
+  await resource.read(made);
+  await resource.plan(made, CONFIG);
+  expect(await driver.get(made.id)).toMatchObject({ claimed: false });
+  expect((await make()).id).toBe(made.id);
+});
+
+test('a stopped machine of a killed deploy is started again: a replacement would adopt it', async () => {
+  const { resource, make, kill, driver } = await project();
+  const made = await make();
+  await driver.disown(made.id);
+  await kill(made.id);
+  expect((await resource.read(made)).state).toMatchObject({ status: 'halted' });
+});
+
+test('a machine with data is not deleted by a store that knows no cluster', async () => {
+  const { resource, make, driver } = await project();
+  const made = await make();
+  const status = vi.spyOn(AgentClient.prototype, 'status').mockResolvedValue({ engine: { has_data: true } } as never);
+  onTestFinished(() => status.mockRestore());
+  const { diagnostics } = await resource.apply(made, null);
+  expect(diagnostics).toMatchObject([{ severity: 'ERROR', summary: expect.stringContaining('QRT-STORE-OUTDATED') }]);
+  expect(await driver.state(made.id)).toBe('running');
 });

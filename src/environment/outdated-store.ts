@@ -1,0 +1,85 @@
+import { type ClusterSpec, FactsStore, type Logins, type Look, membersOf, readSpec } from '../cluster/index.js';
+import { outdatedStore } from '../operation/index.js';
+import { machineId } from '../schema/index.js';
+import type { Environment } from './environment.js';
+import { observerLogins, readPlanningAccess } from './planning/access.js';
+
+/** A node that is down must not delay a recovery for longer. */
+const WITHIN = { deadlineMs: 1_500 };
+
+/**
+ * Checks that the store is not older than its cluster. A store from a backup lists machines that were replaced since,
+ * so that a healthy cluster looks lost, and every fix for that would harm it.
+ *
+ * @param look an observation that the caller already has
+ * @throws QuorateError `QRT-STORE-OUTDATED`
+ */
+export async function assertCurrentStore(environment: Environment, look?: Look): Promise<void> {
+  const spec = await readSpec(environment.store);
+  const unknown = spec ? await unrecordedNodes(environment, spec, look) : [];
+  if (unknown.length === 0) return;
+  throw outdatedStore(environment, `its cluster is running on ${unknown.join(', ')}`);
+}
+
+/** Ids or addresses of the cluster's running nodes that the store has never heard of. */
+async function unrecordedNodes(environment: Environment, spec: ClusterSpec, look?: Look): Promise<readonly string[]> {
+  const [facts, site] = await Promise.all([new FactsStore(environment.store).read(), environment.site()]);
+  // The members of a cluster that is being adopted, or that has moved, are not ours.
+  if (facts.joining !== null || facts.movedTo !== null) return [];
+  const machines = (await site.machines()).filter(({ role }) => role === 'member');
+  const recorded = [
+    ...membersOf(spec).map(({ machine_id, address }) => ({ id: machine_id, address })),
+    ...facts.lastServers.map(({ id, address }) => ({ id, address: address.replace(/:\d+$/, '') })),
+    ...machines.filter(({ id, claimed }) => claimed || id in facts.nodes),
+  ];
+  const isUnrecorded = (id: string) => machineId.safeParse(id).success && recorded.every((one) => one.id !== id);
+  const addresses = [...new Set(recorded.map(({ address }) => address))];
+
+  const found = look?.observed.cluster?.membership ?? (await askNodes(environment, spec, addresses));
+  if (typeof found === 'string') return [found];
+  if (found) return found.servers.filter(({ id, healthy }) => healthy && isUnrecorded(id)).map(({ id }) => id);
+  return ((await site.unrecorded?.()) ?? []).filter(isUnrecorded);
+}
+
+interface Members {
+  readonly servers: readonly { readonly id: string; readonly healthy: boolean | null }[];
+}
+
+/**
+ * Asks the endpoint and the recorded nodes for their leader. Returns its address if it is not one of `addresses`, else
+ * the members that it reports; null when nobody knows a leader. Only nodes with a certificate of the store's CA count.
+ */
+async function askNodes(
+  environment: Environment,
+  { balancer_address: endpoint, port }: ClusterSpec,
+  addresses: readonly string[],
+): Promise<string | Members | null> {
+  const access = await readPlanningAccess(environment.store).catch(() => undefined);
+  if (!access) return null;
+  const logins = observerLogins(environment, access);
+  const enough = new AbortController();
+  const leaderAt = async (address: string, through = {}) => {
+    const engine = await logins.connect('observer', address, through);
+    return new URL((await engine.leader({ ...WITHIN, signal: enough.signal })).leader_cluster_address).hostname;
+  };
+  try {
+    const reachesEndpoint = endpoint !== null && (await environment.site()).dialEngine === null;
+    const leader = await Promise.any([
+      ...addresses.map((address) => leaderAt(address)),
+      ...(reachesEndpoint ? [leaderAt(endpoint, { port: port ?? undefined })] : []),
+    ]);
+    return addresses.includes(leader) ? await membersAt(logins, leader) : leader;
+  } catch {
+    return null;
+  } finally {
+    enough.abort();
+    await logins.close();
+  }
+}
+
+async function membersAt(logins: Logins, leader: string): Promise<Members> {
+  // A standby still names a leader that hangs, and a login has no short deadline.
+  await (await logins.connect('observer', leader)).health(WITHIN);
+  const { servers } = await (await logins.as('observer', leader)).autopilot.state(WITHIN);
+  return { servers: Object.entries(servers).map(([id, { healthy }]) => ({ id, healthy })) };
+}

@@ -1,0 +1,74 @@
+// Whose store this is, and the errors for a store that does not describe its environment.
+import { randomUUID } from 'node:crypto';
+import * as z from 'zod';
+import { environmentName, QuorateError } from '../schema/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson, isDenied, StoreConflict } from './environment-store.js';
+
+interface Owner {
+  readonly name: string;
+  readonly store: EnvironmentStore;
+}
+
+const KEY = 'identity';
+
+const document = z.object({ schema: z.literal(1), id: z.uuid(), environment: environmentName });
+
+/**
+ * Ties a store, a Terraform state and machines together. It is random, because an environment's directory may be copied
+ * or moved, and because restores, failovers and adoptions change the engine's cluster ID. It is not secret.
+ */
+export type Identity = z.infer<typeof document>;
+
+/**
+ * The identity in a store. Undefined before the first deploy, in stores of earlier releases, and when an IAM policy that
+ * an earlier release printed denies reading it.
+ */
+export async function readIdentity(store: EnvironmentStore): Promise<Identity | undefined> {
+  const value = await store.get(KEY).catch((error: unknown) => {
+    if (!isDenied(error)) throw error;
+  });
+  return value ? decodeJson(document, value.body, KEY) : undefined;
+}
+
+/**
+ * Gives the environment an identity unless it has one, and returns it. Undefined when the store denies access to it.
+ *
+ * @param id the ID that Terraform's state already has, when the store was copied before it got one
+ */
+export async function ensureIdentity({ name, store }: Owner, id: string = randomUUID()): Promise<Identity | undefined> {
+  const present = await readIdentity(store);
+  if (present) return present;
+  try {
+    await store.put(KEY, encodeJson({ schema: 1, id, environment: name } satisfies Identity), { absent: true });
+  } catch (error) {
+    if (!(error instanceof StoreConflict || isDenied(error))) throw error;
+  }
+  return await readIdentity(store);
+}
+
+/**
+ * The error for an environment that exists although its store is empty.
+ *
+ * @param evidence a clause
+ * @param ifLost what to do when no copy of the store exists
+ */
+export function missingStore(
+  { name, store }: Owner,
+  evidence: string,
+  ifLost = 'see "Store, state and machines" in the manual',
+): QuorateError {
+  return new QuorateError(
+    'QRT-STORE-MISSING',
+    `${name} is already deployed: ${evidence}. Its store is not in ${store.location}`,
+    `Nothing was changed. Copy .quorate/${name} from whoever deployed it, or have them share it with \`quorate store move ${name}\`. If it is lost, ${ifLost}.`,
+  );
+}
+
+/** The error for a store that has no record of these machines. @param evidence a clause that ends with their names */
+export function outdatedStore({ name, store }: Owner, evidence: string): QuorateError {
+  return new QuorateError(
+    'QRT-STORE-OUTDATED',
+    `the store of ${name} is out of date: ${evidence}, which ${store.location} has no record of`,
+    `Nothing was changed, and the cluster needs no restore or recovery. Replace the store with the copy that the last deploy used. If there is none, see "Store, state and machines" in the manual.`,
+  );
+}

@@ -1,0 +1,108 @@
+// Which machines Terraform's state has, and what happens when it has lost those that the cluster runs on.
+import { type ClusterSpec, FactsStore, readSpec } from '../cluster/index.js';
+import type { Environment } from '../environment/index.js';
+import { DiskStore, ensureIdentity } from '../operation/index.js';
+import { isElsewhere, REBUILD_STATE } from '../platforms/index.js';
+import { deployCommand, QuorateError } from '../schema/index.js';
+import type { planMembership } from './membership-plan.js';
+import { isUnknown } from './protocol/index.js';
+
+type Members = Pick<ClusterSpec, 'members'>;
+type PlanWork = Parameters<typeof planMembership>[0];
+
+/** Whether the operator has allowed this run to move the cluster to machines that the state knows. */
+export function mayRebuildState(environment: string): boolean {
+  return process.env[REBUILD_STATE] === environment;
+}
+
+/** The error for a state that is empty, or older than the store. @param evidence a clause about the state */
+export function outdatedState(environment: string, evidence: string): QuorateError {
+  return new QuorateError(
+    'QRT-STATE-OUTDATED',
+    `this is not the current Terraform state of ${environment}: ${evidence}`,
+    `Nothing was changed. Correct the backend, or bring back the state that the last deploy used. If that state is lost, \`${deployCommand(environment)} --rebuild-state\` moves the cluster to new machines (plain Terraform: ${REBUILD_STATE}=${environment}). A new environment needs its own name and store.`,
+  );
+}
+
+/**
+ * Refuses the plan of a cluster that runs on machines which the state does not have. The state is lost or old, or the
+ * store is that of another project.
+ *
+ * @throws QuorateError `QRT-STATE-OUTDATED`
+ */
+export async function checkStateIsCurrent({ prior, config, provider, warn }: PlanWork): Promise<void> {
+  const { run } = provider;
+  // Terraform plans again during the apply, without the refresh that shows what the state has.
+  if (typeof config.environment !== 'string' || run.hasApplied || (prior !== null && !run.hasRefreshed)) return;
+  const environment = provider.environment(config.environment);
+  const planned = isUnknown(config.members) ? [] : Object.values(config.members);
+  const inState = [...run.stored, ...idsOf(prior), ...planned.map((one) => (isUnknown(one) ? '' : one.machine_id))];
+  const lost = await establishedBesides(environment, inState);
+  if (lost.length === 0) return;
+  const { name } = environment;
+  if (!(await mayMove(environment))) throw outdatedState(name, `it does not have its machines ${lost.join(', ')}`);
+  warn(
+    `Terraform's state does not know the cluster of ${name}, which runs on ${lost.join(', ')}`,
+    'If you can bring the state back, do that and plan again. Otherwise this deploy moves the cluster to machines that its state knows, and removes the others.',
+  );
+}
+
+/** No other project can own a cluster whose store and machines are both in this project's directory. */
+async function mayMove(environment: Environment): Promise<boolean> {
+  if (mayRebuildState(environment.name)) return true;
+  return environment.store instanceof DiskStore && !(await isElsewhere(environment));
+}
+
+/** The machines of the last converged deploy that still exist, are still wanted, and are not among `known`. */
+async function establishedBesides(environment: Environment, known: readonly unknown[]): Promise<readonly string[]> {
+  const { established, dissolved, movedTo, declaredLost } = await new FactsStore(environment.store).read();
+  if (dissolved || movedTo !== null) return [];
+  const wanted = idsOf(await readSpec(environment.store));
+  const others = (established ?? []).filter(
+    (id) => wanted.includes(id) && !known.includes(id) && !declaredLost.includes(id),
+  );
+  if (others.length === 0) return [];
+  const site = await environment.site();
+  const states = await Promise.all(others.map((id) => site.state(id)));
+  return others.filter((_, index) => states[index] !== 'gone');
+}
+
+/** Disowns the members that Terraform's state has lost, so that they are removed once they have left the cluster. */
+export async function disownLost(environment: Environment, config: Members, prior: Members | null): Promise<void> {
+  if (prior !== null && !(await mayMove(environment))) return;
+  const inState = [...idsOf(config), ...idsOf(prior)];
+  // The state also has the machines of a failed deploy, as objects that Terraform has yet to destroy.
+  const { established } = await new FactsStore(environment.store).read();
+  const failed = prior ? idsOf(await readSpec(environment.store)).filter((id) => !established?.includes(id)) : [];
+  const site = await environment.site();
+  const lost = (await site.machines()).filter(
+    ({ id, role }) => role === 'member' && ![...inState, ...failed].includes(id),
+  );
+  await Promise.all(lost.map(({ id }) => site.disown(id)));
+}
+
+/**
+ * Records that these machines of the local host are in Terraform's state, so that no create adopts one. That happens at
+ * the end of an apply: after a kill before it, Terraform may not have saved them.
+ */
+export async function claimMembers({ driver }: Environment, config: Members): Promise<void> {
+  await Promise.all(idsOf(config).map((id) => driver.claim(id)));
+}
+
+/**
+ * Records the environment's identity in its store and on its machines. The cluster has just converged on the machines
+ * of this state, so that all three agree.
+ *
+ * @param mark the ID in Terraform's state, if it has one
+ */
+export async function identify(environment: Environment, config: Members, mark: string | undefined): Promise<void> {
+  const identity = await ensureIdentity(environment, mark);
+  if (!identity) return;
+  const site = await environment.site();
+  // A host that does not answer is marked by a later deploy.
+  await Promise.allSettled(idsOf(config).map((id) => site.mark?.(id, identity.id)));
+}
+
+function idsOf(spec: Members | null | undefined): readonly string[] {
+  return Object.values(spec?.members ?? {}).map(({ machine_id }) => machine_id);
+}
