@@ -13,6 +13,7 @@ import { member } from './resources/member.js';
 import { operator } from './resources/operator.js';
 import { preflight } from './resources/preflight.js';
 import { seal } from './resources/seal.js';
+import { slots } from './resources/slots.js';
 import { stockMachine } from './resources/stock-machine.js';
 
 // No top-level await: this is bundled as a script, so that the launcher beside it can keep its compiled code.
@@ -28,6 +29,7 @@ void serveProvider(
       machine,
       generation,
       stockMachine,
+      slots,
       hostedMachine,
       operator,
       seal,

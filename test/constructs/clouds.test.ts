@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Provider } from '../../examples/machines/blocks.js';
 import { Custody, Engine, HaCluster, Platform, Seal, Snapshots } from '../../src/constructs/index.js';
 import { accountOf } from '../../src/platforms/index.js';
+import { declaredResources } from '../../src/schema/resources/index.js';
 import { HUB } from '../clouds/azure/world.js';
 import type { Json } from '../clouds/front.js';
 import { HAS_CLOUD_PROVIDERS, offerCloudProviders } from '../clouds/providers.js';
@@ -153,7 +154,7 @@ describe.each(CLOUDS)('Platform.$name', ({ name, place, seal }) => {
   );
 
   test('makes no key beside one that the stack names, and takes the plugin of its own seal into account', () => {
-    expect(synth({}, { seal: ownKey }).resource[key]).toBeUndefined();
+    expect(declaredResources.parse(synth({}, { seal: ownKey }).resource)[key]).toBeUndefined();
     expect(() => synth({}, { seal: Seal.shamir().after(ownKey) })).toThrow('cannot be moved to another seal');
     expect(() => synth({}, { engine: Engine.openbao('2.7.2') })).toThrow(`the seal ${seal} only as a plugin`);
   });
@@ -191,6 +192,12 @@ describe.each(CLOUDS)('Platform.$name', ({ name, place, seal }) => {
       expect(JSON.stringify(permissions['reviewer'])).not.toMatch(/write|delete"|create|update|\.set|blobs|objects/);
       expect(JSON.stringify(permissions)).not.toMatch(/listKeys|unwrap|useToDecrypt|\*/);
     }
+  });
+
+  test('asks for no permission on a key or on storage that it only protects', async () => {
+    const configuration = synth({}, { seal: ownKey, snapshots: undefined });
+    const { permissions } = (await accountOf([], { type: name })).permissions('prod', configuration, undefined);
+    expect(JSON.stringify(permissions)).not.toMatch(/KeyVault|storageAccounts|cloudkms|storage\.buckets/);
   });
 
   test.runIf(HAS_CLOUD_PROVIDERS)('is valid for the real provider with every option', async () => {

@@ -20,23 +20,27 @@ function synth(hosts = THREE, props: Partial<HostsPlatformProps> = {}, cluster: 
   const stack = new TerraformStack(Testing.app(), 'prod');
   const platform = Platform.hosts(hosts, { entry: Entry.at('vault.example.com'), ...props });
   new HaCluster(stack, 'vault', { engine: Engine.openbao('2.7.2'), platform, custody: Custody.lab(), ...cluster });
-  return JSON.parse(Testing.synth(stack)).resource;
+  const { resource, locals } = JSON.parse(Testing.synth(stack));
+  return { ...resource, hosts: locals.quorate_hosts };
 }
 
-test('gives each slot its host, makes new machines first, and seals with the peers', () => {
-  const { quorate_hosted_machine: hosted, quorate_cluster: made } = synth(first({ zone: 'rack-1', user: 'admin' }));
-  expect(hosted.machines).toMatchObject({
-    for_each: {
-      a: { address: '10.0.0.11', zone: 'rack-1', login: { user: 'admin', port: 22 } },
-      c: { zone: '10.0.0.13', node_addresses: ['10.0.0.23', '10.0.0.33'], login: { user: 'root' } },
-    },
-    lifecycle: { create_before_destroy: true },
-  });
-  expect(made.cluster).toMatchObject({ seal: { type: 'peers' }, hosts: { b: { address: '10.0.0.12' } } });
+test('lists each host with its defaults, makes new machines first, and seals with the peers', () => {
+  const {
+    hosts,
+    quorate_hosted_machine: hosted,
+    quorate_cluster: made,
+  } = synth(first({ zone: 'rack-1', user: 'admin' }));
+  expect(hosts).toMatchObject([
+    { address: '10.0.0.11', zone: 'rack-1', login: { user: 'admin', port: 22 } },
+    { address: '10.0.0.12' },
+    { zone: '10.0.0.13', node_addresses: ['10.0.0.23', '10.0.0.33'], login: { user: 'root' } },
+  ]);
+  expect(hosted.machines.lifecycle).toEqual({ create_before_destroy: true });
+  expect(made.cluster.seal).toEqual({ type: 'peers' });
 });
 
 test('another host changes nothing of the other machines', () => {
-  const { for_each: _, ...before } = synth().quorate_hosted_machine.machines;
+  const before = synth().quorate_hosted_machine.machines;
   const other = first({ address: '10.9.0.1', nodeAddresses: ['10.9.0.2'] });
   expect(synth(other).quorate_hosted_machine.machines).toMatchObject(before);
 });
@@ -72,12 +76,8 @@ test.each<[string, Parameters<typeof synth>]>([
 
 test('followers get the hosts of their zones, wherever those are in the list', () => {
   const [far, followers] = [{ ...host(4), zone: 'dc-2' }, { zones: ['dc-2'] }];
-  const { for_each: slots } = synth([far, ...THREE], {}, { followers }).quorate_hosted_machine.machines;
-  expect(slots).toMatchObject({
-    a: { address: '10.0.0.11' },
-    c: { address: '10.0.0.13' },
-    fa: { address: '10.0.0.14' },
-  });
+  const { hosts } = synth([far, ...THREE], {}, { followers });
+  expect(hosts).toMatchObject([true, false, false, false].map((follower) => ({ follower })));
   expect(() => synth(THREE, {}, { followers })).toThrow('0 hosts in followers.zones for 1 followers');
   const single = { ...far, nodeAddresses: ['10.0.0.24'] };
   expect(() => synth([single, ...THREE], {}, { followers })).toThrow('two nodeAddresses');

@@ -59,6 +59,14 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
   depends_on     = [quorate_operator.operator]
   lifecycle { create_before_destroy = true }
 }`,
+  quorate_slots: `resource "quorate_slots" "hosts" {
+  environment = "prod"
+  hosts = [
+    { address = "10.0.0.11", node_addresses = ["10.0.0.21", "10.0.0.31"] },
+    { address = "10.0.0.12", node_addresses = ["10.0.0.22", "10.0.0.32"] },
+    { address = "10.0.0.13", node_addresses = ["10.0.0.23", "10.0.0.33"] },
+  ]
+}`,
   quorate_operator: `resource "quorate_operator" "operator" {
   environment = "prod"
   site        = { type = "ec2", region = "eu-west-1" }

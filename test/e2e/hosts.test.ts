@@ -140,8 +140,9 @@ for (const { kind, possible, timeout, speed } of KINDS) {
       for (const server of [one, two, three]) expect(await footprintOf(rig, server)).toBe(footprints.get(server));
     });
 
-    test('three nodes are founded, and a second deploy has nothing to do', async () => {
+    test('three nodes are founded, and a second deploy has nothing to do, in whatever order the hosts are', async () => {
       await deploy([one, two, three], ENGINE.older);
+      declare([three, one, two], ENGINE.older);
       expect(JSON.parse((await quorate('deploy', '--auto-approve', '--json')).stdout).result).toBe('nothing');
     });
 

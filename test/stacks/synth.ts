@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { App, type TerraformStack, Testing } from 'cdktf';
+import { declaredResources } from '../../src/schema/resources/index.js';
 import { assetsInto } from '../image/support/assets.js';
 
 type Values = Readonly<Record<string, unknown>>;
@@ -37,8 +38,7 @@ export const removeAssets = (folder: string): void => rmSync(folder, { recursive
 /** Synthesises one stack, with its validations. */
 export function synthesise(folder: string, make: (app: App) => TerraformStack): Synthesised {
   const text = Testing.synth(make(new App({ outdir: folder })), true);
-  const parsed = JSON.parse(text) as { resource: Record<string, Record<string, Values>> };
-  const blocks = Object.entries(parsed.resource).flatMap(([type, byId]) =>
+  const blocks = Object.entries(declaredResources.parse(JSON.parse(text).resource)).flatMap(([type, byId]) =>
     Object.entries(byId).map(([id, values]) => ({ address: `${type}.${id}`, type, values })),
   );
   return { text, blocks };

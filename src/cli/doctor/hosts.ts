@@ -12,10 +12,10 @@ const declared = z.object({
   }),
 });
 const synthesised = z.object({
+  locals: z.object({ quorate_hosts: z.array(declared) }),
   resource: z.object({
     quorate_hosted_machine: z.object({
       machines: z.object({
-        for_each: z.record(z.string(), declared),
         architecture: architecture.default(USUAL_ARCHITECTURE),
       }),
     }),
@@ -24,8 +24,9 @@ const synthesised = z.object({
 
 /** Logs in to every host of the stack and finds what it lacks, as a deploy does. Empty for a stack without hosts. */
 export async function checkHosts({ configuration, project }: Surroundings): Promise<readonly Finding[]> {
-  const machines = synthesised.safeParse(configuration).data?.resource.quorate_hosted_machine.machines;
-  if (machines === undefined) return [];
+  const stack = synthesised.safeParse(configuration).data;
+  if (stack === undefined) return [];
+  const { machines } = stack.resource.quorate_hosted_machine;
   const check = async ({ address, login, node_addresses: addresses }: z.infer<typeof declared>): Promise<Finding[]> => {
     const name = `host ${address}`;
     try {
@@ -45,5 +46,5 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
       ];
     }
   };
-  return (await Promise.all(Object.values(machines.for_each).map(check))).flat();
+  return (await Promise.all(stack.locals.quorate_hosts.map(check))).flat();
 }

@@ -12,6 +12,7 @@ import { S3BucketServerSideEncryptionConfigurationA } from '@cdktf/provider-aws/
 import { S3BucketVersioningA } from '@cdktf/provider-aws/lib/s3-bucket-versioning/index.js';
 import type { Construct } from 'constructs';
 import { pinned } from '../pinned.js';
+import { placeholder } from '../placeholder.js';
 import type { SnapshotCopiesProps } from './platform-props.js';
 import { assumedBy, policy } from './policy.js';
 
@@ -83,6 +84,11 @@ export function protectedBucket(scope: Construct, id: string, props: BucketProps
     pinned(new S3BucketObjectLockConfigurationA(scope, `lock-${id}`, { ...of, ...lock }), id);
   }
   return bucket;
+}
+
+/** Keeps Terraform from destroying the {@link protectedBucket} of an earlier deploy, when the stack has none with this id. */
+export function protectFormerBucket(scope: Construct, id: string): void {
+  placeholder(pinned(new S3Bucket(scope, `bucket-${id}`), id));
 }
 
 function onlyByTls({ arn }: S3Bucket): string {

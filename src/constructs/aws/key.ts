@@ -3,6 +3,7 @@ import { KmsKey } from '@cdktf/provider-aws/lib/kms-key/index.js';
 import { KmsReplicaKey } from '@cdktf/provider-aws/lib/kms-replica-key/index.js';
 import type { Construct } from 'constructs';
 import { pinned } from '../pinned.js';
+import { placeholder } from '../placeholder.js';
 import { policy, type Statement } from './policy.js';
 import { clusterAwsProvider } from './provider.js';
 
@@ -124,6 +125,11 @@ export function protectedKey(scope: Construct, id: string, props: KeyProps): Kms
   pinned(key, id);
   pinned(new KmsAlias(scope, `alias-${id}`, { name: `alias/${alias}`, targetKeyId: key.keyId }), id);
   return key;
+}
+
+/** Keeps Terraform from destroying the {@link protectedKey} of an earlier deploy, when the stack has none with this id. */
+export function protectFormerKey(scope: Construct, id: string): void {
+  placeholder(pinned(new KmsKey(scope, `key-${id}`), id));
 }
 
 /** Replicates the key into another region, with the same policy. Each of the two decrypts what the other encrypted. */

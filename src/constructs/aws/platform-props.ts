@@ -103,7 +103,7 @@ export interface AwsPlatformProps {
    */
   readonly renewKeyPolicies?: boolean;
   /**
-   * Availability zones. The slots are spread over them in turn.
+   * Availability zones. The slots are spread over them in turn, so a plan refuses another order.
    * @default a, b and c of the region
    */
   readonly zones?: readonly string[];

@@ -15,9 +15,9 @@ import type { Placement, PlacementRequest, Platform } from '../placement.js';
 import type { Snapshots } from '../snapshots.js';
 import { alarms } from './alarms.js';
 import { Balancer, privateName } from './balancer.js';
-import { copyToAccount, protectedBucket } from './bucket.js';
+import { copyToAccount, protectedBucket, protectFormerBucket } from './bucket.js';
 import { connect } from './connect.js';
-import { protectedKey, replicaOf } from './key.js';
+import { protectedKey, protectFormerKey, replicaOf } from './key.js';
 import { AwsMachines, bakedImage, userData } from './machines.js';
 import { Bounded, NodeRole } from './node-role.js';
 import type { AwsPlatformProps } from './platform-props.js';
@@ -113,7 +113,13 @@ export class AwsPlatform implements Platform {
     const address = this.props.dnsName ?? `${clusterName}.${environment}.quorate.internal`;
     privateName(scope, address, network.vpcId, balancer.balancer);
 
-    const { members } = this.#machines(scope, request, { ...connected, node, address, tags, sealKey: seal.keyId });
+    const names = {
+      ...(request.seal === undefined && seal.keyId && { key: seal.keyId }),
+      ...(request.snapshots?.storage === null && { storage: bucketName(keys, 'snapshots') }),
+      ...(stores.audit && { audit: bucketName(keys, 'audit') }),
+    };
+    const around = { ...connected, node, address, tags, sealKey: seal.keyId, names };
+    const { members } = this.#machines(scope, request, around);
     const attachments = [balancer.attach()];
     if (facade) attachments.push(new Balancer(scope, { ...entrance, ...facade, isPublic: true }).attach());
     alarms(scope, {
@@ -181,7 +187,7 @@ export class AwsPlatform implements Platform {
 
   #preflight(scope: Construct, { environment, image, slots }: PlacementRequest, around: Surroundings) {
     const { region, instanceType = INSTANCE_TYPES[this.architecture] } = this.props;
-    const { network, services, sealKey, tags } = around;
+    const { network, services, sealKey, names, tags } = around;
     return pinned(
       new QuoratePreflight(scope, 'preflight', {
         environment,
@@ -197,6 +203,7 @@ export class AwsPlatform implements Platform {
         // The interface endpoints and the load balancer each take one address in every subnet.
         interfaces: services.length + 1,
         sealKey,
+        names,
         tags,
       }),
       'preflight',
@@ -213,6 +220,7 @@ export class AwsPlatform implements Platform {
       );
     }
     if (seal !== undefined) {
+      if (owner.isProtected) protectFormerKey(scope, 'seal');
       const isHere = seal.type === 'awskms' && seal.options['region'] === region && !seal.options['endpoint'];
       const keyId = isHere ? seal.options['kms_key_id'] : undefined;
       return { stanza: { type: seal.type, options: seal.options }, keyArns: [], keyId };
@@ -239,7 +247,12 @@ export class AwsPlatform implements Platform {
   #stores(scope: Construct, { snapshots, environment }: PlacementRequest, node: NodeRole, keys: Keys) {
     const { region, auditDays = 0 } = this.props;
     const ownSnapshots = snapshots?.storage === null;
-    if (!ownSnapshots && auditDays === 0) return { storage: snapshots?.storage ?? null };
+    if (keys.isProtected && !ownSnapshots) protectFormerBucket(scope, 'snapshots');
+    if (keys.isProtected && auditDays === 0) protectFormerBucket(scope, 'audit');
+    if (!ownSnapshots && auditDays === 0) {
+      if (keys.isProtected) protectFormerKey(scope, 'stores');
+      return { storage: snapshots?.storage ?? null };
+    }
     const { environment: _, ...owner } = keys;
     const key = protectedKey(scope, 'stores', {
       alias: `quorate-${environment}-stores`,
@@ -254,7 +267,7 @@ export class AwsPlatform implements Platform {
     });
     const own = (id: string, expireAfterDays: number, lockDays: number) =>
       protectedBucket(scope, id, {
-        name: `quorate-${environment}-${id}-${owner.account}`,
+        name: bucketName(keys, id),
         isProtected: owner.isProtected,
         keyArn: key.arn,
         expireAfterDays,
@@ -299,6 +312,8 @@ interface Surroundings extends ReturnType<typeof connect> {
   readonly address: string;
   readonly tags: Record<string, string>;
   readonly sealKey: string | undefined;
+  /** Of the seal key and the buckets that the platform creates. */
+  readonly names: Record<string, string>;
 }
 
 interface Keys {
@@ -307,6 +322,10 @@ interface Keys {
   readonly breakGlassRole: string;
   readonly environment: string;
   readonly renewsPolicy: boolean;
+}
+
+function bucketName({ environment, account }: Keys, id: string): string {
+  return `quorate-${environment}-${id}-${account}`;
 }
 
 function refuseTheWorld(cidr: string): void {

@@ -2,6 +2,7 @@ import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import { LABELS } from '../../platforms/machines/recipe.js';
 import { Blocks } from '../cloud/blocks.js';
+import type { PlacementRequest } from '../placement.js';
 import type { AzurePlatformProps } from './props.js';
 
 /** The resource group of an environment, in which its objects are declared. */
@@ -19,7 +20,7 @@ export interface Group {
 export function groupOf(
   scope: Construct,
   props: AzurePlatformProps,
-  environment: string,
+  { environment, deletionProtection }: PlacementRequest,
   preflight: TerraformResource,
 ): Group {
   const { subscription, region: location, resourceGroup } = props;
@@ -42,8 +43,12 @@ export function groupOf(
   });
   const prefix = `quorate-${environment}`;
   const tags = { ...props.tags, [LABELS.environment]: environment };
+  const lifecycle = { preventDestroy: deletionProtection };
   const own =
-    resourceGroup === undefined && blocks.resource('resource_group', 'cluster', { name: prefix, location, tags });
+    resourceGroup === undefined &&
+    blocks.resource('resource_group', 'cluster', { name: prefix, location, tags }, { lifecycle });
+  // A stack that names the group of an earlier deploy still has everything in it, with or without deletion protection.
+  if (!own) blocks.placeholder('resource_group', 'cluster', ['name', 'location']);
   const within = { resource_group_name: own ? own.getStringAttribute('name') : (resourceGroup ?? prefix) };
   return { blocks, prefix, within, located: { ...within, location, tags } };
 }

@@ -137,6 +137,18 @@ export function snapshotStorageOf(keeping: Keeping, { retention }: Snapshots, lo
   return { storage, made };
 }
 
+/** Keeps Terraform from destroying the key vault of an earlier deploy, when the stack has none. */
+export function protectFormerKey({ blocks }: Group): void {
+  blocks.placeholder('key_vault', 'seal', ['name', 'resource_group_name', 'location', 'tenant_id', 'sku_name']);
+}
+
+/** Keeps Terraform from destroying the snapshot storage of an earlier deploy, when the stack has none. */
+export function protectFormerStorage({ blocks }: Group): void {
+  const required = ['name', 'resource_group_name', 'location', 'account_tier', 'account_replication_type'];
+  blocks.placeholder('storage_account', 'snapshots', required);
+  blocks.placeholder('storage_container', 'snapshots', ['name', 'storage_account_id']);
+}
+
 function assigned(
   { group, user }: Keeping,
   id: string,

@@ -8,7 +8,7 @@ import type { MachineAnswer, MachineRequest } from '../machines/props.js';
 import { stockMachines } from '../machines/stock.js';
 import type { Placement, PlacementRequest } from '../placement.js';
 import { type Group, groupOf } from './group.js';
-import { sealKeyOf, snapshotStorageOf } from './keeping.js';
+import { protectFormerKey, protectFormerStorage, sealKeyOf, snapshotStorageOf } from './keeping.js';
 import { balancerOf, networkOf, securityGroupOf } from './network.js';
 import type { AzurePlatformProps } from './props.js';
 
@@ -72,7 +72,7 @@ export class AzurePlatform extends CloudPlatform {
     const group = groupOf(
       scope,
       this.props,
-      environment,
+      request,
       this.preflight(scope, request, { site, instanceType: this.#size, names }),
     );
 
@@ -90,6 +90,8 @@ export class AzurePlatform extends CloudPlatform {
     const copies = keepsCopies
       ? snapshotStorageOf({ ...keeping, name: account, user: agent }, snapshots, snapshotLockDays)
       : undefined;
+    if (isProtected && named) protectFormerKey(group);
+    if (isProtected && !keepsCopies) protectFormerStorage(group);
 
     const shared = {
       subnet: network.subnet,

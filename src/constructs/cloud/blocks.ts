@@ -7,6 +7,7 @@ import {
 } from 'cdktf';
 import type { Construct } from 'constructs';
 import { pinned } from '../pinned.js';
+import { placeholder } from '../placeholder.js';
 
 type Arguments = Readonly<Record<string, unknown>>;
 
@@ -95,6 +96,15 @@ export class Blocks {
       new Resource(scope, `${this.props.name}_${type}`, id, given, { ...meta, dependsOn, provider: this.#provider }),
       id,
     );
+  }
+
+  /**
+   * Protects the address `PROVIDER_TYPE.ID` in a stack that has no such resource.
+   *
+   * @param required names of the arguments that the provider demands, even of a block without instances
+   */
+  placeholder(type: string, id: string, required: readonly string[]): void {
+    placeholder(this.resource(type, id, Object.fromEntries(required.map((name) => [name, '${each.value}']))));
   }
 
   /** A data source without arguments. */

@@ -79,3 +79,13 @@ export function snapshotStorageOf(
   const storage = platformStorage({ service: 'google', endpoint: 'https://storage.googleapis.com', bucket: name });
   return { storage, made };
 }
+
+/** Keeps Terraform from destroying the key of an earlier deploy, when the stack has none. */
+export function protectFormerKey({ blocks }: Project): void {
+  blocks.placeholder('kms_crypto_key', 'seal', ['name', 'key_ring']);
+}
+
+/** Keeps Terraform from destroying the snapshot bucket of an earlier deploy, when the stack has none. */
+export function protectFormerStorage({ blocks }: Project): void {
+  blocks.placeholder('storage_bucket', 'snapshots', ['name', 'location']);
+}

@@ -7,7 +7,7 @@ import { CloudPlatform, labelsOf, namedSeal } from '../cloud/platform.js';
 import type { MachineAnswer, MachineRequest } from '../machines/props.js';
 import { stockMachines } from '../machines/stock.js';
 import type { Placement, PlacementRequest } from '../placement.js';
-import { keyNameOf, sealKeyOf, snapshotStorageOf } from './keeping.js';
+import { keyNameOf, protectFormerKey, protectFormerStorage, sealKeyOf, snapshotStorageOf } from './keeping.js';
 import { balancerOf, firewallOf, HEALTH_CHECKS, networkOf, type Project } from './network.js';
 import type { GooglePlatformProps } from './props.js';
 
@@ -94,6 +94,8 @@ export class GooglePlatform extends CloudPlatform {
     const copies = keepsCopies
       ? snapshotStorageOf({ ...keeping, name: bucket, user: agent }, snapshots, snapshotLockDays)
       : undefined;
+    if (isProtected && named) protectFormerKey(own);
+    if (isProtected && !keepsCopies) protectFormerStorage(own);
 
     const shared = { subnetwork: network.subnetwork, email, groups };
     const passes = { address, port, node_port: request.isNamed ? PORTS.named : PORTS.api };

@@ -1,16 +1,20 @@
-import type { TerraformResource } from 'cdktf';
+import { TerraformLocal, type TerraformResource, Token } from 'cdktf';
 import type { Construct } from 'constructs';
 import { hasSecondPlace, isInSecondPlace, NSPAWN_PACKAGE, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
 import type { Custody } from '../custody.js';
 import { Entry } from '../entry.js';
-import { QuorateHostedMachine, QuorateImage, type QuorateMember, QuorateOperator } from '../l1/index.js';
+import { QuorateHostedMachine, QuorateImage, type QuorateMember, QuorateOperator, QuorateSlots } from '../l1/index.js';
 import { enrolments, MEMBERS, REPLACED } from '../members.js';
 import { type Access, accessOf, namedCustody, sealsOf } from '../own-place.js';
 import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
 import { assertAdmitted, type CheckedHost, checkedHosts } from './checks.js';
 import type { HostProps, HostsPlatformProps } from './props.js';
+
+/** Terraform expression for the hosts, in the stack's order. `quorate doctor` reads this local value. */
+const LISTED = 'local.quorate_hosts';
+const ADDRESSES = 'address = h.address, node_addresses = h.node_addresses';
 
 /** A cluster on servers that exist already. Each has one node, as a systemd-nspawn machine with an address of its own. */
 export class HostsPlatform implements Platform {
@@ -49,56 +53,32 @@ export class HostsPlatform implements Platform {
   /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
     const { environment, slots } = request;
-    const hosts = hasSecondPlace(slots) ? this.#hostsOfBothPlaces(request) : this.#hostsOf(slots);
+    const followerZones = slots.filter(isInSecondPlace).map((slot) => request.zones[slot]);
+    const hosts = this.#hosts.map((host) => ({ ...host, follower: followerZones.includes(host.zone) }));
+    if (hasSecondPlace(slots)) assertBothPlacesFit(hosts, slots);
+    else assertFit(hosts, slots);
+    const bySlot = slotted(scope, environment, hosts);
     const image = pinned(new QuorateImage(scope, 'image', { ...request.image, environment }), 'image');
     const operator = pinned(
       new QuorateOperator(scope, 'operator', { environment, site: { type: 'hosts' } }),
       'operator',
     );
-    const members = this.#machines(scope, request, hosts, [image, operator]);
+    const members = this.#machines(scope, request, bySlot, [image, operator]);
     return {
       address: this.#entry.address,
       members: MEMBERS,
-      hosts: Object.fromEntries(hosts.map(([slot, { address, nodeAddresses }]) => [slot, { address, nodeAddresses }])),
+      hosts: Token.asAny(`\${{ for slot, h in ${bySlot} : slot => { ${ADDRESSES} } }}`),
       ...sealsOf(request),
       storage: request.snapshots?.storage ?? null,
       dependsOn: [members],
     };
   }
 
-  #hostsOf(slots: readonly string[]): readonly (readonly [slot: string, host: CheckedHost])[] {
-    const { length } = this.#hosts;
-    if (slots.length !== length) {
-      throw new Error(
-        `Every host runs one node, and the stack has ${length} hosts for ${slots.length} nodes: name 1, 3, 5 or 7 hosts, and set \`nodes\` to their number`,
-      );
-    }
-    if (length === 1 && this.#hosts[0]?.nodeAddresses.length === 1) {
-      throw new Error('A single node with a single address could never be replaced: give its host two nodeAddresses');
-    }
-    return this.#hosts.map((host, index) => [slots[index] ?? '', host]);
-  }
-
-  /** The hosts in the zones of the followers get their slots, and all others those of the voters. */
-  #hostsOfBothPlaces({ slots, zones }: PlacementRequest): readonly (readonly [slot: string, host: CheckedHost])[] {
-    const single = this.#hosts.find(({ nodeAddresses }) => nodeAddresses.length === 1);
-    if (single) throw new Error(`With followers every host needs two nodeAddresses, and ${single.address} has one`);
-    const second = slots.filter(isInSecondPlace).map((slot) => zones[slot]);
-    return [false, true].flatMap((isSecond) => {
-      const own = slots.filter((slot) => isInSecondPlace(slot) === isSecond);
-      const hosts = this.#hosts.filter(({ zone }) => second.includes(zone) === isSecond);
-      if (hosts.length === own.length) return hosts.map((host, index) => [own[index] ?? '', host] as const);
-      throw new Error(
-        `Every host runs one node, and the stack has ${hosts.length} hosts ${isSecond ? 'in' : 'outside of'} followers.zones for ${own.length} ${isSecond ? 'followers' : 'voters'}: give each host its \`zone\``,
-      );
-    });
-  }
-
   /** One machine and one enrolment per slot, each a block with `for_each`. Returns that of the enrolments. */
   #machines(
     scope: Construct,
     request: PlacementRequest,
-    hosts: readonly (readonly [slot: string, host: CheckedHost])[],
+    bySlot: string,
     dependsOn: TerraformResource[],
   ): QuorateMember {
     const { environment, image, port, isNamed } = request;
@@ -116,16 +96,64 @@ export class HostsPlatform implements Platform {
       dependsOn,
       ...REPLACED,
     });
-    const values = hosts.map(([slot, { address, zone, nodeAddresses, gateway, ...login }]) => [
-      slot,
-      { address, zone, node_addresses: nodeAddresses, gateway, login },
-    ]);
-    pinned(machines, 'machines').addOverride('for_each', Object.fromEntries(values));
+    pinned(machines, 'machines').addOverride('for_each', `\${${bySlot}}`);
     for (const name of ['login', 'node_addresses']) machines.addOverride(name, `\${each.value.${name}}`);
 
     const own = (attribute: string) => `\${quorate_hosted_machine.machines[each.key].${attribute}}`;
     const members = enrolments(scope, request, this.#entry.address, own);
     members.addOverride('for_each', '${quorate_hosted_machine.machines}');
     return members;
+  }
+}
+
+/** A host, and whether it is in one of `followers.zones`. */
+type PlacedHost = CheckedHost & { readonly follower: boolean };
+
+/**
+ * Declares the hosts and the resource that gives them their slots: only Terraform's state knows which host has which.
+ * Returns the Terraform expression for the hosts by slot.
+ */
+function slotted(scope: Construct, environment: string, hosts: readonly PlacedHost[]): string {
+  const listed = hosts.map(({ address, zone, nodeAddresses, gateway, follower, ...given }) => {
+    // cdktf cannot write null into the HCL of a local value.
+    const login = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== null));
+    return { address, zone, node_addresses: nodeAddresses, gateway, follower, login };
+  });
+  pinned(new TerraformLocal(scope, 'hosts', listed), 'quorate_hosts');
+  const slots = new QuorateSlots(scope, 'slots', {
+    environment,
+    hosts: Token.asAny(`\${[for h in ${LISTED} : { ${ADDRESSES}, follower = h.follower }]}`),
+    // A plan with -refresh-only creates nothing. In a state from before this resource, a count makes it an empty list
+    // there; without one it would be unknown, which `for_each` rejects.
+    count: 1,
+  });
+  pinned(slots, 'hosts');
+  return `{ for h in ${LISTED} : quorate_slots.hosts[0].by_address[h.address] => h if length(quorate_slots.hosts) > 0 }`;
+}
+
+/** @throws Error unless there is one host per node, and the nodes can be replaced */
+function assertFit(hosts: readonly PlacedHost[], slots: readonly string[]): void {
+  const { length } = hosts;
+  if (slots.length !== length) {
+    throw new Error(
+      `Every host runs one node, and the stack has ${length} hosts for ${slots.length} nodes: name 1, 3, 5 or 7 hosts, and set \`nodes\` to their number`,
+    );
+  }
+  if (length === 1 && hosts[0]?.nodeAddresses.length === 1) {
+    throw new Error('A single node with a single address could never be replaced: give its host two nodeAddresses');
+  }
+}
+
+/** @throws Error unless the zones of the followers have one host per follower, and all others one per voter */
+function assertBothPlacesFit(hosts: readonly PlacedHost[], slots: readonly string[]): void {
+  const single = hosts.find(({ nodeAddresses }) => nodeAddresses.length === 1);
+  if (single) throw new Error(`With followers every host needs two nodeAddresses, and ${single.address} has one`);
+  for (const isSecond of [false, true]) {
+    const nodes = slots.filter((slot) => isInSecondPlace(slot) === isSecond).length;
+    const { length } = hosts.filter(({ follower }) => follower === isSecond);
+    if (length === nodes) continue;
+    throw new Error(
+      `Every host runs one node, and the stack has ${length} hosts ${isSecond ? 'in' : 'outside of'} followers.zones for ${nodes} ${isSecond ? 'followers' : 'voters'}: give each host its \`zone\``,
+    );
   }
 }

@@ -10,6 +10,7 @@ import {
   quorateOperator,
   quoratePreflight,
   quorateSeal,
+  quorateSlots,
   quorateStockMachine,
 } from '../../schema/resources/index.js';
 import { resourceClass } from './resource-class.js';
@@ -48,6 +49,9 @@ export class QuoratePreflight extends resourceClass(quoratePreflight) {}
 
 /** `quorate_seal`: the transit seal server of the local platform. */
 export class QuorateSeal extends resourceClass(quorateSeal) {}
+
+/** `quorate_slots`: the slot of each server that exists already. */
+export class QuorateSlots extends resourceClass(quorateSlots) {}
 
 /** `quorate_stock_machine`: a server of another provider, set up as a machine. */
 export class QuorateStockMachine extends resourceClass(quorateStockMachine) {}

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { azureSite, type StorePlace } from '../../schema/index.js';
+import { declaredResources } from '../../schema/resources/index.js';
 import type { NeededPermissions } from '../platform.js';
 
 const all = (type: string) => ['read', 'write', 'delete'].map((verb) => `Microsoft.${type}/${verb}`);
@@ -100,7 +101,7 @@ const synthesised = z.object({
 export function permissions(stack: string, configuration: unknown, store: StorePlace | undefined): NeededPermissions {
   const { resource } = synthesised.parse(configuration);
   const { subscription } = resource.quorate_operator.operator.site;
-  const types = Object.keys(resource).filter((type) => !type.startsWith('quorate_'));
+  const types = Object.keys(declaredResources.parse(resource)).filter((type) => !type.startsWith('quorate_'));
   const actions = [...new Set(types.flatMap((type) => ACTIONS[type] ?? []))].sort();
   const role = (who: string, Actions: readonly string[], DataActions: readonly string[]) => ({
     Name: `Quorate ${stack}: ${who}`,

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { StorePlace } from '../../schema/index.js';
+import { declaredResources } from '../../schema/resources/index.js';
 import type { NeededPermissions } from '../platform.js';
 
 const on = (kind: string, ...verbs: readonly string[]) => verbs.map((verb) => `${kind}.${verb}`);
@@ -47,7 +48,7 @@ const PERMISSIONS: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-const synthesised = z.object({ resource: z.record(z.string(), z.unknown()) });
+const synthesised = z.object({ resource: declaredResources });
 
 /** Custom roles, in the format of `gcloud iam roles create --file`. */
 export function permissions(stack: string, configuration: unknown, store: StorePlace | undefined): NeededPermissions {

@@ -25,6 +25,7 @@ import { refuseLackingPlugins } from '../plugin-plan.js';
 import { isUnknown, isWhollyKnown } from '../protocol/index.js';
 import { warnOfMovedReads } from '../reads.js';
 import { checkStrictness } from '../strictness.js';
+import { assertSameZoneOrder } from '../zone-order.js';
 
 /** The cluster: create and update bring the Raft membership to its `members`. No attribute forces a replacement. */
 export const cluster = defineResource(quorateCluster).handledBy({
@@ -40,6 +41,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     }
     if (refuseOptions(work)) return;
     refuseOtherTransit(work);
+    if (work.prior?.hosts === null) assertSameZoneOrder(work.prior.members, work.config.members);
     const returnTo = await returnOf(work);
     refuseLackingPlugins(work, returnTo?.done === false);
     checkStrictness(work);

@@ -133,6 +133,6 @@ async function addressFor(
   throw new QuorateError(
     'QRT-NO-ADDRESS',
     `${host} has no address for a new node of slot ${slot}: ${holders.map((one) => `${one.id} has ${one.address}`).join(', ')}`,
-    'Give it one more in `nodeAddresses`. Keep the hosts in their order: a new host takes the place of the one that it replaces.',
+    'Give it one more in `nodeAddresses`.',
   );
 }

@@ -3,6 +3,7 @@ import { mayOnlyPlan } from '../../environment/index.js';
 import { type Account, accountOf } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { type ConfigOf, quoratePreflight } from '../../schema/resources/index.js';
+import { checkDeployed } from '../deployed-cloud.js';
 import { defineResource } from '../deployment.js';
 import { isWhollyKnown } from '../protocol/index.js';
 
@@ -28,7 +29,9 @@ export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPl
       if (!isConfig(rest)) return;
       set('id', rest.environment);
       if (prior === null) set('refused', []);
-      const found = await examine({ ...rest, subnet_ids: isIds(subnet_ids) ? subnet_ids : null });
+      const order = { ...rest, subnet_ids: isIds(subnet_ids) ? subnet_ids : null };
+      if (prior !== null) await checkDeployed(provider.environment(rest.environment), prior, order, warn);
+      const found = await examine(order);
       // Whoever only reviews may not start machines. That says nothing about who will deploy.
       const isReview =
         found.some(({ code }) => code === FORBIDDEN) && (await plansOnly(provider.environment(rest.environment)));

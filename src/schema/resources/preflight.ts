@@ -34,7 +34,8 @@ export const quoratePreflight = resourceSchema(
     }),
     seal_key: optional(z.string(), { description: 'KMS key of the seal, if it has one.' }),
     names: optional(z.record(z.string(), z.string()), {
-      description: 'On Azure and Google Cloud: names that can be taken, of the `key` and of the `storage`.',
+      description:
+        'Names of what the stack creates to keep data: the seal `key`, the `storage` of snapshots, the `audit` bucket.',
     }),
     id: computed(z.string(), { description: 'Identity of the check.' }),
     refused: computed(z.array(z.string()), {

@@ -63,6 +63,7 @@ describe('a resource type', () => {
       'quorate_operator',
       'quorate_preflight',
       'quorate_seal',
+      'quorate_slots',
       'quorate_stock_machine',
     ]);
     for (const { attributes } of schemas) expect(attributes.id.kind).toBe('computed');

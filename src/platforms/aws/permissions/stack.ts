@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { QuorateError } from '../../../schema/index.js';
+import { declaredResources } from '../../../schema/resources/index.js';
 
 const values = z.record(z.string(), z.unknown());
 const blocks = z.record(z.string(), z.record(z.string(), values));
@@ -19,7 +20,7 @@ const configuration = z.object({
   provider: z
     .object({ aws: z.array(z.object({ region: z.string().optional(), alias: z.string().optional() })).default([]) })
     .default({ aws: [] }),
-  resource: blocks.default({}),
+  resource: declaredResources.default({}),
   data: blocks.default({}),
 });
 

@@ -1,0 +1,23 @@
+import * as z from 'zod';
+import { environmentName, serverName } from '../names.js';
+import { computed, optional, required, resourceSchema } from './attributes.js';
+
+const slottedHost = z.object({
+  address: serverName,
+  node_addresses: z.array(z.ipv4()),
+  /** Whether its node is a non-voter in the secondary site. */
+  follower: z.boolean().default(false),
+});
+
+/** Remembers which slot each existing server has, so that the order in which a stack lists them does not matter. */
+export const quorateSlots = resourceSchema('quorate_slots', 'Gives each server of your own a slot, which it keeps.', {
+  environment: required(environmentName, { description: 'Name of the environment that it belongs to.' }),
+  hosts: optional(z.array(slottedHost), {
+    default: [],
+    description: 'The servers. New ones take the free slots in this order; another order alone is no change.',
+  }),
+  id: computed(z.string(), { description: 'Identity of the assignment.' }),
+  by_address: computed(z.record(z.string(), z.string()), {
+    description: 'The slot of each server, by its address. It is known when Terraform plans.',
+  }),
+});
