@@ -5,6 +5,7 @@ import { EngineClient } from '../engine/index.js';
 import {
   type Adopted,
   adoptJob,
+  archivedShares,
   type ForeignCluster,
   type HandedOver,
   handOverJob,
@@ -16,16 +17,19 @@ import {
   wayToRoot,
 } from '../environment/index.js';
 import { QuorateError, reasonOf, seconds } from '../schema/index.js';
-import { type DayTwoCommand, dayTwoOptions, runDayTwo } from './day-two.js';
+import { type DayTwoCommand, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { EXIT, ending } from './exit.js';
 import { foreignAddress } from './foreign-address.js';
 import { processShell, type Shell } from './shell.js';
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
+import { readSnapshotShares } from './unseal/snapshot-shares.js';
+import { writeShares } from './unseal/write-shares.js';
 
 interface Options {
   readonly plan: boolean;
   readonly json: boolean;
   readonly snapshot?: string;
+  readonly exportShares?: string;
   readonly from?: string;
   readonly join?: string;
   readonly takeOver: boolean;
@@ -36,16 +40,20 @@ interface Options {
 
 /**
  * `quorate adopt --plan --from URL` inspects a cluster that Quorate did not make;
- * `quorate adopt ENV --snapshot FILE` restores its snapshot into the waiting machines of ENV;
+ * `quorate adopt ENV --snapshot FILE` restores a snapshot file into the waiting machines of ENV;
  * `quorate adopt ENV --join URL`, then `--take-over`, has the machines join it while it serves.
  */
 export function adoptCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
   const command = new Command('adopt')
     .description(
-      'bring a Vault or OpenBao cluster that Quorate did not make into waiting machines: from its snapshot, or by joining it while it serves',
+      'bring a cluster into waiting machines: from a snapshot file (also after the store was lost or the cluster destroyed), or by joining it while it serves',
     )
     .argument('[environment]', "environment whose stack has standbyOf: 'outside'")
-    .option('--snapshot <file>', 'file that `vault operator raft snapshot save` wrote')
+    .option('--snapshot <file>', 'snapshot that Quorate took, or that `vault operator raft snapshot save` wrote')
+    .option(
+      '--export-shares <directory>',
+      "with --snapshot: only write the destroyed cluster's archived shares to files, encrypted to their holders",
+    )
     .option('--join <url>', 'have the machines join this running cluster, by the root token in VAULT_TOKEN')
     .option(
       '--take-over',
@@ -68,22 +76,41 @@ export function adoptCommand(shell: Shell = processShell, input: ShareInput = ow
     .addHelpText(
       'after',
       '\nThe unseal keys are asked for one by one and not shown, or read from a pipe, one a line.' +
+        '\nA snapshot of the peer seal needs seal shares and recovery shares; a pipe may have them in any order.' +
         '\nWith --snapshot the original is neither contacted nor changed: stop it before clients use the new one.',
     );
   return dayTwoOptions(command).action(async (name: string | undefined, options: Options) => {
-    const { snapshot, from, join, takeOver, leave } = options;
+    const { snapshot, exportShares, from, join, takeOver, leave } = options;
     if (from !== undefined && options.plan) return await look(shell, from, options);
     const ways = [snapshot !== undefined, join !== undefined, takeOver, leave].filter(Boolean).length;
-    if (name === undefined || ways !== 1)
+    if (name === undefined || ways !== 1 || (exportShares !== undefined && snapshot === undefined))
       return await ending(shell, EXIT.failed, async () => {
         throw incomplete();
       });
     if (snapshot === undefined) return await live(shell, input, name, options);
+    const file = resolve(shell.cwd, snapshot);
+    if (exportShares !== undefined) return await exportArchived(shell, name, file, exportShares, options);
+    let hasPeerSeal = false;
     return await runDayTwo(shell, name, options, {
       kind: 'adopt',
-      prepare: () => adoptJob(resolve(shell.cwd, snapshot), (threshold) => readShares(input, threshold)),
-      render,
+      prepare: (_, { seal }) => {
+        hasPeerSeal = seal.type === 'peers';
+        return adoptJob(file, (wanted) => readSnapshotShares(input, wanted));
+      },
+      render: (result) => renderRestored(name, result, hasPeerSeal),
     });
+  });
+}
+
+function exportArchived(shell: Shell, name: string, file: string, to: string, { plan, json }: Options): Promise<void> {
+  return ending(shell, EXIT.failed, async () => {
+    const { environment, spec } = await deployed(shell.cwd, name);
+    const shares = await archivedShares(environment, spec, file);
+    shell.note(`${shares.threshold} of these ${shares.shares} shares of cluster ${shares.cluster_id} are needed`);
+    const files = plan ? [] : await writeShares(resolve(shell.cwd, to), 'share', shares);
+    const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
+    shell.print(json ? JSON.stringify(files, null, 2) : lines.join('\n'));
+    return EXIT.done;
   });
 }
 
@@ -201,6 +228,11 @@ export function renderLook(from: string, seen: ForeignCluster): string {
 
 function render({ cluster_id, leader, voters, took_ms }: Adopted): string {
   return `cluster ${cluster_id} is here after ${seconds(took_ms)}: ${leader ?? 'nobody'} leads ${voters.length} voters`;
+}
+
+function renderRestored(name: string, result: Adopted, hasPeerSeal: boolean): string {
+  const shares = hasPeerSeal ? ` Then give the holders their seal shares: quorate keys export ${name} --to shares` : '';
+  return `${render(result)}\nNext: remove standbyOf from the stack, deploy, and take a snapshot.${shares}`;
 }
 
 function renderJoined(name: string, { cluster_id, leader, votes }: JointReport): string {

@@ -219,8 +219,18 @@ function pullCommand(shell: Shell): Command {
     await copyKept(access, kept, folder);
     const file = folder.archiveOf(kept.manifest.id);
     shell.print(json ? JSON.stringify({ ...kept.manifest, file }, null, 2) : file);
+    if (!json) shell.note(whatOpens(kept.manifest.seal));
     return EXIT.done;
   }).argument('<snapshot>', WHICH);
+}
+
+/** What has to be kept outside the store for a copy of a snapshot to be of use. */
+function whatOpens({ type, key }: KeptSnapshot['manifest']['seal']): string {
+  const needs =
+    type === 'shamir'
+      ? 'a threshold of the shares of its time'
+      : `a threshold of the recovery shares of its time, and ${type === 'peers' ? 'of the seal shares' : `the ${type} key ${key}`}`;
+  return `Without the store, restoring it takes ${needs}. \`quorate keys export\` writes the share files: their holders must keep them.`;
 }
 
 function reading(

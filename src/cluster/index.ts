@@ -18,7 +18,13 @@ export * from './model/index.js';
 export { type Look, leaderOf, observe } from './observe/observe.js';
 export { deletePause, readPause, writePause } from './pause-store.js';
 export { heardStates, keysOf } from './peer-seal/give.js';
-export { adoptPeerSeal, preparePeerSeal } from './peer-seal/prepare.js';
+export {
+  adoptPeerSeal,
+  type PeerSealOrigin,
+  peerStanzaOf,
+  preparePeerSeal,
+  resumePeerSeal,
+} from './peer-seal/prepare.js';
 export { caughtUp, deletePeerSeal, findPeerSeal, readPeerSeal, recordLost } from './peer-seal/record.js';
 export {
   askRollback,

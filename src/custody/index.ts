@@ -4,7 +4,7 @@ export { type DistantKeys, KmsSigner } from './kms-signer.js';
 export { KnownAuthorities } from './known-authorities.js';
 export { clusterServerName, namesOfAll } from './node-names.js';
 export { findMasterKey, keepMasterKey, MasterKey, masterKey } from './peers/master-key.js';
-export { keepMasterShares, masterKeyFrom, readMasterShares } from './peers/master-shares.js';
+export { findKeyInShares, keepMasterShares, masterKeyFrom, readMasterShares } from './peers/master-shares.js';
 export { type Holder, nameOfKey } from './pgp/holders.js';
 export { decryptMessage, encryptMessage, generateKeyPair, type PgpKeyPair } from './pgp/key-pair.js';
 export { parseRecipients, type Recipient, type RecipientInput } from './pgp/recipient.js';
@@ -24,8 +24,9 @@ export type {
   ServersView,
   ShareSet,
 } from './sealed/entry.js';
+export { sealedEntry } from './sealed/entry.js';
 export { type InitializationEffects, type InitializationOutcome, initialize } from './sealed/initialize.js';
-export { generationAt, sharesOf } from './sealed/rekey.js';
+export { backInForce, generationAt, sharesOf } from './sealed/rekey.js';
 export { SealedStore } from './sealed/sealed-store.js';
 export { type Authorities, bundle, type EnrolledIdentity, type Signer } from './signer.js';
 export { adoptKeyPair, deleteKeyPair, ensureKeyPair, type KeyPairName, readKeyPair } from './working/key-pairs.js';

@@ -1,7 +1,8 @@
 export { isDenied } from '../operation/index.js';
+export { archivedShares } from './adopt/archived-keys.js';
 export { wayToRoot } from './adopt/fit.js';
 export { type HandedOver, handOverJob } from './adopt/hand-over.js';
-export { type Adopted, adoptJob } from './adopt/job.js';
+export { type Adopted, adoptJob, type GivenShares, type WantedShares } from './adopt/job.js';
 export { type JointReport, joinOutsideJob } from './adopt/join.js';
 export { JointCluster } from './adopt/joint.js';
 export { leaveOutsideJob } from './adopt/leave.js';

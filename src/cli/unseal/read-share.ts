@@ -7,6 +7,8 @@ import { QuorateError } from '../../schema/index.js';
 
 /** A share of a 256-bit key is 33 bytes: 66 characters. A whole file is not one. */
 const LONGEST_SHARE = 512;
+/** Characters; more than the 255 shares that a key can have at most, of two keys. */
+const LONGEST_INPUT = 64 * 1024;
 const LEAST_BYTES = 16;
 const SHARE_BYTES = 33;
 /** If there is only one share, it is the key itself. */
@@ -66,6 +68,11 @@ export async function readShares(input: ShareInput, count: number): Promise<read
     shares.push(await readShare({ ...input, stdin }));
   }
   return shares;
+}
+
+/** The different shares in a pipe, in hexadecimal. Reads to its end, or until it is too long for shares. */
+export async function pipedShares({ stdin }: ShareInput): Promise<readonly string[]> {
+  return sharesIn(await piped(stdin, () => false, LONGEST_INPUT));
 }
 
 /**

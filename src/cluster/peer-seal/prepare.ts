@@ -45,13 +45,49 @@ export async function adoptPeerSeal(context: Context, from: Pick<ClusterAccess, 
   await writePeerSeal(access.store, { ...theirs, revision: own.revision + 1, members: own.members, exposed: true });
 }
 
+/** What a snapshot records of its peer seal. */
+export interface PeerSealOrigin extends Pick<PeerSealRecord, 'fingerprint' | 'stanza'> {
+  /** Generation of the key that seals the storage. */
+  readonly storage: number;
+  /** Generation of the key that seals the checksums. */
+  readonly sums: number;
+}
+
+/**
+ * The lost cluster may have rotated its key after the snapshot, and its machines know those keys. Nothing records how
+ * often, so the restored cluster skips more generations than decades of monthly upgrades use.
+ */
+const SKIPPED_GENERATIONS = 1000;
+
+/** Lets the empty machines of an environment continue with the master key of a snapshot. Can be repeated. */
+export async function resumePeerSeal(context: Context, master: MasterKey, origin: PeerSealOrigin): Promise<void> {
+  const { store, working } = context.access;
+  const { fingerprint, stanza, storage, sums } = origin;
+  const own = await readPeerSeal(store);
+  await keepMasterKey(working, master);
+  await keepWithHolders(context, master);
+  const generation = Math.max(storage, sums) + SKIPPED_GENERATIONS;
+  await writePeerSeal(store, {
+    ...own,
+    fingerprint,
+    stanza,
+    generation,
+    previous: storage,
+    revision: own.revision + 1,
+  });
+}
+
+/** The seal stanza that a new cluster of this engine uses for its peer seal. */
+export function peerStanzaOf({ name, version }: ClusterSpec['engine']): PeerSealRecord['stanza'] {
+  return name === 'openbao' && !isBefore(version, '2.4', 2) ? 'static' : 'transit';
+}
+
 async function firstRecord({ store, working, sealed }: ClusterAccess, spec: ClusterSpec): Promise<PeerSealRecord> {
   const entry = await sealed.read();
   if (entry?.state !== 'archived' && entry?.seal === 'peers') throw recordLost(store);
   const master = new MasterKey();
   await keepMasterKey(working, master);
-  const { name, version } = spec.engine;
-  const stanza = name === 'openbao' && !isBefore(version, '2.4', 2) ? 'static' : 'transit';
+  const stanza = peerStanzaOf(spec.engine);
   const { fingerprint } = master;
   return { fingerprint, stanza, revision: 0, generation: 1, previous: null, members: [], exposed: false };
 }
@@ -67,6 +103,6 @@ async function keepWithHolders({ access: { store, working }, spec, progress }: C
   if (kept?.threshold === threshold && isDeepStrictEqual(holding?.toSorted(), named.toSorted())) return;
   await keepMasterShares(store, master, await shareHolders(spec, working), threshold);
   progress(
-    `the key of the seal is split into ${shares} shares, of which ${threshold} are needed: \`quorate keys export ${spec.environment}\` hands them out`,
+    `the key of the seal is split into ${shares} shares, of which ${threshold} are needed: \`quorate keys export ${spec.environment}\` hands them out. If the store is lost, no snapshot can be restored without them`,
   );
 }

@@ -66,13 +66,44 @@ export async function keepMasterShares(
  * @throws QuorateError `QRT-WRONG-SHARE`, whose message has none of them
  */
 export async function masterKeyFrom(shares: readonly string[], fingerprint: string): Promise<MasterKey> {
-  const parts = shares.map((share) => Uint8Array.from(Buffer.from(share, 'hex')));
-  const bytes = parts.length === 1 ? parts[0] : await combine(parts).catch(() => undefined);
-  const key = bytes && new MasterKey(bytes);
-  if (key?.fingerprint === fingerprint) return key;
+  const key = await combined(shares, fingerprint);
+  if (key) return key;
   throw new QuorateError(
     'QRT-WRONG-SHARE',
     `these shares do not make the key ${fingerprint} of the peer seal: one is wrong, was given twice, or is a recovery share`,
     'Give the shares from the files `seal-share-…` of one run of `quorate keys export`. Nothing was changed.',
   );
+}
+
+/** Every selection of this many shares is tried, which takes a few seconds at most. */
+const SEARCHED = 16;
+
+/**
+ * Finds the key with this fingerprint among shares of several kinds, in any order, without knowing its threshold.
+ *
+ * @param shares hexadecimal; a threshold of the key's shares has to be among the first 16
+ * @returns the key, if some of the shares make it, and the shares that are not shares of it
+ */
+export async function findKeyInShares(
+  shares: readonly string[],
+  fingerprint: string,
+): Promise<{ readonly key: MasterKey | undefined; readonly others: readonly string[] }> {
+  const searched = shares.slice(0, SEARCHED);
+  for (let selection = 1; selection < 2 ** searched.length; selection += 1) {
+    const selected = searched.filter((_, index) => selection & (1 << index));
+    const key = await combined(selected, fingerprint);
+    if (!key) continue;
+    // One more share of the same key leaves the result unchanged.
+    const rest = shares.filter((share) => !selected.includes(share));
+    const keys = await Promise.all(rest.map((share) => combined([...selected, share], fingerprint)));
+    return { key, others: rest.filter((_, index) => !keys[index]) };
+  }
+  return { key: undefined, others: shares };
+}
+
+async function combined(shares: readonly string[], fingerprint: string): Promise<MasterKey | undefined> {
+  const parts = shares.map((share) => Uint8Array.from(Buffer.from(share, 'hex')));
+  const bytes = parts.length === 1 ? parts[0] : await combine(parts).catch(() => undefined);
+  const key = bytes && new MasterKey(bytes);
+  return key?.fingerprint === fingerprint ? key : undefined;
 }

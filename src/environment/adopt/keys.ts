@@ -47,13 +47,15 @@ interface AdoptedShares {
   readonly threshold: number;
   readonly generation: string | null;
   readonly messages: readonly string[];
+  /** The cluster's entry from before it was destroyed, which has the shares of all holders. @default none */
+  readonly archived?: EntryIn<'confirmed'> | null;
 }
 
 /** Records in custody that this environment has the adopted cluster now. @param node one of its nodes that serves */
 export async function keepKeys(
   { access, spec }: Context,
   node: string,
-  { shares, threshold, generation, messages }: AdoptedShares,
+  { shares, threshold, generation, messages, archived }: AdoptedShares,
 ): Promise<void> {
   const engine = await access.logins.as('operator', await addressOf({ access }, node));
   const { cluster_id, type } = await engine.sealStatus();
@@ -83,5 +85,13 @@ export async function keepKeys(
     former: [],
     in_force: [],
   };
-  await access.sealed.apply({ event: 'adopt', entry });
+  await access.sealed.apply({
+    event: 'adopt',
+    entry: archived?.cluster_id === cluster_id ? withSharesOf(archived, entry) : entry,
+  });
+}
+
+function withSharesOf(archived: EntryIn<'confirmed'>, entry: EntryIn<'confirmed'>): EntryIn<'confirmed'> {
+  const { recipients, messages, generation, former, in_force } = archived;
+  return { ...entry, recipients, messages, generation, former, in_force };
 }

@@ -15,7 +15,7 @@ export function assertFits({ id, cluster_id, engine, seal, kind }: SnapshotManif
     throw new QuorateError(
       'QRT-SNAPSHOT-OTHER-CLUSTER',
       `snapshot ${id} belongs to cluster ${cluster_id}, this is cluster ${target.cluster_id}`,
-      'Choose a snapshot of this cluster. To take over another cluster, use quorate failover. Nothing was changed.',
+      'Choose a snapshot of this cluster. To take over another cluster, use quorate failover; to restore one that was destroyed, use quorate adopt (docs/guides/restore.md). Nothing was changed.',
     );
   }
   if (engine.name !== target.engine.name || semver.gt(engine.version, target.engine.version)) {

@@ -1,9 +1,10 @@
-import { hasSecondPlace, type StepRecord } from '../../../schema/index.js';
+import { hasSecondPlace, OUTSIDE, QuorateError, type StepRecord } from '../../../schema/index.js';
 import type { SnapshotManifest } from '../../../snapshots/index.js';
 import type { ClusterAccess } from '../../access.js';
 import { holdersOf } from '../../keys/shares.js';
 import type { Situation } from '../../plan/index.js';
 import { bringHere, keptSnapshots } from '../../snapshots/kept.js';
+import type { ClusterSpec } from '../../spec/cluster-spec.js';
 import { activeEngine } from '../../steps/context.js';
 import { listAs } from '../../steps/membership.js';
 import { snapshot } from '../../steps/snapshot.js';
@@ -26,6 +27,7 @@ import { lostCluster } from './total-loss/lost-cluster.js';
 export function restoreJob(id: string, declaredLost: readonly string[] = []): Preparation<Restored> {
   return async (context, brokenOff): Promise<Job<Restored>> => {
     const situation = await situationOnceLed(context);
+    assertNotWaiting(context.spec, situation);
     const begunWith = id === 'latest' && brokenOff.length > 0 ? await namedIn(context.access, brokenOff) : null;
     const wanted = begunWith ?? id;
     const gone = await lostCluster(context, situation, declaredLost);
@@ -37,6 +39,16 @@ export function restoreJob(id: string, declaredLost: readonly string[] = []): Pr
     if (isEndOfTotalLoss(situation, manifest, brokenOff)) return endOfTotalLoss(situation, manifest, brokenOff);
     return ofTheRunning(situation, leader, fitting, begunWith !== null);
   };
+}
+
+/** Machines that wait for a cluster have no keys in custody, so only `quorate adopt` can restore into them. */
+function assertNotWaiting({ standby_of, environment }: ClusterSpec, { observed }: Situation): void {
+  if (standby_of !== OUTSIDE || observed.custody.state !== 'none') return;
+  throw new QuorateError(
+    'QRT-ADOPT',
+    `${environment} has no cluster yet: its machines wait for one`,
+    `Restore the snapshot from its file: \`npx quorate adopt ${environment} --snapshot FILE\`. Nothing was changed.`,
+  );
 }
 
 function ofTheRunning(situation: Situation, leader: string, fitting: FittingSnapshot, isAgain: boolean): Job<Restored> {
