@@ -3,6 +3,7 @@ import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { readPeerSeal } from '../../src/cluster/index.js';
 import { decryptMessage } from '../../src/custody/index.js';
+import { generationsIn } from '../../src/snapshots/index.js';
 import { EVERYTHING } from './support/everything.js';
 import { Lab } from './support/lab.js';
 import { LabAccess, MOUNT } from './support/lab-access.js';
@@ -124,11 +125,16 @@ describe.each(EVERYTHING ? ENGINES : (['openbao'] as const))('a snapshot and sha
       [0, 2].flatMap((holder) => [recovery[holder] ?? '', seal[holder] ?? '']),
     );
     await expectRestored(lab, 3, 'peers');
-    // The lost machines know the keys of generations 1 and 2, and may know later ones.
-    expect(await peerSealOf(lab)).toMatchObject({ generation: 1002 });
     expect((await lab.deploy()).text).not.toContain('must be replaced');
-    await succeeds(lab, ['restore', lab.environment, '--snapshot', path.basename(await save(lab, 'take'), '.snap')]);
-    await expectRestored(lab, 3, 'peers');
+    // The lost machines know the keys of generations 1 and 2, and may know later ones.
+    const { fingerprint } = await peerSealOf(lab);
+    expect(await generationsIn(await save(lab, 'take'), fingerprint)).toEqual({ storage: 1002, sums: 1002 });
+    if (EVERYTHING) {
+      changeImage(lab);
+      await lab.deploy();
+      await succeeds(lab, ['restore', lab.environment, '--snapshot', 'latest']);
+      await expectRestored(lab, 3, 'peers');
+    }
     expect(await refusal(lab, adopt(lab, files.first))).toContain('already has the data of another snapshot');
   });
 
@@ -143,9 +149,10 @@ describe.each(EVERYTHING ? ENGINES : (['openbao'] as const))('a snapshot and sha
   });
 
   test('bring back a Shamir cluster on a new computer, here with the peer seal', async () => {
-    const lab = await newComputer('Seal.peers()', 1, files.shamir);
+    const nodes = EVERYTHING ? 3 : 1;
+    const lab = await newComputer('Seal.peers()', nodes, files.shamir);
     await succeeds(lab, adopt(lab), shares.recovery);
-    await expectRestored(lab, 1, 'peers');
+    await expectRestored(lab, nodes, 'peers');
   });
 
   test('bring back a destroyed cluster from before a rotation, with nothing but its store', async () => {

@@ -48,6 +48,6 @@ function noKey(count: number, fingerprint: string): QuorateError {
   return new QuorateError(
     'QRT-WRONG-SHARE',
     `the snapshot is sealed with key ${fingerprint} of the peer seal, and the shares given (${count}) do not make it: too few of them are seal shares of this cluster from the same export`,
-    'Give a threshold of shares from the files `seal-share-*.pgp`, and as well from `share-*.pgp`, one per line. Shares from before and after a change of holders cannot be mixed. Nothing was changed.',
+    'Give a threshold of the shares from the files `seal-share-*.pgp` and of those from `share-*.pgp`, one per line. Shares from before and after a change of holders cannot be mixed. Nothing was changed.',
   );
 }

@@ -262,7 +262,7 @@ function otherKey(spec: ClusterSpec, cause: unknown): QuorateError {
     'QRT-ADOPT',
     `the cluster of this snapshot is sealed by another key than ${sealKeyOf(runtimeConfigurationOf(spec).seal, '').key}, which the stack names`,
     spec.seal.type === 'static'
-      ? 'The store needs the file working/keys/seal of the original environment (docs/guides/restore.md, "What you must keep"), and the stack its keyId. The machines are empty as before.'
+      ? 'Destroy these machines, which are still empty, and deploy again with the keyId and the file working/keys/seal of the original (docs/guides/restore.md, "What you must keep").'
       : 'Name its key as the seal of the stack, deploy, and run the same command again. The machines are empty as before.',
     { cause },
   );

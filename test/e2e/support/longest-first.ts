@@ -6,6 +6,7 @@ const LONG = [
   'e2e/troubles/hour',
   'e2e/troubles/each',
   'e2e/own-machines',
+  'e2e/snapshot-and-shares',
   'e2e/day-two',
   'e2e/secret-restore',
   'e2e/crash/smoke',
