@@ -1,23 +1,24 @@
-import { copyFileSync, readdirSync, readFileSync } from 'node:fs';
+import { copyFileSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { readPeerSeal } from '../../src/cluster/index.js';
 import { decryptMessage } from '../../src/custody/index.js';
 import { generationsIn } from '../../src/snapshots/index.js';
 import { EVERYTHING } from './support/everything.js';
+import { threePeople } from './support/holders.js';
 import { Lab } from './support/lab.js';
 import { LabAccess, MOUNT } from './support/lab-access.js';
-import { mainOf } from './support/main-of.js';
-import { ENGINES, engineOf } from './support/openbao.js';
+import { ENGINES } from './support/openbao.js';
 import { changeImage } from './support/other-image.js';
-import { type Person, person } from './support/people.js';
+import { type Person, stacksFor } from './support/people.js';
 
 const SECRET = { value: 'from the beginning' };
 const WAITING = { STANDBY_OF: 'outside' };
 
 // Three people hold the shares, and two are needed. Each test restores what an earlier one has left.
 describe.each(EVERYTHING ? ENGINES : (['openbao'] as const))('a snapshot and shares of %s', (engine) => {
-  let people: Person[];
+  let people: readonly Person[];
+  let binary: string;
   let origin: Lab;
   let clusterId: string | null;
   let rootToken: string;
@@ -26,10 +27,12 @@ describe.each(EVERYTHING ? ENGINES : (['openbao'] as const))('a snapshot and sha
   const computers: Lab[] = [];
 
   const project = (seal: string, nodes: number, environment?: string) => {
-    const custody = `Custody.pgp({ recipients: ${JSON.stringify(people.map(({ armored }) => armored))}, threshold: 2 })`;
-    const props = { engine: engineOf(engine), seal, nodes: String(nodes), custody };
-    const main = (name: string) => mainOf([{ environment: name, standbyOf: "process.env['STANDBY_OF']" }], props);
-    return Lab.create({ label: 'lost', main, ...(environment && { environment }) });
+    const stack = (name: string) => ({ environment: name, standbyOf: "process.env['STANDBY_OF']" });
+    const main = (name: string) =>
+      stacksFor([stack(name)], people, binary, seal, engine).replace('    custody:', `    nodes: ${nodes},\n$&`);
+    const lab = Lab.create({ label: 'lost', main, ...(environment && { environment }) });
+    symlinkSync(binary, path.join(lab.folder, 'engine'));
+    return lab;
   };
   /** A new project with waiting machines, and nothing of the old one but this file, without its manifest. */
   const newComputer = async (seal: string, nodes: number, file: string) => {
@@ -82,7 +85,7 @@ describe.each(EVERYTHING ? ENGINES : (['openbao'] as const))('a snapshot and sha
   };
 
   beforeAll(async () => {
-    people = await Promise.all([1, 2, 3].map((number) => person(`Share holder ${number}`)));
+    ({ people, binary } = await threePeople());
     origin = project('Seal.peers()', 1);
     await origin.deploy();
     clusterId = (await origin.status()).cluster_id;

@@ -187,6 +187,8 @@ describe.runIf(EVERYTHING)('the guides, typed in a new project', { timeout: 1_80
         await reader.next(/- secret\/app\/db/);
         await reader.next(/secret\/app\/db/);
         await afterTotalLoss();
+        // These need share holders and a second project: e2e/snapshot-and-shares runs them.
+        reader.skip('npx quorate deploy', 'npx quorate adopt', 'for file in shares/', 'npx quorate adopt');
         reader.fill[' ID'] = ` ${idIn(await reader.next(/snapshot pull/))}`;
         await reader.next(/safe/);
         stack(`${OPENBAO}, seal: Seal.shamir()`);
