@@ -8,6 +8,7 @@ const LONG = [
   'e2e/mistakes/servers',
   'e2e/own-machines',
   'e2e/mistakes/local',
+  'e2e/snapshot-and-shares',
   'e2e/day-two',
   'e2e/secret-restore',
   'e2e/crash/smoke',
