@@ -14,12 +14,12 @@ import {
 import { QuorateError, reasonOf } from '../schema/index.js';
 import { ask } from './confirm.js';
 import { type Applied, type ApplyView, applyPlan, outputsOf } from './deploy/apply.js';
+import { reviewDeploy } from './deploy/first-use.js';
 import { isOnThisComputer, newCustodyOf, noteHolders } from './deploy/new-custody.js';
 import { type DeployResult, tell } from './deploy/result.js';
 import { EXIT, ending, printError, withExitCodes } from './exit.js';
 import { noteDeletedServers } from './generations.js';
 import { wrap } from './render/wrap.js';
-import { reviewStack } from './review-run.js';
 import { drawsLists, processShell, type Shell } from './shell.js';
 import type { StackPlan } from './stack-plan.js';
 
@@ -82,7 +82,7 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
   }
   const { ack } = options;
   const report = { securityOnly: false, fail: false, verbose: false, ...(ack !== undefined && { ack }) };
-  const { plan, review } = await reviewStack(name, report, {
+  const { plan, review } = await reviewDeploy(name, report, {
     ...shell,
     destroy: options.destroy === true,
     // Loaded only then: nearly no deploy needs it.

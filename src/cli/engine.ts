@@ -1,12 +1,16 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { Command } from 'commander';
 import {
   type AcquireEvent,
-  type AddedEngine,
+  type AcquireOptions,
   acquireEngine,
   addEngine,
   describeProgress,
   type ListedEngine,
   listEngines,
+  PROJECT_LOCK,
+  parsePlugin,
   parseRelease,
   platformFor,
   releaseName,
@@ -20,9 +24,11 @@ import {
   type ForMachines,
   importCommand,
 } from './engine/carry.js';
+import { lockRelease } from './engine/lock.js';
 import { newsCommand } from './engine/news.js';
 import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
-import { processShell } from './shell.js';
+import { projectFolder } from './project.js';
+import { processShell, type Shell } from './shell.js';
 
 /**
  * `quorate engine list | news | add | fetch | verify | export | import`.
@@ -47,7 +53,7 @@ function listCommand({
   ...places
 }: EngineCommandContext): Command {
   const command = new Command('list')
-    .description('list the releases in engines/lock.json, and whether each is in the cache')
+    .description('list the releases that the package or the project has locked, and whether each is in the cache')
     .option('--json', 'print a JSON array', false)
     .action(({ json }: { json: boolean }) =>
       ending({ note }, EXIT.failed, async () => {
@@ -65,29 +71,43 @@ function addCommand({
   ...places
 }: EngineCommandContext): Command {
   const command = new Command('add')
-    .description("download the vendor's signed release and record its checksum in engines/lock.json")
-    .argument('<release>', 'for example vault@1.21.4')
-    .option('--json', 'print a JSON object, and no progress', false)
+    .description(
+      `download signed releases of engines or of OpenBao's plugins, and record their checksums in ${PROJECT_LOCK}`,
+    )
+    .argument('<releases...>', 'for example openbao@2.7.3 or kms-aws@v0.1.1')
+    .option('--json', 'print a JSON object for each, and no progress', false)
     .addOption(architectureOption())
-    .action((text: string, { json, architecture }: ForMachines & { json: boolean }) =>
+    .action((names: readonly string[], { json, architecture }: ForMachines & { json: boolean }) =>
       ending({ note }, EXIT.failed, async () => {
-        const release = parseRelease(text);
-        const onProgress = (event: AcquireEvent) => note(`${releaseName(release)}: ${describeProgress(event)}`);
-        const added = await interruptible((signal) =>
-          addEngine(release, { ...places, architecture, signal, ...(json ? {} : { onProgress }) }),
-        );
-        print(json ? JSON.stringify(added, null, 2) : renderAdded(added));
+        for (const name of names) if (!parsePlugin(name)) parseRelease(name);
+        for (const name of names) {
+          const { lock, ...added } = await add(name, { ...places, architecture }, json ? undefined : note);
+          const what = added.changed ? `is now in ${lock}: commit it` : 'is locked already';
+          print(json ? JSON.stringify(added, null, 2) : `${name} ${what}\n${added.path}`);
+        }
         return EXIT.done;
       }),
     );
-  return withExitCodes(command, { 0: 'recorded, or recorded before', 1: 'failed; the lock file is unchanged' });
+  return withExitCodes(command, { 0: 'recorded, or recorded before', 1: 'failed; that release is not recorded' });
+}
+
+/** In a checkout of Quorate an engine goes into the package's own lock. */
+async function add(name: string, options: Omit<AcquireOptions, 'policy'>, note: Shell['note'] | undefined) {
+  const root = projectFolder(process.cwd());
+  const isCheckout = ['engines/lock.json', 'scripts/bundle.mjs'].every((file) => existsSync(join(root, file)));
+  const enginesDir = options.enginesDir ?? (isCheckout ? join(root, 'engines') : undefined);
+  if (enginesDir === undefined || options.projectDir !== undefined || parsePlugin(name))
+    return { ...(await lockRelease(name, options, note)), lock: PROJECT_LOCK };
+  const onProgress = (event: AcquireEvent) => note?.(`${name}: ${describeProgress(event)}`);
+  const added = await interruptible((signal) =>
+    addEngine(parseRelease(name), { ...options, enginesDir, signal, onProgress }),
+  );
+  return { ...added, lock: 'engines/lock.json' };
 }
 
 function fetchCommand({ note = processShell.note, ...places }: EngineCommandContext): Command {
   const command = new Command('fetch')
-    .description(
-      'download or build releases of engines/lock.json into the cache, so that a deploy does not wait for them',
-    )
+    .description('download or build locked releases into the cache, so that a deploy does not wait for them')
     .argument('[releases...]', 'for example vault@1.21.4; all of the lock when none is named')
     .addOption(architectureOption())
     .action((texts: readonly string[], { architecture }: ForMachines) =>
@@ -140,11 +160,6 @@ function renderListed(engines: readonly ListedEngine[]): string {
     return `${`${name}@${version}`.padEnd(18)} ${platform.padEnd(12)} ${place}`;
   });
   return lines.join('\n') || 'the lock names no engine';
-}
-
-function renderAdded({ entry, path, changed }: AddedEngine): string {
-  const what = changed ? 'is now in engines/lock.json: commit it' : 'was in engines/lock.json already';
-  return `${releaseName(entry)} ${what}\n${path}`;
 }
 
 /** One line per engine in the cache, the verdict first. */

@@ -14,8 +14,8 @@ import {
   signImage,
 } from '../image/index.js';
 import { type DeclaredImage, imageAccount, stockMachines } from '../platforms/index.js';
-import { paintFor, QuorateError, reasonOf } from '../schema/index.js';
-import { configSchema, quorateImage, required } from '../schema/resources/index.js';
+import { declaredPlugin, paintFor, QuorateError, reasonOf } from '../schema/index.js';
+import { configSchema, optional, quorateImage, required } from '../schema/resources/index.js';
 import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
 import { environmentOf, projectFolder } from './project.js';
 import { table } from './render/table.js';
@@ -158,10 +158,18 @@ function contents({ state }: StoredImage): string[] {
 
 const { shape } = quorateImage.attributes.engine.type;
 const engine = z.object({ ...shape, file: shape.file.default(null), sha256: shape.sha256.default(null) });
+const { type, version, command } = declaredPlugin.shape;
+const plugin = declaredPlugin.extend({
+  type: type.default(null),
+  version: version.default(null),
+  command: command.default(null),
+});
 /** The part of a synthesised stack that declares its image. */
 const synthesised = z.object({
   resource: z.object({
-    quorate_image: z.object({ image: configSchema({ ...quorateImage.attributes, engine: required(engine) }) }),
+    quorate_image: z.object({
+      image: configSchema({ ...quorateImage.attributes, engine: required(engine), plugins: optional(z.array(plugin)) }),
+    }),
   }),
 });
 

@@ -8,6 +8,7 @@ import { ask } from './confirm.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { configurationLines, IGNORED, mainLines, type ProjectStyle, projectFiles } from './init/files.js';
 import { type PackageManager, packageManagerOf } from './init/package-manager.js';
+import { startingVersion } from './init/release.js';
 import { processShell, type Shell } from './shell.js';
 
 /** Packages that the project's files need, in versions that are tested together. */
@@ -50,7 +51,9 @@ async function initialize(shell: Shell, options: InitOptions): Promise<number> {
   const style: ProjectStyle = { suffix: known.type === 'module' ? '.js' : '', manager, withConfiguration };
   const isProject = existsSync(join(cwd, 'cdktf.json'));
   // An existing project has its own app file, whatever its name is: do not add main.ts.
-  const files = Object.entries(projectFiles(style)).filter(([name]) => !(isProject && name === 'main.ts'));
+  const writesStack = ['lab', 'prod'].some((name) => !existsSync(join(cwd, 'stacks', `${name}.ts`)));
+  const version = writesStack ? await startingVersion(shell) : undefined;
+  const files = Object.entries(projectFiles(style, version)).filter(([name]) => !(isProject && name === 'main.ts'));
   const missing = files.filter(([name]) => !existsSync(join(cwd, name)));
   const installed = { ...known.dependencies, ...known.devDependencies };
   const packages = Object.entries(PACKAGES).filter(([name]) => !(name in installed));

@@ -35,6 +35,10 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       'plan a stack and show what would change, and whether the cluster keeps its quorum',
       async () => (await import('./diff.js')).diffCommand(),
     ],
+    upgrade: [
+      'change a stack to the newest safe release of its engine, and show the review',
+      async (shell) => (await import('./upgrade.js')).upgradeCommand(shell),
+    ],
     plan: [
       'show what would be done to the membership',
       async (shell) => (await import('./plan.js')).planCommand(shell),

@@ -2,8 +2,10 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import * as z from 'zod';
+import { RELEASES_FILE, reportedReleases, type StackReleases } from '../engine/index.js';
+import { ownFrames } from '../process/index.js';
 import { environmentName, maskShapes, QuorateError, reasonOf } from '../schema/index.js';
-import { ownFrames } from './own-frames.js';
+import { privateFolder } from './private-folder.js';
 import { projectFolder } from './project.js';
 
 /** A stack as it was just synthesised. */
@@ -13,6 +15,18 @@ export interface SynthesisedStack {
   readonly folder: string;
   /** `cdk.tf.json`, or `cdk.tf` with the option `hcl`. */
   readonly configurationFile: string;
+  /** The releases that all stacks of the project specify. @default not known */
+  readonly releases?: readonly StackReleases[];
+}
+
+/** The project's program failed. `releases` is what its stacks had specified until then. */
+export class SynthesisFailure extends QuorateError {
+  constructor(
+    message: string,
+    readonly releases: readonly StackReleases[],
+  ) {
+    super('QRT-SYNTH', message, 'Fix the error above, then run the command again.');
+  }
 }
 
 export interface SynthesisOptions {
@@ -67,6 +81,8 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
   const made = join(root, output, 'manifest.json');
   const before = changeOf(made);
   const relativeModules = terraformModules.filter((one) => /^\.\.?\//.test(typeof one === 'string' ? one : one.source));
+  const scratch = privateFolder('synthesis');
+  const releasesFile = join(scratch.path, 'releases');
   const run = await execa(app, {
     shell: true,
     cwd: root,
@@ -78,6 +94,7 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
       NODE_OPTIONS,
       ...withoutVariables(process.env),
       ...(process.env[APP_NODE_OPTIONS] && { NODE_OPTIONS: process.env[APP_NODE_OPTIONS] }),
+      [RELEASES_FILE]: releasesFile,
       CDKTF_OUTDIR: output,
       CDKTF_CONTINUE_SYNTH_ON_ERROR_ANNOTATIONS: 'true',
       CDKTF_CONTEXT_JSON: JSON.stringify({ ...contextOf(context), cdktfRelativeModules: relativeModules }),
@@ -87,12 +104,13 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
     all: true,
     reject: false,
   });
+  const releases = reportedReleases(releasesFile);
+  scratch.remove();
   const printed = run.all?.trim() ?? '';
   if (run.exitCode !== 0) {
-    throw new QuorateError(
-      'QRT-SYNTH',
-      `the project's program failed (\`${app}\`, exit ${run.exitCode ?? run.signal ?? 'unknown'}):\n${maskShapes(ownFrames(printed))}`,
-      'Fix the error above, then run the command again.',
+    throw new SynthesisFailure(
+      `the project's program failed (\`${app}\`, exit ${run.exitCode ?? run.signal ?? 'unknown'}):\n${maskShapes(ownFrames(printed, root))}`,
+      releases,
     );
   }
   if (printed !== '') options.note(printed);
@@ -103,7 +121,7 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
       'Its last line has to be app.synth(), with `const app = new App()` and no outdir of its own.',
     );
   }
-  return stackOf(join(root, output), name, options.note);
+  return { ...stackOf(join(root, output), name, options.note), releases };
 }
 
 /**

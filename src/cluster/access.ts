@@ -90,6 +90,8 @@ export interface ClusterAccess extends ClusterView {
       readonly progress: (line: string) => void;
       /** Mounts that are parts of the present engine itself: the new one need not serve them. */
       readonly core: readonly string[];
+      /** The current version, if the only reason for the trial is that Quorate does not know the new release. */
+      readonly from?: string | undefined;
     },
   ): Promise<void>;
 }

@@ -1,3 +1,4 @@
+import { ownPlace, type SourcePlace } from '../process/index.js';
 import type { EngineOptionsProps } from './engine-options.js';
 
 /** An engine binary that you provide. */
@@ -13,8 +14,26 @@ export interface EngineFileProps {
   readonly sha256: string;
 }
 
+/** Stack traces of the calls that created the engines. */
+const TRACES = new WeakMap<Engine, { readonly stack?: string }>();
+
+/** Remembers who called this factory, so that `quorate upgrade` finds the version in the project's source. */
+function traced(engine: Engine, factory: (...args: never[]) => Engine): Engine {
+  const trace = {};
+  Error.captureStackTrace(trace, factory);
+  TRACES.set(engine, trace);
+  return engine;
+}
+
 /**
- * The engine that a cluster runs: Vault or OpenBao, its version, and its options.
+ * The line of the project that created an engine.
+ * @internal
+ */
+export const placeOf = (engine: Engine): SourcePlace | null => ownPlace(TRACES.get(engine)?.stack ?? '');
+
+/**
+ * The engine that a cluster runs: Vault or OpenBao, its version, and its options. The version may be any that the vendor
+ * has released: the first `quorate deploy` records its signed checksums in `quorate.lock.json`.
  *
  * @example
  * Engine.vault('1.21.4');
@@ -24,12 +43,12 @@ export interface EngineFileProps {
 export class Engine {
   /** HashiCorp Vault, Community Edition. */
   static vault(version: string, options?: EngineOptionsProps): Engine {
-    return new Engine('vault', version, options);
+    return traced(new Engine('vault', version, options), Engine.vault);
   }
 
   /** OpenBao. */
   static openbao(version: string, options?: EngineOptionsProps): Engine {
-    return new Engine('openbao', version, options);
+    return traced(new Engine('openbao', version, options), Engine.openbao);
   }
 
   /** A binary that you provide. It is accepted because you state its checksum. */
@@ -39,7 +58,8 @@ export class Engine {
         `An engine's sha256 has 64 lower-case hex digits, received "${props.sha256}". \`sha256sum ${props.path}\` prints it.`,
       );
     }
-    return new Engine(props.name, props.version, options, { path: props.path, sha256: props.sha256 });
+    const file = { path: props.path, sha256: props.sha256 };
+    return traced(new Engine(props.name, props.version, options, file), Engine.file);
   }
 
   /**
@@ -50,7 +70,7 @@ export class Engine {
   static parse(text: string, options?: EngineOptionsProps): Engine {
     const [name, version, ...rest] = text.split('@');
     if ((name === 'vault' || name === 'openbao') && version && rest.length === 0)
-      return new Engine(name, version, options);
+      return traced(new Engine(name, version, options), Engine.parse);
     throw new Error(`An engine is written name@version, expected vault@1.21.4 or openbao@2.5.5, received "${text}"`);
   }
 

@@ -144,9 +144,10 @@ export interface HaClusterProps {
    */
   readonly standbyOf?: string;
   /**
-   * Allows an upgrade between two engine versions that are not known to work in one cluster, without first trying the
-   * new version on a copy of the data. Needed where such a copy is impossible: the seal key is in a cloud's key
-   * service, or people hold the unseal shares. Version pairs that are known to fail are refused even so.
+   * Allows an upgrade between two engine versions that are not known to work in one cluster, or to a release that this
+   * version of Quorate does not know, without first trying the new version on a copy of the data. Needed, except for a
+   * patch release, where such a copy is impossible: the seal key is in a cloud's key service, or people hold the
+   * unseal shares. Version pairs that are known to fail are refused even so.
    * @default false
    */
   readonly allowUnknownVersionPair?: boolean;

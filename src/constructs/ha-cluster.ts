@@ -20,6 +20,7 @@ import { policiesOf } from './policies.js';
 import { QuorateProvider } from './provider/index.js';
 import { proxyOf } from './proxy.js';
 import { environmentOf, isRehearsal, RehearsalPlatform, RehearsalState } from './rehearsal.js';
+import { resolveReleases } from './releases.js';
 import { assertSealPossible } from './seal-rules.js';
 
 const NO_REPLICATION =
@@ -51,14 +52,23 @@ export class HaCluster extends Construct {
     const environment = environmentOf(TerraformStack.of(this), rehearsal);
     new RehearsalState(this, 'state', rehearsal);
     const { engine, snapshots } = props;
-    const platform = rehearsal ? new RehearsalPlatform(props.platform) : props.platform;
+    const platform: Platform = rehearsal ? new RehearsalPlatform(props.platform) : props.platform;
     const zones = zonesOf(props);
     const custody = platform.custodyOf(props.custody);
     const assets = assetsFolder();
     new QuorateProvider(this, 'provider', { assets });
 
+    const isLab = rehearsal || custody.type === 'lab';
+    const plugins = resolveReleases(assets, {
+      stack: TerraformStack.of(this).node.id,
+      engine,
+      plugins: props.image?.plugins ?? [],
+      architecture: platform.architecture ?? USUAL_ARCHITECTURE,
+      isLab,
+    });
+    const resolved = { ...props, image: { ...props.image, plugins } };
     // A rehearsal leaves keys of clouds out.
-    assertSealPossible(rehearsal ? { ...props, platform, seal: undefined } : props);
+    assertSealPossible(rehearsal ? { ...resolved, platform, seal: undefined } : resolved);
     const engineOptions = engineOptionsOf(engine.options);
     const names = namesOf(props.names ?? []);
     const port = portOf(props.port ?? PORTS.api);
@@ -72,7 +82,7 @@ export class HaCluster extends Construct {
       clusterName: id,
       slots: Object.keys(zones),
       zones,
-      image: imageOf(assets, props, platform, rehearsal || custody.type === 'lab'),
+      image: imageOf(assets, resolved, platform, isLab),
       engineVersion: engine.version,
       names,
       isNamed: certificate !== undefined,
@@ -125,7 +135,7 @@ export class HaCluster extends Construct {
       ...(props.autopilot && { autopilot: autopilotOf(props.autopilot) }),
       ...(props.policies && { policies: policiesOf(props.policies) }),
       ...(props.authMethods && { authMethods: authMethodsOf(props.authMethods) }),
-      ...catalogueOf(props.image?.plugins),
+      ...catalogueOf(plugins),
       ...(props.hook === undefined ? {} : { hook: hookOf(props.hook) }),
       ...(props.standbyOf !== undefined && { standbyOf: standbyOf(props.standbyOf, environment) }),
       allowUnknownVersionPair: props.allowUnknownVersionPair ?? false,

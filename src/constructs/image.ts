@@ -1,7 +1,7 @@
 import type { Customization } from '../image/index.js';
 import { type ImagePlugin, unixLineEnds } from '../schema/index.js';
 import type { Platform } from './platform.js';
-import { type PluginProps, pluginsOf, type SealPluginProps } from './plugins.js';
+import { type PluginProps, pluginsOf, type ReleasedPluginProps, type SealPluginProps } from './plugins.js';
 
 /** A provisioning step that runs while the image is baked. */
 export interface ProvisioningStepProps {
@@ -23,7 +23,7 @@ export interface MachineImageProps {
    * A change replaces the machines. This option is for processes, too.
    * @default none
    */
-  readonly plugins?: readonly (PluginProps | SealPluginProps)[];
+  readonly plugins?: readonly (ReleasedPluginProps | PluginProps | SealPluginProps)[];
   /**
    * Archive (tar, may be compressed) of the root file system to start from: a Debian with systemd, an SSH server,
    * nftables, dbus and the packages that your machines need. Its path is relative to the project. Images on EC2 start

@@ -42,7 +42,7 @@ export type { MachinesPlatform } from './machines/platform.js';
 export type { MachineAnswer, MachineRequest, MachinesPlatformProps } from './machines/props.js';
 export type { ObjectStorageProps, RemoteFolderProps } from './object-storage.js';
 export { Platform } from './platform.js';
-export type { PluginProps, SealPluginProps } from './plugins.js';
+export type { PluginProps, ReleasedPluginProps, SealPluginProps } from './plugins.js';
 export { QuorateProvider, type QuorateProviderProps } from './provider/index.js';
 export type { ProxyProps } from './proxy.js';
 export {

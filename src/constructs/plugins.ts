@@ -1,3 +1,4 @@
+import { PLUGIN_RELEASES, type PluginRelease, parsePlugin } from '../engine/index.js';
 import {
   type CataloguePlugin,
   cataloguePlugins,
@@ -8,7 +9,50 @@ import {
   sealPluginName,
 } from '../schema/index.js';
 
-/** A plugin with which OpenBao reaches the key service of its seal. */
+/** A plugin that the OpenBao project releases. The first `quorate deploy` records its checksums in `quorate.lock.json`. */
+export interface ReleasedPluginProps {
+  /**
+   * What it is for: an auth method, a secrets engine or database connections.
+   * @default none: it is the plugin of a seal
+   */
+  readonly type?: 'auth' | 'secret' | 'database';
+  /** Its name without the type, for example `ldap`; for a seal, its type, for example `awskms`. */
+  readonly name: string;
+  /** Version of a release in `openbao/openbao-plugins`, for example `v0.1.1`. */
+  readonly version: string;
+}
+
+/** A plugin that is given as a file. @internal */
+export type PluginFileProps = PluginProps | SealPluginProps;
+
+/** The properties of any kind of plugin. @internal */
+export type AnyPluginProps = Partial<PluginProps> & Pick<PluginProps, 'name'>;
+
+/** The names under which the OpenBao project releases the plugins of seals, after `kms-`. */
+const SEAL_RELEASES: Readonly<Record<string, string>> = { awskms: 'aws', azurekeyvault: 'azure', gcpckms: 'gcp' };
+
+/**
+ * The vendor's name of a plugin that is given by name and version.
+ *
+ * @throws Error when no release can have that name
+ * @internal
+ */
+export function releaseOf({ type, name, version = '' }: AnyPluginProps): PluginRelease {
+  assertTyped(type, name);
+  const kind = type === 'secret' ? 'secrets' : (type ?? 'kms');
+  const release = parsePlugin(`${kind}-${(kind === 'kms' && SEAL_RELEASES[name]) || name}@${version}`);
+  if (release?.version === version) return release;
+  throw new Error(
+    `A released plugin has a name like ldap and a version like v1.2.3, received "${name}" and "${version}". ${PLUGIN_RELEASES} lists them.`,
+  );
+}
+
+function assertTyped(type: string | undefined, name: string): void {
+  if (type !== undefined || sealPluginName.safeParse(name).success) return;
+  throw new Error(`The plugin ${name} needs a type: expected 'auth', 'secret', 'database' or 'kms', received none`);
+}
+
+/** A plugin with which OpenBao reaches the key service of its seal, as a file that you provide. */
 export interface SealPluginProps {
   /** The seal that needs it. */
   readonly name: 'awskms' | 'azurekeyvault' | 'gcpckms' | 'pkcs11';
@@ -18,7 +62,7 @@ export interface SealPluginProps {
   readonly sha256: string;
 }
 
-/** An external plugin of the engine. An image may have several versions of one. */
+/** An external plugin of the engine, as a file that you provide. An image may have several versions of one. */
 export interface PluginProps {
   /** What it is for: an auth method, a secrets engine, database connections, or a key service of OpenBao. */
   readonly type: 'auth' | 'secret' | 'database' | 'kms';
@@ -44,7 +88,7 @@ export interface PluginProps {
  * @throws Error when a plugin is invalid, or two are the same one or would be the same file.
  * @internal
  */
-export function pluginsOf(props: readonly (PluginProps | SealPluginProps)[]): readonly ImagePlugin[] {
+export function pluginsOf(props: readonly AnyPluginProps[]): readonly ImagePlugin[] {
   const plugins = props.map(pluginOf);
   const seal = repeated(plugins.filter(isKmsPlugin).map(({ name }) => name));
   if (seal) throw new Error(`A seal has one plugin, received two for ${seal}`);
@@ -61,18 +105,17 @@ export function pluginsOf(props: readonly (PluginProps | SealPluginProps)[]): re
  * The attribute of the cluster that names what to register; nothing for a stack without such plugins.
  * @internal
  */
-export function catalogueOf(props: readonly (PluginProps | SealPluginProps)[] = []): {
+export function catalogueOf(props: readonly AnyPluginProps[] = []): {
   imagePlugins?: CataloguePlugin[];
 } {
   const imagePlugins = cataloguePlugins(pluginsOf(props));
   return imagePlugins.length === 0 ? {} : { imagePlugins };
 }
 
-function pluginOf(props: PluginProps | SealPluginProps): ImagePlugin {
-  const { type, name, version, path, sha256, command }: Partial<PluginProps> = props;
-  if (type === undefined && !sealPluginName.safeParse(name).success) {
-    throw new Error(`The plugin ${name} needs a type: expected 'auth', 'secret', 'database' or 'kms', received none`);
-  }
+function pluginOf({ type, name, version, path, sha256, command }: AnyPluginProps): ImagePlugin {
+  assertTyped(type, name);
+  if (path === undefined && sha256 === undefined)
+    throw new Error(`The plugin ${name} needs the version of a release, or a path and a sha256; received neither`);
   const given = {
     name,
     file: path,

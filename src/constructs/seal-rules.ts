@@ -1,17 +1,10 @@
+import { PLUGIN_RELEASES } from '../engine/index.js';
 import { type EngineRelease, isKmsPlugin, needsSealPlugin, takesSealPlugins } from '../schema/index.js';
 import type { Engine } from './engine.js';
 import type { MachineImageProps } from './image.js';
 import type { Platform } from './platform.js';
 import { pluginsOf } from './plugins.js';
 import type { Seal } from './seal.js';
-
-/** End of the names under which the OpenBao project releases the plugins. */
-const RELEASED: Readonly<Record<string, string>> = {
-  awskms: 'aws',
-  azurekeyvault: 'azure',
-  gcpckms: 'gcp',
-  pkcs11: 'pkcs11',
-};
 
 /** The parts of a stack that decide whether its seal can work. */
 interface SealProps {
@@ -57,12 +50,10 @@ function assertEngineHas(release: EngineRelease, { type }: Seal): void {
 }
 
 function lackingPlugin(release: EngineRelease, type: string): Error {
-  const program = `openbao-plugin-kms-${RELEASED[type]}`;
   const version = takesSealPlugins(release) ? '' : 'Take OpenBao 2.6 or later. ';
   return new Error(
-    `${nameOf(release)} has the seal ${type} only as a plugin, and the image has none. ${version}Download ${program} from ` +
-      'https://github.com/openbao/openbao-plugins/releases and name it in the stack: ' +
-      `image: { plugins: [{ name: '${type}', path: 'plugins/${program}', sha256: '…' }] }`,
+    `${nameOf(release)} has the seal ${type} only as a plugin, and the image has none. ${version}Choose a version from ` +
+      `${PLUGIN_RELEASES} and name it in the stack: image: { plugins: [{ name: '${type}', version: 'v…' }] }`,
   );
 }
 

@@ -1,5 +1,12 @@
 import { join, resolve } from 'node:path';
-import { type AcquireEvent, acquireEngine, describeProgress, engineFile } from '../engine/index.js';
+import {
+  type AcquireEvent,
+  acquireEngine,
+  acquirePlugin,
+  describeProgress,
+  engineFile,
+  releaseOfFile,
+} from '../engine/index.js';
 import { type AcquiredEngine, architectureOf, assertBuiltFor, readImageInputs } from '../image/index.js';
 import { type DeclaredImage, imagesOf, type ReadyImage } from '../platforms/index.js';
 import {
@@ -28,12 +35,13 @@ type Contents = Pick<
   'form' | 'engine' | 'architecture' | 'base' | 'base_image_id' | 'packages' | 'provision' | 'plugins'
 >;
 
-/** The inputs of a declared image, with those of the assets in this folder. */
-export async function imageInputsOf(declared: Contents, assets: string): Promise<ImageInputs> {
+/** The inputs of a declared image, with those of the assets in this folder and of the project's lock. */
+export async function imageInputsOf(declared: Contents, assets: string, projectDir?: string): Promise<ImageInputs> {
   const { form, engine, base, base_image_id, packages, provision, plugins } = declared;
   const architecture = declared.architecture ?? USUAL_ARCHITECTURE;
   const recipe = (await imagesOf(form)).recipe(base_image_id, architecture);
-  return readImageInputs(assets, form, { ...engine, architecture }, { base, recipe, packages, provision, plugins });
+  const custom = { base, recipe, packages, provision, plugins };
+  return readImageInputs(assets, form, { ...engine, architecture }, custom, projectDir);
 }
 
 /**
@@ -43,7 +51,7 @@ export async function imageInputsOf(declared: Contents, assets: string): Promise
  */
 export async function bakeImage(declared: DeclaredImage, work: ImageWork): Promise<ReadyImage> {
   const { digest, form, environment } = declared;
-  const inputs = await imageInputsOf(declared, work.assets);
+  const inputs = await imageInputsOf(declared, work.assets, work.projectDir);
   const found = imageDigestOf(inputs);
   if (found !== digest) throw otherInputs(digest, found);
   return await (await imagesOf(form)).bake(declared, {
@@ -65,7 +73,11 @@ async function acquire(
   const checked = await Promise.all(
     (plugins ?? []).map(async (plugin) => {
       const { file, sha256 } = plugin;
-      const { path } = await engineFile({ path: resolve(work.projectDir, file), sha256 });
+      const release = releaseOfFile(file);
+      const given = release
+        ? await acquirePlugin(release, optionsOf(architecture, work))
+        : resolve(work.projectDir, file);
+      const { path } = await engineFile({ path: given, sha256 });
       return { ...plugin, file: path };
     }),
   );
@@ -80,11 +92,14 @@ function acquireBinary(
   architecture: Architecture,
   work: ImageWork,
 ): Promise<AcquiredEngine> {
-  const { projectDir, assets, signal, progress } = work;
   const { policy, file, sha256, ...release } = engine;
-  if (policy === 'file') return engineFile({ path: resolve(projectDir, file ?? ''), sha256: sha256 ?? '' });
+  if (policy === 'file') return engineFile({ path: resolve(work.projectDir, file ?? ''), sha256: sha256 ?? '' });
+  return acquireEngine(release, { ...optionsOf(architecture, work), policy });
+}
+
+function optionsOf(architecture: Architecture, { projectDir, assets, signal, progress }: ImageWork) {
   const onProgress = (event: AcquireEvent) => progress(describeProgress(event));
-  return acquireEngine(release, { enginesDir: join(assets, 'engines'), policy, architecture, signal, onProgress });
+  return { enginesDir: join(assets, 'engines'), projectDir, architecture, signal, onProgress };
 }
 
 function otherInputs(planned: string, found: string): QuorateError {

@@ -1,6 +1,6 @@
 export { architectureOf, assertBuiltFor, assertRunsHere } from './architecture.js';
 export { assetsFolder } from './assets.js';
-export { type Customization, type ImageEngine, readImageInputs } from './inputs.js';
+export { type Customization, type ImageEngine, lockedArtefacts, readImageInputs } from './inputs.js';
 export { bakeMachineImage, type MachineBake, ROOT_FILE } from './machine/bake.js';
 export { BASE_PACKAGES, debianBase } from './machine/base.js';
 export type { Builder, BuilderOrder, Builders } from './machine/builder.js';

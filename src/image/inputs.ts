@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { commandThatAdds } from '../engine/index.js';
+import { notLocked, readProjectLock, releaseName } from '../engine/index.js';
 import {
   AGENT_PROGRAM,
   type Architecture,
@@ -13,7 +13,6 @@ import {
   type OwnBase,
   type ProvisioningStep,
   platformOf,
-  QuorateError,
   USUAL_ARCHITECTURE,
   withUnixLineEnds,
 } from '../schema/index.js';
@@ -29,7 +28,7 @@ const engineLock = z.object({
       name: z.string(),
       version: z.string(),
       platform: z.string(),
-      artefacts: z.array(z.object({ sha256: z.string() })),
+      artefacts: z.array(z.object({ source: z.string().optional(), sha256: z.string() })),
     }),
   ),
 });
@@ -59,27 +58,30 @@ export interface Customization {
 const NONE: Customization = { base: null, provision: [] };
 
 /**
- * The declared inputs of an image, read from the assets that are shipped with the provider.
+ * The declared inputs of an image, read from the assets that are shipped with the provider and from the project's lock.
  *
- * @throws QuorateError `QRT-ENGINE-UNKNOWN` when the lock has no entry for this release.
+ * @throws QuorateError `QRT-ENGINE-UNKNOWN` when no lock has an entry for this release.
  */
 export function readImageInputs(
   assets: string,
   form: ImageInputs['form'],
   engine: ImageEngine,
   custom: Customization = NONE,
+  projectDir?: string,
 ): ImageInputs {
   const { files } = assetList.parse(readJson(join(assets, 'assets.json')));
   const { name, version, sha256 } = engine;
   const architecture = engine.architecture ?? USUAL_ARCHITECTURE;
   const platform = platformOf(architecture);
+  const artefacts = sha256 ? [{ sha256 }] : lockedArtefacts(assets, engine, platform, projectDir);
+  if (artefacts.length === 0) throw notLocked([releaseName(engine)], platform, projectDir);
   const plugins = (custom.plugins ?? []).map((plugin) => [keyOf(plugin), plugin.sha256]);
   const below = (folder: string) => Object.entries(files).filter(([path]) => path.startsWith(folder));
   const templates = below('templates/').filter(([path]) => form !== 'process' || !path.startsWith(MACHINE_TEMPLATES));
   return {
     schema: 1,
     form,
-    engine: { name, version, platform, artefacts: sha256 ? [sha256] : lockedArtefacts(assets, engine, platform) },
+    engine: { name, version, platform, artefacts: artefacts.map((artefact) => artefact.sha256) },
     ...(form === 'process' ? {} : { machine: machineInputs(architecture, custom) }),
     ...(plugins.length > 0 && { plugins: Object.fromEntries(plugins) }),
     agent: Object.fromEntries(below('agent/')),
@@ -109,26 +111,18 @@ function machineInputs(
   };
 }
 
-/** Checksums that the lock accepts for this release. */
-function lockedArtefacts(assets: string, release: EngineRelease, platform: string): string[] {
-  const { engines } = engineLock.parse(readJson(join(assets, 'engines', 'lock.json')));
-  const known = engines.filter((entry) => entry.platform === platform);
-  const entry = known.find(({ name, version }) => name === release.name && version === release.version);
-  if (!entry) throw unknownEngine(release, platform, known);
-  return entry.artefacts.map(({ sha256 }) => sha256);
-}
-
-function unknownEngine(
-  release: EngineRelease,
+/** The artefacts of a release in the project's lock, else in the package's; none if it is not locked. */
+export function lockedArtefacts(
+  assets: string,
+  { name, version }: EngineRelease,
   platform: string,
-  known: readonly { name: string; version: string }[],
-): QuorateError {
-  const names = known.map(({ name, version }) => `${name}@${version}`).join(', ');
-  return new QuorateError(
-    'QRT-ENGINE-UNKNOWN',
-    `${release.name}@${release.version} is not in engines/lock.json; known are ${names || 'none'} (${platform})`,
-    `Choose one of these, or add it with \`${commandThatAdds(release, platform)}\`.`,
+  projectDir?: string,
+): readonly { readonly source?: string | undefined; readonly sha256: string }[] {
+  const shipped = engineLock.parse(readJson(join(assets, 'engines', 'lock.json'))).engines;
+  const entry = [...readProjectLock(projectDir).engines, ...shipped].find(
+    (one) => one.name === name && one.version === version && one.platform === platform,
   );
+  return entry?.artefacts ?? [];
 }
 
 function readJson(path: string): unknown {

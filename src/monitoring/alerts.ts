@@ -257,7 +257,7 @@ function careAlerts(environment: string, releases: ReleaseData): Alert[] {
       when: `count by (environment, name, version) (${old.join(' or ')})`,
       during: '1h',
       summary: `${environment} runs {{ $labels.name }} {{ $labels.version }}, which should be replaced`,
-      meaning: 'The quorum is not in danger, but all nodes have known vulnerabilities, or get no more security fixes.',
+      meaning: `The quorum is not in danger, but all nodes have known vulnerabilities, or get no more security fixes. Run \`npx quorate upgrade ${environment}\`.`,
       guide: 'releases.md',
     },
   ];

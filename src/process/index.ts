@@ -3,6 +3,7 @@ export { isBindable } from './bindable.js';
 export { runWithCodeCache } from './code-cache.js';
 export { inTime } from './in-time.js';
 export { type AccessToken, keptToken } from './kept-token.js';
+export { ownFrames, ownPlace, placeName, type SourcePlace } from './own-frames.js';
 export { pathWithin } from './path-within.js';
 export { processIdentity, readLivePid, readPidFile, writePidFile } from './pid-file.js';
 export { identityOf, isAlive, type ProcessIdentity } from './process-identity.js';

@@ -12,7 +12,7 @@ import {
   runtimeConfigurationOf,
   votingOf,
 } from '../cluster/index.js';
-import { engineCapabilities } from '../engine/index.js';
+import { engineCapabilities, isUnknownRelease } from '../engine/index.js';
 import { readAtStart } from '../schema/index.js';
 import type { quorateCluster, StateOf } from '../schema/resources/index.js';
 import { isOnlyDrift } from './convergence.js';
@@ -114,6 +114,7 @@ function requestOf(
     sealBefore: prior?.seal.type ?? null,
     unattendedUnseal: custody.type === 'lab',
     allowUnknownVersionPair: config.allow_unknown_version_pair === true,
+    unknownRelease: isUnknownRelease({ name, version }),
     hook: config.hook !== null,
     standby: config.standby_of !== null,
     balancer: config.balancer_address !== null,

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { realpath } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import semver from 'semver';
-import { type AcquireOptions, acquireReleased, releaseName } from '../engine/index.js';
+import { type AcquireOptions, acquireReleased, isUndelivered, releaseName } from '../engine/index.js';
 import { type EngineRelease, QuorateError } from '../schema/index.js';
 import { refusal } from './given.js';
 
@@ -78,11 +78,11 @@ export async function programOf(
   const own = given.find((program) => releaseName(program.release) === releaseName(release));
   if (own) return own;
   const { path } = await acquireReleased(release, options).catch((cause: unknown) => {
-    if (!(cause instanceof QuorateError) || cause.code !== 'QRT-ENGINE-OFFLINE') throw cause;
+    if (!(cause instanceof QuorateError) || !(isUndelivered(cause) || cause.code === 'QRT-ENGINE-UNKNOWN')) throw cause;
     throw new QuorateError(
       cause.code,
       `the vendor's program of ${releaseName(release)} cannot be had: ${cause.message}`,
-      'Check the network and HTTPS_PROXY, or set QUORATE_ENGINE_MIRROR. Or give a binary of that release, such as the one on your servers, with --program FILE.',
+      `${cause.code === 'QRT-ENGINE-OFFLINE' ? 'Check the network and HTTPS_PROXY, or set QUORATE_ENGINE_MIRROR.' : cause.cure} Or give a binary of that release, such as the one on your servers, with --program FILE.`,
       { cause },
     );
   });

@@ -1,4 +1,5 @@
 // Whether a release of an engine is safe to run, judged by the release data.
+import { REHEARSAL_SUFFIX } from './deploy-command.js';
 import type { EngineName, EngineRelease } from './names.js';
 import type { EngineNews, ReleaseData, SupportedMinor } from './release-data.js';
 
@@ -25,6 +26,14 @@ export function supportGap({ name, version }: EngineRelease, data: ReleaseData):
   }
   if (minor.security_fix === null || !isBefore(version, minor.security_fix, 3)) return null;
   return { reason: `${title} ${version} has security faults that are public`, take: `${title} ${minor.newest}` };
+}
+
+/** The command that closes a release's gap. It leaves the minor version only when it is told to. */
+export function commandForGap(environment: string, { name, version }: EngineRelease, { take }: SupportGap): string {
+  const target = take.split(' ').at(-1) ?? '';
+  const stack = environment.endsWith(REHEARSAL_SUFFIX) ? environment.slice(0, -REHEARSAL_SUFFIX.length) : environment;
+  const command = `npx quorate upgrade ${stack}`;
+  return minorOf(target) === minorOf(version) ? command : `${command} --to ${name}@${target}`;
 }
 
 /** The verdict on a release. `safe`: it gets fixes, and no later release fixes a security fault of it. */

@@ -27,7 +27,7 @@ test('a vendor that cannot be asked is exit 1 and "not known", and the other is 
 
 test('--json has the same, with the error of each engine', async () => {
   expect(JSON.parse((await news('--json')).stdout).engines).toMatchObject([
-    { name: 'vault', supported: [{ state: 'unknown' }], error: { code: 'QRT-ENGINE-OFFLINE' } },
+    { name: 'vault', supported: [{ state: 'unknown' }], error: { code: 'QRT-ENGINE-NOT-FOUND' } },
     { name: 'openbao', as_of: '2090-06-01', supported: [{ newest: '90.1.1', state: 'safe' }], error: null },
   ]);
 });

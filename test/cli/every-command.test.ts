@@ -98,6 +98,7 @@ const APART: Readonly<Record<string, string>> = {
   permissions: 'prints JSON and nothing else, about a stack that need not be deployed',
   doctor: 'is about this computer',
   diff: 'reviews what Terraform plans',
+  upgrade: 'changes files of the project, and reviews what Terraform plans',
   review: 'reviews what Terraform plans',
   deploy: 'is Terraform, whose provider takes the lock',
   destroy: 'is Terraform, whose provider takes the lock',

@@ -13,6 +13,8 @@ import path from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { initCommand } from '../../src/cli/init.js';
+import { NEWEST_TESTED } from '../../src/schema/index.js';
+import { NOBODY } from '../engine/support/acquire/workspace.js';
 import { call } from './support/called.js';
 
 let folder: string;
@@ -25,6 +27,15 @@ const write = (name: string, text: string) => writeFileSync(path.join(folder, na
 const read = (name: string) => readFileSync(path.join(folder, name), 'utf8');
 const init = (below = '.', ...more: string[]) =>
   call(initCommand, path.join(folder, below), ['--yes', '--no-install', ...more]);
+
+test('without the vendor the stacks start on the tested release, and the reason is given', async () => {
+  write('package.json', '{}');
+  const env = { QUORATE_ENGINE_MIRROR: NOBODY, XDG_CACHE_HOME: folder };
+  const { exitCode, stderr } = await call(initCommand, folder, ['--yes', '--no-install'], env);
+  expect(exitCode, stderr).toBe(0);
+  expect(stderr).toMatch(/may be missing security fixes: .*index\.json cannot be reached.*\n.*quorate upgrade lab/);
+  expect(read('stacks/lab.ts')).toContain(`Engine.openbao('${NEWEST_TESTED.openbao}')`);
+});
 
 test('an empty project gets everything that a deploy needs', async () => {
   write('package.json', '{"type":"commonjs"}');

@@ -11,6 +11,7 @@ const COMMANDS = [
   'login',
   'exec',
   'diff',
+  'upgrade',
   'plan',
   'watch',
   'peers',

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Engine, Platform, Seal } from '../../src/constructs/index.js';
+import { releaseOf } from '../../src/constructs/plugins.js';
 import { assertSealPossible } from '../../src/constructs/seal-rules.js';
 
 const AWS = Platform.aws({ region: 'eu-west-1', operators: ['10.1.0.0/24'], breakGlassRole: 'admin', builder: {} });
@@ -35,9 +36,8 @@ describe('a seal of a key service', () => {
     ['gcpckms', Seal.gcpCkms(GOOGLE), 'gcp'],
     ['pkcs11', HSM, 'pkcs11'],
   ] as const)('needs its plugin on OpenBao 2.7, and the refusal says what to write: %s', (type, seal, released) => {
-    expect(asked('openbao@2.7.2', seal)).toThrow(
-      `image: { plugins: [{ name: '${type}', path: 'plugins/openbao-plugin-kms-${released}'`,
-    );
+    expect(asked('openbao@2.7.2', seal)).toThrow(`image: { plugins: [{ name: '${type}', version: 'v…' }] }`);
+    expect(releaseOf({ name: type, version: 'v0.1.0' }).name).toBe(`kms-${released}`);
     expect(asked('openbao@2.7.2', seal, { image: plugins(type) })).not.toThrow();
   });
 

@@ -82,7 +82,7 @@ describe.runIf(EVERYTHING && HAS_MACHINES && HAS_PROVIDER)(
       const edits = [
         `s/bucket: 'FILL-IN'/bucket: 'acme-terraform-state'/`,
         `s/breakGlassRole: 'FILL-IN'/breakGlassRole: 'quorate-break-glass'/`,
-        `s/sha256: 'FILL-IN'/sha256: '${plugin.sha256}'/`,
+        `s|version: 'v0.1.1'|path: 'plugins/openbao-plugin-kms-aws', sha256: '${plugin.sha256}'|`,
         `s/builder: {},/builder: {}, instanceConnect: true,/`,
         `s|Engine.openbao('2.7.2')|${engine}|`,
       ];

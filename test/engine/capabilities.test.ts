@@ -35,3 +35,8 @@ test('an edition or a pre-release counts as the release itself', () => {
   expect(vault('1.21.0+ent').modernPgpKeys).toBe(true);
   expect(openbao('2.5.0-beta1').standbysAnswerThemselves).toBe(true);
 });
+
+test('a release that is newer than all known ones has the capabilities of the newest', () => {
+  expect(vault('90.0.0')).toEqual(vault('2.2.2'));
+  expect(openbao('90.0.0')).toEqual(openbao('2.7.3'));
+});

@@ -42,7 +42,7 @@ describe('an image of arm64', () => {
   test.runIf(OWN === 'amd64')('is refused for a release that the lock has for amd64 only, with the command', () => {
     expect(() => inputs('1.19.0', 'arm64')).toThrow(
       expect.objectContaining({
-        message: expect.stringContaining('known are vault@1.21.4 (linux_arm64)'),
+        message: expect.stringContaining('no checksums of vault@1.19.0 for linux_arm64'),
         cure: expect.stringContaining('quorate engine add vault@1.19.0 --architecture arm64'),
       }),
     );

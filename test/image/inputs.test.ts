@@ -26,11 +26,11 @@ describe('the inputs of an image', () => {
     expect(own.engine).toMatchObject({ name: 'openbao', version: '9.9.9', artefacts: ['dd'] });
   });
 
-  it('refuse a release that is not in the lock, and name those that are', () => {
+  it('refuse a release that is not in the lock, and name the command that adds it', () => {
     expect(() => inputs({}, { ...ENGINE, version: '1.20.0' })).toThrow(
       expect.objectContaining({
         code: 'QRT-ENGINE-UNKNOWN',
-        message: expect.stringContaining('vault@1.21.1, vault@1.19.0'),
+        message: expect.stringContaining('quorate.lock.json has no checksums of vault@1.20.0'),
         cure: expect.stringContaining('quorate engine add vault@1.20.0'),
       }),
     );

@@ -20,7 +20,7 @@ import { processShell, type Shell } from '../shell.js';
 
 /** Folders and output of `quorate engine`. All have defaults; tests pass their own. */
 export interface EngineCommandContext
-  extends Pick<AcquireOptions, 'enginesDir' | 'cacheDir' | 'mirror' | 'env'>,
+  extends Pick<AcquireOptions, 'enginesDir' | 'projectDir' | 'cacheDir' | 'mirror' | 'env'>,
     Partial<Pick<Shell, 'print' | 'note'>> {}
 
 /** The option with which a command works for other machines than this computer. */
@@ -49,7 +49,7 @@ export function exportCommand({
 }: EngineCommandContext): Command {
   const command = new Command('export')
     .description(
-      'write engines, and what machine images are baked from, into one file for a computer without a network',
+      'write engines, locked plugins, and what machine images are baked from, into one file for a computer without a network',
     )
     .argument('[releases...]', 'for example openbao@2.7.2; all that are in the cache when none is named')
     .requiredOption('--out <file>', 'file to write')

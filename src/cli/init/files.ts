@@ -45,7 +45,7 @@ app.synth();
 `;
 }
 
-const LAB = `import { LocalBackend, TerraformOutput, TerraformStack } from 'cdktf';
+const lab = (version: string) => `import { LocalBackend, TerraformOutput, TerraformStack } from 'cdktf';
 import type { Construct } from 'constructs';
 import { Engine, HaCluster, Platform, Seal } from 'quorate';
 
@@ -57,7 +57,7 @@ export class LabStack extends TerraformStack {
     new LocalBackend(this, { path: \`../../../.quorate/\${id}/terraform.tfstate\` });
     const cluster = new HaCluster(this, 'vault', {
       // Or Engine.vault('${NEWEST_TESTED.vault}') with Seal.transit().
-      engine: Engine.openbao('${NEWEST_TESTED.openbao}'),
+      engine: Engine.openbao('${version}'),
       seal: Seal.static(),
       platform: Platform.local(),
       nodes: 3,
@@ -68,14 +68,14 @@ export class LabStack extends TerraformStack {
 }
 `;
 
-const PROD = `import { S3Backend, TerraformOutput, TerraformStack } from 'cdktf';
+const prod = (version: string) => `import { S3Backend, TerraformOutput, TerraformStack } from 'cdktf';
 import type { Construct } from 'constructs';
 import { Custody, Engine, HaCluster, Platform, Snapshots, shareHolders } from 'quorate';
 
 const REGION = 'eu-west-1';
 
-/** The bucket of the Terraform state, the role that may destroy keys, and the checksum of the plugin below. */
-const OURS = { bucket: 'FILL-IN', breakGlassRole: 'FILL-IN', sha256: 'FILL-IN' };
+/** The bucket of the Terraform state, and the role that may destroy keys. */
+const OURS = { bucket: 'FILL-IN', breakGlassRole: 'FILL-IN' };
 
 /**
  * Public PGP keys of the share holders: one file per person, three or more. Without holders main.ts leaves this stack
@@ -94,7 +94,7 @@ export class ProdStack extends TerraformStack {
     new S3Backend(this, { bucket: OURS.bucket, key: \`quorate/\${id}.tfstate\`, region: REGION, encrypt: true });
     this.addOverride('terraform.backend.s3.use_lockfile', true);
     const cluster = new HaCluster(this, 'vault', {
-      engine: Engine.openbao('${NEWEST_TESTED.openbao}'),
+      engine: Engine.openbao('${version}'),
       platform: Platform.aws({
         region: REGION,
         // From where operators reach the machines, and the one role that may destroy keys.
@@ -102,9 +102,9 @@ export class ProdStack extends TerraformStack {
         breakGlassRole: OURS.breakGlassRole,
         builder: {},
       }),
-      // With this plugin OpenBao reaches AWS KMS, which unseals the nodes. Download it, with its checksum, from
+      // With this plugin OpenBao reaches AWS KMS, which unseals the nodes. Its versions are listed at
       // https://github.com/openbao/openbao-plugins/releases
-      image: { plugins: [{ name: 'awskms', path: 'plugins/openbao-plugin-kms-aws', sha256: OURS.sha256 }] },
+      image: { plugins: [{ name: 'awskms', version: 'v0.1.1' }] },
       nodes: 5,
       custody: Custody.pgp({ recipients: holders, threshold: Math.floor(holders.length / 2) + 1 }),
       snapshots: Snapshots.every('1h').keep({ hourly: 24, daily: 7, weekly: 4 }),
@@ -128,15 +128,22 @@ const TSCONFIG = `{
 }
 `;
 
-/** The files of a project, by path. */
-export function projectFiles(style: ProjectStyle): Readonly<Record<string, string>> {
+/**
+ * The files of a project, by path.
+ *
+ * @param version of OpenBao
+ */
+export function projectFiles(
+  style: ProjectStyle,
+  version: string = NEWEST_TESTED.openbao,
+): Readonly<Record<string, string>> {
   // cdktf and quorate run `app`. Node loads tsx itself, which is faster than npx.
   const cdktf = { language: 'typescript', app: 'node --import tsx main.ts', sendCrashReports: 'false' };
   return {
     'cdktf.json': `${JSON.stringify(cdktf, null, 2)}\n`,
     'main.ts': main(style),
-    'stacks/lab.ts': LAB,
-    'stacks/prod.ts': PROD,
+    'stacks/lab.ts': lab(version),
+    'stacks/prod.ts': prod(version),
     ...(style.withConfiguration && { 'stacks/configuration.ts': CONFIGURATION }),
     'tsconfig.json': TSCONFIG,
     '.gitignore': `${IGNORED.join('\n')}\n`,

@@ -1,4 +1,6 @@
 import {
+  commandForGap,
+  deployCommand,
   type NodeState,
   type Paint,
   PORTS,
@@ -44,10 +46,13 @@ function headline(report: StatusReport, paint: Paint): string[] {
 }
 
 /** Says nothing of a release that is safe. */
-function releaseLine({ engine_support: gap, engine_safety: safety }: StatusReport, paint: Paint): string[] {
+function releaseLine(report: StatusReport, paint: Paint): string[] {
+  const { environment, engine, engine_support: gap, engine_safety: safety } = report;
   if (safety === undefined || safety.state === 'safe') return [];
   const cure = gap ? `take ${gap.take}` : 'run `quorate engine news`';
-  return [paint('yellow', `${safety.reason}; ${cure} (as of ${safety.as_of})`)];
+  const line = paint('yellow', `${safety.reason}; ${cure} (as of ${safety.as_of})`);
+  if (!gap || !engine) return [line];
+  return [line, `run \`${commandForGap(environment, engine, gap)}\`, then \`${deployCommand(environment)}\``];
 }
 
 function nodes(report: StatusReport, paint: Paint): string[] {

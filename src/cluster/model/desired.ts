@@ -28,6 +28,8 @@ export interface Desired {
   readonly holders?: string;
   /** Whether the stack allows a pair of versions that nobody has tried together. */
   readonly allowUnknownVersionPair: boolean;
+  /** Whether this version of Quorate does not know the engine's release. @default false */
+  readonly unknownRelease?: boolean;
   /** Whether the stack has a hook to run between the trust gate and the promotion. */
   readonly hook: boolean;
   /** Whether the machines stay empty, ready to take over the cluster of another environment. */

@@ -46,6 +46,8 @@ export interface PlanTimeSettings {
   readonly sealBefore: SealType | null | undefined;
   readonly unattendedUnseal: boolean;
   readonly allowUnknownVersionPair: boolean;
+  /** Whether this version of Quorate does not know the engine's release. @default false */
+  readonly unknownRelease?: boolean;
   readonly hook: boolean;
   readonly standby: boolean;
   readonly balancer: boolean;

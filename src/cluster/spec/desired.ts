@@ -1,4 +1,4 @@
-import { type EngineCapabilities, engineCapabilities } from '../../engine/index.js';
+import { type EngineCapabilities, engineCapabilities, isUnknownRelease } from '../../engine/index.js';
 import { slownessOf } from '../../schema/index.js';
 import { describeHolders } from '../keys/shares.js';
 import {
@@ -31,6 +31,7 @@ export function desiredOf(spec: ClusterSpec): Desired {
     unattendedUnseal: spec.custody.type === 'lab',
     ...(spec.custody.type === 'pgp' && { holders: describeHolders(spec.custody) }),
     allowUnknownVersionPair: spec.allow_unknown_version_pair,
+    unknownRelease: isUnknownRelease(spec.engine),
     hook: spec.hook !== null,
     standby: spec.standby_of !== null,
     balancer: spec.balancer_address !== null,

@@ -78,7 +78,7 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
     case 'snapshot':
       return await assertSavedIn(context, await snapshot(context, 'upgrade', `before ${step.rollout}`));
     case 'try-version':
-      return await tryVersion(context);
+      return await tryVersion(context, step.from);
     case 'restore':
       return await restore(context, step.snapshot);
     case 'hook':
@@ -108,9 +108,9 @@ async function nameSuccessors(context: StepContext, id: string): Promise<void> {
 }
 
 /** Tries the new version on the newest snapshot: the one that was taken before this rollout, or a later one. */
-async function tryVersion(context: StepContext): Promise<void> {
+async function tryVersion(context: StepContext, from: string | undefined): Promise<void> {
   const { manifest } = await findKept(context.access, 'latest');
-  await context.access.tryVersion(manifest, { ...context, core: await coreMounts(await activeEngine(context)) });
+  await context.access.tryVersion(manifest, { ...context, from, core: await coreMounts(await activeEngine(context)) });
 }
 
 async function restore(context: HookContext, snapshotId: string): Promise<void> {

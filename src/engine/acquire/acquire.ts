@@ -6,7 +6,7 @@ import { cacheKey, engineCacheDir } from './cache/cache-dir.js';
 import { findCached } from './cache/find-cached.js';
 import { removeDrafts } from './cache/publish.js';
 import { inTurn } from './cache/turn.js';
-import { orDiskFull } from './failures.js';
+import { isUndelivered, orDiskFull } from './failures.js';
 import { knownEnginesDir } from './lock/engines-dir.js';
 import type { LockEntry } from './lock/lock-file.js';
 import { resolveEngine } from './lock/resolve.js';
@@ -23,19 +23,20 @@ import type { SourceContext } from './sources/source.js';
  * one is never used.
  *
  * @throws QuorateError `QRT-ENGINE-UNKNOWN`, `-POLICY` or `-LOCK` (lock); `QRT-ENGINE-CHECKSUM` or `-SIGNATURE` (wrong
- *   bytes: no other source is tried); `QRT-DISK-FULL`; or the last source's error (`QRT-ENGINE-OFFLINE`, `-NO-RECIPE`,
- *   `-BUILD`, `QRT-GO-MISSING`) with the reasons of all sources.
+ *   bytes: no other source is tried); `QRT-DISK-FULL`; or the last source's error (`QRT-ENGINE-OFFLINE`, `-NOT-FOUND`,
+ *   `-NO-RECIPE`, `-BUILD`, `QRT-GO-MISSING`) with the reasons of all sources.
  */
 export async function acquireEngine(release: EngineRelease, options: AcquireOptions): Promise<AcquiredEngine> {
   const enginesDir = options.enginesDir ?? knownEnginesDir();
-  const entry = resolveEngine(release, options.policy, enginesDir, options.architecture);
+  const { architecture, projectDir } = options;
+  const entry = resolveEngine(release, options.policy, enginesDir, architecture, projectDir);
   try {
     return await acquireEntry(entry, enginesDir, options);
   } catch (error) {
-    const others = resolveEngine(release, 'lab', enginesDir, options.architecture)
+    const others = resolveEngine(release, 'lab', enginesDir, architecture, projectDir)
       .artefacts.map(({ source }) => source)
       .filter((source) => !entry.artefacts.some((accepted) => accepted.source === source));
-    if (!(error instanceof QuorateError) || error.code !== 'QRT-ENGINE-OFFLINE' || others.length === 0) throw error;
+    if (!(error instanceof QuorateError) || !isUndelivered(error) || others.length === 0) throw error;
     throw new QuorateError(
       error.code,
       `${error.message}\n${others.join(', ')}: not accepted, even from the cache: the vendor did not make that build, and only stacks with Custody.lab() run such builds`,

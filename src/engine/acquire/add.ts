@@ -1,23 +1,20 @@
-import { type EngineRelease, QuorateError } from '../../schema/index.js';
+import { architecture as architectures, type EngineRelease, platformOf, QuorateError } from '../../schema/index.js';
 import { acquireEngine, acquireEntry } from './acquire.js';
-import { checksumMismatch, SourceUnavailable } from './failures.js';
-import { findEnginesDir, knownEnginesDir } from './lock/engines-dir.js';
-import {
-  type Artefact,
-  type LockEntry,
-  lockPath,
-  readLock,
-  type Vendor,
-  type VendorArtefact,
-} from './lock/lock-file.js';
+import { asQuorateError, checksumMismatch, isNotFound } from './failures.js';
+import { knownEnginesDir } from './lock/engines-dir.js';
+import { type Artefact, type LockEntry, readLock, type VendorArtefact, vendorOf } from './lock/lock-file.js';
+import { acceptedEntries, type ProjectEntry, readProjectLock, recordInProject } from './lock/project-lock.js';
 import { findEntry, record } from './lock/resolve.js';
+import { noSuchRelease } from './nearest.js';
 import type { AcquiredEngine, AcquireOptions } from './options.js';
-import { platformFor } from './platform.js';
+import { architectureOr, platformFor } from './platform.js';
 import { releaseName } from './release.js';
 import { openHttp } from './sources/http.js';
 import { archiveName, releaseUrl, signedSums } from './sources/signed-sums.js';
 
-/** Result of adding an engine to the lock. */
+type Options = Omit<AcquireOptions, 'policy'>;
+
+/** Result of adding an engine to a lock. */
 export interface AddedEngine {
   readonly entry: LockEntry;
   readonly path: string;
@@ -26,97 +23,120 @@ export interface AddedEngine {
 }
 
 /**
- * Acquires the vendor's signed release and then records it in the lock. A recorded checksum is never replaced: it is an
- * error if the vendor now signs another one.
+ * Downloads the vendor's signed release, and then records its checksums for all architectures in the project's lock. A
+ * recorded checksum is never replaced. What the package's lock has is not recorded, because that would change digests.
  *
- * @throws QuorateError `QRT-ENGINE-UNKNOWN` when the lock names no vendor of this engine, or the release has no archive
- *   for this platform; `QRT-ENGINE-OFFLINE` when the vendor's site cannot be reached or lacks the release;
- *   `QRT-ENGINE-CHECKSUM` or `QRT-ENGINE-SIGNATURE`.
+ * @throws QuorateError `QRT-ENGINE-UNKNOWN` when there is no such release for the architecture; `QRT-ENGINE-OFFLINE`,
+ *   `-NOT-FOUND`, `-CHECKSUM` or `-SIGNATURE`. Nothing is recorded then.
  */
-export async function addEngine(
-  release: EngineRelease,
-  options: Omit<AcquireOptions, 'policy'> = {},
-): Promise<AddedEngine> {
-  const enginesDir = options.enginesDir ?? findEnginesDir();
-  const platform = platformFor(options.architecture);
-  const lock = readLock(enginesDir);
-  const vendor = lock.vendors[release.name];
-  if (vendor === undefined) throw unknownVendor(release, enginesDir);
-  const artefact = await signedArtefact(release, platform, vendor, enginesDir, options);
-  const known = findEntry(lock, release, platform)?.artefacts.find(isVendor);
-  if (known !== undefined && known.sha256 !== artefact.sha256) {
-    throw checksumMismatch(
-      `${artefact.file} in the vendor's signed list`,
-      known.sha256,
-      artefact.sha256,
-      'The lock was left as it is. Ask the vendor why a release was replaced.',
-    );
+export async function lockEngine(release: EngineRelease, options: Options = {}): Promise<AddedEngine> {
+  const { enginesDir = knownEnginesDir(), projectDir } = options;
+  const platform = platformOf(architectureOr(options.architecture));
+  const accepted = acceptedEntries(enginesDir, projectDir);
+  const own = findEntry(readProjectLock(projectDir).engines, release, platform);
+  const shipped = own === undefined ? findEntry(accepted, release, platform) : undefined;
+  if (shipped?.artefacts.some(isVendor)) {
+    return { entry: shipped, path: (await acquireEntry(shipped, enginesDir, options)).path, changed: false };
   }
-  const entry: LockEntry = { name: release.name, version: release.version, platform, artefacts: [known ?? artefact] };
+  const signed = await signedArtefacts(release, enginesDir, options);
+  const entryOf = (of: string, artefact: VendorArtefact): ProjectEntry => ({
+    name: release.name,
+    version: release.version,
+    platform: of,
+    artefacts: [artefact],
+  });
+  const artefact = unchanged(own, artefactFor(release, platform, signed));
+  const { path, sha256 } = await acquireEntry(entryOf(platform, artefact), enginesDir, options);
+  const entry = entryOf(platform, { ...artefact, engine_sha256: sha256 });
+  const others = [...signed]
+    .filter(([other]) => other !== platform && findEntry(accepted, release, other) === undefined)
+    .map(([other, its]) => entryOf(other, its));
+  return { entry, path, changed: await recordInProject(projectDir, { engines: [entry, ...others] }) };
+}
+
+/**
+ * The same for the package's lock in a checkout of Quorate, and for one architecture.
+ *
+ * @throws QuorateError as {@link lockEngine} does
+ */
+export async function addEngine(release: EngineRelease, options: Options = {}): Promise<AddedEngine> {
+  const { enginesDir = knownEnginesDir() } = options;
+  const platform = platformFor(options.architecture);
+  const signed = artefactFor(release, platform, await signedArtefacts(release, enginesDir, options));
+  const artefact = unchanged(findEntry(readLock(enginesDir).engines, release, platform), signed);
+  const entry: LockEntry = { name: release.name, version: release.version, platform, artefacts: [artefact] };
   const engine = await acquireEntry(entry, enginesDir, options);
-  const recorded = await record(enginesDir, entry, { ...(known ?? artefact), engine_sha256: engine.sha256 });
+  const recorded = await record(enginesDir, entry, { ...artefact, engine_sha256: engine.sha256 });
   return { ...recorded, path: engine.path };
 }
 
 /**
- * Acquires the vendor's own program of any release, and records nothing. For a release that the lock does not have from
- * its vendor, the vendor's signature decides, which needs its site or a mirror each time.
+ * Acquires the vendor's own program of any release, and records nothing. For a release that no lock has from its vendor,
+ * the vendor's signature decides, which needs its site or a mirror each time.
  *
- * @throws QuorateError as {@link addEngine} and {@link acquireEngine} do
+ * @throws QuorateError as {@link lockEngine} and {@link acquireEngine} do
  */
-export async function acquireReleased(
-  release: EngineRelease,
-  options: Omit<AcquireOptions, 'policy'> = {},
-): Promise<AcquiredEngine> {
-  const enginesDir = options.enginesDir ?? knownEnginesDir();
+export async function acquireReleased(release: EngineRelease, options: Options = {}): Promise<AcquiredEngine> {
+  const { enginesDir = knownEnginesDir() } = options;
   const platform = platformFor(options.architecture);
-  const lock = readLock(enginesDir);
-  if (findEntry(lock, release, platform)?.artefacts.some(isVendor)) {
-    return await acquireEngine(release, { ...options, policy: 'vendor' });
-  }
-  const vendor = lock.vendors[release.name];
-  if (vendor === undefined) throw unknownVendor(release, enginesDir);
-  const artefacts = [await signedArtefact(release, platform, vendor, enginesDir, options)];
+  if (isLockedRelease(release, options)) return await acquireEngine(release, { ...options, policy: 'vendor' });
+  const artefacts = [artefactFor(release, platform, await signedArtefacts(release, enginesDir, options))];
   return await acquireEntry({ ...release, platform, artefacts }, enginesDir, options);
 }
 
-async function signedArtefact(
+/** Whether the package's lock or the project's has the vendor's own archive of a release. */
+export function isLockedRelease(release: EngineRelease, options: Options): boolean {
+  const entries = acceptedEntries(options.enginesDir ?? knownEnginesDir(), options.projectDir);
+  return (
+    findEntry(entries, release, platformOf(architectureOr(options.architecture)))?.artefacts.some(isVendor) ?? false
+  );
+}
+
+/** The archives in the vendor's signed checksums, by platform. */
+async function signedArtefacts(
   release: EngineRelease,
-  platform: string,
-  vendor: Vendor,
   enginesDir: string,
-  options: Omit<AcquireOptions, 'policy'>,
-): Promise<VendorArtefact> {
-  const env = options.env ?? process.env;
-  const url = releaseUrl(vendor, release, options.mirror ?? env['QUORATE_ENGINE_MIRROR']);
+  options: Options,
+): Promise<ReadonlyMap<string, VendorArtefact>> {
+  const { env = process.env, mirror = env['QUORATE_ENGINE_MIRROR'], signal } = options;
+  const vendor = vendorOf(release.name, enginesDir);
   const http = await openHttp(env);
   try {
-    const sums = await signedSums(http, url, release, vendor, enginesDir, options.signal).catch(asQuorateError);
-    const file = archiveName(release, platform);
-    const sha256 = sums.get(file);
-    if (sha256 !== undefined) return { source: 'vendor', file, sha256 };
-    throw new QuorateError(
-      'QRT-ENGINE-UNKNOWN',
-      `the vendor has published ${releaseName(release)}, but no ${file}`,
-      'Choose a release that exists for this platform.',
+    const sums = await signedSums(http, releaseUrl(vendor, release, mirror), release, vendor, enginesDir, signal);
+    return new Map(
+      architectures.options.map(platformOf).flatMap((platform) => {
+        const file = archiveName(release, platform);
+        const sha256 = sums.get(file);
+        return sha256 === undefined ? [] : [[platform, { source: 'vendor', file, sha256 }] as const];
+      }),
     );
+  } catch (error) {
+    throw isNotFound(error) ? await noSuchRelease(release, error.message, options) : asQuorateError(error);
   } finally {
     await http.close();
   }
 }
 
-function asQuorateError(error: unknown): never {
-  if (error instanceof SourceUnavailable)
-    throw new QuorateError(error.code, error.message, error.cure, { cause: error });
-  throw error;
+function artefactFor(release: EngineRelease, platform: string, signed: ReadonlyMap<string, VendorArtefact>) {
+  const artefact = signed.get(platform);
+  if (artefact !== undefined) return artefact;
+  throw new QuorateError(
+    'QRT-ENGINE-UNKNOWN',
+    `the signed checksums of ${releaseName(release)} have no ${archiveName(release, platform)}`,
+    'Choose a release that exists for this platform, or check the mirror in use.',
+  );
+}
+
+/** The recorded artefact if there is one, else the signed one. It is an error if they differ. */
+function unchanged(entry: LockEntry | undefined, signed: VendorArtefact): VendorArtefact {
+  const known = entry?.artefacts.find(isVendor) ?? signed;
+  if (known.sha256 === signed.sha256) return known;
+  throw checksumMismatch(
+    `${signed.file} in the vendor's signed list`,
+    known.sha256,
+    signed.sha256,
+    'The lock was left as it is. Ask the vendor why a release was replaced.',
+  );
 }
 
 const isVendor = (artefact: Artefact): artefact is VendorArtefact => artefact.source === 'vendor';
-
-function unknownVendor(release: EngineRelease, enginesDir: string): QuorateError {
-  return new QuorateError(
-    'QRT-ENGINE-UNKNOWN',
-    `${lockPath(enginesDir)} names no vendor of ${release.name}, so ${releaseName(release)} cannot be verified`,
-    'Give a binary of yours with Engine.file({ path, sha256 }).',
-  );
-}

@@ -6,7 +6,8 @@ import { findCached } from './cache/find-cached.js';
 import { publish } from './cache/publish.js';
 import type { CacheOptions } from './list.js';
 import { knownEnginesDir } from './lock/engines-dir.js';
-import { type Artefact, type LockEntry, lockPath, programSum, readLock } from './lock/lock-file.js';
+import { type Artefact, type LockEntry, programSum } from './lock/lock-file.js';
+import { acceptedEntries, projectLockPath } from './lock/project-lock.js';
 import type { AcquiredEngine } from './options.js';
 
 /** Name under which another cache takes in an engine of this one: it says release, platform and source. */
@@ -34,13 +35,13 @@ export async function takeInEngine(name: string, file: string, options: CacheOpt
 
 function artefactNamed(name: string, options: CacheOptions): { entry: LockEntry; artefact: Artefact } {
   const enginesDir = options.enginesDir ?? knownEnginesDir();
-  for (const entry of readLock(enginesDir).engines) {
+  for (const entry of acceptedEntries(enginesDir, options.projectDir)) {
     const artefact = entry.artefacts.find(({ source }) => `${cacheKey(entry)}-${source}` === name);
     if (artefact) return { entry, artefact };
   }
   throw new QuorateError(
     'QRT-ENGINE-UNKNOWN',
-    `${lockPath(enginesDir)} does not accept ${name}`,
-    'Work with the same version of Quorate, or the same commit of the project, in both places.',
+    `neither this version of Quorate nor ${projectLockPath(options.projectDir)} accepts ${name}`,
+    'Run the command in the project, with the same commit of it and the same version of Quorate in both places.',
   );
 }

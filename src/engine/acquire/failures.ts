@@ -14,6 +14,20 @@ export class SourceUnavailable extends Error {
   }
 }
 
+/** Whether a site was reached, and has no such file. */
+export const isNotFound = (error: unknown): error is SourceUnavailable =>
+  error instanceof SourceUnavailable && error.code === 'QRT-ENGINE-NOT-FOUND';
+
+/** Whether a download failed because the site cannot be reached or has no such file. */
+export const isUndelivered = ({ code }: QuorateError): boolean =>
+  code === 'QRT-ENGINE-OFFLINE' || code === 'QRT-ENGINE-NOT-FOUND';
+
+/** Throws the error; that of a source as an error for the user, because there is no other source to try. */
+export function asQuorateError(error: unknown): never {
+  if (!(error instanceof SourceUnavailable)) throw error;
+  throw new QuorateError(error.code, error.message, error.cure, { cause: error });
+}
+
 /** Error for bytes that differ from what was promised. No other source is tried: a person should find out why. */
 export function checksumMismatch(what: string, expected: string, received: string, cure: string): QuorateError {
   return new QuorateError('QRT-ENGINE-CHECKSUM', `${what}: expected sha256 ${expected}, received ${received}`, cure);

@@ -1,4 +1,10 @@
-import { type Architecture, ownArchitecture, platformOf, QuorateError } from '../../schema/index.js';
+import {
+  type Architecture,
+  ownArchitecture,
+  platformOf,
+  QuorateError,
+  USUAL_ARCHITECTURE,
+} from '../../schema/index.js';
 
 /**
  * Platform of this computer as vendors name it, for example `linux_amd64`.
@@ -18,4 +24,9 @@ export function enginePlatform(system: string = process.platform, architecture: 
 /** Platform of engines for machines of this architecture; without one, that of this computer. */
 export function platformFor(architecture: Architecture | undefined): string {
   return architecture === undefined ? enginePlatform() : platformOf(architecture);
+}
+
+/** This architecture; without one, that of this computer's processor, whatever its operating system. */
+export function architectureOr(architecture: Architecture | undefined): Architecture {
+  return architecture ?? ownArchitecture() ?? USUAL_ARCHITECTURE;
 }

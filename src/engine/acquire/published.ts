@@ -2,6 +2,7 @@
 import semver from 'semver';
 import * as z from 'zod';
 import { type EngineName, FINAL_VERSION, QuorateError, reasonOf } from '../../schema/index.js';
+import { asQuorateError, isNotFound } from './failures.js';
 import type { AcquireOptions } from './options.js';
 import { openHttp } from './sources/http.js';
 
@@ -52,7 +53,7 @@ const ofGitHub = z
  * What the vendor has released, highest version first, without pre-releases and Enterprise builds. A mirror holds the list
  * as `NAME/index.json`.
  *
- * @throws QuorateError `QRT-ENGINE-OFFLINE` when the list cannot be had or read
+ * @throws QuorateError `QRT-ENGINE-OFFLINE` or `-NOT-FOUND` when the list cannot be had or read
  */
 export async function publishedReleases(
   name: EngineName,
@@ -86,7 +87,7 @@ const CHANGELOGS: Readonly<Record<EngineName, { folder: string; files: readonly 
 /**
  * The vendor's changelog back to a version, as Markdown. A mirror holds its files below `NAME/`.
  *
- * @throws QuorateError `QRT-ENGINE-OFFLINE` when it cannot be had
+ * @throws QuorateError `QRT-ENGINE-OFFLINE` or `-NOT-FOUND` when it cannot be had
  */
 export async function publishedChangelog(name: EngineName, since: string, options: Options = {}): Promise<string> {
   const { folder, files } = CHANGELOGS[name];
@@ -115,6 +116,7 @@ async function reading<T>(url: string, { env = process.env, signal }: Options, r
     }
   } catch (cause) {
     signal?.throwIfAborted();
+    if (isNotFound(cause)) asQuorateError(cause);
     throw new QuorateError(
       'QRT-ENGINE-OFFLINE',
       reasonOf(cause),

@@ -17,7 +17,7 @@ export function parseRelease(text: string): EngineRelease {
   if (parsed.success && rest.length === 0) return parsed.data;
   throw new QuorateError(
     'QRT-ENGINE-UNKNOWN',
-    `an engine is named like vault@1.21.1 or openbao@2.5.5, received ${JSON.stringify(text)}`,
+    `an engine is named like vault@1.21.1 or openbao@2.5.5, a plugin like kms-aws@v0.1.1; received ${JSON.stringify(text)}`,
     'Give the name, an @ and the full version; `quorate engine list` shows what is known.',
   );
 }

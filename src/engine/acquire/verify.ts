@@ -3,7 +3,8 @@ import { cachePlace, engineCacheDir } from './cache/cache-dir.js';
 import { isIntact, readStamp } from './cache/stamp.js';
 import type { CacheOptions } from './list.js';
 import { knownEnginesDir } from './lock/engines-dir.js';
-import { type Artefact, readLock } from './lock/lock-file.js';
+import type { Artefact } from './lock/lock-file.js';
+import { acceptedEntries } from './lock/project-lock.js';
 
 /** Result of hashing a cached engine completely. */
 export interface VerifiedEngine {
@@ -20,7 +21,7 @@ export interface VerifiedEngine {
 export async function verifyEngines(options: CacheOptions = {}): Promise<readonly VerifiedEngine[]> {
   const cacheDir = options.cacheDir ?? engineCacheDir(options.env);
   const found: VerifiedEngine[] = [];
-  for (const entry of readLock(options.enginesDir ?? knownEnginesDir()).engines) {
+  for (const entry of acceptedEntries(options.enginesDir ?? knownEnginesDir(), options.projectDir)) {
     for (const artefact of entry.artefacts) {
       const place = cachePlace(cacheDir, entry, artefact.source);
       const stamp = await readStamp(place, artefact);

@@ -1,5 +1,5 @@
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type ClusterSpec, membersOf, runtimeConfigurationOf } from '../../cluster/index.js';
 import { bundle, selfSigned, staticSealKeys } from '../../custody/index.js';
 import { acquireEngine } from '../../engine/index.js';
@@ -75,7 +75,7 @@ export async function engineProgram({ paths }: Pick<Environment, 'paths'>, spec:
   }
   if (needsSealPlugin(spec.engine, spec.seal.type)) throw pluginElsewhere(spec);
   const policy = spec.custody.type === 'lab' ? 'lab' : 'vendor';
-  return { program: (await acquireEngine(spec.engine, { policy })).path, plugins: [] };
+  return { program: (await acquireEngine(spec.engine, { policy, projectDir: dirname(paths.root) })).path, plugins: [] };
 }
 
 /** Plugins of the image that a copy lacks, because only the machines have their files. */

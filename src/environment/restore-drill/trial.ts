@@ -1,7 +1,8 @@
+import { dirname } from 'node:path';
 import * as z from 'zod';
 import { type ClusterAccess, type ClusterSpec, confirmedKeys, generationOf } from '../../cluster/index.js';
-import { type EngineClient, EngineError, TRIAL_LOGINS } from '../../engine/index.js';
-import { pluginLabel, QuorateError, rehearseCommand } from '../../schema/index.js';
+import { type EngineClient, EngineError, isLockedRelease, TRIAL_LOGINS } from '../../engine/index.js';
+import { minorOf, pluginLabel, QuorateError, rehearseCommand } from '../../schema/index.js';
 import type { Environment } from '../environment.js';
 import { pluginsOfMachines } from './prepare.js';
 import { ownShares, restoredCopy } from './restored-copy.js';
@@ -21,7 +22,15 @@ export function versionTrial(environment: Environment, access: () => ClusterAcce
       const shares = seal.type === 'shamir' ? await ownShares(work.access, generation) : [];
       return await restoredCopy(work, environment, { manifest, shares });
     };
-    const copy = await open().catch(rethrownFor(release, order.spec));
+    const copy = await open().catch((cause: unknown) => {
+      if (!(cause instanceof QuorateError && NO_COPY.includes(cause.code))) throw cause;
+      if (needsCopy(environment, order.spec, order.from)) throw notTried(release, order.spec, cause);
+      order.progress(
+        `${release} was not tried on a copy (${cause.message}); the new nodes are still verified before they vote`,
+      );
+      return null;
+    });
+    if (copy === null) return;
     const untried = pluginsOfMachines(environment, order.spec);
     const namesOf = (kind: string) => untried.filter(({ type }) => type === kind).map(({ name }) => name);
     if (untried.length > 0)
@@ -48,17 +57,25 @@ export function versionTrial(environment: Environment, access: () => ClusterAcce
   };
 }
 
-/** Where no copy is possible, a person has to allow the version. */
-function rethrownFor(release: string, { environment }: ClusterSpec) {
-  return (cause: unknown): never => {
-    if (!(cause instanceof QuorateError && ['QRT-FENCE', 'QRT-SHARE-NEEDED'].includes(cause.code))) throw cause;
-    throw new QuorateError(
-      'QRT-VERSION-PAIR-UNKNOWN',
-      `${release} cannot be tried on a copy of this cluster: ${cause.message}`,
-      `Nothing was changed. Try it in a rehearsal first: ${rehearseCommand(environment)}, with the version that runs now and then with the new one. Then set \`allowUnknownVersionPair: true\` in the stack.`,
-      { cause },
-    );
-  };
+/** No sandbox, no way to unseal a copy, or no binary of the engine for this computer. */
+const NO_COPY = ['QRT-FENCE', 'QRT-SHARE-NEEDED', 'QRT-PLATFORM', 'QRT-ENGINE-UNKNOWN'];
+
+/**
+ * Whether a person has to allow the version where no copy is possible. A patch release must not wait for that, and a
+ * binary that no lock has is one that the stack gives, and vouches for, with `Engine.file`.
+ */
+function needsCopy({ paths }: Environment, { engine }: ClusterSpec, from: string | undefined): boolean {
+  if (from === undefined) return true;
+  return minorOf(from) !== minorOf(engine.version) && isLockedRelease(engine, { projectDir: dirname(paths.root) });
+}
+
+function notTried(release: string, { environment }: ClusterSpec, cause: QuorateError): QuorateError {
+  return new QuorateError(
+    'QRT-VERSION-PAIR-UNKNOWN',
+    `${release} cannot be tried on a copy of this cluster: ${cause.message}`,
+    `Nothing was changed. Try it in a rehearsal first: ${rehearseCommand(environment)}, with the version that runs now and then with the new one. Then set \`allowUnknownVersionPair: true\` in the stack.`,
+    { cause },
+  );
 }
 
 /**

@@ -1,12 +1,23 @@
 import { mkdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
-import { type AcquireOptions, acquireEngine, carriedName, isProgramLocked, takeInEngine } from '../../engine/index.js';
-import { type EngineRelease, ownArchitecture, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { basename, join } from 'node:path';
+import {
+  type AcquireOptions,
+  acquireEngine,
+  acquirePlugin,
+  architectureOr,
+  cachePlugin,
+  carriedName,
+  isProgramLocked,
+  readProjectLock,
+  takeInEngine,
+} from '../../engine/index.js';
+import { type EngineRelease, platformOf, QuorateError } from '../../schema/index.js';
 import { draftOf, removeAbandonedDrafts } from '../process/drafts.js';
 import { type CarriedFile, readArchive, writeArchive } from './archive.js';
 import { isPinned, machineFiles, takeInMachineFile } from './machine-files.js';
 
 const ENGINES = 'engines/';
+const PLUGINS = 'plugins/';
 
 /** The caches on this computer. */
 export interface Caches extends Omit<AcquireOptions, 'policy' | 'signal'> {
@@ -16,8 +27,8 @@ export interface Caches extends Omit<AcquireOptions, 'policy' | 'signal'> {
 }
 
 /**
- * Writes one file with all that a computer without a network needs to make images: these engines and, unless they are
- * left out, the files of machine images. What is missing in the caches is fetched.
+ * Writes one file with all that a computer without a network needs to make images: these engines, the plugins in the
+ * project's lock and, unless they are left out, the files of machine images. What is missing in the caches is fetched.
  *
  * @returns its sha256, with which the other computer takes it in, and the names of what is in it
  */
@@ -32,9 +43,15 @@ export async function exportCaches(
       const engine = await acquireEngine(release, { ...options, policy: 'lab' });
       engines.push({ name: `${ENGINES}${carriedName(engine)}`, path: engine.path });
     }
-    const architecture = options.architecture ?? ownArchitecture() ?? USUAL_ARCHITECTURE;
+    const architecture = architectureOr(options.architecture);
+    const plugins = new Map<string, CarriedFile>();
+    for (const plugin of readProjectLock(options.projectDir).plugins) {
+      if (plugin.platform !== platformOf(architecture)) continue;
+      const path = await acquirePlugin(plugin, options);
+      plugins.set(path, { name: `${PLUGINS}${basename(path)}`, path });
+    }
     const others = machines ? await machineFiles(cache, scratch, { architecture, hosts }, options.signal) : [];
-    const files = [...engines, ...others];
+    const files = [...engines, ...plugins.values(), ...others];
     const sha256 = await writeArchive(target, files, options.signal);
     return { sha256, names: files.map(({ name }) => name) };
   });
@@ -56,12 +73,16 @@ export async function importCaches(
   return await withScratch(cache, async (scratch) => {
     const { files, sha256: found } = await readArchive(file, scratch, options.signal);
     if (sha256 !== null && sha256 !== found) throw otherFile(file, sha256, found);
-    const isKnown = (name: string) =>
-      name.startsWith(ENGINES) ? isProgramLocked(name.slice(ENGINES.length), options) : isPinned(name);
+    const isKnown = (name: string) => {
+      // The cache names a plugin by its checksum, so that only the binary in the lock is ever found.
+      if (name.startsWith(PLUGINS)) return true;
+      return name.startsWith(ENGINES) ? isProgramLocked(name.slice(ENGINES.length), options) : isPinned(name);
+    };
     const unknown = [...files.keys()].filter((name) => !isKnown(name));
     if (sha256 === null && unknown.length > 0) throw unvouched(file, unknown);
     for (const [name, path] of files) {
       if (name.startsWith(ENGINES)) await takeInEngine(name.slice(ENGINES.length), path, options);
+      else if (name.startsWith(PLUGINS)) await cachePlugin(path, options);
       else await takeInMachineFile(cache, { name, path }, options.signal);
     }
     return [...files.keys()];

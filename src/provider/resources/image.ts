@@ -49,10 +49,13 @@ export const image = defineResource(quorateImage).handledBy({
 });
 
 /** The digest of the declared inputs and of this provider's own; null while not all of them are known. */
-async function digestHere({ assets }: Deployment, planned: Readonly<Record<string, unknown>>): Promise<string | null> {
+async function digestHere(
+  { assets, projectDir }: Deployment,
+  planned: Readonly<Record<string, unknown>>,
+): Promise<string | null> {
   const known = declared.safeParse(planned);
   if (!known.success) return null;
-  return imageDigestOf(await imageInputsOf(known.data, assets));
+  return imageDigestOf(await imageInputsOf(known.data, assets, projectDir));
 }
 
 /** Checks the signature as well, if one is required: machines are created later, so none boots an unsigned image. */

@@ -87,8 +87,11 @@ export type Step =
   | { readonly type: 'sweep'; readonly node: string }
   /** Takes the pre-upgrade snapshot and verifies it. */
   | { readonly type: 'snapshot'; readonly rollout: string }
-  /** Has the new version lead an isolated copy of the pre-upgrade snapshot, and checks that every mount answers. */
-  | { readonly type: 'try-version'; readonly engine: string; readonly rollout: string }
+  /**
+   * Has the new version lead an isolated copy of the pre-upgrade snapshot, and checks that every mount answers.
+   * `from` is the current version, if the only reason is that Quorate does not know the new release.
+   */
+  | { readonly type: 'try-version'; readonly engine: string; readonly rollout: string; readonly from?: string }
   /** Restores a snapshot of this cluster; the last step on the way back to an older version. */
   | { readonly type: 'restore'; readonly snapshot: string }
   /** Starts the user's hook between trust gate and promotion. The operation goes on while the hook runs. */

@@ -45,6 +45,15 @@ describe('status on a terminal', () => {
     expect(exitOf(report)).toBe(0);
   });
 
+  test.each([
+    ['Vault 1.21.9', 'npx quorate upgrade lab'],
+    ['Vault 2.2.2', 'npx quorate upgrade lab --to vault@2.2.2'],
+  ])('names the commands that upgrade to %s', (take, command) => {
+    const engine_safety = { state: 'unsafe', reason: 'why', as_of: '2030-01-01' } as const;
+    const lines = renderStatus({ ...REPORT, engine_support: { reason: 'why', take }, engine_safety }).split('\n');
+    expect(lines[3]).toBe(`run \`${command}\`, then \`npx quorate deploy lab\``);
+  });
+
   test('begins with health, leader and tolerance, and shows one line per node', () => {
     expect(renderStatus(REPORT).split('\n')).toEqual([
       'lab: healthy, vault 1.21.1, seal transit, cluster the-cluster',

@@ -9,12 +9,12 @@ export interface Called {
   readonly stderr: string;
 }
 
-/** Calls a command in this folder, without a terminal. */
+/** Calls a command in this folder, without a terminal. By default it asks no vendor for its releases. */
 export async function call(
   make: (shell: Shell) => Command | Promise<Command>,
   cwd: string,
   args: readonly string[],
-  env: Shell['env'] = {},
+  env: Shell['env'] = { QUORATE_ENGINE_NEWS: 'off' },
 ): Promise<Called> {
   const printed: string[] = [];
   const noted: string[] = [];

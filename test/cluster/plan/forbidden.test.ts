@@ -50,6 +50,18 @@ describe('a move to another version (law 10)', () => {
     },
   );
 
+  test('that Quorate does not know is tried on a copy, even if it is a patch release', () => {
+    const engine = { name: 'vault', version: '1.21.9' } as const;
+    const wanted = { ...desired(NEW, { engine }), unknownRelease: true };
+    const from = (version: string) => {
+      const seen = between({ name: 'vault', version }, engine);
+      return { ...seen, facts: { ...seen.facts, snapshotFor: `vault@1.21.9 ${NEW.join(',')}` } };
+    };
+    expect(decided(wanted, from('1.21.1'))).toBe('try-version vault 1.21.9');
+    expect(decided({ ...wanted, unknownRelease: false }, from('1.21.1'))).not.toContain('try');
+    expect(decided(wanted, from('1.21.9'))).not.toContain('try');
+  });
+
   test('that nobody has tested needs explicit consent if only one new machine joins the old ones', () => {
     const [kept = '', ...others] = OLD;
     const wanted = desired([NEW[0] ?? '', ...others], { engine: { name: 'vault', version: '1.21.1' } });

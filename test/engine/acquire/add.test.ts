@@ -76,8 +76,11 @@ test('nothing is recorded if the archive cannot be downloaded', async () => {
 });
 
 test('a release that the vendor lacks is refused, and so is an engine without a vendor in the lock', async () => {
-  const missing = addEngine({ name: 'vault', version: '9.9.9' }, workspace.options);
-  await expect(missing).rejects.toMatchObject({ code: 'QRT-ENGINE-OFFLINE', message: expect.stringContaining('404') });
+  const missing = addEngine({ name: 'vault', version: '9.9.9' }, { ...workspace.options, mirror: site.url });
+  await expect(missing).rejects.toMatchObject({
+    code: 'QRT-ENGINE-UNKNOWN',
+    message: 'vault@9.9.9 does not exist on the mirror',
+  });
   const unknown = addEngine({ name: 'openbao', version: '2.5.5' }, workspace.options);
   await expect(unknown).rejects.toMatchObject({ code: 'QRT-ENGINE-UNKNOWN' });
 });

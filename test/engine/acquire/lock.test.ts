@@ -1,7 +1,7 @@
-import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { enginePlatform, findEnginesDir, parseRelease, resolveEngine } from '../../../src/engine/index.js';
+import { enginePlatform, parseRelease, resolveEngine } from '../../../src/engine/index.js';
 import { Workspace } from '../support/acquire/workspace.js';
 
 const VENDOR = { source: 'vendor', file: 'vault.zip', sha256: 'c'.repeat(64) } as const;
@@ -21,11 +21,11 @@ test("a lab accepts every artefact in the lock, other environments only the vend
   expect(resolveEngine(release, 'vendor', workspace.enginesDir).artefacts).toEqual([VENDOR]);
 });
 
-test('the error for an unknown release lists the known ones and says how to add it', () => {
+test('the error for an unknown release names the project’s lock and says how to add it', () => {
   expect(() => resolveEngine({ name: 'openbao', version: '9.9.9' }, 'lab', workspace.enginesDir)).toThrow(
     expect.objectContaining({
       code: 'QRT-ENGINE-UNKNOWN',
-      message: expect.stringContaining('vault@1.2.3'),
+      message: expect.stringContaining('quorate.lock.json has no checksums of openbao@9.9.9'),
       cure: expect.stringContaining('quorate engine add openbao@9.9.9'),
     }),
   );
@@ -53,14 +53,6 @@ function lockWith(artefact: object): object {
     engines: [{ name: 'vault', version: '1.2.3', platform: 'p', artefacts: [artefact] }],
   };
 }
-
-test('the engines folder is found from every folder of the project', async () => {
-  const deep = join(workspace.root, 'a', 'b');
-  await mkdir(deep, { recursive: true });
-  expect(findEnginesDir(deep)).toBe(workspace.enginesDir);
-  await rm(join(workspace.enginesDir, 'lock.json'));
-  expect(() => findEnginesDir(deep)).toThrow(expect.objectContaining({ code: 'QRT-ENGINE-LOCK' }));
-});
 
 test('a release is written name@version, and anything else is refused', () => {
   expect(parseRelease('vault@1.21.1')).toEqual({ name: 'vault', version: '1.21.1' });

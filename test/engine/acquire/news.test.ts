@@ -63,10 +63,10 @@ describe('nothing is kept', () => {
   type Vendors = Awaited<ReturnType<typeof vendors>>;
   const stranger = async () => ({ signingKeys: (await newKey('stranger')).privateKey });
   test.each<[string, (all: Vendors) => unknown, string]>([
-    ['no list', ({ site }) => site.files.delete('/openbao/index.json'), 'OFFLINE'],
+    ['no list', ({ site }) => site.files.delete('/openbao/index.json'), 'NOT-FOUND'],
     ['a page of a proxy', ({ serve }) => serve('/openbao/index.json', '<html>Sign in'), 'OFFLINE'],
     ['an old list', ({ serve }) => serve('/openbao/index.json', [onGitHub('2.7.2', '2026-10-26', PLAIN)]), 'NEWS'],
-    ['no signature', ({ site }) => site.files.delete('/openbao/v90.1.1/checksums.txt.gpgsig'), 'OFFLINE'],
+    ['no signature', ({ site }) => site.files.delete('/openbao/v90.1.1/checksums.txt.gpgsig'), 'NOT-FOUND'],
     ['another key', async ({ release }) => release('openbao', '90.1.1', await stranger()), 'SIGNATURE'],
     ['the checksums of another release', ({ release }) => release('openbao', '90.1.1', { of: '2.7.2' }), 'SIGNATURE'],
   ])('with %s', async (_, spoil, code) => {

@@ -31,7 +31,7 @@ test('the newest release is the highest one, not the last one that was published
 test('a list that is missing or is something else is an error, and no older answer', async () => {
   const options = await site({ '/vault/index.json': '<html>Sign in to the proxy' });
   await expect(newestPublished('vault', options)).rejects.toThrow('is not a list of releases');
-  await expect(newestPublished('openbao', options)).rejects.toMatchObject({ code: 'QRT-ENGINE-OFFLINE' });
+  await expect(newestPublished('openbao', options)).rejects.toMatchObject({ code: 'QRT-ENGINE-NOT-FOUND' });
 });
 
 test("older parts of Vault's changelog are fetched only for versions that need them", async () => {

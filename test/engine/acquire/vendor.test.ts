@@ -123,7 +123,7 @@ test('an interrupted download leaves nothing behind', async () => {
 test('the error for a release that the site does not have contains its URL', async () => {
   await lockIt();
   site.files.clear();
-  await expectRefused('QRT-ENGINE-OFFLINE', `${site.url}/vault/1.2.3/`);
+  await expectRefused('QRT-ENGINE-NOT-FOUND', `${site.url}/vault/1.2.3/`);
 });
 
 test('an archive without the program is refused', async () => {

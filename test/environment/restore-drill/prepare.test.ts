@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import type { EnvironmentPaths } from '../../../src/environment/paths.js';
+import { environmentPaths } from '../../../src/environment/paths.js';
 import { engineProgram } from '../../../src/environment/restore-drill/prepare.js';
 import { spec, THREE } from '../../cluster/spec/example.js';
 
 /** Vault 1.21.3 is only known as a build that its vendor did not make. */
 const engine = { name: 'vault', version: '1.21.3' } as const;
-const environment = { paths: { images: '/there-are-none' } as EnvironmentPaths };
+const environment = { paths: environmentPaths('/there-is-none', 'prod') };
 
 test('data whose keys are with people is opened by no engine that its vendor did not build', async () => {
   const custody = { type: 'pgp' as const, shares: 1, threshold: 1, recipients: [] };

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { image } from '../../../src/provider/resources/image.js';
 import { quorateImage } from '../../../src/schema/resources/index.js';
+import { assetsWith } from '../../image/support/assets.js';
 import { temporaryFolder } from '../../process/helpers.js';
 import { called } from './harness.js';
 
@@ -47,6 +48,18 @@ test('a state of an earlier release with the plugin of a seal is read as the sam
   const plugin = { name: 'awskms', file: 'plugins/kms', sha256: 'a'.repeat(64) };
   const stored = await called(quorateImage, image, await temporaryFolder()).upgrade({ ...CONFIG, plugins: [plugin] });
   expect(stored).toMatchObject({ plugins: [{ ...plugin, type: null, version: null, command: null }] });
+});
+
+test("without a digest, as in HCL, an unknown release is planned once the project's lock has it", async () => {
+  const project = assetsWith({});
+  const release = { name: 'vault', version: '90.0.1' };
+  const config = { ...CONFIG, digest: null, form: 'process', engine: { ...CONFIG.engine, ...release } };
+  const plan = () => called(quorateImage, image, project).plan(null, config);
+  expect(JSON.stringify((await plan()).diagnostics)).toContain('npx quorate engine add vault@90.0.1');
+  const artefacts = [{ source: 'vendor', file: 'vault.zip', sha256: 'a'.repeat(64) }];
+  const engines = [{ ...release, platform: 'linux_amd64', artefacts }];
+  writeFileSync(path.join(project, 'quorate.lock.json'), JSON.stringify({ schema: 1, engines }));
+  expect((await plan()).planned).toMatchObject({ digest: expect.stringMatching(/^sha256:(?!f{64})/) });
 });
 
 const KINDS = [

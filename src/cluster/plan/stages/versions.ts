@@ -1,4 +1,4 @@
-import { rehearseCommand } from '../../../schema/index.js';
+import { type EngineRelease, rehearseCommand } from '../../../schema/index.js';
 import { compareVersions, judgePair, type PairVerdict } from '../../versions.js';
 import { held, refused, type Stage, step } from '../decision.js';
 import { isRollout, rolloutKey } from '../rollout.js';
@@ -29,26 +29,33 @@ export const checkVersions: Stage = (situation) => {
   );
 };
 
-/** Tries a version that nobody has run beside the present one on a copy of the cluster's own data. */
+/** Tries a version on a copy of the cluster's own data, if nobody has run it beside the present one or it is not known at all. */
 export const tryVersion: Stage = (situation) => {
   const { desired, facts } = situation;
   if (!isRollout(situation) || isPastReturn(situation) || isReturning(situation)) return null;
   const verdict = pairOf(situation);
   const rollout = rolloutKey(situation);
-  if (verdict?.verdict !== 'unknown' || desired.allowUnknownVersionPair || facts.triedFor === rollout) return null;
+  if (desired.allowUnknownVersionPair || facts.triedFor === rollout) return null;
   const { name, version } = desired.engine;
-  return step('snapshot', { type: 'try-version', engine: `${name} ${version}`, rollout }, verdict.reason);
+  const trial = { type: 'try-version', engine: `${name} ${version}`, rollout } as const;
+  if (verdict?.verdict === 'unknown') return step('snapshot', trial, verdict.reason);
+  const from = leadingRelease(situation)?.version;
+  if (!desired.unknownRelease || from === undefined || compareVersions(from, version) === 0) return null;
+  return step('snapshot', { ...trial, from }, `this version of Quorate does not know ${trial.engine}`);
 };
 
 /** Whether the leader's version and the desired one can run together; null while the leader's version is not known. */
 function pairOf(situation: Situation): PairVerdict | null {
+  const from = leadingRelease(situation);
+  return from && judgePair(from, situation.desired.engine);
+}
+
+function leadingRelease(situation: Situation): EngineRelease | null {
   const { desired, observed, leader } = situation;
   if (leader === null) return null;
   const report = nodeOf(situation, leader).report;
   const version = report?.version ?? newestLeading(observed.cluster?.membership?.versionHistory ?? []);
-  return version === null
-    ? null
-    : judgePair({ name: report?.release?.name ?? desired.engine.name, version }, desired.engine);
+  return version === null ? null : { name: report?.release?.name ?? desired.engine.name, version };
 }
 
 function newestLeading(history: readonly string[]): string | null {

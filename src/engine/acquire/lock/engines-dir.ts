@@ -1,33 +1,29 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { QuorateError } from '../../../schema/index.js';
-import { lockPath } from './lock-file.js';
+import { type EngineRelease, QuorateError } from '../../../schema/index.js';
+import { lockPath, readLock } from './lock-file.js';
 
 /**
- * Finds the `engines` folder of the checkout that contains this path. `quorate engine add` changes this folder.
+ * The package's `engines` folder, with its lock and the vendors' keys. It is found from the place of this code, so that
+ * neither a variable nor the working directory decides which keys are trusted.
  *
- * @throws QuorateError `QRT-ENGINE-LOCK` when neither this folder nor one above it has `engines/lock.json`.
+ * @throws QuorateError `QRT-ENGINE-LOCK` when the package is incomplete
  */
-export function findEnginesDir(from: string = process.cwd()): string {
-  const found = upwards(from, 'engines');
-  if (found) return found;
-  throw new QuorateError(
-    'QRT-ENGINE-LOCK',
-    `no engines/lock.json in ${from} or any folder above it`,
-    'Run the command in a checkout of Quorate; a project of your own takes other binaries with Engine.file({ name, version, path, sha256 }).',
-  );
-}
-
-/** The `engines` folder to read from. A project that installed Quorate uses the one in the package. */
 export function knownEnginesDir(): string {
   const program = dirname(fileURLToPath(import.meta.url));
-  return upwards(process.cwd(), 'engines') ?? upwards(program, join('assets', 'engines')) ?? findEnginesDir();
+  for (let folder = program; ; folder = dirname(folder)) {
+    const found = [join(folder, 'engines'), join(folder, 'assets', 'engines')].find((one) => existsSync(lockPath(one)));
+    if (found !== undefined) return found;
+    if (folder === dirname(folder)) break;
+  }
+  throw new QuorateError('QRT-ENGINE-LOCK', `no engines/lock.json in or above ${program}`, 'Install Quorate again.');
 }
 
-function upwards(from: string, place: string): string | undefined {
-  for (let folder = from; ; folder = dirname(folder)) {
-    if (existsSync(lockPath(join(folder, place)))) return join(folder, place);
-    if (folder === dirname(folder)) return undefined;
-  }
+let shipped: readonly EngineRelease[] | undefined;
+
+/** Whether the package's lock has no entry of this release, so that nothing is known of how it behaves. */
+export function isUnknownRelease({ name, version }: EngineRelease): boolean {
+  shipped ??= readLock(knownEnginesDir()).engines;
+  return !shipped.some((entry) => entry.name === name && entry.version === version);
 }

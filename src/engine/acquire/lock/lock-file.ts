@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { writeFileAtomically } from '../../../process/index.js';
-import { engineRelease, QuorateError, reasonOf } from '../../../schema/index.js';
+import { type EngineName, engineRelease, QuorateError, reasonOf } from '../../../schema/index.js';
 
-const sha256 = z.string().regex(/^[0-9a-f]{64}$/, 'a sha256 is 64 lower-case hex digits');
+export const sha256 = z.string().regex(/^[0-9a-f]{64}$/, 'a sha256 is 64 lower-case hex digits');
 
 /**
  * The vendor's release archive. `sha256` is the archive's checksum, `engine_sha256` the program's, once it is known.
  */
-const vendorArtefact = z.object({
+export const vendorArtefact = z.object({
   source: z.literal('vendor'),
   file: z.string(),
   sha256,
@@ -86,6 +86,17 @@ export function readLock(enginesDir: string): LockFile {
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   throw unreadable(path, `${issue?.path.join('.')}: ${issue?.message}`, parsed.error);
+}
+
+/** @throws QuorateError `QRT-ENGINE-UNKNOWN` when the lock has no key of this engine's vendor */
+export function vendorOf(name: EngineName, enginesDir: string): Vendor {
+  const found = readLock(enginesDir).vendors[name];
+  if (found !== undefined) return found;
+  throw new QuorateError(
+    'QRT-ENGINE-UNKNOWN',
+    `${lockPath(enginesDir)} names no vendor of ${name}, so its releases cannot be verified`,
+    'Give a binary of yours with Engine.file({ path, sha256 }).',
+  );
 }
 
 /** Replaces the lock file atomically. */

@@ -11,21 +11,21 @@ import {
   type Artefact,
   type LockEntry,
   type LockFile,
-  lockPath,
   programSum,
   readLock,
   type VendorArtefact,
   writeLock,
 } from './lock-file.js';
+import { acceptedEntries, PROJECT_LOCK, projectLockPath } from './project-lock.js';
 
 /** Which artefacts may run. `lab`: every artefact in the lock. `vendor`: only programs that their vendor released. */
 export type EnginePolicy = 'lab' | 'vendor';
 
 /**
- * The lock's entry for a release and an architecture, with the artefacts that the policy accepts. Reads only the lock, so
+ * The lock's entry for a release and an architecture, with the artefacts that the policy accepts. Reads only the locks, so
  * that every machine gets the same result at plan time.
  *
- * @throws QuorateError `QRT-ENGINE-UNKNOWN` when the release is not in the lock, `QRT-ENGINE-POLICY` when the policy
+ * @throws QuorateError `QRT-ENGINE-UNKNOWN` when the release is in no lock, `QRT-ENGINE-POLICY` when the policy
  *   accepts none of its artefacts.
  */
 export function resolveEngine(
@@ -33,11 +33,11 @@ export function resolveEngine(
   policy: EnginePolicy,
   enginesDir: string,
   architecture?: Architecture,
+  projectDir?: string,
 ): LockEntry {
-  const lock = readLock(enginesDir);
   const platform = platformFor(architecture);
-  const entry = findEntry(lock, release, platform);
-  if (entry === undefined) throw unknownEngine(lock, release, platform, enginesDir);
+  const entry = findEntry(acceptedEntries(enginesDir, projectDir), release, platform);
+  if (entry === undefined) throw notLocked([releaseName(release)], platform, projectDir);
   const released = entry.artefacts.find(({ source }) => source === 'vendor');
   const isReleased = (artefact: Artefact) =>
     artefact === released || (released !== undefined && programSum(artefact) === programSum(released));
@@ -46,31 +46,38 @@ export function resolveEngine(
   throw new QuorateError(
     'QRT-ENGINE-POLICY',
     `${releaseName(release)} is only known as a build that its vendor did not make, which is for labs and tests`,
-    `Record the vendor's artefact with \`${commandThatAdds(release, platform)}\`, or give a binary of yours with Engine.file({ path, sha256 }).`,
+    `Record the vendor's artefact with \`${commandThatAdds([releaseName(release)], platform)}\`, or give a binary of yours with Engine.file({ path, sha256 }).`,
   );
 }
 
 /** The entry of a release, with all artefacts; undefined if the release is not in the lock. */
-export function findEntry(lock: LockFile, release: EngineRelease, platform: string): LockEntry | undefined {
-  return lock.engines.find(
+export function findEntry(
+  entries: readonly LockEntry[],
+  release: EngineRelease,
+  platform: string,
+): LockEntry | undefined {
+  return entries.find(
     (entry) => entry.name === release.name && entry.version === release.version && entry.platform === platform,
   );
 }
 
-function unknownEngine(lock: LockFile, release: EngineRelease, platform: string, enginesDir: string): QuorateError {
-  const known = lock.engines.filter((entry) => entry.platform === platform).map(releaseName);
+/**
+ * The error for releases that a stack names and no lock has.
+ *
+ * @param names of engines and plugins, as `name@version`
+ */
+export function notLocked(names: readonly string[], platform: string, projectDir?: string): QuorateError {
   return new QuorateError(
     'QRT-ENGINE-UNKNOWN',
-    `${releaseName(release)} for ${platform} is not in ${lockPath(enginesDir)}; known are ${known.join(', ') || 'none'}`,
-    `Choose one of these, or add it with \`${commandThatAdds(release, platform)}\`.`,
+    `${projectLockPath(projectDir)} has no checksums of ${names.join(' and ')} for ${platform}`,
+    `Run \`${commandThatAdds(names, platform)}\` in that directory, and commit ${PROJECT_LOCK}.`,
   );
 }
 
-/** The command that records a release for this platform in the lock. */
-export function commandThatAdds(release: EngineRelease, platform: string): string {
+function commandThatAdds(names: readonly string[], platform: string): string {
   const architecture = architectureIn(platform);
   const option = architecture === ownArchitecture() ? '' : ` --architecture ${architecture}`;
-  return `quorate engine add ${releaseName(release)}${option}`;
+  return `npx quorate engine add ${names.join(' ')}${option}`;
 }
 
 /** Records a vendor's artefact as the first one of a release. Writes nothing if it is recorded already. */
@@ -80,7 +87,7 @@ export async function record(
   artefact: VendorArtefact,
 ): Promise<{ readonly entry: LockEntry; readonly changed: boolean }> {
   const lock = readLock(enginesDir);
-  const known = findEntry(lock, entry, entry.platform);
+  const known = findEntry(lock.engines, entry, entry.platform);
   const others = known?.artefacts.filter(({ source }) => source !== 'vendor') ?? [];
   const recorded: LockEntry = { ...entry, artefacts: [artefact, ...others] };
   if (JSON.stringify(known) === JSON.stringify(recorded)) return { entry: recorded, changed: false };

@@ -98,7 +98,7 @@ async function findOnPath({
   throw new SourceUnavailable(
     'QRT-ENGINE-UNAVAILABLE',
     what,
-    `Put the ${name} of ${releaseName(entry)} whose sha256 is in engines/lock.json on PATH.`,
+    `Put the ${name} of ${releaseName(entry)} whose sha256 is in the lock on PATH.`,
   );
 }
 

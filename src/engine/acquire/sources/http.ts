@@ -4,6 +4,8 @@ import { SourceUnavailable } from '../failures.js';
 /** Release sites may redirect. The file is verified, wherever it comes from. */
 const MAX_REDIRECTIONS = 3;
 const SILENCE_MS = 30_000;
+/** Limit for checksums and signatures. */
+const SMALL_FILE_BYTES = 1024 * 1024;
 /** GitHub's API refuses requests without it. */
 const HEADERS = { 'user-agent': 'quorate' };
 
@@ -33,6 +35,7 @@ export class Http {
 
   /** @throws SourceUnavailable when the site cannot be reached or has no such file. */
   async get(url: string, signal: AbortSignal | undefined): Promise<Dispatcher.ResponseData> {
+    if (!URL.canParse(url)) throw unreachable(url, new Error('it is not a URL'));
     const { origin, pathname, search } = new URL(url);
     const response = await this.dispatcher
       .request({ origin, path: pathname + search, method: 'GET', headers: HEADERS, ...(signal ? { signal } : {}) })
@@ -42,11 +45,37 @@ export class Http {
       });
     if (response.statusCode === 200) return response;
     await response.body.dump();
+    const answer = `${url} answered ${response.statusCode}`;
+    if (response.statusCode === 404) {
+      throw new SourceUnavailable(
+        'QRT-ENGINE-NOT-FOUND',
+        answer,
+        'The site has no such file. If it is a mirror, add the file to it.',
+      );
+    }
     throw new SourceUnavailable(
       'QRT-ENGINE-OFFLINE',
-      `${url} answered ${response.statusCode}`,
-      'Check that the vendor has published this release, or point QUORATE_ENGINE_MIRROR at a site that holds it.',
+      answer,
+      'Try again later, check HTTPS_PROXY, or point QUORATE_ENGINE_MIRROR at a site that has this file.',
     );
+  }
+
+  /** A whole file. @throws SourceUnavailable as `get` does, and when it is cut off or has more than `most` bytes. */
+  async bytes(url: string, signal: AbortSignal | undefined, most: number = SMALL_FILE_BYTES): Promise<Buffer> {
+    const { body } = await this.get(url, signal);
+    const chunks: Buffer[] = [];
+    let size = 0;
+    try {
+      for await (const chunk of body as AsyncIterable<Buffer>) {
+        size += chunk.length;
+        if (size > most) throw new Error(`it sent more than ${most / 1024 / 1024} MiB`);
+        chunks.push(chunk);
+      }
+    } catch (error) {
+      signal?.throwIfAborted();
+      throw unreachable(url, error);
+    }
+    return Buffer.concat(chunks);
   }
 
   async close(): Promise<void> {

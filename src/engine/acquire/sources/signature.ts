@@ -64,7 +64,7 @@ function refused(what: string, why: string, vendor: Vendor): QuorateError {
   return new QuorateError(
     'QRT-ENGINE-SIGNATURE',
     `${what} is not signed by the vendor's key ${vendor.fingerprint}: ${why}`,
-    'Nothing was kept. Check the mirror in use; if the vendor has a new key, it comes with a reviewed change of engines/lock.json.',
+    'Nothing was kept. Check the mirror in use; if the vendor has a new key, update Quorate, or verify the binary yourself and give it with Engine.file.',
   );
 }
 

@@ -1,4 +1,4 @@
-import type { EngineName, EngineRelease } from '../../../schema/index.js';
+import { type EngineName, type EngineRelease, isBefore } from '../../../schema/index.js';
 import type { Vendor } from '../lock/lock-file.js';
 import type { Http } from './http.js';
 import { requireSignature } from './signature.js';
@@ -12,7 +12,7 @@ interface Publication {
   readonly archive: (version: string, platform: string) => string;
 }
 
-/** File names of each vendor. OpenBao publishes plain archives since 2.6.0. */
+/** File names of each vendor. Source of OpenBao's before 2.6: `goreleaser.linux.yaml` at v2.5.5. */
 const PUBLICATIONS: Readonly<Record<EngineName, Publication>> = {
   vault: {
     folder: (version) => version,
@@ -22,9 +22,12 @@ const PUBLICATIONS: Readonly<Record<EngineName, Publication>> = {
   },
   openbao: {
     folder: (version) => `v${version}`,
-    sums: () => 'checksums.txt',
+    sums: (version) => (isBefore(version, '2.6', 2) ? 'checksums-linux.txt' : 'checksums.txt'),
     signature: '.gpgsig',
-    archive: (version, platform) => `openbao_${version}_${platform}.tar.gz`,
+    archive: (version, platform) =>
+      isBefore(version, '2.6', 2)
+        ? `bao_${version}_${platform.replace('linux', 'Linux').replace('amd64', 'x86_64')}.tar.gz`
+        : `openbao_${version}_${platform}.tar.gz`,
   },
 };
 
@@ -54,14 +57,10 @@ export async function signedSums(
 ): Promise<ReadonlyMap<string, string>> {
   const publication = PUBLICATIONS[release.name];
   const name = publication.sums(release.version);
-  const [sums, signature] = await Promise.all(
-    [name, `${name}${publication.signature}`].map(async (file) =>
-      (await http.get(`${url}/${file}`, signal)).body.bytes(),
-    ),
-  );
-  if (sums === undefined || signature === undefined) throw new Error(`${name} was not read`);
+  const sums = await http.bytes(`${url}/${name}`, signal);
+  const signature = await http.bytes(`${url}/${name}${publication.signature}`, signal);
   await requireSignature(name, sums, signature, vendor, enginesDir);
-  const lines = Buffer.from(sums).toString('utf8').split('\n');
+  const lines = sums.toString('utf8').split('\n');
   return new Map(lines.flatMap((line) => entryOf(line)));
 }
 

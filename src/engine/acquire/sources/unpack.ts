@@ -65,6 +65,6 @@ function notARelease(archive: string, why: string): QuorateError {
   return new QuorateError(
     'QRT-ENGINE-CHECKSUM',
     `${archive} is not a release of this engine: ${why}`,
-    'Nothing was kept. Check the mirror in use and the checksum in engines/lock.json.',
+    'Nothing was kept. Check the mirror in use and the checksum in the lock.',
   );
 }

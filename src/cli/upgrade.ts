@@ -1,0 +1,139 @@
+import { Command } from 'commander';
+import { isLockedRelease, PROJECT_LOCK, releaseName } from '../engine/index.js';
+import { readStatus } from '../environment/index.js';
+import { placeName } from '../process/index.js';
+import { type Review, render } from '../review/index.js';
+import { type Architecture, deployCommand, type EngineRelease, QuorateError } from '../schema/index.js';
+import { lockingReleases, lockRelease, nowLocked } from './engine/lock.js';
+import { EXIT, ending, withExitCodes } from './exit.js';
+import { environmentOf, notDeployed, projectFolder } from './project.js';
+import { wrap } from './render/wrap.js';
+import { reviewStack } from './review-run.js';
+import { processShell, type Shell } from './shell.js';
+import { hasStacks, synthesise } from './synthesis.js';
+import { chooseRelease } from './upgrade/choose.js';
+import { editStack } from './upgrade/edit-stack.js';
+
+const MANUAL = 3;
+const BLOCKED = 4;
+
+interface Options {
+  readonly to?: string;
+  readonly review: boolean;
+  readonly json: boolean;
+}
+
+/** What became of the stack. It is also the output of `--json`. */
+interface Outcome {
+  readonly environment: string;
+  readonly from: string;
+  readonly to: string;
+  /** `current`: it specifies that release already. `manual`: the user has to change it. */
+  readonly result: 'current' | 'changed' | 'manual';
+  /** File and line of the version, where they are known. */
+  readonly place: string | null;
+  /** What the user has to change, and why. */
+  readonly manual: string | null;
+}
+
+/** `quorate upgrade ENV`: prepares an upgrade of the engine in the project's files. It changes no cluster. */
+export function upgradeCommand(shell: Shell = processShell): Command {
+  const command = new Command('upgrade')
+    .description(
+      `choose the newest safe release of the current minor version, record it in ${PROJECT_LOCK}, change the stack, and show the review; a deploy applies it`,
+    )
+    .argument('<environment>', 'stack of the project, for example lab')
+    .option('--to <release>', 'this release instead, for example 2.7.3 or openbao@2.7.3')
+    .option('--no-review', 'do not plan, which needs access to state and cluster')
+    .option('--json', 'print the result as JSON', false)
+    .action((name: string, options: Options) => ending(shell, EXIT.failed, () => upgrade(shell, name, options)));
+  return withExitCodes(command, {
+    0: 'the stack specifies the release',
+    1: 'failed',
+    [MANUAL]: 'the release is locked, and you have to change the stack',
+    [BLOCKED]: 'the stack specifies the release, and the review blocks its plan',
+  });
+}
+
+async function upgrade(shell: Shell, name: string, { to, json, review: reviews }: Options): Promise<number> {
+  const isStack = hasStacks(shell.cwd);
+  const outcome = await (isStack ? upgradeStack : upgradeHcl)(shell, name, to);
+  if (!json) shell.print(describe(outcome));
+  const review = reviews && isStack && outcome.result !== 'manual' ? await reviewOf(shell, name) : null;
+  const decision = review?.decision ?? null;
+  if (json) shell.print(JSON.stringify({ ...outcome, decision }, null, 2));
+  else if (review) {
+    const colour = shell.interactive && !shell.env['NO_COLOR'];
+    shell.print(wrap((await render(review, 'terminal', { colour })).trimEnd(), shell.columns));
+  }
+  if (outcome.result === 'manual') return MANUAL;
+  if (decision === 'blocked') return BLOCKED;
+  if (!json && (review ? decision !== 'nothing' : outcome.result === 'changed'))
+    shell.print(
+      `\nNothing was applied. Run \`${deployCommand(name)}\`, or open a pull request with the changed files.`,
+    );
+  return EXIT.done;
+}
+
+async function upgradeStack(shell: Shell, environment: string, asked: string | undefined): Promise<Outcome> {
+  const root = projectFolder(shell.cwd);
+  const synthesize = () =>
+    lockingReleases(shell, async () => (await synthesise(root, environment, { note: () => undefined })).releases ?? []);
+  shell.note(`reading the stack ${environment} …`);
+  const stacks = await synthesize();
+  const stack = stacks.find((one) => one.stack === environment);
+  if (stack === undefined) {
+    throw new QuorateError('QRT-UPGRADE', `the stack ${environment} has no HaCluster`, 'Name a stack that has one.');
+  }
+  const target = await chooseRelease(shell, { environment, current: stack.engine, asked });
+  const current = outcomeOf(environment, stack.engine, target);
+  if (current.from === current.to) return current;
+  await lock(shell, target, stack.architecture);
+  const edit = await editStack({ root, stack, stacks, target, synthesize });
+  const place = edit.place && placeName(edit.place, root);
+  if (edit.obstacle === null) return { ...current, result: 'changed', place };
+  const change = `Specify Engine.${target.name}('${target.version}') in ${place ?? 'the stack'}`;
+  const manual = `The stack was not changed: ${edit.obstacle}.\n${change}, then run \`${deployCommand(environment)}\`.`;
+  return { ...current, result: 'manual', place, manual };
+}
+
+/** A configuration in HCL has no program to ask, so the cluster tells the current release. */
+async function upgradeHcl(shell: Shell, name: string, asked: string | undefined): Promise<Outcome> {
+  const environment = environmentOf(shell.cwd, name);
+  const engine = (await readStatus(environment))?.engine;
+  if (!engine) throw notDeployed(environment);
+  const target = await chooseRelease(shell, { environment: name, current: engine, asked });
+  const current = outcomeOf(name, engine, target);
+  if (current.from === current.to) return current;
+  await lock(shell, target);
+  const manual = `Set name = "${target.name}" and version = "${target.version}" in \`engine\` of quorate_image and quorate_cluster, then plan and apply.`;
+  return { ...current, result: 'manual', manual };
+}
+
+function outcomeOf(environment: string, from: EngineRelease, to: EngineRelease): Outcome {
+  return { environment, from: releaseName(from), to: releaseName(to), result: 'current', place: null, manual: null };
+}
+
+/** A release that is locked already needs no network. */
+async function lock({ cwd, env, note }: Shell, release: EngineRelease, architecture?: Architecture): Promise<void> {
+  const options = { projectDir: projectFolder(cwd), env, architecture };
+  if (isLockedRelease(release, options)) return;
+  await lockRelease(releaseName(release), options, note);
+  note(nowLocked(releaseName(release)));
+}
+
+async function reviewOf(shell: Shell, name: string): Promise<Review> {
+  const { plan, review } = await reviewStack(name, { securityOnly: false, fail: false, verbose: false }, shell);
+  plan.dispose();
+  if (plan.complaint === null) return review;
+  throw new QuorateError(
+    'QRT-REVIEW-PLAN',
+    `planning ${name} failed, see above`,
+    `The stack keeps its new version. Fix the error, then run \`npx quorate diff ${name}\`.`,
+  );
+}
+
+function describe({ environment, from, to, result, place, manual }: Outcome): string {
+  if (result === 'current') return `${environment} specifies ${to} already`;
+  return `${environment}: ${from} → ${to}${manual === null ? `, changed in ${place}` : `\n${manual}`}`;
+}
