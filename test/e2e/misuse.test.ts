@@ -43,7 +43,7 @@ describe('a stack that cannot be deployed', () => {
     ],
     ['an engine without a version', { QUORATE_LAB_ENGINE: 'vault' }, /name@version.*received "vault"/s],
     ['a version of two numbers', { QUORATE_LAB_ENGINE: 'vault@1.21' }, /three numbers.*received "1\.21"/s],
-    ['a version that is not in the lock', { QUORATE_LAB_ENGINE: 'vault@1.2.3' }, /vault.*1\.2\.3.*lock.*engine add/s],
+    ['a version that is not in the lock', { QUORATE_LAB_ENGINE: 'vault@1.2.3' }, /lock.*vault@1\.2\.3.*engine add/s],
     [
       'a seal that nobody knows',
       { QUORATE_LAB_SEAL: 'wax' },

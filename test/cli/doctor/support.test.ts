@@ -1,15 +1,17 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { checkSupport } from '../../../src/cli/doctor/support.js';
 import { shippedReleaseData } from '../../../src/schema/index.js';
 import { NOW, vendors } from '../../engine/support/acquire/vendors.js';
 
 const DAY_MS = 86_400_000;
 
-/** In a checkout whose lock has the key of the mirror. */
+const installed = vi.hoisted(() => ({ enginesDir: '' }));
+vi.mock('../../../src/engine/acquire/lock/engines-dir.js', () => ({ knownEnginesDir: () => installed.enginesDir }));
+
+/** With a package whose lock has the key of the mirror. */
 async function doctor(variables: Record<string, string> = {}) {
   const all = await vendors();
-  const cwd = vi.spyOn(process, 'cwd').mockReturnValue(all.root);
-  onTestFinished(() => cwd.mockRestore());
+  installed.enginesDir = all.options.enginesDir;
   const check = (name: string, version: string, now: number) => {
     const configuration = { resource: { quorate_cluster: { cluster: { engine: { name, version } } } } };
     const env = { ...all.env, ...variables };
