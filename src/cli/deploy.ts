@@ -106,6 +106,7 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
       review,
       result,
       isLab: newCustodyOf(plan)?.type === 'lab' && isOnThisComputer(plan),
+      hasHolders: newCustodyOf(plan)?.type === 'pgp',
       applied,
       outputs: applied?.outputs ?? outputsOf(plan),
     });

@@ -1,15 +1,7 @@
-import { mkdir, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { rotateKeyJob } from '../cluster/index.js';
-import {
-  type KeptShares,
-  type KeysReport,
-  operatorKeyJob,
-  peerSealShares,
-  readKeys,
-  readShares,
-} from '../environment/index.js';
+import { type KeysReport, operatorKeyJob, peerSealShares, readKeys, readShares } from '../environment/index.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
 import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
@@ -17,6 +9,7 @@ import { rekeyCommand, rootCommand, verifyCommand } from './keys/ceremonies.js';
 import { credentialsCommand } from './keys/credentials.js';
 import { processShell, type Shell } from './shell.js';
 import { ownInput, type ShareInput } from './unseal/read-share.js';
+import { writeShares } from './unseal/write-shares.js';
 
 /** `quorate keys status|rotate|rekey|verify|ssh|export|credentials|root ENV` */
 export function keysCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
@@ -123,7 +116,6 @@ function exportCommand(shell: Shell): Command {
         const kept = await readShares(environment, spec, options.new);
         const peers = options.new ? null : await peerSealShares(environment, spec);
         const folder = resolve(shell.cwd, options.to);
-        await mkdir(folder, { recursive: true, mode: 0o700 });
         const files = [
           ...(await writeShares(folder, 'share', kept)),
           ...(peers ? await writeShares(folder, 'seal-share', peers.shares) : []),
@@ -134,18 +126,6 @@ function exportCommand(shell: Shell): Command {
       }),
     );
   return withExitCodes(command, { 0: 'written', 1: 'there are none, or failed' });
-}
-
-/** Writes a file for each holder. @param kind beginning of their names */
-function writeShares(folder: string, kind: string, { recipients, messages }: KeptShares) {
-  return Promise.all(
-    messages.map(async (message, index) => {
-      const { name: holder = 'unknown', fingerprint = '' } = recipients[index] ?? {};
-      const file = join(folder, `${kind}-${index + 1}-${fingerprint.slice(-16)}.pgp`);
-      await writeFile(file, Buffer.from(message, 'base64'), { mode: 0o600, flag: 'wx' });
-      return { holder, fingerprint, file };
-    }),
-  );
 }
 
 /** `quorate keys ssh ENV` */

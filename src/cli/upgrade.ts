@@ -6,7 +6,7 @@ import { type Review, render } from '../review/index.js';
 import { type Architecture, deployCommand, type EngineRelease, QuorateError } from '../schema/index.js';
 import { lockingReleases, lockRelease, nowLocked } from './engine/lock.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { environmentOf, notDeployed, projectFolder } from './project.js';
+import { environmentOf, notDeployed, originalName, projectFolder } from './project.js';
 import { wrap } from './render/wrap.js';
 import { reviewStack } from './review-run.js';
 import { processShell, type Shell } from './shell.js';
@@ -81,7 +81,7 @@ async function upgradeStack(shell: Shell, environment: string, asked: string | u
     lockingReleases(shell, async () => (await synthesise(root, environment, { note: () => undefined })).releases ?? []);
   shell.note(`reading the stack ${environment} …`);
   const stacks = await synthesize();
-  const stack = stacks.find((one) => one.stack === environment);
+  const stack = stacks.find((one) => originalName(root, one.stack) === originalName(root, environment));
   if (stack === undefined) {
     throw new QuorateError('QRT-UPGRADE', `the stack ${environment} has no HaCluster`, 'Name a stack that has one.');
   }

@@ -44,6 +44,11 @@ export async function assertMadeHere({ name, driver, store }: Environment, spec:
   );
 }
 
+/** Whether both the store and the machines are in this project's directory, so that no other project can own them. */
+export async function isSelfContained(environment: Environment): Promise<boolean> {
+  return environment.store instanceof DiskStore && !(await isElsewhere(environment));
+}
+
 async function machinesOf({ name, site }: Environment): Promise<readonly string[]> {
   try {
     return (await (await site()).machines()).map(({ id }) => id);

@@ -1,4 +1,11 @@
-export { isDenied } from '../operation/index.js';
+export {
+  ensureIdentity,
+  type Identity,
+  isDenied,
+  missingStore,
+  outdatedStore,
+  readIdentity,
+} from '../operation/index.js';
 export { archivedShares } from './adopt/archived-keys.js';
 export { wayToRoot } from './adopt/fit.js';
 export { type HandedOver, handOverJob } from './adopt/hand-over.js';
@@ -23,6 +30,7 @@ export { drain } from './cluster-platform.js';
 export { type DataFile, gainOf, inOrder, isSmaller, isWorthIt, type Storage } from './compaction/gain.js';
 export { readFiles, readFree } from './compaction/storage.js';
 export { drillTools } from './drill-tools.js';
+export { isSelfContained } from './elsewhere.js';
 export { type Enrollee, enrol } from './enrol.js';
 export { connectToCluster, type Entry, entryOf, namedEntryOf } from './entry.js';
 export { type Environment, openEnvironment } from './environment.js';
@@ -55,7 +63,7 @@ export { type EnvironmentPaths, environmentPaths } from './paths.js';
 export { bringKeyBack, type KeyOutcome, peerSealShares } from './peer-seal.js';
 export { mayOnlyPlan } from './planning/access.js';
 export { lookToPlan, operatorKeyToPlan, type PlanningLook } from './planning/look.js';
-export { endRefusal, lastRefusal, noteRefusal, readStatus } from './refusal.js';
+export { endRefusal, lastRefusal, noteRefusal } from './refusal.js';
 export { type RestoreCost, restoreCost, wantedReturn } from './restore-cost.js';
 export { restoreDrillJob } from './restore-drill/job.js';
 export { engineProgram } from './restore-drill/prepare.js';
@@ -67,6 +75,7 @@ export { enrolSealServer, findSealServer, prepareSealServer, type SealServer } f
 export { type SecretDiff, type SecretRestore, secretDiffJob, secretRestoreJob } from './secret-restore/job.js';
 export { type SecretRescue, secretRescueJob } from './secret-restore/rescue.js';
 export { fetchSnapshot, withCopies } from './snapshot-copies.js';
+export { readStatus } from './status.js';
 export { ownPrefix, placesOf, writeRenamed } from './store-places.js';
 export { takeDown } from './take-down.js';
 export { terraformAtWork } from './terraform-at-work.js';

@@ -1,13 +1,18 @@
 // A store without a cluster does not prove that there is none: the store may be on a colleague's computer.
 import { once } from 'node:events';
-import { connect, type DetailedPeerCertificate } from 'node:tls';
+import type { IncomingMessage } from 'node:http';
+import { get } from 'node:https';
+import { json } from 'node:stream/consumers';
+import type { TLSSocket } from 'node:tls';
+import * as z from 'zod';
 import { readSpec } from '../cluster/index.js';
 import { missingStore } from '../operation/index.js';
 import { isElsewhere, type Place } from '../platforms/index.js';
 import { QuorateError } from '../schema/index.js';
 import type { Environment } from './environment.js';
 
-const ANSWER_MS = 2_000;
+const ANSWER_MS = 3_000;
+const health = z.object({ initialized: z.boolean(), sealed: z.boolean() });
 
 /** Where clients will reach a new cluster on servers of the user's. */
 export interface Endpoint {
@@ -40,7 +45,7 @@ export async function assertNotRunning(environment: Environment, endpoint: Endpo
   if (!endpoint.isVirtual) return;
   throw new QuorateError(
     'QRT-ADDRESS-IN-USE',
-    `${owner ? `the environment ${owner}` : 'a server'} answers at ${endpoint.host}, which a new cluster would take over as its virtual IP address`,
+    `${owner ? `the environment ${owner}` : 'another cluster'} answers at ${endpoint.host}, which a new cluster would take over as its virtual IP address`,
     `Nothing was changed. ${owner ? `To rename ${owner}, run \`quorate rename ${owner} ${environment.name}\`. ` : ''}Give a new cluster an unused address. If this is your cluster, get its store from whoever deployed it.`,
   );
 }
@@ -61,17 +66,21 @@ export async function assertNoMachinesAt(environment: Environment, place: Place)
     throw missingStore(environment, `it has the machines ${machines.map(({ id }) => id).join(', ')}`);
 }
 
-/** The issuers in the certificate chain of a server; null when none answers. Nothing is sent, and nothing is trusted. */
+/**
+ * The issuers in the certificate chain of the engine at an endpoint; null when none answers. A proxy may accept
+ * connections to any address, so only an engine's own health report counts. No credential is sent.
+ */
 async function issuersAt({ host, port }: Endpoint): Promise<readonly string[] | null> {
-  const socket = connect({ host, port, rejectUnauthorized: false }).on('error', () => undefined);
+  const options = { host, port, path: '/v1/sys/health', rejectUnauthorized: false, agent: false };
+  const request = get({ ...options, signal: AbortSignal.timeout(ANSWER_MS) }).on('error', () => undefined);
   try {
-    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(ANSWER_MS) });
-    const chain = new Set<DetailedPeerCertificate>([socket.getPeerCertificate(true)]);
+    const [answer] = (await once(request, 'response')) as [IncomingMessage];
+    const chain = new Set([(answer.socket as TLSSocket).getPeerCertificate(true)]);
     for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate);
-    return [...chain].map(({ issuer }) => String(issuer?.CN ?? ''));
+    return health.safeParse(await json(answer)).success ? [...chain].map(({ issuer }) => String(issuer?.CN)) : null;
   } catch {
     return null;
   } finally {
-    socket.destroy();
+    request.destroy();
   }
 }

@@ -87,7 +87,7 @@ export interface Hosting {
   /**
    * Checks that the host has no node that the store does not list, of this environment or on its addresses.
    *
-   * @throws QuorateError `QRT-STORE-MISSING`, `QRT-STORE-OUTDATED`, `QRT-ADDRESS-IN-USE`, or `QRT-HOST-…` for the login
+   * @throws QuorateError `QRT-STORE-MISSING`, `QRT-STORE-OUTDATED`, `QRT-ADDRESS-IN-USE`; also those of the login
    */
   assertFree(host: Host, addresses: HostAddresses, signal?: AbortSignal): Promise<void>;
   /** Makes a machine and returns its id. Unless it waits, its agent answers by then. A failure leaves nothing. */

@@ -5,11 +5,12 @@ import {
   type Environment,
   endRefusal,
   environmentPaths,
+  type Identity,
   noteRefusal,
   openEnvironment,
+  readIdentity,
   useLocalHost,
 } from '../environment/index.js';
-import { type Identity, readIdentity } from '../operation/index.js';
 import { environmentName } from '../schema/index.js';
 import { type Guarded, resourceDefiner } from './framework/index.js';
 import { assertNotPaused } from './pause.js';

@@ -1,8 +1,8 @@
 // Which machines Terraform's state has, and what happens when it has lost those that the cluster runs on.
 import { type ClusterSpec, FactsStore, readSpec } from '../cluster/index.js';
 import type { Environment } from '../environment/index.js';
-import { DiskStore, ensureIdentity } from '../operation/index.js';
-import { isElsewhere, REBUILD_STATE } from '../platforms/index.js';
+import { ensureIdentity, isSelfContained } from '../environment/index.js';
+import { REBUILD_STATE } from '../platforms/index.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isUnknown } from './protocol/index.js';
@@ -47,10 +47,8 @@ export async function checkStateIsCurrent({ prior, config, provider, warn }: Pla
   );
 }
 
-/** No other project can own a cluster whose store and machines are both in this project's directory. */
 async function mayMove(environment: Environment): Promise<boolean> {
-  if (mayRebuildState(environment.name)) return true;
-  return environment.store instanceof DiskStore && !(await isElsewhere(environment));
+  return mayRebuildState(environment.name) || (await isSelfContained(environment));
 }
 
 /** The machines of the last converged deploy that still exist, are still wanted, and are not among `known`. */

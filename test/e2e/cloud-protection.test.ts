@@ -45,7 +45,7 @@ for (const { name, play, place, zones } of CLOUDS) {
       front = await startFront(cloud);
       Object.assign(stack.variables, front.variables, offerCloudProviders(stack.project));
       await declare();
-      await stack.succeeds('apply', '-auto-approve', ...targets);
+      await stack.succeeds('apply', '-auto-approve', ...targets, '-target=quorate_operator.operator');
     });
     afterAll(() => {
       front?.stop();

@@ -76,7 +76,10 @@ describe.runIf(EVERYTHING)('the examples for other providers', () => {
     const file = join(folder, 'cdk.tf.json');
     writeFileSync(file, withStandIns(readFileSync(file, 'utf8')));
     await terraform(folder, 'init', '-input=false');
-    expect(await terraform(folder, 'plan', '-input=false')).toContain('quorate_stock_machine.c will be created');
+    // The plan of a first deploy asks the endpoint whether a cluster answers. Those of the examples are not ours.
+    const { exitCode, text } = await lab.run('unshare', ['-rn', 'terraform', 'plan', '-input=false'], { cwd: folder });
+    expect(exitCode, text).toBe(0);
+    expect(text).toContain('quorate_stock_machine.c will be created');
   });
 
   // No registry that tests can reach has one of the other four.

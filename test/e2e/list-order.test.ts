@@ -48,6 +48,10 @@ describe('a cluster on hosts that an earlier release deployed', () => {
 
   // Those releases gave the slots by position, and had no resource for them.
   beforeAll(async () => {
+    // With a cluster in the store, no plan asks the made-up virtual IP address whether it is free.
+    const { store } = stack.environment;
+    await stack.environment.moveSite({ type: 'hosts' });
+    await writeSpec(store, spec([], { environment: 'prod' }));
     await stack.declare(on(3, 1, 9, 5, 2, 4));
     await stack.succeeds('plan', '-refresh-only');
     const created = (await stack.changes()).filter(({ type }) => type !== 'quorate_slots');
@@ -62,8 +66,6 @@ describe('a cluster on hosts that an earlier release deployed', () => {
       if (type === 'quorate_operator') return { id: 'prod', public_key: 'ssh-ed25519 AAAA' };
       return id ? { id, address, ...(type === 'quorate_member' && { machine_id: id }) } : {};
     });
-    const { store } = stack.environment;
-    await stack.environment.moveSite({ type: 'hosts' } as never);
     await writeSpec(store, spec([], { environment: 'prod', members: cluster.members }));
     for (const { id, host: instance, slot, zone, image, address } of machines) {
       const pinned = { host_key: '', pinned_at: '', claimed: true, released: false };
@@ -109,6 +111,8 @@ describe('a cluster on machines of any provider', () => {
   afterAll(() => stack.remove());
 
   test('refuses the same zones in another order, and accepts another zone', async () => {
+    await stack.environment.moveSite({ type: 'machines' });
+    await writeSpec(stack.environment.store, spec([], { environment: 'prod' }));
     await stack.declare(inZones('x', 'y', 'z'));
     const created = (await stack.changes()).filter(({ type }) => type === 'quorate_cluster');
     const members = Object.values<never>(created[0]?.change.after.members);

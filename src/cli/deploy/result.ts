@@ -21,6 +21,8 @@ interface Deployed {
   readonly result: DeployResult;
   /** Whether it has founded a lab. */
   readonly isLab: boolean;
+  /** Whether people hold the key shares of a new cluster. @default false */
+  readonly hasHolders?: boolean;
   readonly applied: Applied | undefined;
   /** Outputs that are not sensitive, by name. */
   readonly outputs: Applied['outputs'];
@@ -94,10 +96,16 @@ function nextOf({
     quorum: [cluster],
   },
   isLab,
+  hasHolders,
 }: Deployed): readonly string[] {
   if (!cluster?.environment || cluster.verdict === 'destroyed') return [];
   const { environment, verdict } = cluster;
   const course = `  npx quorate lab exercise all ${environment}    # a tour: join, fail over, restore`;
-  const first = [`  eval "$(npx quorate env ${environment})"`, ...(isLab ? [course] : [])];
+  const shares = `  npx quorate keys export ${environment} --to shares    # give each holder their files: a restore without the store needs them`;
+  const first = [
+    `  eval "$(npx quorate env ${environment})"`,
+    ...(isLab ? [course] : []),
+    ...(hasHolders ? [shares] : []),
+  ];
   return ['\nNext:', `  npx quorate status ${environment}`, ...(verdict === 'bootstrap' ? first : [])];
 }

@@ -114,6 +114,8 @@ function addressesOf({ node_addresses: nodes, seed: json }: Config) {
   return { nodes, virtual: seed.parse(JSON.parse(json)).virtual_ip?.address };
 }
 
+const OTHER_NODE = ['QRT-STORE-MISSING', 'QRT-STORE-OUTDATED', 'QRT-ADDRESS-IN-USE'];
+
 /** Looks for other nodes on the host of a first deploy. If a plan cannot log in to it, the create does that. */
 async function checkHost(environment: Environment, config: Config, signal: AbortSignal): Promise<void> {
   if (await readSpec(environment.store)) return;
@@ -121,7 +123,7 @@ async function checkHost(environment: Environment, config: Config, signal: Abort
   await hosting
     ?.assertFree({ ...config.login, address: config.host }, addressesOf(config), signal)
     .catch((error: unknown) => {
-      if (!(error instanceof QuorateError && error.code.startsWith('QRT-HOST'))) throw error;
+      if (error instanceof QuorateError && OTHER_NODE.includes(error.code)) throw error;
     });
 }
 

@@ -1,9 +1,11 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { createServer as createTlsServer } from 'node:https';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { selfSigned } from '../../../src/custody/x509/authority.js';
 import { type Environment, openEnvironment } from '../../../src/environment/index.js';
 import { conditionOf, isNewlyDeleted, issue, noteDeleted, takeOn } from '../../../src/platforms/machines/life.js';
 import { machines } from '../../../src/platforms/machines/platform.js';
@@ -81,6 +83,24 @@ describe('a machine that does not answer (law 9)', () => {
     await noteDeleted(environment, id);
     expect(await isNewlyDeleted(environment, id)).toBe(false);
     expect(await (await environment.site()).state(id)).toBe('gone');
+  });
+});
+
+describe('a server that was reported as deleted', () => {
+  it.each([
+    ['its own', 'running'],
+    ["another machine's", 'gone'],
+  ])('and whose address answers with %s certificate is %s', async (whose, state) => {
+    const environment = await environmentWith();
+    const id = await setUp(environment, 'a');
+    const address = `127.${randomInt(200, 250)}.${randomInt(256)}.${randomInt(2, 255)}`;
+    const { certificate: cert, key } = await selfSigned(whose === 'its own' ? id : 'a-00000000', address, 60_000);
+    const agent = createTlsServer({ cert, key }, (_, response) => response.end()).listen(PORTS.probe, address);
+    onTestFinished(() => void agent.close());
+    await once(agent, 'listening');
+    await new Generations(environment.store).change(id, { server: { id: 'server', address, since: '' } });
+    await noteDeleted(environment, id);
+    expect(await conditionOf(environment, id)).toEqual({ state });
   });
 });
 
