@@ -61,6 +61,14 @@ function mistakesOn({ kind }: Site): readonly Mistake[] {
   return (Object.keys(MISTAKES) as Mistake[]).filter((name) => !harmless.includes(name));
 }
 
+/** Whether the other mistakes leave nothing that ties this stack to the cluster. It then deploys a lab, as it should. */
+function isNewLab({ kind }: Site, mistake: Mistake, all: readonly Mistake[]): boolean {
+  if (!all.includes('state lost')) return false;
+  return kind === 'local'
+    ? mistake === 'stack renamed'
+    : mistake === 'stack moved to another platform' && all.includes('store lost');
+}
+
 const MEMBER = 'quorate_member.members["a"]';
 const MACHINE = {
   local: 'quorate_machine.machines["a"]',
@@ -107,11 +115,9 @@ export async function playSequence(site: Site, seed: number): Promise<void> {
   });
   const story = [`seed ${seed}: ${mistakes.join(', ')}`];
   const undos: Undo[] = [];
-  // With neither store nor state, nothing in a project says that it ever had a cluster elsewhere: a lab is a new one.
-  const isBlank = mistakes.includes('store lost') && mistakes.includes('state lost') && site.kind !== 'local';
   try {
     const before = await site.machines();
-    for (const name of mistakes.filter((one) => !(isBlank && one === 'stack moved to another platform'))) {
+    for (const name of mistakes.filter((one) => !isNewLab(site, one, mistakes))) {
       undos.unshift(await MISTAKES[name](site));
     }
     for (const name of commands) {
