@@ -99,6 +99,7 @@ const APART: Readonly<Record<string, string>> = {
   doctor: 'is about this computer',
   diff: 'reviews what Terraform plans',
   upgrade: 'changes files of the project, and reviews what Terraform plans',
+  rename: 'changes cdktf.json alone: test/cli/rename.test.ts',
   review: 'reviews what Terraform plans',
   deploy: 'is Terraform, whose provider takes the lock',
   destroy: 'is Terraform, whose provider takes the lock',
