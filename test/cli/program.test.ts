@@ -23,6 +23,7 @@ const COMMANDS = [
   'lab',
   'rehearse',
   'adopt',
+  'rename',
   'destroy',
   'doctor',
   'heal',
