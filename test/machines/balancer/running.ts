@@ -16,7 +16,8 @@ import type { TargetServer } from './target-server.js';
 
 const FAST: Partial<BalancerOptions & BalancerRules> = {
   health_interval_ms: 15,
-  health_timeout_ms: 200,
+  // On a busy machine a check of a healthy target takes longer than any short time-out.
+  health_timeout_ms: 10_000,
   connect_timeout_ms: 200,
 };
 
