@@ -18,7 +18,7 @@ for (const kind of ['machines', 'hosts'] as const) {
     }, 1_200_000);
     afterAll(() => site?.end());
 
-    mistakesOfEveryPlatform(() => site);
+    mistakesOfEveryPlatform(() => site, EVERYTHING);
 
     test.runIf(kind === 'hosts')('its hosts have its identity', async () => {
       expect(await site.rig?.run('two', 'cat /var/lib/quorate-nodes/*/environment-id')).toBe(identityOf(site));

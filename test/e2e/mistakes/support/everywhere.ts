@@ -41,8 +41,8 @@ export function identitiesInState(site: Site): readonly string[] {
   return [...new Set<string>(objects.map((one) => Buffer.from(one.private ?? '', 'base64').toString()))];
 }
 
-/** The tests that every platform has. */
-export function mistakesOfEveryPlatform(open: () => Site): void {
+/** The tests that every platform has. @param all false leaves out those whose code is the same on every platform */
+export function mistakesOfEveryPlatform(open: () => Site, all = true): void {
   test('its store and every object in its state have the same identity', () => {
     expect(identitiesInState(open())).toEqual([identityOf(open())]);
   });
@@ -56,7 +56,7 @@ export function mistakesOfEveryPlatform(open: () => Site): void {
     });
   });
 
-  test('a copy of its directory under another name cannot be taken down, even by force', async () => {
+  test.runIf(all)('a copy of its directory under another name cannot be taken down, even by force', async () => {
     const site = open();
     await harmless(site, 'stack of a copy', async () => {
       expectRefused(await site.quorate('down', '--yes', '--force'), 'QRT-FOREIGN-STORE', `environment ${site.name},`);
@@ -79,7 +79,7 @@ export function mistakesOfEveryPlatform(open: () => Site): void {
     });
   });
 
-  test('it can be renamed and renamed back, and keeps its machines', async () => {
+  test.runIf(all)('it can be renamed and renamed back, and keeps its machines', async () => {
     const site = open();
     const [voters, name] = [await site.serving(), `${site.name}-eu`];
     expect((await site.quorate('rename', name)).exitCode).toBe(0);
