@@ -102,10 +102,10 @@ describe('the proof of a write', () => {
     expect(revoked).toEqual(['proof']);
   });
 
-  it('succeeds when the node redirects only until it has found the leader again', async () => {
+  it.each([307, 500])('succeeds when the node answers %d only until there is a leader again', async (status) => {
     let asked = 0;
     const { steps, revoked } = writer(async () =>
-      ++asked < 3 ? Promise.reject(refused(307)) : { client_token: 'late' },
+      ++asked < 3 ? Promise.reject(refused(status)) : { client_token: 'late' },
     );
     await prove(steps, B);
     expect(revoked).toEqual(['late']);
@@ -116,8 +116,8 @@ describe('the proof of a write', () => {
     await expect(prove(steps, B)).rejects.toMatchObject({ name: 'GateFinding', message: expect.stringContaining(B) });
   });
 
-  it('is a failed step, and no finding, if something else is wrong', async () => {
-    const { steps } = writer(() => Promise.reject(refused(503)));
-    await expect(prove(steps, B)).rejects.toMatchObject({ status: 503 });
+  it.each([500, 503])('is a failed step, and no finding, if the node goes on answering %d', async (status) => {
+    const { steps } = writer(() => Promise.reject(refused(status)));
+    await expect(prove(steps, B)).rejects.toMatchObject({ status });
   });
 });
