@@ -41,7 +41,7 @@ export {
   type RollbackRequest,
   type Situation,
 } from './plan/index.js';
-export { SettingsCheck } from './settings/check.js';
+export { SettingsCheck, type SettingsScope } from './settings/check.js';
 export { bringHere, copyKept, findKept, type KeptSnapshot, keptSnapshots, verifyKept } from './snapshots/kept.js';
 export { type ClusterSpec, membersOf } from './spec/cluster-spec.js';
 export { capabilitiesNow, desiredOf } from './spec/desired.js';

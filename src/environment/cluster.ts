@@ -20,6 +20,7 @@ import {
   readSpec,
   runtimeConfigurationOf,
   SettingsCheck,
+  type SettingsScope,
   shareNamesCertificate,
   writeSpec,
 } from '../cluster/index.js';
@@ -146,10 +147,11 @@ export async function lookAtCluster(
 /** Like {@link lookAtCluster}, but also checks the engine's settings: it logs in as `configure`, and takes longer. */
 export async function lookClosely(
   environment: Environment,
+  scope?: SettingsScope,
 ): Promise<{ readonly spec: ClusterSpec; readonly look: Look } | undefined> {
   return await looked(environment, async (access, spec, facts) => {
     const look = await observe(access, spec, facts);
-    const differences = await new SettingsCheck(access, spec).differences(look);
+    const differences = await new SettingsCheck(access, spec, 'configure', scope).differences(look);
     return { ...look, observed: { ...look.observed, differences } };
   });
 }

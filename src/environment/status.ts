@@ -1,7 +1,7 @@
-import { type Look, type SealServerView, statusOf } from '../cluster/index.js';
+import { deployedBefore, type Look, type SealServerView, statusOf } from '../cluster/index.js';
 import { knownReleaseData } from '../engine/index.js';
 import { isElsewhere } from '../platforms/index.js';
-import { QuorateError, type StatusReport, safetyOf, supportGap } from '../schema/index.js';
+import { deployCommand, QuorateError, type StatusReport, safetyOf, supportGap } from '../schema/index.js';
 import { lookClosely } from './cluster.js';
 import type { Environment } from './environment.js';
 import { assertCurrentStore } from './outdated-store.js';
@@ -10,12 +10,16 @@ import { lastRefusal } from './refusal.js';
 import { lastDrill } from './restore-drill/record.js';
 import { findSealServer } from './seal-server.js';
 
+/** An attribute that was added with the last change of Quorate's own policies and roles. `e2e/released` checks that. */
+const SINCE_CURRENT_SETTINGS = 'hosts';
+
 /** The report of `quorate status`; undefined before the first deploy. Changes nothing. */
 export async function readStatus(environment: Environment): Promise<StatusReport | undefined> {
   await assertOwnStore(environment);
+  const isOlder = await deployedBefore(environment.store, SINCE_CURRENT_SETTINGS);
   const [seen, balancer, sealServer, drill, snapshots, last_refusal] = await Promise.all([
-    // As `quorate plan` does: what it finds to do is not healthy.
-    lookClosely(environment),
+    // Drift is a problem. Settings that only a newer Quorate wants are not.
+    lookClosely(environment, isOlder ? 'stack' : 'all'),
     environment.site().then((site) => site.balancer()),
     sealServerOf(environment),
     lastDrill(environment.store),
@@ -38,7 +42,12 @@ export async function readStatus(environment: Environment): Promise<StatusReport
     restore_drill: restoreDrill,
     escrow,
     last_refusal,
+    notes: isOlder ? [newerSettings(report.environment)] : [],
   };
+}
+
+function newerSettings(environment: string): string {
+  return `An earlier version of Quorate deployed this cluster. \`${deployCommand(environment)}\` updates Quorate's own policies and roles.`;
 }
 
 /** A provider that is asked with the wrong credentials, from outside the network, reports every machine as gone. */

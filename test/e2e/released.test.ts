@@ -70,12 +70,13 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     await lab?.remove();
   });
 
-  test('has the same nodes according to this version, and lacks nothing but a deploy', async () => {
+  test('is healthy according to this version, with the same nodes', async () => {
     const status = await lab.status();
-    expect(status).toMatchObject({ voters: 3, failure_tolerance: 1, cluster_id: founded.cluster_id });
-    // Status never says healthy while the plan wants something.
-    expect(status.problems).toMatchObject([{ code: 'QRT-UNFINISHED', fix: expect.stringContaining('quorate deploy') }]);
+    expect(status).toMatchObject({ healthy: true, voters: 3, cluster_id: founded.cluster_id, problems: [] });
     expect(status.nodes.map(({ id }) => id)).toEqual(founded.nodes.map(({ id }) => id));
+    const { exitCode, text } = await lab.quorate(['status', lab.environment]);
+    expect(exitCode, text).toBe(0);
+    expect(text).toContain('An earlier version of Quorate deployed this cluster.');
   });
 
   test('can be operated by this version through its old agents', async () => {
@@ -108,6 +109,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     // Standbys of OpenBao that a release made answer reads themselves, until they are replaced.
     expectKept(release.engine === 'openbao' ? { ...rollout, old: [] } : rollout);
     expect(rollout.after).toMatchObject({ problems: [], healthy: true, voters: 3, cluster_id: founded.cluster_id });
+    expect(rollout.after.notes).toEqual([]);
   });
 
   test('has nothing to do in the next deploy', async () => {
@@ -141,7 +143,7 @@ describe.runIf(isWanted)('a running cluster that the release 9994b5cf created', 
   afterAll(() => lab?.remove());
 
   test('is healthy, and a deploy has nothing to do', async () => {
-    expect(await lab.status()).toMatchObject({ healthy: true, problems: [] });
+    expect(await lab.status()).toMatchObject({ healthy: true, problems: [], notes: [] });
     expect((await lab.deploy()).text).toContain('No changes.');
   });
 

@@ -25,6 +25,7 @@ export function renderStatus(report: StatusReport, paint: Paint = plain, now = D
     ...drill(report, now),
     ...(report.escrow ? [renderEscrow(report.escrow, now)] : []),
     ...(report.last_refusal ? ['', renderRefusal(report.last_refusal)] : []),
+    ...(report.notes ?? []).flatMap((note) => ['', wrap(note, columns)]),
     ...problems(report, paint).map((line) => wrap(line, columns)),
   ].join('\n');
 }

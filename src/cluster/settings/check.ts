@@ -2,11 +2,13 @@ import { EngineError, EngineUnreachable } from '../../engine/index.js';
 import type { ClusterAccess } from '../access.js';
 import { type Look, leaderOf } from '../observe/observe.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
-import { lookAtSettings } from './keep.js';
+import { lookAtSettings, lookAtStackSettings } from './keep.js';
 import { haveTheImage } from './plugins.js';
 
 /** Answers of an engine that does not know the role, or the authority of its certificate. */
 const REFUSALS = [400, 403];
+
+export type SettingsScope = 'all' | 'stack';
 
 /** Compares the engine's settings with the declared ones: once per operation, and again after a step wrote them. */
 export class SettingsCheck {
@@ -22,6 +24,8 @@ export class SettingsCheck {
      * @default 'configure', which can also correct them
      */
     private readonly role: 'configure' | 'observer' = 'configure',
+    /** `stack` leaves out the settings that Quorate needs for itself. @default 'all' */
+    private readonly scope: SettingsScope = 'all',
   ) {}
 
   /** The differences; none while there is no leader to ask, because unknown is not different. */
@@ -51,8 +55,9 @@ export class SettingsCheck {
   async #look(address: string): Promise<readonly string[] | null> {
     try {
       const engine = await this.access.logins.as(this.role, address);
-      const hidden = this.role === 'observer' ? null : undefined;
-      return await lookAtSettings({ access: this.access, spec: this.spec }, engine, hidden);
+      const context = { access: this.access, spec: this.spec };
+      if (this.scope === 'stack') return await lookAtStackSettings(context, engine);
+      return await lookAtSettings(context, engine, this.role === 'observer' ? null : undefined);
     } catch (error) {
       if (error instanceof EngineUnreachable) return null;
       if (!(error instanceof EngineError)) throw error;

@@ -37,6 +37,11 @@ export async function lookAtSettings(
   return await differencesOf(engine, await settingsOf(spec, access.signer, reach), hidden);
 }
 
+/** Like {@link lookAtSettings}, for the audit device and what the stack declares: not Quorate's own policies and roles. */
+export async function lookAtStackSettings({ spec }: SettingsContext, engine: EngineClient): Promise<readonly string[]> {
+  return await differencesOf(engine, [auditSetting(spec), ...policySettings(spec), ...authSettings(spec)], null);
+}
+
 /**
  * Corrects the engine's settings where they differ from the declared ones, and checks the result. Names are recorded
  * before they are written to the engine, and dropped after they are removed there, so that this can be interrupted at
@@ -100,7 +105,7 @@ export async function settingsOf(spec: ClusterSpec, signer: Signer, reach: Decla
   const nodes = membersOf(spec).map(({ machine_id }) => machine_id);
   const ours = ({ name }: { readonly name: string }) => name === 'quorate-configure';
   return [
-    auditSetting(engineCapabilities(spec.engine).auditByApi),
+    auditSetting(spec),
     ...[...own.filter(ours), ...own.filter((one) => !ours(one))].map(({ name, policy }) => policySetting(name, policy)),
     loginMount,
     ...certificateRoles(authorities, selection).map((role) =>
@@ -108,20 +113,29 @@ export async function settingsOf(spec: ClusterSpec, signer: Signer, reach: Decla
     ),
     ...(await renewalSettings(spec, signer)),
     auditSocketSetting(spec),
-    ...Object.entries(spec.policies).map(([name, policy]) => policySetting(name, policy)),
+    ...policySettings(spec),
     ...issuerSettings(spec),
     ...pluginSettings(spec),
-    ...Object.entries(spec.auth_methods).map(([path, method]) => {
-      const isPlugin = plugins.some(({ type, name }) => type === 'auth' && name === method.type);
-      return isPlugin ? needingPlugin(spec, authSetting(path, method)) : authSetting(path, method);
-    }),
+    ...authSettings(spec),
     ...reach.policies.filter((name) => !(name in spec.policies)).map(formerPolicy),
     ...reach.auth_methods.filter((path) => !(path in spec.auth_methods)).map(formerAuth),
   ];
 }
 
+function policySettings({ policies }: ClusterSpec): readonly Setting[] {
+  return Object.entries(policies).map(([name, policy]) => policySetting(name, policy));
+}
+
+function authSettings(spec: ClusterSpec): readonly Setting[] {
+  return Object.entries(spec.auth_methods).map(([path, method]) => {
+    const isPlugin = spec.image_plugins?.some(({ type, name }) => type === 'auth' && name === method.type);
+    return isPlugin ? needingPlugin(spec, authSetting(path, method)) : authSetting(path, method);
+  });
+}
+
 /** The audit log comes first, so that it has every change after it. */
-function auditSetting(byApi: boolean): Setting {
+function auditSetting(spec: ClusterSpec): Setting {
+  const byApi = engineCapabilities(spec.engine).auditByApi;
   return {
     what: `audit device ${AUDIT_DEVICE.path}`,
     differs: (engine) => auditDifference(engine, byApi),

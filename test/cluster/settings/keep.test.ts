@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { keepSettings, lookAtSettings } from '../../../src/cluster/settings/keep.js';
+import { keepSettings, lookAtSettings, lookAtStackSettings } from '../../../src/cluster/settings/keep.js';
 import { EngineError } from '../../../src/engine/index.js';
 import { spec, THREE } from '../spec/example.js';
 import { context } from '../steps/support/context.js';
@@ -40,6 +40,17 @@ it('a role that has to trust other authorities, as in every roll-over, raises no
   await keepSettings(context, engine.client(), () => undefined);
   engine.roles.set('operator', { ...engine.roles.get('operator'), certificate: 'the former authority' });
   expect(await lookAtSettings(context, engine.client())).toEqual(['role operator needs an update']);
+});
+
+it("the stack's settings can be compared without Quorate's own", async () => {
+  const engine = new FakeSettings();
+  const context = work(DECLARED);
+  await keepSettings(context, engine.client(), () => undefined);
+  engine.policies.delete('quorate-operator');
+  expect(await lookAtStackSettings(context, engine.client())).toEqual([]);
+  engine.policies.delete('app');
+  expect(await lookAtStackSettings(context, engine.client())).toEqual(['policy app is missing']);
+  expect(await lookAtSettings(context, engine.client())).toHaveLength(2);
 });
 
 it('nodes can log in while they are wanted or members, and their role is written only for new nodes', async () => {
