@@ -148,6 +148,20 @@ describe.runIf(EVERYTHING)('the guides, typed in a new project', { timeout: 1_80
       }));
   });
 
+  describe('mistakes', () => {
+    withCluster(`${OPENBAO}, seal: Seal.static()`);
+
+    test('store and state', () =>
+      reader.page('guides/store-and-state', async () => {
+        await reader.type('rm .quorate/prod/terraform.tfstate*');
+        await reader.next(/address = https/);
+        await hasSecret();
+        await reader.next(/prod-eu/);
+        await reader.type('npx quorate status prod-eu', /healthy/);
+        await reader.type('npx quorate rename prod-eu prod');
+      }));
+  });
+
   describe('without a key service', () => {
     withCluster(`${OPENBAO}, seal: Seal.peers()`);
 
