@@ -250,8 +250,8 @@ describe.runIf(HAS_VAULT)('custody with a real engine', () => {
     expect(await sealed.apply({ event: 'root-revoked' })).toMatchObject({ state: 'confirmed', root_token: null });
   });
 
-  test('an operator can make the leader step down', async () => {
-    const operator = await login('operator');
-    await operator.stepDown();
+  test('an operator can make the leader step down, and an observer cannot', async () => {
+    await expect((await login('observer')).stepDown()).rejects.toMatchObject(refused);
+    await expect((await login('operator')).stepDown()).resolves.toBeUndefined();
   });
 });
