@@ -41,7 +41,13 @@ const again = (name: string, suites: readonly string[], env: Record<string, stri
 });
 const openbao = again('openbao', ON_OPENBAO, { QUORATE_TEST_ENGINE: 'openbao' });
 const vault2 = again('vault2', ON_VAULT_2, { QUORATE_TEST_ENGINE: 'vault2' });
-const machines = again('machines', ON_MACHINES, { QUORATE_TEST_MACHINES: 'nspawn' }, 2);
+const machines = again('machines', ON_MACHINES, { QUORATE_TEST_MACHINES: 'nspawn' }, 3);
+
+/** An upgrade under clients keeps two cores busy. Beside another suite it takes twice as long, and its leader is deposed. */
+const rollout = (engine: string) => {
+  const project = again(`${engine}-rollout`, ['rollout'], { QUORATE_TEST_ENGINE: engine }, 2);
+  return { ...project, test: { ...project.test, maxWorkers: 1 } };
+};
 
 export default defineConfig({
   test: {
@@ -54,9 +60,14 @@ export default defineConfig({
         test: { ...unit, name: 'unit', include: ['test/**/*.test.ts'], exclude: ['test/e2e/**', ...SHARING] },
       },
       { resolve, test: { ...unit, name: 'unit-shared', include: SHARING, isolate: false } },
-      { resolve, test: { ...e2e, name: 'e2e', include: ['test/e2e/**/*.test.ts'] } },
+      {
+        resolve,
+        test: { ...e2e, name: 'e2e', include: ['test/e2e/**/*.test.ts'], exclude: ['test/e2e/rollout.test.ts'] },
+      },
       openbao,
-      vault2,
+      rollout('vault'),
+      rollout('openbao'),
+      ...(EVERYTHING ? [vault2, rollout('vault2')] : []),
       ...(EVERYTHING && HAS_MACHINES ? [machines] : []),
     ],
   },

@@ -32,7 +32,7 @@ const OPENBAO = ['openbao@2.7.2', 'openbao@2.6.2'];
 const VAULT = ['vault@1.21.4', 'vault@2.0.1', 'vault@1.19.0'];
 const OLDER = ['vault@1.21.3'];
 const engines = [...OPENBAO, ...(isCi ? [...VAULT, 'openbao@2.7.1'] : []), ...(isEverything ? OLDER : [])];
-const tests = isCi || given.length > 0 ? given : ['--project', 'unit*', '--project', 'openbao'];
+const tests = isCi || given.length > 0 ? given : ['--project', 'unit*', '--project', 'openbao*'];
 // Seeded properties repeat the beginning of what CI tries.
 if (!isCi) process.env.QUORATE_RUNS ??= '0.3';
 const code = await runQuorate(['engine', 'fetch', ...engines]);

@@ -13,7 +13,6 @@ const LONG = [
   'e2e/secret-restore',
   'e2e/crash/smoke',
   'e2e/review/lab',
-  'e2e/rollout',
   'e2e/scale',
   'e2e/outage',
   'e2e/crash/lost-reply',

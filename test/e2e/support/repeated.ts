@@ -1,7 +1,7 @@
 import { EVERYTHING } from './everything.js';
 
-/** Founding, repair, day two with restores, shares that are with people, rollout: `npm test` runs them on each computer. */
-const ESSENTIAL = ['create', 'repair', 'day-two', 'shamir', 'rollout'] as const;
+/** Bootstrap, repair, day two with restores, and Shamir with share holders: `npm test` runs them on every computer. */
+const ESSENTIAL = ['create', 'repair', 'day-two', 'shamir'] as const;
 
 /** Suites that a run of all tests repeats. Those that name both engines themselves are not among them. */
 const FURTHER = [
@@ -28,8 +28,8 @@ const FURTHER = [
   'troubles/hour',
 ] as const;
 
-/** Suites that are run on Vault 2. */
-export const ON_VAULT_2: readonly string[] = EVERYTHING ? ESSENTIAL : ['create', 'rollout'];
+/** Suites that a run of all tests repeats on Vault 2. */
+export const ON_VAULT_2: readonly string[] = ESSENTIAL;
 
 /** Suites that are run on OpenBao. */
 export const ON_OPENBAO: readonly string[] = EVERYTHING ? [...ESSENTIAL, ...FURTHER] : ESSENTIAL;
