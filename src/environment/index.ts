@@ -75,7 +75,7 @@ export { enrolSealServer, findSealServer, prepareSealServer, type SealServer } f
 export { type SecretDiff, type SecretRestore, secretDiffJob, secretRestoreJob } from './secret-restore/job.js';
 export { type SecretRescue, secretRescueJob } from './secret-restore/rescue.js';
 export { fetchSnapshot, withCopies } from './snapshot-copies.js';
-export { readStatus } from './status.js';
+export { readStatus, type Status } from './status.js';
 export { ownPrefix, placesOf, writeRenamed } from './store-places.js';
 export { takeDown } from './take-down.js';
 export { terraformAtWork } from './terraform-at-work.js';

@@ -13,8 +13,14 @@ import { findSealServer } from './seal-server.js';
 /** An attribute that was added with the last change of Quorate's own policies and roles. `e2e/released` checks that. */
 const SINCE_CURRENT_SETTINGS = 'hosts';
 
+/** What `quorate status --json` prints. */
+export interface Status extends StatusReport {
+  /** Worth knowing, without a bearing on `healthy`. */
+  readonly notes?: readonly string[];
+}
+
 /** The report of `quorate status`; undefined before the first deploy. Changes nothing. */
-export async function readStatus(environment: Environment): Promise<StatusReport | undefined> {
+export async function readStatus(environment: Environment): Promise<Status | undefined> {
   await assertOwnStore(environment);
   const isOlder = await deployedBefore(environment.store, SINCE_CURRENT_SETTINGS);
   const [seen, balancer, sealServer, drill, snapshots, last_refusal] = await Promise.all([

@@ -85,8 +85,6 @@ export const statusReport = z.object({
     .optional(),
   /** Who paused all changes, and since when (ISO 8601); null when deploys may go on. */
   paused: z.object({ by: z.string(), since: z.string() }).nullable(),
-  /** Worth knowing, without a bearing on `healthy`. */
-  notes: z.array(z.string()).optional(),
   problems: z.array(problem),
 });
 export type StatusReport = z.infer<typeof statusReport>;

@@ -1,4 +1,5 @@
 import { isAscii } from 'node:buffer';
+import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -16,6 +17,16 @@ test('a wrong value for a construct is reported in one line, without a stack tra
   expect(text).toContain('A cluster has 1 (development), 3, 5 or 7 nodes, received 4');
   expect(text).not.toMatch(STACK_TRACE);
   expect(text.trim().split('\n')).toHaveLength(1);
+});
+
+// Any file that `src/schema/index.ts` exports is part of it. If the change is meant, say so in the changelog and run with -u.
+test("the agent has not changed, which would replace every user's machines", () => {
+  const folder = path.join(lab.folder, 'dist/assets/agent');
+  const hash = createHash('sha256');
+  for (const name of readdirSync(folder).toSorted()) hash.update(readFileSync(path.join(folder, name)));
+  expect(hash.digest('hex')).toMatchInlineSnapshot(
+    '"fd3e101139916db716f24c1d19fecfe40246b1419c90b8163d32a6d905b13cb0"',
+  );
 });
 
 test('a bundled command finds everything that it loads, also CommonJS packages', async () => {

@@ -37,6 +37,8 @@ function stack(environment: string, { engine, version }: { engine: string; versi
   ].join('\n');
 }
 
+const notesOf = async (lab: Lab) => JSON.parse((await lab.quorate(['status', lab.environment, '--json'])).stdout).notes;
+
 describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the release $commit created', (release) => {
   let lab: Lab;
   let access: LabAccess;
@@ -64,7 +66,8 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     await (await secrets()).put('kept', { value: 'from the release' });
     snapshot = await take();
     lab.takeSources();
-  });
+    // The first release builds its Vault from the Go module.
+  }, 1_800_000);
   afterAll(async () => {
     await access?.close();
     await lab?.remove();
@@ -109,7 +112,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     // Standbys of OpenBao that a release made answer reads themselves, until they are replaced.
     expectKept(release.engine === 'openbao' ? { ...rollout, old: [] } : rollout);
     expect(rollout.after).toMatchObject({ problems: [], healthy: true, voters: 3, cluster_id: founded.cluster_id });
-    expect(rollout.after.notes).toEqual([]);
+    expect(await notesOf(lab)).toEqual([]);
   });
 
   test('has nothing to do in the next deploy', async () => {
@@ -143,7 +146,8 @@ describe.runIf(isWanted)('a running cluster that the release 9994b5cf created', 
   afterAll(() => lab?.remove());
 
   test('is healthy, and a deploy has nothing to do', async () => {
-    expect(await lab.status()).toMatchObject({ healthy: true, problems: [], notes: [] });
+    expect(await lab.status()).toMatchObject({ healthy: true, problems: [] });
+    expect(await notesOf(lab)).toEqual([]);
     expect((await lab.deploy()).text).toContain('No changes.');
   });
 

@@ -1,3 +1,4 @@
+import type { Status } from '../../environment/index.js';
 import {
   commandForGap,
   deployCommand,
@@ -14,7 +15,7 @@ import { type Cell, table } from './table.js';
 import { wrap } from './wrap.js';
 
 /** Renders a status report as text. */
-export function renderStatus(report: StatusReport, paint: Paint = plain, now = Date.now(), columns?: number): string {
+export function renderStatus(report: Status, paint: Paint = plain, now = Date.now(), columns?: number): string {
   return [
     ...headline(report, paint),
     '',
