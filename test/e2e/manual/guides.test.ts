@@ -154,7 +154,7 @@ describe.runIf(EVERYTHING)('the guides, typed in a new project', { timeout: 1_80
     test('store and state', () =>
       reader.page('guides/store-and-state', async () => {
         await reader.type('rm .quorate/prod/terraform.tfstate*');
-        await reader.next(/address = https/);
+        await reader.next(/3 machines replaced, .* 0 acknowledged writes lost/);
         await hasSecret();
         await reader.next(/prod-eu/);
         await reader.type('npx quorate status prod-eu', /healthy/);
