@@ -36,4 +36,7 @@ const tests = isCi || given.length > 0 ? given : ['--project', 'unit*', '--proje
 // Seeded properties repeat the beginning of what CI tries.
 if (!isCi) process.env.QUORATE_RUNS ??= '0.3';
 const code = await runQuorate(['engine', 'fetch', ...engines]);
-process.exitCode = code === 0 ? await runTool('vitest', ['run', ...tests]) : code;
+if (code !== 0) process.exit(code);
+const tested = await runTool('vitest', ['run', ...tests]);
+const complete = await runTool('tsx', ['test/prerequisites.ts']);
+process.exitCode = tested || complete;
