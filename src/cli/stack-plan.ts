@@ -6,6 +6,7 @@ import { parseJson, planMaskOf } from '../review/index.js';
 import { environmentName, QuorateError } from '../schema/index.js';
 import { halfMadeIn, keepWhole, wayOut } from './half-made.js';
 import { toBeReviewed } from './large-plan.js';
+import { ownErrors, ownWarnings } from './own-diagnostics.js';
 import { privateFolder } from './private-folder.js';
 import { projectFolder } from './project.js';
 import { RunningProvider, wasInitialized } from './running-provider.js';
@@ -63,8 +64,8 @@ export interface PlanOptions {
  *
  * @throws QuorateError `QRT-REVIEW-PLAN` when there is no plan afterwards; also throws the errors of synthesis
  */
-export function planStack(name: string, options: PlanOptions): Promise<StackPlan> {
-  return withProvider((provider) => {
+export async function planStack(name: string, options: PlanOptions): Promise<StackPlan> {
+  return await withProvider((provider) => {
     startEarly(provider, options.cwd, name);
     return planProject(name, options, provider);
   });
@@ -157,7 +158,8 @@ async function planFolder(
       );
       planned = await runTerraform(args, { folder, env });
     }
-    const said = halfMade.length === 0 ? planned.output : `${planned.output}\n${wayOut(halfMade)}`;
+    const said =
+      halfMade.length === 0 ? (ownErrors(planned.output) ?? planned.output) : `${planned.output}\n${wayOut(halfMade)}`;
     const failure = planned.succeeded ? null : planningFailed(`planning ${stack.name} failed`, said);
     // A plan that failed but left a file is shown, together with its errors.
     if (failure && (planned.interrupted || !existsSync(file))) throw failure;
@@ -178,14 +180,6 @@ async function planFolder(
     dispose();
     throw error;
   }
-}
-
-/** The warnings of Quorate's provider in Terraform's output, without the lines that quote the configuration. */
-export function ownWarnings(output: string): readonly string[] {
-  const warning = /^(Warning: .+(?:\n.+)*)\n\n {2}with \S*quorate_.+(?:\n.+)*\n\n((?!Warning: ).+(?:\n.+)*)/gm;
-  return [...output.matchAll(warning)].map(
-    ([, summary = '', detail = '']) => `${summary.replaceAll('\n', ' ')}\n  ${detail.replaceAll('\n', ' ')}`,
-  );
 }
 
 /** Closes a plan to other users: `cdktf diff` leaves one in the stack's folder, and earlier versions of Quorate did. */

@@ -51,7 +51,9 @@ export function mistakesOfEveryPlatform(open: () => Site, all = true): void {
     const site = open();
     await harmless(site, 'stack renamed', async () => {
       const said = ['QRT-FOREIGN-STATE', `quorate rename ${site.name} ${site.name}-new`];
-      expectRefused(await site.deploy(), ...said);
+      const deploy = await site.deploy();
+      expectRefused(deploy, ...said);
+      expect(deploy.text.match(/QRT-FOREIGN-STATE|Refreshing|cdk\.tf\.json/g)).toEqual(['QRT-FOREIGN-STATE']);
       expectRefused(await site.terraform('apply'), ...said);
     });
   });
