@@ -7,6 +7,7 @@ import { assetsFolder } from '../image/index.js';
 import { endOfOutput, shellWord } from '../process/index.js';
 import { QuorateError } from '../schema/index.js';
 import { PROVIDER } from '../schema/resources/index.js';
+import { chooseTerraform } from './choose-terraform.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { projectFolder } from './project.js';
 import { processShell, type Shell } from './shell.js';
@@ -91,6 +92,7 @@ async function exportStack({ cwd, note }: Shell, name: string, target: string): 
   const scratch = mkdtempSync(join(root, '.quorate-export-'));
   try {
     const stack = await synthesise(cwd, name, { note, hcl: true, output: basename(scratch) });
+    await chooseTerraform(cwd, name);
     const text = moduleText(readFileSync(stack.configurationFile, 'utf8'), { from: stack.folder, to: target });
     const formatted = await execa(terraformBinary(), ['fmt', '-'], { input: text, reject: false });
     if (formatted.exitCode !== 0) {

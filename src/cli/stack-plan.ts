@@ -4,13 +4,14 @@ import { mirrorObstacle } from '../distribution/index.js';
 import type { StoredObject } from '../platforms/index.js';
 import { parseJson, planMaskOf } from '../review/index.js';
 import { environmentName, QuorateError } from '../schema/index.js';
+import { chooseTerraform } from './choose-terraform.js';
 import { halfMadeIn, keepWhole, wayOut } from './half-made.js';
 import { toBeReviewed } from './large-plan.js';
 import { ownErrors, ownWarnings } from './own-diagnostics.js';
 import { privateFolder } from './private-folder.js';
 import { projectFolder } from './project.js';
 import { RunningProvider, wasInitialized } from './running-provider.js';
-import { type SynthesisedStack, stackFolder, synthesise } from './synthesis.js';
+import { hasStacks, type SynthesisedStack, stackFolder, synthesise } from './synthesis.js';
 import {
   assertTerraform,
   planningFailed,
@@ -65,6 +66,8 @@ export interface PlanOptions {
  * @throws QuorateError `QRT-REVIEW-PLAN` when there is no plan afterwards; also throws the errors of synthesis
  */
 export async function planStack(name: string, options: PlanOptions): Promise<StackPlan> {
+  // Without a project there is nothing to download a program for: synthesis says so.
+  if (hasStacks(options.cwd)) await chooseTerraform(options.cwd, name);
   return await withProvider((provider) => {
     startEarly(provider, options.cwd, name);
     return planProject(name, options, provider);

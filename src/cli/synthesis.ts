@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { RELEASES_FILE, reportedReleases, type StackReleases } from '../engine/index.js';
 import { ownFrames } from '../process/index.js';
 import { environmentName, maskShapes, QuorateError, reasonOf } from '../schema/index.js';
+import { chooseTerraform } from './choose-terraform.js';
 import { privateFolder } from './private-folder.js';
 import { originalName, projectFolder, stackName } from './project.js';
 
@@ -62,6 +63,9 @@ const NODE_OPTIONS = '--max-old-space-size=4096';
 /** With Yarn's Plug'n'Play the options that the project's program needs and this command does without: `bin` sets it. */
 const APP_NODE_OPTIONS = 'QUORATE_APP_NODE_OPTIONS';
 
+/** Some constructs of cdktf check Terraform's version. This is their error when it is not there. */
+const ASKS_FOR_VERSION = /Could not determine version of terraform/;
+
 /**
  * Runs the project's `app` as cdktf does, with the same variables, and finds one of its stacks.
  *
@@ -108,6 +112,7 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
   scratch.remove();
   const printed = run.all?.trim() ?? '';
   if (run.exitCode !== 0) {
+    if (ASKS_FOR_VERSION.test(printed) && (await chooseTerraform(cwd, name))) return synthesise(cwd, name, options);
     throw new SynthesisFailure(
       `the project's program failed (\`${app}\`, exit ${run.exitCode ?? run.signal ?? 'unknown'}):\n${maskShapes(ownFrames(printed, root))}`,
       releases,

@@ -46,7 +46,7 @@ export { bringHere, copyKept, findKept, type KeptSnapshot, keptSnapshots, verify
 export { type ClusterSpec, membersOf } from './spec/cluster-spec.js';
 export { capabilitiesNow, desiredOf } from './spec/desired.js';
 export { AUTOPILOT_INTERVAL_MS, nodeConfigurationOf, runtimeConfigurationOf } from './spec/runtime.js';
-export { deleteSpec, deployedBefore, readSpec, writeSpec } from './spec/spec-store.js';
+export { deleteSpec, deployedBefore, deployedWith, readSpec, writeSpec } from './spec/spec-store.js';
 export { quorumLost } from './status/cause.js';
 export { lostSlots } from './status/lost-slots.js';
 export type { SealServerView } from './status/problems.js';

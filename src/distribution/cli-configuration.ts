@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
-import { PROVIDER } from '../schema/resources/index.js';
+import { PROVIDER, terraformToolOf } from '../schema/resources/index.js';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -34,8 +34,7 @@ export function obstructingFile(environment: Variables, source: string = PROVIDE
   return configurationFiles(environment).find((file) => !finds(file, (name) => full(name) === full(source))) ?? null;
 }
 
-const isOpenTofu = (environment: Variables) =>
-  path.basename(environment['TERRAFORM_BINARY_NAME'] ?? '').includes('tofu');
+const isOpenTofu = (environment: Variables) => terraformToolOf(environment) === 'opentofu';
 
 /**
  * The user's CLI configuration files, found as Terraform and OpenTofu find them: only the file that a variable names,

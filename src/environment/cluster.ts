@@ -35,6 +35,7 @@ import {
   storageCredentials,
 } from '../custody/index.js';
 import { credentialsIdOf, hasPeerSeal, slownessOf } from '../schema/index.js';
+import { terraformToolOf } from '../schema/resources/index.js';
 import { startAfterOutage } from './after-outage.js';
 import { clusterPlatform } from './cluster-platform.js';
 import { dialOf, untilVirtualIpIsHeld } from './entry.js';
@@ -110,7 +111,7 @@ export async function convergeCluster(
   await storageCredentials(environment.working, spec.snapshots?.storage);
   const look = await operate(environment, 'deploy', signal, async (operation) => {
     await renewNamesCertificate(environment, spec, progress);
-    await writeSpec(environment.store, spec);
+    await writeSpec(environment.store, spec, terraformToolOf(process.env));
     const { seal } = wanted;
     if (seal.type === 'static') await ensureStaticSealKey(environment.working, seal.key_id);
     await takeUpAgain(environment);

@@ -70,7 +70,7 @@ describe('a stack that cannot be deployed', () => {
     expect(existsSync(lab.store)).toBe(false);
   });
 
-  test('a computer without Terraform: the message says what is missing', async () => {
+  test('a computer without Terraform: cdktf says what is missing, and Quorate does not need it', async () => {
     const bin = path.join(lab.folder, 'bin-without-terraform');
     mkdirSync(bin);
     symlinkSync(process.execPath, path.join(bin, 'node'));
@@ -80,8 +80,7 @@ describe('a stack that cannot be deployed', () => {
     expect(exitCode).not.toBe(0);
     expect(text).toMatch(/terraform/i);
     const doctor = await lab.quorate(['doctor'], { variables });
-    expect(doctor.exitCode).not.toBe(0);
-    expect(doctor.text).toMatch(/terraform/i);
+    expect(doctor.text).toMatch(/^ok +terraform +Quorate's own OpenTofu/m);
   });
 });
 

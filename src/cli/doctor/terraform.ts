@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import { OPENTOFU } from '../../engine/index.js';
+import { terraformFor } from '../choose-terraform.js';
 import { type Check, fail, ok, outputOf, type Surroundings } from './finding.js';
 
 /** `replace_triggered_by`, which stacks use, came with 1.2; older versions are not tested. */
@@ -10,16 +12,14 @@ const INSTALL =
 
 const versionOutput = z.object({ terraform_version: z.string() });
 
-/** cdktf runs `terraform`, or the program named by TERRAFORM_BINARY_NAME. */
+/** Checks the program that plans would run. */
 export const checkTerraform: Check = async (surroundings) => {
-  const chosen = surroundings.env['TERRAFORM_BINARY_NAME'] || 'terraform';
+  const { project, environment, env } = surroundings;
+  const chosen = await terraformFor(project, environment, env);
+  if (chosen === null) return ok('terraform', `Quorate's own OpenTofu ${OPENTOFU.version}, downloaded at first use`);
   const version = await versionOf(chosen, surroundings);
   if (version !== null) return judge(chosen, version);
-  if (chosen === 'terraform' && (await versionOf('tofu', surroundings)) !== null) {
-    const message = 'terraform is not on PATH; OpenTofu is, and cdktf has to be told to use it';
-    return fail('terraform', message, 'export TERRAFORM_BINARY_NAME=tofu');
-  }
-  const named = chosen === 'terraform' ? '' : ' (named by TERRAFORM_BINARY_NAME)';
+  const named = env['TERRAFORM_BINARY_NAME'] ? ' (named by TERRAFORM_BINARY_NAME)' : '';
   return fail('terraform', `${chosen}${named} is not on PATH, or does not run`, INSTALL);
 };
 

@@ -4,6 +4,7 @@ import { providerPackage, writeImpliedMirror } from '../../distribution/index.js
 import { type Environment, layOut, readLastDeploy, terraformAtWork } from '../../environment/index.js';
 import { assetsFolder } from '../../image/index.js';
 import { currentHolder } from '../../operation/index.js';
+import { chooseTerraform } from '../choose-terraform.js';
 import { applyPlan } from '../deploy/apply.js';
 import { LinesView } from '../deploy/views.js';
 import { projectFolder } from '../project.js';
@@ -22,6 +23,7 @@ export interface LastStack {
 export async function lastStack({ cwd }: Shell, environment: Environment): Promise<LastStack> {
   const { name } = environment;
   const last = await readLastDeploy(environment);
+  await chooseTerraform(cwd, name);
   // As deep as the stack's own folder, because configurations contain relative paths.
   const folder = join(stackFolder(projectFolder(cwd), name), '..', '..', 'heal', name);
   layOut(last, folder);

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../../operation/index.js';
-import { type Attributes, quorateCluster } from '../../schema/resources/index.js';
+import { type Attributes, quorateCluster, type TerraformTool } from '../../schema/resources/index.js';
 import type { ClusterSpec } from './cluster-spec.js';
 
 const KEY = 'cluster/spec';
@@ -32,8 +32,17 @@ export async function deployedBefore(store: EnvironmentStore, attribute: keyof C
   return value !== undefined && !(attribute in decodeJson(z.looseObject({}), value.body, KEY));
 }
 
-export async function writeSpec(store: EnvironmentStore, spec: ClusterSpec): Promise<void> {
-  await store.put(KEY, encodeJson(spec));
+/** Earlier releases did not record the tool, and ran Terraform unless a variable specified another. */
+const recordedTool = z.object({ tool: z.enum(['terraform', 'opentofu']).default('terraform') });
+
+/** The tool of the last deploy; undefined before the first one. */
+export async function deployedWith(store: EnvironmentStore): Promise<TerraformTool | undefined> {
+  const value = await store.get(KEY);
+  return value && decodeJson(recordedTool, value.body, KEY).tool;
+}
+
+export async function writeSpec(store: EnvironmentStore, spec: ClusterSpec, tool?: TerraformTool): Promise<void> {
+  await store.put(KEY, encodeJson({ ...spec, tool }));
 }
 
 export async function deleteSpec(store: EnvironmentStore): Promise<void> {

@@ -10,6 +10,7 @@ export { PROJECT_LOCK, readProjectLock } from './lock/project-lock.js';
 export { type EnginePolicy, notLocked, resolveEngine } from './lock/resolve.js';
 export { knownReleaseData, releaseDataFile } from './news/kept.js';
 export { refreshReleaseData } from './news/refresh.js';
+export { acquireOpenTofu, OPENTOFU } from './opentofu.js';
 export type { AcquiredEngine, AcquireOptions } from './options.js';
 export { architectureOr, enginePlatform, platformFor } from './platform.js';
 export { acquirePlugin, cachePlugin, lockedPlugin, lockPlugin } from './plugins/acquire.js';

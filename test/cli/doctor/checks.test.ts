@@ -13,7 +13,9 @@ import {
 import type { Surroundings } from '../../../src/cli/doctor/finding.js';
 import { checkTerraform } from '../../../src/cli/doctor/terraform.js';
 import { doctorCommand } from '../../../src/cli/doctor.js';
+import { openEnvironment } from '../../../src/environment/index.js';
 import { balancerAddress } from '../../../src/machines/index.js';
+import { encodeJson } from '../../../src/operation/index.js';
 import { temporaryFolder } from '../../operation/support/temporary-folder.js';
 import { call } from '../support/called.js';
 import { emptyProject, projectWith } from '../support/project.js';
@@ -60,16 +62,27 @@ describe('terraform', () => {
       message: 'Terraform 1.11.4',
     });
   });
-  test('OpenTofu without Terraform needs TERRAFORM_BINARY_NAME', async () => {
-    const programs = { tofu: version('1.9.0') };
-    expect(await checkTerraform(await computer(programs))).toMatchObject({
-      result: 'fail',
-      fix: 'export TERRAFORM_BINARY_NAME=tofu',
-    });
-    const named = await computer(programs, { TERRAFORM_BINARY_NAME: 'tofu' });
-    expect(await checkTerraform(named)).toMatchObject({ result: 'ok', message: 'OpenTofu 1.9.0' });
+  test('uses OpenTofu if it is the only one on PATH, or if the variable specifies it', async () => {
+    const tofu = { tofu: version('1.9.0') };
+    const both = await computer({ ...tofu, terraform: version('1.11.4') }, { TERRAFORM_BINARY_NAME: 'tofu' });
+    for (const surroundings of [await computer(tofu), both])
+      expect(await checkTerraform(surroundings)).toMatchObject({ result: 'ok', message: 'OpenTofu 1.9.0' });
   });
-  test.each([[{}], [{ terraform: 'exit 1' }], [{ terraform: 'echo what' }]])(
+  test('needs neither', async () => {
+    const finding = await checkTerraform(await computer({}));
+    expect(finding).toMatchObject({ result: 'ok', message: expect.stringContaining('downloaded at first use') });
+  });
+  test.each([
+    ['opentofu', { terraform: version('1.11.4'), tofu: version('1.9.0') }, 'ok', 'OpenTofu 1.9.0'],
+    ['opentofu', { terraform: version('1.11.4') }, 'ok', "Quorate's own OpenTofu"],
+    ['terraform', { tofu: version('1.9.0') }, 'fail', 'terraform is not on PATH'],
+    [undefined, { tofu: version('1.9.0') }, 'fail', 'terraform is not on PATH'],
+  ])('stays with the tool of the last deploy: %s with %j', async (tool, programs, result, words) => {
+    const surroundings = { ...(await computer(programs)), environment: 'prod' };
+    await openEnvironment(surroundings.project, 'prod').store.put('cluster/spec', encodeJson({ tool }));
+    expect(await checkTerraform(surroundings)).toMatchObject({ result, message: expect.stringContaining(words) });
+  });
+  test.each([[{ terraform: 'exit 1' }], [{ terraform: 'echo what' }]])(
     'without a program that runs, says where to get one: %j',
     async (programs) => {
       const finding = await checkTerraform(await computer(programs));
@@ -179,7 +192,7 @@ describe('quorate doctor', () => {
   });
   test('with --quiet prints only what is missing or wrong', async () => {
     const { stdout } = await call(doctorCommand, await emptyProject(), ['--quiet'], { PATH: '/nowhere' });
-    expect(stdout).toContain('fail  terraform');
+    expect(stdout).toContain('fail  platform');
     expect(stdout).not.toContain('ok ');
   });
 });

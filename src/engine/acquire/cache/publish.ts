@@ -65,7 +65,7 @@ function requireLocked(entry: LockEntry, artefact: Artefact, sha256: string): vo
 }
 
 /** Writes the program to disk, because after a power failure an incomplete program could have a valid stamp. */
-async function flush(path: string): Promise<void> {
+export async function flush(path: string): Promise<void> {
   const file = await open(path, 'r');
   try {
     await file.sync();

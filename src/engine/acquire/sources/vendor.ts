@@ -52,7 +52,7 @@ export const fromVendor: Fetch<VendorArtefact> = async (context, artefact, draft
 const SHOW_EVERY_BYTES = 5_000_000;
 
 /** Streams a file to disk and returns its SHA-256. */
-async function download(
+export async function download(
   http: Http,
   url: string,
   target: string,

@@ -1,0 +1,112 @@
+// Downloads, verifies and caches the OpenTofu that runs stacks on a computer without Terraform.
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { QuorateError } from '../../schema/index.js';
+import { engineCacheDir } from './cache/cache-dir.js';
+import { flush } from './cache/publish.js';
+import { sha256Of } from './checksum.js';
+import { checksumMismatch, orDiskFull, SourceUnavailable } from './failures.js';
+import type { AcquireOptions } from './options.js';
+import { enginePlatform } from './platform.js';
+import { programFromConda } from './sources/conda.js';
+import { openHttp } from './sources/http.js';
+import { unpackProgram } from './sources/unpack.js';
+import { download } from './sources/vendor.js';
+
+/** A release of OpenTofu, with its checksums by platform. */
+export interface OpenTofuRelease {
+  readonly version: string;
+  /** SHA-256 of the vendor's ZIP archive. */
+  readonly archives: Readonly<Record<string, string>>;
+  /** conda-forge's build, and the SHA-256 of its program. */
+  readonly conda: Readonly<Record<string, { readonly build: string; readonly sha256: string }>>;
+}
+
+export const OPENTOFU: OpenTofuRelease = {
+  version: '1.11.5',
+  archives: {
+    linux_amd64: '901121681e751574d739de5208cad059eddf9bd739b575745cf9e3c961b28a13',
+    linux_arm64: '1b79f8fe3cbf7ac0540507bb6bd0ecab1675c78393bbf492867eaabb79840eec',
+  },
+  conda: {
+    linux_amd64: { build: 'ha770c72_0', sha256: '3134ad6622c0075c5b2a85f1a329b55c843a21c7f7686b5f05aec829e8cf741a' },
+  },
+};
+
+const RELEASES = 'https://github.com/opentofu/opentofu/releases/download';
+const PROGRAM = 'tofu';
+
+type Options = Pick<AcquireOptions, 'env' | 'onProgress' | 'signal'>;
+/** Puts the verified program at `target`. @throws SourceUnavailable */
+type Source = (release: OpenTofuRelease, target: string, options: Options) => Promise<void>;
+
+/**
+ * The path of OpenTofu in the cache. At first use it is downloaded from the vendor, or else from conda-forge.
+ *
+ * @throws QuorateError `QRT-TERRAFORM` when no source has it, `QRT-ENGINE-CHECKSUM` or `QRT-DISK-FULL`. Nothing is kept.
+ */
+export async function acquireOpenTofu(options: Options = {}, release = OPENTOFU): Promise<string> {
+  const folder = join(dirname(engineCacheDir(options.env)), 'opentofu', `${release.version}-${enginePlatform()}`);
+  const path = join(folder, PROGRAM);
+  if (existsSync(path)) return path;
+  await mkdir(folder, { recursive: true });
+  const draft = await mkdtemp(join(folder, '.draft-'));
+  try {
+    await fromAnySource(release, join(draft, PROGRAM), options);
+    await flush(join(draft, PROGRAM));
+    await rename(join(draft, PROGRAM), path);
+    return path;
+  } catch (error) {
+    throw orDiskFull(error, folder);
+  } finally {
+    await rm(draft, { recursive: true, force: true });
+  }
+}
+
+const fromVendor: Source = async ({ version, archives }, target, { env = process.env, ...options }) => {
+  const file = `tofu_${version}_${enginePlatform()}.zip`;
+  const mirror = env['QUORATE_ENGINE_MIRROR'];
+  const site = mirror === undefined ? RELEASES : `${mirror.replace(/\/+$/, '')}/opentofu`;
+  const archive = join(dirname(target), file);
+  const http = await openHttp(env);
+  const received = await download(http, `${site}/v${version}/${file}`, archive, options).finally(() => http.close());
+  requirePinned(file, archives[enginePlatform()], received);
+  await unpackProgram(archive, (name) => name === PROGRAM, target);
+};
+
+const fromConda: Source = async ({ version, conda }, target, { env = process.env, onProgress, signal }) => {
+  const pinned = conda[enginePlatform()];
+  if (!pinned) throw new SourceUnavailable('QRT-ENGINE-NOT-FOUND', `it has no known build for ${enginePlatform()}`, '');
+  const wanted = { name: 'opentofu', version, build: pinned.build, program: PROGRAM };
+  await programFromConda({ env, onProgress, signal }, wanted, target);
+  requirePinned(`opentofu@${version} from conda-forge`, pinned.sha256, await sha256Of(target));
+};
+
+const SOURCES = [
+  ['vendor', fromVendor],
+  ['conda-forge', fromConda],
+] as const;
+
+const fromAnySource: Source = async (release, target, options) => {
+  const reasons: string[] = [];
+  for (const [source, attempt] of SOURCES) {
+    options.onProgress?.({ type: 'trying', source });
+    try {
+      return await attempt(release, target, options);
+    } catch (error) {
+      if (!(error instanceof SourceUnavailable)) throw error;
+      reasons.push(`${source}: ${error.message}`);
+    }
+  }
+  throw new QuorateError(
+    'QRT-TERRAFORM',
+    `OpenTofu ${release.version} cannot be downloaded.\n${reasons.join('\n')}`,
+    'Check the network, HTTPS_PROXY and QUORATE_ENGINE_MIRROR, or install OpenTofu (https://opentofu.org/docs/intro/install).',
+  );
+};
+
+function requirePinned(what: string, pinned: string | undefined, received: string): void {
+  if (pinned === received) return;
+  throw checksumMismatch(what, pinned ?? 'none', received, 'Nothing was kept. Check the mirror in use.');
+}
