@@ -19,7 +19,7 @@ test('a wrong value for a construct is reported in one line, without a stack tra
   expect(text.trim().split('\n')).toHaveLength(1);
 });
 
-// Any file that `src/schema/index.ts` exports is part of it. If the change is meant, say so in the changelog and run with -u.
+// If the change is meant, say so in the changelog and run with -u.
 test("the agent has not changed, which would replace every user's machines", () => {
   const folder = path.join(lab.folder, 'dist/assets/agent');
   const hash = createHash('sha256');
