@@ -27,19 +27,25 @@ async function unrecordedNodes(environment: Environment, spec: ClusterSpec, look
   // The members of a cluster that is being adopted, or that has moved, are not ours.
   if (facts.joining !== null || facts.movedTo !== null) return [];
   const machines = (await site.machines()).filter(({ role }) => role === 'member');
-  const recorded = [
+  const remembered = [
     ...membersOf(spec).map(({ machine_id, address }) => ({ id: machine_id, address })),
     ...facts.lastServers.map(({ id, address }) => ({ id, address: address.replace(/:\d+$/, '') })),
-    ...machines.filter(({ id, claimed }) => claimed || id in facts.nodes),
+    ...machines.filter(({ id }) => id in facts.nodes),
   ];
-  const isUnrecorded = (id: string) => machineId.safeParse(id).success && recorded.every((one) => one.id !== id);
+  const recorded = [...remembered, ...machines.filter(({ claimed }) => claimed)];
+  const isUnrecorded = (id: string) => isOurs(id) && recorded.every((one) => one.id !== id);
   const addresses = [...new Set(recorded.map(({ address }) => address))];
 
   const found = look?.observed.cluster?.membership ?? (await askNodes(environment, spec, addresses));
   if (typeof found === 'string') return [found];
-  if (found) return found.servers.filter(({ id, healthy }) => healthy && isUnrecorded(id)).map(({ id }) => id);
-  return ((await site.unrecorded?.()) ?? []).filter(isUnrecorded);
+  if (!found) return ((await site.unrecorded?.()) ?? []).filter(isUnrecorded);
+  const running = found.servers.filter(({ healthy }) => healthy).map(({ id }) => id);
+  // Machines of the local host keep their own records, which are current even if the store knows none of them.
+  const knowsAny = found.servers.some(({ id }) => remembered.some((one) => one.id === id));
+  return running.filter((id) => (knowsAny ? isUnrecorded(id) : isOurs(id)));
 }
+
+const isOurs = (id: string) => machineId.safeParse(id).success;
 
 interface Members {
   readonly servers: readonly { readonly id: string; readonly healthy: boolean | null }[];

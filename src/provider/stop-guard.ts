@@ -89,3 +89,24 @@ export async function assertSealUnneeded(environment: Environment, server: strin
     'Deploy without -replace and without -target; after a taint, `terraform untaint quorate_seal.seal` first. To end the cluster with its keys, `npx quorate destroy` the whole environment.',
   );
 }
+
+/** @throws QuorateError `QRT-PROTECTED` */
+export function refuseProtected(environment: string, isProtected: boolean): void {
+  if (!isProtected) return;
+  throw new QuorateError(
+    'QRT-PROTECTED',
+    `the cluster of ${environment} is protected against deletion`,
+    'Set deletionProtection: false in the stack and deploy that first; then destroy.',
+  );
+}
+
+/**
+ * Refuses to stop the load balancer of a protected cluster, also for a state that has lost the cluster itself.
+ *
+ * @throws QuorateError `QRT-PROTECTED`
+ */
+export async function assertBalancerUnneeded({ name, store }: Environment, address: string): Promise<void> {
+  const [spec, { dissolved, established }] = await Promise.all([readSpec(store), new FactsStore(store).read()]);
+  if (spec?.balancer_address !== address || dissolved || !established?.length) return;
+  refuseProtected(name, spec.deletion_protection);
+}

@@ -34,6 +34,7 @@ import { pauseNotice } from '../pause.js';
 import { refuseLackingPlugins } from '../plugin-plan.js';
 import { isUnknown, isWhollyKnown } from '../protocol/index.js';
 import { warnOfMovedReads } from '../reads.js';
+import { refuseProtected } from '../stop-guard.js';
 import { checkStrictness } from '../strictness.js';
 import { assertSameZoneOrder } from '../zone-order.js';
 
@@ -216,15 +217,6 @@ function clusterIdOf({ observed }: Look, { standby_of }: Pick<ClusterSpec, 'stan
   if (observed.cluster) return observed.cluster.clusterId;
   if (standby_of !== null) return '';
   throw new Error('a converged cluster has an active node that tells its id');
-}
-
-function refuseProtected(environment: string, isProtected: boolean): void {
-  if (!isProtected) return;
-  throw new QuorateError(
-    'QRT-PROTECTED',
-    `the cluster of ${environment} is protected against deletion`,
-    'Set deletionProtection: false in the stack and deploy that first; then destroy.',
-  );
 }
 
 function notFound(environment: string): QuorateError {

@@ -4,6 +4,7 @@ import { PORTS } from '../../schema/index.js';
 import { type ConfigOf, quorateLoadBalancer } from '../../schema/resources/index.js';
 import { type Deployment, defineResource } from '../deployment.js';
 import type { Work } from '../framework/index.js';
+import { assertBalancerUnneeded } from '../stop-guard.js';
 
 type BalancerConfig = ConfigOf<(typeof quorateLoadBalancer)['attributes']>;
 
@@ -27,8 +28,9 @@ export const loadBalancer = defineResource(quorateLoadBalancer).handledBy({
     return found && { status: found.state };
   },
   delete: async ({ provider, prior, signal }) => {
-    const { paths, name } = provider.environment(prior.environment);
-    await stopBalancer(paths.root, name, signal);
+    const environment = provider.environment(prior.environment);
+    await assertBalancerUnneeded(environment, prior.address);
+    await stopBalancer(environment.paths.root, environment.name, signal);
   },
 });
 

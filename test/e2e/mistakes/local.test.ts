@@ -1,9 +1,10 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { EVERYTHING } from '../support/everything.js';
 import { processesBelow } from '../support/processes.js';
 import { expectRefused, harmless, identityOf, mistakesOfEveryPlatform } from './support/everywhere.js';
-import { OLD, playSequence, seeds } from './support/sequences.js';
+import { HARMFUL, MISTAKES, OLD, playSequence, seeds } from './support/sequences.js';
 import { Site } from './support/site.js';
 
 describe('ordinary mistakes with a cluster on the local host', () => {
@@ -71,6 +72,25 @@ describe('ordinary mistakes with a cluster on the local host', () => {
   });
 
   test.each(seeds(3))('the random mistakes of seed %d cost nothing', (seed) => playSequence(site, seed));
+
+  test.runIf(EVERYTHING)('a store and a state from before all of its machines lead to no restore', async () => {
+    for (const part of ['store', 'state'] as const) site.backUp(part, OLD);
+    site.edit({ generation: 1 });
+    await site.deployed();
+    const undo = MISTAKES['state aged'](site);
+    await harmless(site, 'store aged', async () => {
+      const { text } = await site.quorate('diff');
+      expect(text).toContain('QRT-STORE-OUTDATED');
+      expect(text).not.toMatch(HARMFUL);
+    }).finally(undo);
+  });
+
+  test('a state that has only its load balancer does not stop it', async () => {
+    await harmless(site, 'state lost', async () => {
+      expect((await site.terraform('apply', '-target=quorate_load_balancer.balancer')).exitCode).toBe(0);
+      expectRefused(await site.terraform('destroy'), 'QRT-PROTECTED');
+    });
+  });
 
   test('when its directory is deleted, no second cluster is started beside it, and `down` ends it', async () => {
     const voters = await site.serving();
