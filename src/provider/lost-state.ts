@@ -1,7 +1,7 @@
 // Which machines Terraform's state has, and what happens when it has lost those that the cluster runs on.
 import { type ClusterSpec, FactsStore, readSpec } from '../cluster/index.js';
 import type { Environment } from '../environment/index.js';
-import { ensureIdentity, isSelfContained } from '../environment/index.js';
+import { assertCurrentStore, ensureIdentity, isSelfContained } from '../environment/index.js';
 import { REBUILD_STATE } from '../platforms/index.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
 import type { planMembership } from './membership-plan.js';
@@ -28,13 +28,15 @@ export function outdatedState(environment: string, evidence: string): QuorateErr
  * Refuses the plan of a cluster that runs on machines which the state does not have. The state is lost or old, or the
  * store is that of another project.
  *
- * @throws QuorateError `QRT-STATE-OUTDATED`
+ * @throws QuorateError `QRT-STATE-OUTDATED`, `QRT-STORE-OUTDATED`
  */
 export async function checkStateIsCurrent({ prior, config, provider, warn }: PlanWork): Promise<void> {
   const { run } = provider;
   // Terraform plans again during the apply, without the refresh that shows what the state has.
   if (typeof config.environment !== 'string' || run.hasApplied || (prior !== null && !run.hasRefreshed)) return;
   const environment = provider.environment(config.environment);
+  // The refresh has checked the store of a cluster that is in the state.
+  if (prior === null) await assertCurrentStore(environment);
   const planned = isUnknown(config.members) ? [] : Object.values(config.members);
   const inState = [...run.stored, ...idsOf(prior), ...planned.map((one) => (isUnknown(one) ? '' : one.machine_id))];
   const lost = await establishedBesides(environment, inState);
