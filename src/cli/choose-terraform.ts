@@ -4,6 +4,7 @@ import { acquireOpenTofu, describeProgress, findPrograms, OPENTOFU } from '../en
 import { interruptible } from './exit.js';
 import { environmentOf } from './project.js';
 import { processShell } from './shell.js';
+import { terraformBinary } from './terraform.js';
 
 const VARIABLE = 'TERRAFORM_BINARY_NAME';
 
@@ -37,7 +38,7 @@ async function lastTool(cwd: string, name: string) {
  * @throws QuorateError `QRT-TERRAFORM` when it cannot be downloaded
  */
 export async function chooseTerraform(cwd: string, name: string): Promise<boolean> {
-  const before = process.env[VARIABLE] || 'terraform';
+  const before = terraformBinary();
   const program = (await terraformFor(cwd, name, process.env)) ?? (await ownOpenTofu());
   if (program !== before) process.env[VARIABLE] = program;
   return program !== before;

@@ -10,7 +10,7 @@ import { checksumMismatch, orDiskFull, SourceUnavailable } from './failures.js';
 import type { AcquireOptions } from './options.js';
 import { enginePlatform } from './platform.js';
 import { programFromConda } from './sources/conda.js';
-import { openHttp } from './sources/http.js';
+import { onMirror, openHttp } from './sources/http.js';
 import { unpackProgram } from './sources/unpack.js';
 import { download } from './sources/vendor.js';
 
@@ -66,8 +66,7 @@ export async function acquireOpenTofu(options: Options = {}, release = OPENTOFU)
 
 const fromVendor: Source = async ({ version, archives }, target, { env = process.env, ...options }) => {
   const file = `tofu_${version}_${enginePlatform()}.zip`;
-  const mirror = env['QUORATE_ENGINE_MIRROR'];
-  const site = mirror === undefined ? RELEASES : `${mirror.replace(/\/+$/, '')}/opentofu`;
+  const site = onMirror(env['QUORATE_ENGINE_MIRROR'], 'opentofu') ?? RELEASES;
   const archive = join(dirname(target), file);
   const http = await openHttp(env);
   const received = await download(http, `${site}/v${version}/${file}`, archive, options).finally(() => http.close());

@@ -1,10 +1,11 @@
 // What vendors publish beside their programs: the list of releases, and changelogs. Neither is signed.
+
 import semver from 'semver';
 import * as z from 'zod';
 import { type EngineName, FINAL_VERSION, QuorateError, reasonOf } from '../../schema/index.js';
 import { asQuorateError, isNotFound } from './failures.js';
 import type { AcquireOptions } from './options.js';
-import { openHttp } from './sources/http.js';
+import { onMirror, openHttp } from './sources/http.js';
 
 type Options = Pick<AcquireOptions, 'env' | 'mirror' | 'signal'>;
 
@@ -101,7 +102,7 @@ function mirrored(
   file: string,
   { env = process.env, mirror = env['QUORATE_ENGINE_MIRROR'] }: Options,
 ) {
-  return mirror === undefined ? undefined : `${mirror.replace(/\/+$/, '')}/${name}/${file}`;
+  return onMirror(mirror, `${name}/${file}`);
 }
 
 async function reading<T>(url: string, { env = process.env, signal }: Options, read: (text: string) => T): Promise<T> {

@@ -25,4 +25,3 @@ export * from './provider.js';
 export * from './seal.js';
 export * from './slots.js';
 export * from './stock-machine.js';
-export * from './terraform-tool.js';

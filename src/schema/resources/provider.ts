@@ -13,3 +13,11 @@ export const providerAttributes = {
     description: "The project's root, relative to the folder that Terraform runs in, so that a saved plan can move.",
   }),
 };
+
+/** The program that plans and applies. */
+export type TerraformTool = 'terraform' | 'opentofu';
+
+/** The tool that `TERRAFORM_BINARY_NAME` specifies, as cdktf reads it. */
+export function terraformToolOf(env: Readonly<Record<string, string | undefined>>): TerraformTool {
+  return /tofu[^/]*$/.test(env['TERRAFORM_BINARY_NAME'] ?? '') ? 'opentofu' : 'terraform';
+}

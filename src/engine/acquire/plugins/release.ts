@@ -1,6 +1,8 @@
 // Names of the plugins that the OpenBao project releases. Source: Makefile and release workflow of openbao/openbao-plugins.
+
 import * as z from 'zod';
 import type { Architecture } from '../../../schema/index.js';
+import { onMirror } from '../sources/http.js';
 
 /** A release of a plugin, for example `kms-aws` in version `v0.1.1`. */
 export const pluginRelease = z.object({
@@ -38,6 +40,6 @@ export const pluginProgram = ({ name }: PluginRelease, architecture: Architectur
 
 /** URL of a release's files. A mirror has them below `openbao-plugins/`. */
 export function pluginUrl({ name, version }: PluginRelease, mirror: string | undefined): string {
-  const site = mirror === undefined ? `${PLUGIN_RELEASES}/download` : `${mirror.replace(/\/+$/, '')}/openbao-plugins`;
+  const site = onMirror(mirror, 'openbao-plugins') ?? `${PLUGIN_RELEASES}/download`;
   return `${site}/${name}-${version}`;
 }

@@ -83,6 +83,11 @@ export class Http {
   }
 }
 
+/** URL of a path on the mirror; undefined without a mirror. */
+export function onMirror(mirror: string | undefined, path: string): string | undefined {
+  return mirror === undefined ? undefined : `${mirror.replace(/\/+$/, '')}/${path}`;
+}
+
 /** Error for a site that does not answer, or stops answering. */
 export function unreachable(url: string, error: unknown): SourceUnavailable {
   return new SourceUnavailable(

@@ -1,6 +1,6 @@
 import { type EngineName, type EngineRelease, isBefore } from '../../../schema/index.js';
 import type { Vendor } from '../lock/lock-file.js';
-import type { Http } from './http.js';
+import { type Http, onMirror } from './http.js';
 import { requireSignature } from './signature.js';
 
 /** How a vendor names the files of a release. */
@@ -37,7 +37,7 @@ export const archiveName = ({ name, version }: EngineRelease, platform: string):
 
 /** URL of a release's files: on the vendor's site, or on a mirror with the same paths below the engine's name. */
 export function releaseUrl(vendor: Vendor, release: EngineRelease, mirror: string | undefined): string {
-  const site = mirror === undefined ? vendor.releases : `${mirror.replace(/\/+$/, '')}/${release.name}`;
+  const site = onMirror(mirror, release.name) ?? vendor.releases;
   return `${site.replace(/\/+$/, '')}/${PUBLICATIONS[release.name].folder(release.version)}`;
 }
 
