@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { signal } from '../crash/support/process-tree.js';
 import { EVERYTHING } from '../support/everything.js';
 import { processesBelow } from '../support/processes.js';
 import { expectRefused, harmless, identityOf, mistakesOfEveryPlatform } from './support/everywhere.js';
@@ -94,7 +95,14 @@ describe('ordinary mistakes with a cluster on the local host', () => {
 
   test('when its directory is deleted, no second cluster is started beside it, and `down` ends it', async () => {
     const voters = await site.serving();
-    rmSync(site.lab.store, { recursive: true, maxRetries: 5 });
+    // A running engine may add a file between the listing of its directory and the removal.
+    const running = processesBelow(site.lab.folder);
+    for (const { pid } of running) signal(pid, 'SIGSTOP');
+    try {
+      rmSync(site.lab.store, { recursive: true });
+    } finally {
+      for (const { pid } of running) signal(pid, 'SIGCONT');
+    }
     expectRefused(await site.deploy(), 'QRT-STORE-MISSING', voters.join(', '), `quorate down ${site.name}`);
     expect((await site.quorate('down', '--yes')).exitCode).toBe(0);
     expect(processesBelow(site.lab.folder)).toEqual([]);
