@@ -133,10 +133,12 @@ async function orEnd(bundling) {
 /** Replaces the bundle of the stacks. Sources that change meanwhile count as newer than the bundle. */
 async function bundleStacks() {
   const { build } = await import('esbuild');
+  const { hasAwsBindings } = await import('./setup/dependencies.mjs');
+  const plugins = hasAwsBindings() ? [] : [(await import('./setup/on-demand-aws.mjs')).onDemandAws];
   const started = new Date();
   const draft = `${dist}.${process.pid}`;
   try {
-    await build({ ...OPTIONS, entryPoints: STACKS, outdir: draft });
+    await build({ ...OPTIONS, entryPoints: STACKS, outdir: draft, plugins });
     const made = join(draft, 'stacks.mjs');
     utimesSync(made, started, started);
     mkdirSync(dist, { recursive: true });

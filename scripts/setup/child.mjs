@@ -22,9 +22,9 @@ export function childEnvironment(env = process.env) {
 }
 
 /** Runs a program in the project's folder, with our output. Returns its exit code. */
-export function run(program, args, { env = {} } = {}) {
+export function run(program, args, { env = {}, stdio = 'inherit' } = {}) {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { cwd: root, env: { ...childEnvironment(), ...env }, stdio: 'inherit' });
+    const child = spawn(program, args, { cwd: root, env: { ...childEnvironment(), ...env }, stdio });
     // Ctrl-C in a terminal also reaches the child: this program only has to stay and end with the child's code.
     const stay = () => undefined;
     const pass = (signal) => child.kill(signal);

@@ -1,24 +1,58 @@
-// Installs node_modules when it is not what package-lock.json says.
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+// Installs node_modules when it is not what package-lock.json says: the checkout's own, and those of `tools`.
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
 import { root, run } from './child.mjs';
 
+const AWS_BINDINGS = '@cdktf/provider-aws';
+const AWS_LINK = join(root, 'node_modules', AWS_BINDINGS);
+
 /** Whether node_modules has what the lock file names. Optional packages may be missing, as on another platform. */
-export function isInstalled() {
-  const installed = join(root, 'node_modules', '.package-lock.json');
+export function isInstalled(folder = root) {
+  const installed = join(folder, 'node_modules', '.package-lock.json');
   if (!existsSync(installed)) return false;
   const there = packagesOf(installed);
-  return Object.entries(packagesOf(join(root, 'package-lock.json'))).every(([place, { version, optional }]) => {
+  return Object.entries(packagesOf(join(folder, 'package-lock.json'))).every(([place, { version, optional }]) => {
     if (place === '') return true;
     return there[place] === undefined ? optional === true : there[place].version === version;
   });
 }
 
-/** Runs `npm ci` if needed, and returns its exit code. */
-export async function install() {
-  if (isInstalled()) return 0;
-  process.stderr.write('Installing the dependencies (npm ci)\n');
-  return await run('npm', ['ci', '--no-audit', '--no-fund']);
+/** Runs `npm ci` if needed. Ends the program if that fails. */
+export async function install(folder = root, options = []) {
+  if (isInstalled(folder)) return;
+  process.stderr.write(`Installing ${relative(root, folder) || 'the dependencies'} (npm ci)\n`);
+  // Standard output belongs to the command that waits for this.
+  const stdio = ['ignore', process.stderr, process.stderr];
+  const code = await run('npm', ['ci', '--prefix', folder, '--no-audit', '--no-fund', ...options], { stdio });
+  if (code === 0) return;
+  process.stderr.write('QRT-INSTALL: npm ci failed\nRead what it says above; it needs a package registry.\n');
+  process.exit(code);
+}
+
+/**
+ * Installs a directory of `tools` if needed, and returns its node_modules.
+ *
+ * @param {'aws' | 'cdktf' | 'checks'} name
+ */
+export async function installTools(name) {
+  const folder = join(root, 'tools', name);
+  await install(folder, ['--ignore-scripts', '--loglevel=error']);
+  return join(folder, 'node_modules');
+}
+
+/** Installs the AWS constructs if needed, and links them to where the sources find them. */
+export async function installAwsBindings() {
+  const installed = join(await installTools('aws'), AWS_BINDINGS);
+  if (hasAwsBindings()) return;
+  mkdirSync(dirname(AWS_LINK), { recursive: true });
+  rmSync(AWS_LINK, { force: true });
+  symlinkSync(relative(dirname(AWS_LINK), installed), AWS_LINK);
+  // This bundle was made without them.
+  rmSync(join(root, 'dist', 'stacks.mjs'), { force: true });
+}
+
+export function hasAwsBindings() {
+  return existsSync(AWS_LINK);
 }
 
 function packagesOf(file) {

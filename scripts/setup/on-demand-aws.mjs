@@ -1,35 +1,48 @@
 // esbuild plugin: loads the AWS constructs only when a stack uses one, from the packages of the project.
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 
 const PACKAGE = '@cdktf/provider-aws';
 const NAMESPACE = 'on-demand-aws';
 
-/** The tested release, for the command in an error message. */
-const { devDependencies } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
+const { peerDependencies } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
 
-/** The package has 392 MB, which a lab does not need: each class is a getter that loads its module. */
+/** The package has 392 MB, which neither a lab nor this build needs: each class is a getter that loads its module. */
 export const onDemandAws = {
   name: NAMESPACE,
   setup(build) {
     const filter = new RegExp(`^${PACKAGE}/`);
-    build.onResolve({ filter }, ({ path, namespace }) =>
-      namespace === NAMESPACE ? { path, external: true } : { path, namespace: NAMESPACE },
+    build.onResolve({ filter }, ({ path, kind, importer }) =>
+      kind === 'require-call'
+        ? { path, external: true }
+        : { path, namespace: NAMESPACE, suffix: `?${namesImported(importer, path).join()}` },
     );
-    build.onLoad({ filter, namespace: NAMESPACE }, ({ path }) => ({ contents: gettersOf(path) }));
+    build.onLoad({ filter, namespace: NAMESPACE }, ({ path, suffix }) => ({
+      contents: gettersOf(path, suffix.slice(1).split(',')),
+    }));
   },
 };
 
-function gettersOf(path) {
-  const names = Object.keys(createRequire(import.meta.url)(path));
-  const command = `npm install ${PACKAGE}@${devDependencies[PACKAGE]}`;
+/** The values that a source imports from a module. */
+function namesImported(source, path) {
+  const imports = readFileSync(source, 'utf8').matchAll(/^import \{([^}]*)\} from '([^']+)'/gm);
+  const names = [...imports]
+    .flatMap(([, list, from]) => (from === path ? list.split(',') : []))
+    .map((item) => item.trim().split(' ')[0])
+    .filter((name) => name !== '' && name !== 'type');
+  if (names.length === 0) throw new Error(`${source}: import ${path} as \`import { Name }\``);
+  return names;
+}
+
+function gettersOf(path, names) {
+  const command = `npm install ${PACKAGE}@${/\d+/.exec(peerDependencies[PACKAGE])}`;
   return `
     const load = (name) => {
       try {
         return require(${JSON.stringify(path)})[name];
       } catch (error) {
         if (error.code !== 'MODULE_NOT_FOUND') throw error;
-        throw new Error('Platform.aws needs the package ${PACKAGE}, which is not installed. Run \`${command}\`.');
+        const message = 'Platform.aws needs the package ${PACKAGE}, which is not installed. Run \`${command}\`.';
+        throw Object.assign(new Error(message), { code: 'AWS_BINDINGS_MISSING' });
       }
     };
     for (const name of ${JSON.stringify(names)}) {
