@@ -63,7 +63,8 @@ function afterTheWaits(steps: readonly PlannedStep[], secondLeads: boolean): rea
     if (!isMutating(planned.step)) return [];
     const next = steps.findIndex(({ step }, later) => later > index && isMutating(step));
     const last = steps[(next === -1 ? steps.length : next) - 1] ?? planned;
-    const away = restartsVoter(planned.step, secondLeads) ? 1 : 0;
+    // A voter that still has to be unsealed is already missing from these figures.
+    const away = restartsVoter(planned.step, secondLeads) && steps[next]?.step.type !== 'unseal' ? 1 : 0;
     return [{ ...planned, voters: last.voters, quorum: last.quorum, tolerance: last.tolerance - away }];
   });
 }
