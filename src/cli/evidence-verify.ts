@@ -25,8 +25,10 @@ export function verifyCommand(shell: Shell): Command {
       'SHA-256 fingerprint of the authority of operators, from a source that you trust (default: as this project knows it)',
     )
     .option('--json', 'print the result as JSON', false)
-    .action((file: string, { authority, json }: Options) =>
+    .action((file: string, { authority, ...options }: Options, { parent }: Command) =>
       ending(shell, EXIT.failed, async () => {
+        // Below the whole program, `evidence` takes this option for its own.
+        const json = options.json || parent?.opts()['json'] === true;
         const verified = verifyEvidence(read(resolve(shell.cwd, file)));
         const known = authority === undefined ? await knownHere(shell.cwd, verified.environment) : [authority];
         const isKnown = known.map(bare).includes(bare(verified.authority));

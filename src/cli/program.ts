@@ -110,7 +110,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       async (shell) => (await import('./failover.js')).failoverCommand(shell),
     ],
     pause: [
-      'refuse all changes until it is resumed',
+      'stop deploys and healing until it is resumed',
       async (shell) => (await import('./pause.js')).pauseCommand(shell),
     ],
     resume: [
