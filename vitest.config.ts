@@ -1,74 +1,77 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
-import { EVERYTHING } from './test/e2e/support/everything.js';
-import { LongestFirst } from './test/e2e/support/longest-first.js';
-import { ON_MACHINES } from './test/e2e/support/on-machines.js';
-import { ON_OPENBAO, ON_VAULT_2 } from './test/e2e/support/repeated.js';
-import { HAS_MACHINES } from './test/machines/nspawn/support/has-machines.js';
-import { sharingAProcess } from './test/sharing.js';
+// @ts-expect-error -- scripts run before anything is installed, so they are plain JavaScript without types
+import { installAwsBindings } from './scripts/setup/dependencies.mjs';
+// @ts-expect-error -- the same
+import { REPEATS, SHARDS } from './scripts/setup/shards.mjs';
+import { LongestFirst } from './test/runner/longest-first.js';
+import { sharingAProcess } from './test/runner/sharing.js';
+import { EVERYTHING } from './test/support/everything.js';
 
 // No test asks the vendors for their releases. Workers and the programs that they start inherit this.
 process.env['QUORATE_ENGINE_NEWS'] = 'off';
 
-/** Files at a time: two cores are what every machine has, and starved engines lose elections that no test is about. */
-const WORKERS = 2;
+await installAwsBindings();
 
-const unit = { testTimeout: 120_000, expect: { poll: { timeout: 60_000 } }, maxWorkers: WORKERS };
+/** An upgrade under clients keeps two cores busy. Beside another suite it takes twice as long, and its leader is deposed. */
+const UPGRADE = 'test/integration/upgrade.test.ts';
+const COVERAGE = 'test/e2e/coverage.test.ts';
 
-const SHARING = sharingAProcess();
+/** Groups run one after the other. Two files at a time: starved engines lose elections that no test is about. */
+const group = (groupOrder: number, maxWorkers = 2) => ({ sequence: { groupOrder }, maxWorkers });
 
-const e2e = {
-  testTimeout: 600_000,
-  hookTimeout: 600_000,
-  maxWorkers: WORKERS,
-  // After the unit tests, which compete with no engine then. One group, or a worker would idle at each project's end.
-  sequence: { groupOrder: 1 },
-};
+const QUICK = { testTimeout: 120_000, expect: { poll: { timeout: 60_000 } } };
+const LABS = { testTimeout: 600_000, hookTimeout: 600_000 };
+/** Its labs need no seal server, and every computer can have it. */
+const OPENBAO = { env: { QUORATE_TEST_ENGINE: 'openbao' } };
 
 /** Stacks are tested with the constructs as they are, not as they were last built. */
 const resolve = { alias: { quorate: fileURLToPath(new URL('src/index.ts', import.meta.url)) } };
 
-/** Suites of the end-to-end tests once more, with other labs. */
-const again = (name: string, suites: readonly string[], env: Record<string, string>, groupOrder = 1) => ({
+/** `scripts/test.mjs` chooses projects by the part of their name before the last colon. */
+const project = (name: string, include: string[], options: object) => ({
   resolve,
-  test: {
-    ...e2e,
-    name,
-    include: suites.map((suite) => `test/e2e/${suite}.test.ts`),
-    env,
-    sequence: { groupOrder },
-  },
+  test: { name, include, ...options },
 });
-const openbao = again('openbao', ON_OPENBAO, { QUORATE_TEST_ENGINE: 'openbao' });
-const vault2 = again('vault2', ON_VAULT_2, { QUORATE_TEST_ENGINE: 'vault2' });
-const machines = again('machines', ON_MACHINES, { QUORATE_TEST_MACHINES: 'nspawn' }, 3);
 
-/** An upgrade under clients keeps two cores busy. Beside another suite it takes twice as long, and its leader is deposed. */
-const rollout = (engine: string) => {
-  const project = again(`${engine}-rollout`, ['rollout'], { QUORATE_TEST_ENGINE: engine }, 2);
-  return { ...project, test: { ...project.test, maxWorkers: 1 } };
-};
+/** Tests of single parts, of which most share a process. */
+function parts(tier: string, directory: string, groupOrder: number, labs: string[] = []) {
+  const sharing = sharingAProcess(directory).filter((file) => !labs.includes(file));
+  const options = { ...QUICK, ...group(groupOrder) };
+  return [
+    project(`${tier}:shared`, sharing, { ...options, isolate: false, setupFiles: 'test/runner/restore-process.ts' }),
+    project(`${tier}:isolated`, [`${directory}/**/*.test.ts`], { ...options, exclude: [...sharing, ...labs] }),
+  ];
+}
+
+function shard(name: string) {
+  const { suites = [], env = {} } = REPEATS[name] ?? {};
+  const files: string[] = suites.map((suite: string) => `test/${suite}.test.ts`);
+  const repeated = { ...QUICK, ...LABS, env };
+  return [
+    project(`long:${name}:own`, [`test/long/${name}/*.test.ts`], { ...LABS, ...group(5) }),
+    project(`long:${name}:again`, files, { ...repeated, ...group(5), exclude: [UPGRADE] }),
+    ...(files.includes(UPGRADE) ? [project(`long:${name}:alone`, [UPGRADE], { ...repeated, ...group(6, 1) })] : []),
+  ];
+}
+
+const LAB = 'test/integration/lab.test.ts';
 
 export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
     // Sources are transformed once, and not in every run and worker again.
     experimental: { fsModuleCache: true },
-    projects: [
-      {
-        resolve,
-        test: { ...unit, name: 'unit', include: ['test/**/*.test.ts'], exclude: ['test/e2e/**', ...SHARING] },
-      },
-      { resolve, test: { ...unit, name: 'unit-shared', include: SHARING, isolate: false } },
-      {
-        resolve,
-        test: { ...e2e, name: 'e2e', include: ['test/e2e/**/*.test.ts'], exclude: ['test/e2e/rollout.test.ts'] },
-      },
-      openbao,
-      rollout('vault'),
-      rollout('openbao'),
-      ...(EVERYTHING ? [vault2, rollout('vault2')] : []),
-      ...(EVERYTHING && HAS_MACHINES ? [machines] : []),
-    ],
+    projects: EVERYTHING
+      ? SHARDS.flatMap(shard)
+      : [
+          ...parts('unit', 'test/unit', 0),
+          ...parts('integration', 'test/integration', 1, [LAB, UPGRADE]),
+          project('integration:lab', [LAB], { ...LABS, ...OPENBAO, ...group(1) }),
+          project('integration:upgrade', [UPGRADE], { ...LABS, ...OPENBAO, ...group(2, 1) }),
+          ...parts('e2e', 'test/e2e/parts', 3),
+          project('e2e:labs', ['test/e2e/*.test.ts'], { ...LABS, ...OPENBAO, ...group(3), exclude: [COVERAGE] }),
+          project('e2e:coverage', [COVERAGE], { ...QUICK, ...group(4) }),
+        ],
   },
 });

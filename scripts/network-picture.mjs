@@ -7,7 +7,7 @@ import { Graphviz } from '@hpcc-js/wasm-graphviz';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const OUTPUT = join(root, 'docs', 'aws-network.svg');
-const { resource } = JSON.parse(readFileSync(join(root, 'test/stacks/golden/prod.json'), 'utf8'));
+const { resource } = JSON.parse(readFileSync(join(root, 'test/unit/stacks/golden/prod.json'), 'utf8'));
 
 const all = (type) => Object.entries(resource[type] ?? {});
 const idOf = (reference = '') => /\.(\w+)\.id\}/.exec(reference)?.[1] ?? '';

@@ -1,7 +1,7 @@
 import path from 'node:path';
-import { startPlanning } from '../aws/planning.js';
-import { prodLab } from '../aws/prod-lab.js';
-import { HAS_PROVIDER } from '../aws/provider.js';
+import { startPlanning } from '../support/aws/planning.js';
+import { prodLab } from '../support/aws/prod-lab.js';
+import { HAS_PROVIDER } from '../support/aws/provider.js';
 import { type Figure, seconds } from './measure.js';
 
 /** Figures for AWS that need no AWS: synthesis of the stack prod, and the review of its plan. */

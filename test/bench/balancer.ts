@@ -5,8 +5,8 @@ import { BalancerClient, startBalancer, stopBalancer } from '../../src/machines/
 import { randomMachineAddress } from '../../src/machines/loopback.js';
 import { readPidFile, waitUntil } from '../../src/process/index.js';
 import { PORTS } from '../../src/schema/index.js';
-import { certificate } from '../machines/balancer/certificate.js';
-import { balancerProgram } from '../machines/balancer/program.js';
+import { certificate } from '../support/machines/balancer/certificate.js';
+import { balancerProgram } from '../support/machines/balancer/program.js';
 import { measure } from './balancer/measure.js';
 import { startTarget } from './balancer/target.js';
 

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { Lab } from '../e2e/support/lab.js';
-import { lastReport } from '../e2e/support/last-report.js';
+import { Lab } from '../support/labs/lab.js';
+import { lastReport } from '../support/labs/last-report.js';
 import type { Figure } from './measure.js';
 
 /** Leadership does not move within ten seconds of an election. Clusters in use are never as young as a new lab. */

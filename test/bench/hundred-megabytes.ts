@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
-import { Lab } from '../e2e/support/lab.js';
-import { LabAccess, MOUNT } from '../e2e/support/lab-access.js';
-import { killMachine } from '../e2e/support/machines.js';
-import { until } from '../engine/support/until.js';
+import { Lab } from '../support/labs/lab.js';
+import { LabAccess, MOUNT } from '../support/labs/lab-access.js';
+import { killMachine } from '../support/labs/machines.js';
+import { until } from '../support/until.js';
 import type { Figure } from './measure.js';
 import { gapsOf, KINDS, NAMES, whileWriting } from './rollout/writing.js';
 
@@ -26,10 +26,10 @@ const restored = z.object({ recovery_ms: z.number() });
 export async function benchHundredMegabytes(runs: number): Promise<Figure[]> {
   const lab = Lab.create({ label: 'bench', variables: { QUORATE_LAB_SNAPSHOTS: `${EVERY}s` } });
   try {
-    await lab.deploy();
+    await lab.cdktfDeploy();
     await fill(lab);
     const snapshots = await benchSchedule(lab, runs);
-    await lab.deploy(SELDOM);
+    await lab.cdktfDeploy(SELDOM);
     const drills = await timed(runs, () => told(lab, ['drill', 'restore', lab.environment, '--json']));
     const restores: number[] = [];
     const losses: number[] = [];
@@ -116,7 +116,7 @@ async function loseAll(lab: Lab): Promise<number> {
     await lab.cdktf(['deploy', lab.environment, '--auto-approve'], { variables: SELDOM });
     await restore(lab);
     const taken = (performance.now() - begun) / 1000;
-    await lab.deploy(SELDOM);
+    await lab.cdktfDeploy(SELDOM);
     return taken;
   } finally {
     await access.close();

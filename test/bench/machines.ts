@@ -4,8 +4,8 @@ import path from 'node:path';
 import { openEnvironment } from '../../src/environment/index.js';
 import { debianBase, imageFolder, listImages, ROOT_FILE, removeImage } from '../../src/image/index.js';
 import { processesOf } from '../../src/machines/nspawn/container.js';
-import { Lab } from '../e2e/support/lab.js';
-import { HAS_MACHINES } from '../machines/nspawn/support/has-machines.js';
+import { Lab } from '../support/labs/lab.js';
+import { HAS_MACHINES } from '../support/machines/nspawn/has-machines.js';
 import { type Figure, seconds } from './measure.js';
 
 /** Figures of the images of machines; none where no machine can be booted. */
@@ -55,7 +55,7 @@ async function boots(lab: Lab, runs: number): Promise<Figure[]> {
   const down = () => lab.quorate(['down', lab.environment, '--force']);
   // Bake the image before: that is a figure of its own.
   await lab.quorate(['image', 'build', lab.environment]);
-  const three = await seconds(runs, () => lab.deploy(), down);
+  const three = await seconds(runs, () => lab.cdktfDeploy(), down);
   const { driver, paths } = openEnvironment(lab.folder, lab.environment);
   const [like] = (await driver.list(lab.environment)).filter(({ role }) => role === 'member');
   if (!like) throw new Error('the lab has no machine');

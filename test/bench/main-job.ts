@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
-import { Lab } from '../e2e/support/lab.js';
+import { Lab } from '../support/labs/lab.js';
 import { type Figure, seconds } from './measure.js';
 import { describePhases, FRESH_DEPLOY, follow, type Phase, UNCHANGED_DEPLOY } from './phases.js';
 
@@ -44,7 +44,7 @@ async function deploys(lab: Lab, runs: number, phases: readonly Phase[], before?
   const parts: number[][] = [];
   const deploy = async (): Promise<void> => {
     const run = follow(phases);
-    await lab.deploy({}, run.line);
+    await lab.cdktfDeploy({}, run.line);
     parts.push(run.ended());
   };
   const samples = await seconds(runs, deploy, before);
@@ -57,8 +57,8 @@ async function emptyDeploys(runs: number): Promise<{ fresh: number[]; again: num
   const lab = Lab.create({ label: 'empty', main: emptyStack });
   const forget = () => lab.run('rm', ['-rf', `terraform.${lab.environment}.tfstate`, 'cdktf.out']);
   try {
-    const fresh = await seconds(runs, () => lab.deploy(), forget);
-    return { fresh, again: await seconds(runs, () => lab.deploy()) };
+    const fresh = await seconds(runs, () => lab.cdktfDeploy(), forget);
+    return { fresh, again: await seconds(runs, () => lab.cdktfDeploy()) };
   } finally {
     await lab.remove();
   }

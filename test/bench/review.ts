@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { canonical } from '../../src/review/value/equal.js';
-import { blueGreen } from '../review/support/clusters.js';
-import { change, type SyntheticChange } from '../review/support/plans.js';
+import { blueGreen } from '../support/review/clusters.js';
+import { change, type SyntheticChange } from '../support/review/plans.js';
 import { describe, type Figure } from './measure.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

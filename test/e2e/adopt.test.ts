@@ -2,12 +2,12 @@ import { randomInt } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Authority } from '../engine/support/authority.js';
-import { RunningEngine } from '../engine/support/running-engine.js';
-import { byHand, type InitReply, snapshotOf } from './support/by-hand.js';
-import { EVERYTHING } from './support/everything.js';
-import { Lab } from './support/lab.js';
-import { LabAccess } from './support/lab-access.js';
+import { Authority } from '../support/engine/authority.js';
+import { RunningEngine } from '../support/engine/running-engine.js';
+import { EVERYTHING } from '../support/everything.js';
+import { byHand, type InitReply, snapshotOf } from '../support/labs/by-hand.js';
+import { Lab } from '../support/labs/lab.js';
+import { LabAccess } from '../support/labs/lab-access.js';
 
 const HOST = `127.98.${randomInt(256)}.${randomInt(1, 255)}`;
 describe.each(EVERYTHING ? ['transit', 'shamir'] : ['transit'])(
@@ -22,7 +22,10 @@ describe.each(EVERYTHING ? ['transit', 'shamir'] : ['transit'])(
     let clusterId: string | undefined;
 
     beforeAll(async () => {
-      lab = Lab.create({ label: 'adopt', variables: { QUORATE_LAB_SEAL: seal, QUORATE_LAB_STANDBY_OF: 'outside' } });
+      lab = Lab.create({
+        label: 'adopt',
+        variables: { QUORATE_LAB_ENGINE: 'vault@1.21.4', QUORATE_LAB_SEAL: seal, QUORATE_LAB_STANDBY_OF: 'outside' },
+      });
       access = new LabAccess(lab);
       authority = await Authority.create('by hand');
       old = await RunningEngine.start(authority, HOST, 'vault-1');
@@ -76,7 +79,9 @@ describe.each(EVERYTHING ? ['transit', 'shamir'] : ['transit'])(
     });
 
     test('is a normal cluster afterwards: a deploy replaces nothing, and its shares can be replaced', async () => {
-      expect((await lab.deploy({ QUORATE_LAB_STANDBY_OF: '' })).text).not.toMatch(/must be replaced/);
+      expect((await lab.deploy({ QUORATE_LAB_STANDBY_OF: '' })).text).not.toMatch(
+        /^(create|destroy|replace) quorate_machine/m,
+      );
       const rekeyed = await lab.quorate(['keys', 'rekey', lab.environment]);
       expect(rekeyed.exitCode, rekeyed.text).toBe(0);
       expect((await lab.quorate(['keys', 'verify', lab.environment])).exitCode).toBe(0);

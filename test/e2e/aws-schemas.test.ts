@@ -1,9 +1,9 @@
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { HAS_PROVIDER, providerVariables, WITHOUT_PROVIDER } from '../aws/provider.js';
-import { Lab } from './support/lab.js';
+import { HAS_PROVIDER, providerVariables, WITHOUT_PROVIDER } from '../support/aws/provider.js';
+import { Lab } from '../support/labs/lab.js';
 
-const KEYS = path.resolve('test/custody/pgp/fixtures');
+const KEYS = path.resolve('test/support/custody/pgp/fixtures');
 
 /** The stack `prod`, and one in a network of the customer's own that uses what `prod` does not. */
 const STACKS = `
@@ -68,5 +68,11 @@ describe.runIf(HAS_PROVIDER)(`synthesised stacks and the real provider of AWS${W
     expect(init.exitCode, init.text).toBe(0);
     const valid = await lab.run('terraform', ['validate', '-no-color'], inStack);
     expect(valid.text).toContain('The configuration is valid');
+  });
+
+  test('`quorate permissions` knows every resource of the stack prod', async () => {
+    const { exitCode, stdout, text } = await lab.quorate(['permissions', 'prod']);
+    expect(exitCode, text).toBe(0);
+    expect(Object.keys(JSON.parse(stdout))).toEqual(['deployer', 'reviewer', 'break_glass']);
   });
 });

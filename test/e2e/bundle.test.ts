@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { Lab } from './support/lab.js';
+import { Lab } from '../support/labs/lab.js';
 
 const lab = Lab.create({ label: 'bundle' });
 const synth = (variables = {}) => lab.run(process.execPath, ['scripts/synth.mjs'], { variables });

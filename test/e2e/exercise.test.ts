@@ -1,9 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
 import * as z from 'zod';
-import { EVERYTHING } from './support/everything.js';
-import { Lab } from './support/lab.js';
+import { Lab } from '../support/labs/lab.js';
 
-test.runIf(EVERYTHING)('all four exercises succeed on a fresh checkout and show the expected results', async () => {
+test('all four exercises succeed on a fresh checkout and show the expected results', async () => {
   const lab = Lab.create({ label: 'course' });
   onTestFinished(() => lab.remove(), 120_000);
   const plan = await lab.quorate(['lab', 'exercise', 'all', lab.environment, '--plan']);

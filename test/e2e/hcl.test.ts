@@ -2,8 +2,8 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { EVERYTHING } from './support/everything.js';
-import { Lab } from './support/lab.js';
+import { EVERYTHING } from '../support/everything.js';
+import { Lab } from '../support/labs/lab.js';
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/hcl', import.meta.url));
 
@@ -11,7 +11,7 @@ describe('a lab written in HCL', () => {
   let lab: Lab;
   let example: string;
   beforeAll(async () => {
-    lab = Lab.create({ label: 'hcl', variables: { QUORATE_LAB_ENGINE: 'openbao@2.7.2' } });
+    lab = Lab.create({ label: 'hcl', variables: { QUORATE_LAB_ENGINE: 'openbao@2.7.2', QUORATE_LAB_SEAL: 'transit' } });
     // The example beside the project, with the name of this environment.
     example = path.join(lab.folder, '..', 'example');
     cpSync(EXAMPLE, example, { recursive: true });

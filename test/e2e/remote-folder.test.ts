@@ -2,22 +2,21 @@ import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import * as z from 'zod';
-import { HAS_SSHD, Sshd } from '../channel/support/sshd.js';
-import { until as untilSoon } from '../engine/support/until.js';
-import { temporaryFolder } from '../operation/support/temporary-folder.js';
-import { EVERYTHING } from './support/everything.js';
-import { Lab } from './support/lab.js';
-import { LabAccess, MOUNT } from './support/lab-access.js';
-import { killMachine } from './support/machines.js';
-import { mainOf } from './support/main-of.js';
-import { engineOf } from './support/openbao.js';
-import { leaks, placesBelow } from './support/secrets.js';
+import { HAS_SSHD, Sshd } from '../support/channel/sshd.js';
+import { Lab } from '../support/labs/lab.js';
+import { LabAccess, MOUNT } from '../support/labs/lab-access.js';
+import { killMachine } from '../support/labs/machines.js';
+import { mainOf } from '../support/labs/main-of.js';
+import { engineOf } from '../support/labs/openbao.js';
+import { leaks, placesBelow } from '../support/labs/secrets.js';
+import { temporaryFolder } from '../support/operation/temporary-folder.js';
+import { until as untilSoon } from '../support/until.js';
 
 /** A node tries storage that failed again after 15 s. */
 const until = <T>(what: string, look: () => Promise<T>) => untilSoon(what, look, 90_000);
 const listed = z.array(z.object({ id: z.string(), taken: z.string(), taken_by: z.string() }));
 
-describe.runIf(EVERYTHING && HAS_SSHD)('copies of snapshots in a folder on another host', () => {
+describe.runIf(HAS_SSHD)('copies of snapshots in a folder on another host', () => {
   test('are made, thinned out, restored, and taken over by a standby', { timeout: 900_000 }, async () => {
     const [sshd, folder] = await Promise.all([Sshd.start('restrict,command="internal-sftp"'), temporaryFolder()]);
     const { host, port, user, hostKey, privateKey } = sshd.target;

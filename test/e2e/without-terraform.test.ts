@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { engineCacheDir } from '../../src/engine/acquire/cache/cache-dir.js';
-import { NOBODY } from '../engine/support/acquire/workspace.js';
-import { Lab } from './support/lab.js';
+import { NOBODY } from '../support/engine/acquire/workspace.js';
+import { Lab } from '../support/labs/lab.js';
 
 const TOOLS = ['terraform', 'tofu'];
 const HAS_MICROMAMBA = spawnSync('micromamba', ['--version']).status === 0;

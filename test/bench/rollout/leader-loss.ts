@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { Lab } from '../../e2e/support/lab.js';
-import { killMachine } from '../../e2e/support/machines.js';
+import { Lab } from '../../support/labs/lab.js';
+import { killMachine } from '../../support/labs/machines.js';
 import type { Figure } from '../measure.js';
 import { gapsOf, KINDS, NAMES, whileWriting } from './writing.js';
 
@@ -11,7 +11,7 @@ const AFTER_MS = 10_000;
 export async function benchLeaderLoss(runs: number): Promise<Figure[]> {
   const lab = Lab.create({ label: 'bench' });
   try {
-    await lab.deploy();
+    await lab.cdktfDeploy();
     const gaps: ReturnType<typeof gapsOf>[] = [];
     for (let run = 0; run < runs; run += 1) {
       const { leader } = await lab.status();
@@ -22,7 +22,7 @@ export async function benchLeaderLoss(runs: number): Promise<Figure[]> {
         await delay(AFTER_MS);
       });
       gaps.push(gapsOf(written));
-      await lab.deploy();
+      await lab.cdktfDeploy();
     }
     return KINDS.map((writer) => ({
       name: `write gap when the leader is killed, ${NAMES[writer]}`,

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { Lab } from '../../e2e/support/lab.js';
-import type { LabAccess } from '../../e2e/support/lab-access.js';
-import { until } from '../../engine/support/until.js';
+import { Lab } from '../../support/labs/lab.js';
+import type { LabAccess } from '../../support/labs/lab-access.js';
+import { until } from '../../support/until.js';
 import type { Figure } from '../measure.js';
 import { gapsOf, KINDS, NAMES, whileWriting } from './writing.js';
 
@@ -14,7 +14,7 @@ const AFTER_MS = 8_000;
 export async function benchLeadership(moves: number): Promise<Figure[]> {
   const lab = Lab.create({ label: 'bench' });
   try {
-    await lab.deploy();
+    await lab.cdktfDeploy();
     const instants: number[] = [];
     const written = await whileWriting(lab, async (access) => {
       for (let move = 0; move < moves; move += 1) {

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { Lab } from '../../e2e/support/lab.js';
-import { lastReport } from '../../e2e/support/last-report.js';
+import { Lab } from '../../support/labs/lab.js';
+import { lastReport } from '../../support/labs/last-report.js';
 import type { Figure } from '../measure.js';
 import { gapsOf, KINDS, NAMES, whileWriting } from './writing.js';
 
@@ -65,7 +65,7 @@ interface Measured {
 async function upgrade(lab: Lab, version: string): Promise<Measured> {
   await delay(SETTLED_MS);
   const start = performance.now();
-  await lab.deploy({ QUORATE_LAB_ENGINE: `vault@${version}` });
+  await lab.cdktfDeploy({ QUORATE_LAB_ENGINE: `vault@${version}` });
   const deploy = (performance.now() - start) / 1000;
   const { from, to, canary } = lastReport(lab).report;
   return { deploy, convergence: (to - from) / 1000, gap: (canary?.gap?.ms ?? Number.NaN) / 1000 };
@@ -74,7 +74,7 @@ async function upgrade(lab: Lab, version: string): Promise<Measured> {
 /** Deploys the oldest version, with the images of the others baked already. */
 async function warm(lab: Lab): Promise<void> {
   for (const version of VERSIONS.toReversed()) {
-    await lab.deploy({ QUORATE_LAB_ENGINE: `vault@${version}` });
+    await lab.cdktfDeploy({ QUORATE_LAB_ENGINE: `vault@${version}` });
     if (version === VERSIONS[0]) return;
     await lab.cdktf(['destroy', lab.environment, '--auto-approve']);
   }

@@ -1,7 +1,7 @@
 import { gapOf, type Sample } from '../../../src/rollout-report/index.js';
-import type { Lab } from '../../e2e/support/lab.js';
-import { LabAccess } from '../../e2e/support/lab-access.js';
-import { startWriters, WRITERS, type Writer } from '../../e2e/support/writers.js';
+import type { Lab } from '../../support/labs/lab.js';
+import { LabAccess } from '../../support/labs/lab-access.js';
+import { startWriters, WRITERS, type Writer } from '../../support/labs/writers.js';
 
 export const NAMES: Readonly<Record<Writer, string>> = {
   go: 'stock Go retries, new connections',

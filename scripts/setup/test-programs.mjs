@@ -1,0 +1,47 @@
+// What each tier of the tests needs besides Node.js. Tests are skipped for what cannot be had; in CI that is a failure.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root, runQuorate } from './child.mjs';
+import { fromCondaForge } from './conda-forge.mjs';
+import { installAwsBindings, installTools } from './dependencies.mjs';
+import { installMachinePackages } from './machine-packages.mjs';
+
+const OPENBAO = ['openbao@2.7.2', 'openbao@2.6.2'];
+/** Vault comes in seconds only where its vendor or conda-forge can be reached. */
+const VAULT = ['vault@1.21.4', 'vault@2.0.1', 'vault@1.19.0'];
+
+/** The newest releases that conda-forge has, and the variable that names the directory of each. */
+const NEWEST = [
+  ['nodejs', '26.10.0', 'bin/node', 'QUORATE_TEST_NEWEST_NODE'],
+  ['terraform', '1.15.5', 'bin/terraform', 'QUORATE_TEST_NEWEST_TERRAFORM'],
+];
+
+/**
+ * Installs what the tier needs, and returns the exit code.
+ *
+ * @param {'quick' | 'e2e' | 'long'} tier
+ */
+export async function installFor(tier, env = process.env) {
+  await installAwsBindings();
+  if (tier === 'quick') return await runQuorate(['engine', 'fetch', ...OPENBAO, ...(env.CI === 'true' ? VAULT : [])]);
+  // Not at its first use, which two suites would share.
+  await installTools('cdktf');
+  await installMachinePackages();
+  for (const list of ['.', 'stock', ...(tier === 'long' ? ['qemu', 'labs'] : [])]) {
+    await installMachinePackages(join(root, 'test', 'support', list, 'programs.json'));
+  }
+  const tofu = await fromCondaForge('opentofu', '1.11.5', 'bin/tofu');
+  if (tofu) env.QUORATE_TOFU ||= join(tofu, 'bin/tofu');
+  // The versions that the constructs name, and `quorate init --with-configuration`.
+  const bindings = JSON.parse(readFileSync(join(root, 'node_modules/@cdktf/provider-aws/package.json'), 'utf8'));
+  await fromCondaForge('terraform-provider-aws', bindings.cdktf.provider.version, 'plugins');
+  await fromCondaForge('terraform-provider-azurerm', '4.74.0', 'plugins');
+  await fromCondaForge('terraform-provider-google', '7.33.0', 'plugins');
+  if (tier === 'long') await fromCondaForge('terraform-provider-vault', '5.9.0', 'plugins');
+  for (const [name, version, program, variable] of NEWEST) {
+    const folder = await fromCondaForge(name, version, program);
+    if (folder) env[variable] ||= join(folder, 'bin');
+  }
+  const older = ['openbao@2.7.1', ...(tier === 'long' ? ['vault@1.21.3'] : [])];
+  return await runQuorate(['engine', 'fetch', ...OPENBAO, ...VAULT, ...older]);
+}

@@ -1,0 +1,171 @@
+import { writeFileSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { onAzure } from '../../../../src/agent/azure/identities.js';
+import { giveEngineItsTokens } from '../../../../src/agent/cloud.js';
+import { onGoogle } from '../../../../src/agent/google/identities.js';
+import { BalancerChecks } from '../../../../src/agent/http/balancer-checks.js';
+import { sealStanza } from '../../../../src/engine/index.js';
+import { CREDENTIALS_PORT } from '../../../../src/schema/index.js';
+import { playAzure } from '../../../support/clouds/azure/azure.js';
+import { completed } from '../../../support/clouds/azure/objects.js';
+import { ROLES, ROOT, roleId, TENANT } from '../../../support/clouds/azure/world.js';
+import { playGoogle } from '../../../support/clouds/google/google.js';
+import { PROJECT, REGION } from '../../../support/clouds/google/world.js';
+import { reachedHere } from '../../../support/clouds/here.js';
+import { hasVault, testEngine } from '../../../support/engine/test-engine.js';
+import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
+import { until } from '../../../support/until.js';
+
+const [azure, google] = [playAzure(), playGoogle()];
+
+/** What a stack makes: a machine with two identities, and a key that only the engine's may use. */
+async function makeAzure(): Promise<void> {
+  const { world } = azure;
+  const at = (object: string) => `${ROOT}/resourceGroups/hub/providers/Microsoft.${object}`;
+  const identities = ['agent', 'engine'].map(
+    (who) =>
+      world.add(at(`ManagedIdentity/userAssignedIdentities/${who}`), {
+        properties: { clientId: who, principalId: who },
+      }).id,
+  );
+  world.add(at('Compute/virtualMachines/a'), {
+    identity: { userAssignedIdentities: Object.fromEntries(identities.map((id) => [id, {}])) },
+  });
+  const scope = `${world.add(at('KeyVault/vaults/acme'), {}).id}/keys/seal`;
+  const key = {
+    type: 'Microsoft.KeyVault/vaults/keys',
+    name: 'acme/seal',
+    properties: { keySize: 2048, keyOps: ['wrapKey', 'unwrapKey'] },
+  };
+  await completed(world, at('Resources/deployments/key'), { properties: { template: { resources: [key] } } });
+  const roleDefinitionId = roleId(Object.keys(ROLES)[0] ?? '');
+  world.add(`${scope}/providers/Microsoft.Authorization/roleAssignments/1`, {
+    properties: { scope, principalId: 'engine', roleDefinitionId },
+  });
+}
+
+async function makeGoogle(): Promise<void> {
+  const { objects, policies } = google.world;
+  const key = `projects/${PROJECT}/locations/${REGION}/keyRings/acme/cryptoKeys/seal`;
+  const granting = (who: string, ...roles: string[]) => ({
+    bindings: roles.map((role) => ({ role: `roles/${role}`, members: [`serviceAccount:${who}`] })),
+  });
+  objects.set('instances/a', { metadata: { items: [] }, serviceAccounts: [{ email: 'agent' }] });
+  objects.set(key, { primary: { name: `${key}/cryptoKeyVersions/1`, state: 'ENABLED' } });
+  policies.set(key, granting('engine', 'cloudkms.viewer', 'cloudkms.cryptoKeyEncrypterDecrypter'));
+  policies.set(`projects/${PROJECT}/serviceAccounts/engine`, granting('agent', 'iam.serviceAccountTokenCreator'));
+}
+
+const CLOUDS = [
+  {
+    cloud: azure,
+    make: makeAzure,
+    identities: (service: string) => onAzure({ agent: 'agent', engine: 'engine' }, service),
+    seal: { type: 'azurekeyvault', tenant_id: TENANT, vault_name: 'acme', key_name: 'seal', client_id: 'engine' },
+    forbidden: [
+      ['/engine?resource=https://vault.azure.net', {}],
+      ['/engine?resource=https://storage.azure.com&client_id=agent', { 'x-identity-header': 'quorate' }],
+    ],
+  },
+  {
+    cloud: google,
+    make: makeGoogle,
+    identities: (service: string) => onGoogle({ project: PROJECT, engine: 'engine' }, service),
+    seal: { type: 'gcpckms', project: PROJECT, region: REGION, key_ring: 'acme', crypto_key: 'seal' },
+    forbidden: [
+      ['/computeMetadata/v1/instance/service-accounts/default/token', {}],
+      ['/computeMetadata/v1/instance/attributes/user-data', { 'metadata-flavor': 'Google' }],
+    ],
+  },
+] as const;
+
+const ENGINES = [
+  ['openbao', '2.6.2'],
+  ...['1.19.0', '2.0.1'].filter(hasVault).map((version) => ['vault', version] as const),
+] as const;
+
+describe.each(CLOUDS)(
+  'an agent that gives its engine the tokens for $seal.type',
+  ({ cloud, make, identities, seal, forbidden }) => {
+    const front = reachedHere(cloud);
+
+    async function serving() {
+      await make();
+      const own = identities(`http://127.0.0.1:${front().ports.metadata}`);
+      const server = await giveEngineItsTokens(own, (reason) => cloud.complaints.push(reason), 0);
+      onTestFinished(() => server.close().closeAllConnections());
+      return { own, port: (server.address() as AddressInfo).port };
+    }
+
+    test.each(ENGINES)('has %s %s unseal by itself after a restart', async (name, version) => {
+      const [{ own, port }, folder, binary] = [
+        await serving(),
+        await temporaryFolder(),
+        await testEngine(version, name),
+      ];
+      const socket = join(folder, 'api');
+      const stanza = sealStanza(seal, { token: undefined, serverCa: '', keys: [] });
+      writeFileSync(
+        join(folder, 'hcl'),
+        `disable_mlock = true\nstorage "file" { path = "${folder}/data" }\nlistener "unix" { address = "${socket}" }\n${stanza}`,
+      );
+      const told = Object.entries(own.variables).map(([variable, value]) => [
+        variable,
+        value.replace(String(CREDENTIALS_PORT), String(port)),
+      ]);
+      const { HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE } = front().variables;
+      const env = { HOME: folder, HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE, ...Object.fromEntries(told) };
+      const ask = (path: string, ...more: string[]) =>
+        execa('curl', ['-sf', '--unix-socket', socket, `http://engine/v1/sys/${path}`, ...more]);
+      async function run(work: () => Promise<unknown>): Promise<void> {
+        const engine = execa(binary, ['server', `-config=${folder}/hcl`], {
+          env,
+          extendEnv: false,
+          reject: false,
+          all: true,
+        });
+        const ended = engine.then(({ all }) => Promise.reject(new Error(all)));
+        await Promise.race([work(), ended]).finally(() => engine.kill('SIGKILL'));
+        await engine;
+      }
+      const answers = (path: string) =>
+        until(`${path} answers`, () => ask(path).catch((error: unknown) => ({ not: error })), 60_000);
+      await run(
+        async () =>
+          (await answers('init')) &&
+          (await ask('init', '-X', 'PUT', '-d', '{"recovery_shares":1,"recovery_threshold":1}')),
+      );
+      await run(async () => expect(JSON.parse((await answers('health')).stdout)).toMatchObject({ sealed: false }));
+      expect(cloud.complaints).toEqual([]);
+    });
+
+    test("gives nothing to a request without the library's header, and nothing of the machine's own", async () => {
+      const { own, port } = await serving();
+      for (const [path, headers] of forbidden)
+        expect((await fetch(`http://127.0.0.1:${port}${path}`, { headers })).status).toBe(404);
+      expect(JSON.stringify(cloud.world.tokens.get(await own.storageToken()))).toContain('"agent"');
+    });
+  },
+);
+
+test("a node knows for how long a cloud's balancer has found it ready", () => {
+  const checks = new BalancerChecks(['35.191.0.0/16']);
+  const [balancer, operator] = ['35.191.0.9', '10.1.0.5'];
+  const calls = [
+    [operator, true, 0],
+    [balancer, true, 1],
+    [operator, true, 9],
+    [balancer, true, 6],
+    [operator, false, 7],
+    [balancer, false, 11],
+    [balancer, true, 16],
+    [balancer, true, 21],
+    [operator, true, 42],
+  ] as const;
+  expect(calls.map(([caller, isReady, second]) => checks.note(caller, isReady, second * 1_000) / 1_000)).toEqual([
+    0, 0, 0, 5, 5, 0, 0, 5, 0,
+  ]);
+});

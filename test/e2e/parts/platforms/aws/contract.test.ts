@@ -1,0 +1,37 @@
+import { randomUUID } from 'node:crypto';
+import { onTestFinished, vi } from 'vitest';
+import { openEc2 } from '../../../../../src/aws/index.js';
+import { aws } from '../../../../../src/platforms/aws/platform.js';
+import { Pins } from '../../../../../src/platforms/pins.js';
+import { nodeIdOf } from '../../../../../src/schema/index.js';
+import { withAws } from '../../../../support/aws/aws-server.js';
+import { LAUNCH } from '../../../../support/aws/launch-order.js';
+import { PIN } from '../../../../support/platforms/aws/site/told-ec2.js';
+import { platformContract } from '../../../../support/platforms/contract.js';
+import { temporaryFolder } from '../../../../support/process/helpers.js';
+
+const server = withAws();
+const place = { type: 'ec2', region: 'eu-west-1' } as const;
+
+platformContract('AWS, on an emulator', async () => {
+  vi.stubEnv('AWS_ENDPOINT_URL', server.url);
+  const ec2 = await openEc2(place);
+  const instances = new Map<string, string>();
+  return {
+    platform: aws,
+    project: await temporaryFolder(),
+    place,
+    create: async ({ name, store }, slot) => {
+      const tags = { 'quorate:environment': name, 'quorate:slot': slot, 'quorate:image': PIN.image };
+      const { id: instance, zone, privateAddress } = await ec2.launch({ ...LAUNCH, clientToken: randomUUID(), tags });
+      onTestFinished(() => ec2.setTerminationProtection(instance, false).then(() => ec2.terminate(instance)));
+      const id = nodeIdOf(slot, instance);
+      instances.set(id, instance);
+      // The emulator has no consoles: `test/long/aws-clients/meeting.test.ts` reads the host key of a real machine.
+      await new Pins(store).add({ ...PIN, id, instance, slot, zone, address: privateAddress ?? '', claimed: false });
+      return id;
+    },
+    stop: (id) => ec2.stop(instances.get(id) ?? ''),
+    lose: (id) => ec2.terminate(instances.get(id) ?? ''),
+  };
+});

@@ -1,0 +1,101 @@
+import { randomInt } from 'node:crypto';
+import { describe, expect, test } from 'vitest';
+import { type Environment, openEnvironment } from '../../../../../src/environment/index.js';
+import { azure } from '../../../../../src/platforms/azure/platform.js';
+import { google } from '../../../../../src/platforms/google/platform.js';
+import { conditionOf, issue } from '../../../../../src/platforms/machines/life.js';
+import { Generations } from '../../../../../src/platforms/machines/records.js';
+import { playAzure } from '../../../../support/clouds/azure/azure.js';
+import * as Azure from '../../../../support/clouds/azure/world.js';
+import { playGoogle } from '../../../../support/clouds/google/google.js';
+import * as Google from '../../../../support/clouds/google/world.js';
+import { reachedHere } from '../../../../support/clouds/here.js';
+import { temporaryFolder } from '../../../../support/operation/temporary-folder.js';
+import { platformContract } from '../../../../support/platforms/contract.js';
+import type { Rig } from '../../../../support/stock/rig.js';
+
+/** These machines are only records: no agent answers, so that the cloud is asked. */
+const off = new Set<string>();
+const rig = { state: async (name: string) => (off.has(name) ? 'off' : 'running') } as Rig;
+const [onAzure, onGoogle] = [playAzure(rig), playGoogle(rig)];
+const [zone = ''] = Google.ZONES;
+
+const CLOUDS = [
+  {
+    cloud: onAzure,
+    platform: azure,
+    place: { type: 'azure', subscription: Azure.SUBSCRIPTION, resource_group: 'hub', region: Azure.REGION },
+    elsewhere: { subscription: Azure.TENANT },
+    idOf: (name: string) =>
+      `${Azure.ROOT}/resourceGroups/hub/providers/Microsoft.Compute/virtualMachines/${name}`.toLowerCase(),
+  },
+  {
+    cloud: onGoogle,
+    platform: google,
+    place: { type: 'google', project: Google.PROJECT, region: Google.REGION, zones: Google.ZONES },
+    elsewhere: { project: 'another' },
+    idOf: (name: string) => `projects/${Google.PROJECT}/zones/${zone}/instances/${name}`,
+  },
+];
+
+describe.each(CLOUDS)('$place.type', ({ cloud, platform, place, elsewhere, idOf }) => {
+  reachedHere(cloud);
+
+  async function create(environment: Environment, slot: string): Promise<string> {
+    const { id, name } = await issue(environment, {
+      environment: 'lab',
+      slot,
+      zone,
+      image: `sha256:${'a'.repeat(64)}`,
+      settings: '',
+      resources: null,
+    });
+    const address = `127.${randomInt(200, 250)}.${randomInt(256)}.${randomInt(2, 255)}`;
+    await new Generations(environment.store).change(id, {
+      server: { id, address, since: new Date().toISOString() },
+      host_key: 'ssh-ed25519 A',
+      set_up: 'done',
+    });
+    cloud.world.objects.set(idOf(name), { id: idOf(name), type: 'machine', name, machineType: 'any', properties: {} });
+    return id;
+  }
+
+  async function withMachine() {
+    const environment = openEnvironment(await temporaryFolder(), 'lab');
+    await environment.moveSite(place);
+    return { environment, id: await create(environment, 'a') };
+  }
+
+  platformContract(place.type, async () => ({
+    ...{ platform, place, create, isStock: true, project: await temporaryFolder() },
+    stop: async (id) => void off.add(`lab-${id}`),
+    lose: async (id) => void cloud.world.objects.delete(idOf(`lab-${id}`)),
+  }));
+
+  test('takes no machine for gone because its whole account is not found (law 9)', async () => {
+    const { environment, id } = await withMachine();
+    await environment.moveSite({ ...place, ...elsewhere });
+    expect(await conditionOf(environment, id)).toEqual({ state: 'unknown', failure: expect.stringContaining('404') });
+  });
+
+  test('gives no machine a word, because its console shows its host key', async () => {
+    const { environment, id } = await withMachine();
+    expect((await new Generations(environment.store).get(id))?.word).toBeNull();
+  });
+
+  test.runIf(cloud === onAzure)(
+    'locks a machine from its enrolment to its release, or says which role it takes',
+    async () => {
+      const { environment, id } = await withMachine();
+      const [site, locks] = [await environment.site(), () => onAzure.world.all('locks', idOf(`lab-${id}`))];
+      await site.claim(id);
+      expect(locks()).toMatchObject([{ properties: { level: 'CanNotDelete' } }]);
+      onAzure.world.role = { Actions: [], DataActions: [] };
+      await expect(site.release(id)).rejects.toMatchObject({ code: 'QRT-AZURE-LOCK' });
+      expect(await site.machine(id)).not.toBeNull();
+      onAzure.world.role = null;
+      await site.release(id);
+      expect([locks(), await site.machine(id)]).toEqual([[], null]);
+    },
+  );
+});

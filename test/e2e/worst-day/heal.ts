@@ -1,0 +1,54 @@
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { loseMachine } from '../../support/labs/machines.js';
+import type { SharedLab } from '../../support/labs/shared-lab.js';
+
+/** `quorate heal` replaces lost machines. */
+export function healing({ lab, access }: SharedLab): void {
+  /** A folder that has the environment's store and nothing of the project. */
+  let elsewhere: string;
+  const heal = (...args: readonly string[]) =>
+    lab.run(process.execPath, [path.join(lab.folder, 'bin/quorate.mjs'), 'heal', lab.environment, ...args], {
+      cwd: elsewhere,
+    });
+
+  beforeAll(() => {
+    elsewhere = mkdtempSync(path.join(tmpdir(), 'heal-'));
+    writeFileSync(path.join(elsewhere, 'cdktf.json'), '{}');
+    symlinkSync(path.join(lab.folder, '.quorate'), path.join(elsewhere, '.quorate'));
+  });
+  afterAll(() => rmSync(elsewhere, { recursive: true, force: true }));
+
+  test('does nothing while no machine is lost, and waits for one that may come back', async () => {
+    expect(await heal()).toMatchObject({ exitCode: 0, text: expect.stringContaining('no machine is lost') });
+  });
+
+  test('replaces a lost machine without the project, and nothing else', async () => {
+    const before = await lab.status();
+    const lost = before.nodes.find(({ id }) => id !== before.leader)?.id ?? '';
+    await loseMachine(access, lost);
+    expect(await heal()).toMatchObject({ exitCode: 0, text: expect.stringContaining('for it to come back') });
+    const { exitCode, text } = await heal('--patience', '0');
+    expect(exitCode, text).toBe(0);
+    expect(text).toContain('whole again');
+    const after = await lab.status();
+    expect(after).toMatchObject({ healthy: true, voters: 3, cluster_id: before.cluster_id });
+    const ids = after.nodes.map(({ id }) => id);
+    expect(ids).not.toContain(lost);
+    expect(before.nodes.filter(({ id }) => ids.includes(id))).toHaveLength(2);
+  });
+
+  test('leaves it to a person when the engine was changed by hand as well', async () => {
+    const before = await lab.status();
+    const leader = before.nodes.find(({ id }) => id === before.leader);
+    await (await access.admin(leader?.address ?? '')).autopilot.configure({ max_trailing_logs: 4_711 });
+    await loseMachine(access, before.nodes.find(({ id }) => id !== before.leader)?.id ?? '');
+    const { exitCode, text } = await heal('--patience', '0');
+    expect({ exitCode, text }).toMatchObject({ exitCode: 4, text: expect.stringContaining('drift') });
+    expect((await lab.status()).healthy).toBe(false);
+    await lab.deploy();
+    expect(await lab.status()).toMatchObject({ healthy: true, voters: 3 });
+  });
+}

@@ -1,0 +1,153 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { bakeCache } from '../../../src/image/index.js';
+import { carriedPackages } from '../../../src/image/machine/stock-packages.js';
+import type { StatusReport } from '../../../src/schema/index.js';
+import { startGround } from '../../support/clouds/ground.js';
+import { TYPED } from '../../support/clouds/guide.js';
+import { HAS_CLOUD_PROVIDERS, offerCloudProviders } from '../../support/clouds/providers.js';
+import { CLOUDS, stackIn } from '../../support/clouds/stacks.js';
+import { CountingClient, whileCounting } from '../../support/labs/counting-client.js';
+import { Lab } from '../../support/labs/lab.js';
+import { LabAccess } from '../../support/labs/lab-access.js';
+import { HAS_RIG, type Rig, startRig } from '../../support/stock/rig.js';
+import { stockRoot } from '../../support/stock/systems.js';
+import { until } from '../../support/until.js';
+
+const NEWER = { ENGINE: 'vault@2.0.1', PROTECTED: 'no' };
+const timeout = 1_200_000;
+
+for (const { name, play, place, zones, seal, left } of CLOUDS) {
+  describe.runIf(HAS_RIG && HAS_CLOUD_PROVIDERS)(`a cluster on ${name}, made by its real provider`, { timeout }, () => {
+    let rig: Rig;
+    let cloud: ReturnType<typeof play>;
+    let ground: Awaited<ReturnType<typeof startGround>>;
+    let lab: Lab;
+    let access: LabAccess;
+    let status: StatusReport;
+
+    async function quorate([command = '', ...rest]: readonly string[], variables = {}, exitCode = 0) {
+      const onLine = (line: string) =>
+        /^[^ ]* ?(create|destroy|update|Error|Warning)/.test(line) && process.stdout.write(`${name}: ${line}\n`);
+      const words = [...command.split(' '), lab.environment, ...rest];
+      const ended = await lab.quorate(words, { variables, onLine });
+      expect(cloud.complaints, ended.text).toEqual([]);
+      expect(ended.exitCode, ended.text).toBe(exitCode);
+      return ended;
+    }
+
+    /** Expects five healthy voters in three zones, all behind the balancer, and no other machine. */
+    async function whole(version: string): Promise<StatusReport> {
+      const look = async () => {
+        const now = await lab.status();
+        return now.healthy ? now : { not: now.problems };
+      };
+      const now = await until('the cluster is healthy', look, 120_000);
+      expect(now).toMatchObject({
+        voters: 5,
+        failure_tolerance: 2,
+        seal: { type: seal },
+        nodes: Array(5).fill({ version }),
+      });
+      expect(zones.map((zone) => cloud.machinesIn(zone).length)).toEqual([2, 2, 1]);
+      expect(ground.healthy().sort()).toEqual(now.nodes.map(({ address }) => address).sort());
+      return now;
+    }
+
+    async function counting<T>(work: (client: CountingClient) => Promise<T>): Promise<T> {
+      const entry = status.load_balancer?.address ?? '';
+      access.cluster.logins.forget();
+      await access.prepareMount(entry);
+      return await whileCounting(await CountingClient.start(access, entry, 200), work);
+    }
+
+    beforeAll(async () => {
+      // The proxy of the commands leads to no mirror.
+      await carriedPackages(join(bakeCache(), 'packages'), AbortSignal.timeout(timeout));
+      if (name === 'google') await stockRoot('google-debian-12');
+      rig = await startRig({ kind: 'nspawn' });
+      cloud = play(rig);
+      ground = await startGround(rig, cloud);
+      const main = stackIn(
+        name,
+        { ...place, cidr: rig.network, operators: [`${rig.operator}/32`] },
+        ground.certificate,
+      );
+      const variables = { ...ground.variables, ...offerCloudProviders(rig.folder), CI: '' };
+      lab = Lab.create({ label: name, main, variables });
+      access = new LabAccess(lab);
+    }, timeout);
+
+    afterAll(async () => {
+      await access?.close();
+      await ground?.stop();
+      await rig?.stop();
+      await lab?.remove();
+    }, timeout);
+
+    test('has five voters after a deploy with the role that quorate permissions prints, and a second plan is empty', async () => {
+      const [permissions = '', doctor = '', deploy = ''] = TYPED.map(([command]) => command);
+      const roles = JSON.parse((await quorate([permissions])).stdout);
+      [cloud.world.role] = roles.deployer;
+      await quorate([doctor]);
+      await quorate([deploy, '--auto-approve']);
+      status = await whole('1.21.4');
+      [cloud.world.role] = roles.reviewer;
+      expect(JSON.parse((await quorate(['deploy', '--auto-approve', '--json'])).stdout).result).toBe('nothing');
+      [cloud.world.role] = roles.deployer;
+    });
+
+    test('keeps tokens out of the state, and the engine away from the metadata service and the agents of the cloud', async () => {
+      const state = readFileSync(join(lab.store, 'terraform.tfstate'), 'utf8');
+      expect([...cloud.world.tokens.keys(), btoa('an account key')].filter((secret) => state.includes(secret))).toEqual(
+        [],
+      );
+      const ask = (user: string, place: string) =>
+        `setpriv --reuid ${user} curl -s -m 5 -o /dev/null http://${place}/ && echo reached || echo refused`;
+      const look = [
+        ask('quorate-engine', '169.254.169.254'),
+        ask('root', '169.254.169.254'),
+        ask('root', '127.0.0.1:8203'),
+        ask('quorate-engine', '127.0.0.1:8203'),
+      ];
+      const seen = await rig.run(
+        `${lab.environment}-${status.leader}`,
+        `${look.join('\n')}\nsystemctl list-units --plain --no-legend --state=running 'google-*'; getent passwd quorate-set-up || true`,
+      );
+      expect(seen.split('\n')).toEqual(['refused', 'reached', 'refused', 'reached']);
+    });
+
+    test('has a copy of a snapshot in its private storage, which an operator can fetch', async () => {
+      const copies = async () => JSON.stringify(JSON.parse((await quorate(['snapshot copies', '--json'])).stdout));
+      await expect.poll(copies, { timeout: 90_000, interval: 3_000 }).toMatch(/\d{8}T\d{6}Z/);
+      await quorate(['snapshot fetch', 'latest']);
+    });
+
+    test('is upgraded blue/green while a client writes through the balancer, and loses no write', async () => {
+      await counting(() => quorate(['deploy', '--auto-approve'], NEWER));
+      const before = status.nodes.map(({ id }) => id);
+      status = await whole('2.0.1');
+      expect(status.nodes.filter(({ id }) => before.includes(id))).toEqual([]);
+    });
+
+    test('serves on when the zone of its leader is lost, and heal replaces the machines that the cloud says are off', async () => {
+      const zone = status.nodes.find(({ id }) => id === status.leader)?.zone ?? '';
+      await counting(async (client) => {
+        await Promise.all(cloud.machinesIn(zone).map((machine) => rig.cutPower(machine)));
+        await client.countsOn();
+        await quorate(['heal', '--patience', '0'], NEWER);
+      });
+      const before = status.nodes;
+      status = await whole('2.0.1');
+      const replaced = before.filter(({ id }) => !status.nodes.some((node) => node.id === id));
+      expect(replaced).toEqual(before.filter((node) => node.zone === zone));
+    });
+
+    test('is destroyed with nothing left but its key, and the doctor knows what that means for the next deploy', async () => {
+      await quorate(['destroy', '--auto-approve'], NEWER);
+      expect([cloud.left(), await rig.list()]).toEqual([left, []]);
+      expect((await lab.quorate(['doctor', lab.environment])).text).toContain('QRT-NAME-TAKEN');
+    });
+  });
+}

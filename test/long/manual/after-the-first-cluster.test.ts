@@ -1,0 +1,47 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import {
+  HAS_VAULT_PROVIDER,
+  offerVaultProvider,
+  WITHOUT_VAULT_PROVIDER,
+} from '../../support/configuration/provider.js';
+import { blocksOf } from '../../support/manual/pages.js';
+import { Reader } from '../../support/manual/reader.js';
+
+const PAGE = 'guides/after-the-first-cluster';
+
+describe.runIf(HAS_VAULT_PROVIDER)(`"After the first cluster"${WITHOUT_VAULT_PROVIDER}`, () => {
+  let reader: Reader;
+  beforeAll(async () => {
+    reader = new Reader();
+    await reader.install();
+    offerVaultProvider(reader.home);
+    await reader.type(`export XDG_DATA_DIRS=${reader.home}`);
+    await reader.type('npx quorate deploy lab');
+  });
+  afterAll(() => reader.remove());
+
+  test('leads from an empty cluster to an application that reads its secret', () =>
+    reader.page('guides/after-the-first-cluster', async () => {
+      const [lines = '', database, provider, production] = blocksOf(PAGE, 'ts');
+      expect(await reader.next(/wrote stacks\/configuration\.ts/)).toContain(lines);
+      reader.edit('main.ts', 'app.synth();', `${lines}app.synth();`);
+      await reader.next(/lab-config: 11 created/);
+
+      await reader.next(/secret\/data\/app\/config/);
+      reader.write('app.mjs', blocksOf(PAGE, 'js')[0] ?? '');
+      await reader.next();
+      await reader.next();
+      await reader.next();
+      await reader.next(/^The greeting is hello\.$/);
+
+      await reader.type(`printf typed | ${reader.take()}`, /secret\/data\/setup\/database/);
+      await reader.type(`printf typed | ${reader.take()}`, /secret\/data\/setup\/oidc/);
+      // The page's servers do not exist, so this is only planned. `e2e/configuration` deploys with real ones.
+      reader.edit('main.ts', "environment: 'lab' }", `environment: 'lab', ${database}${provider} }`);
+      reader.edit('main.ts', 'app.synth();', `import { S3Backend } from 'cdktf';\n${production}app.synth();`);
+      await reader.type('npx tsc');
+      await reader.type('npx quorate exec lab -- npx quorate diff lab-config', /CHANGES 4 to create/, { code: 2 });
+
+      await reader.type('npx quorate down lab --yes && find . -name "lab-config.tfstate*" | wc -l', /lab is gone.* 0$/);
+    }));
+});

@@ -1,0 +1,127 @@
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { expectRefused, harmless, identityOf, mistakesOfEveryPlatform } from '../../support/mistakes/everywhere.js';
+import { HARMFUL, MISTAKES, OLD, playSequence, seeds } from '../../support/mistakes/sequences.js';
+import { flat, Site } from '../../support/mistakes/site.js';
+import { HAS_RIG } from '../../support/stock/rig.js';
+
+for (const kind of ['machines', 'hosts'] as const) {
+  const runs = HAS_RIG;
+
+  describe.runIf(runs)(`ordinary mistakes with a cluster on Platform.${kind}`, { timeout: 1_200_000 }, () => {
+    let site: Site;
+    beforeAll(async () => {
+      site = await Site.prepare(kind);
+      await site.bootstrap();
+      for (const part of ['store', 'state'] as const) site.backUp(part, OLD);
+    }, 1_200_000);
+    afterAll(() => site?.end());
+
+    mistakesOfEveryPlatform(() => site);
+
+    test.runIf(kind === 'hosts')('its hosts have its identity', async () => {
+      expect(await site.rig?.run('two', 'cat /var/lib/quorate-nodes/*/environment-id')).toBe(identityOf(site));
+    });
+
+    test("a colleague's clone starts no second cluster, and doctor and status say what it needs", async () => {
+      await harmless(site, 'stack in a clone', async () => {
+        expectRefused(await site.deploy(), 'QRT-STORE-MISSING', `Copy .quorate/${site.name} from whoever deployed it`);
+        expectRefused(await site.quorate('doctor', '--quiet'), `${site.name} is already deployed`);
+        expect((await site.quorate('status')).text).toContain('If somebody else deployed it, get its store');
+        // With a copy of the directory it operates the same machines.
+        await site.here.run('sh', ['-c', `mkdir -p .quorate && cp -a '${site.lab.store}' .quorate/`]);
+        expect((await site.quorate('status')).exitCode).toBe(0);
+      });
+    });
+
+    test('a renamed stack with a new state does not take the virtual IP address', async () => {
+      await harmless(site, 'stack renamed with its state path', async () => {
+        expectRefused(await site.deploy(), 'QRT-ADDRESS-IN-USE', `quorate rename ${site.name} ${site.name}-next`);
+      });
+    });
+
+    test.runIf(kind === 'machines')('wrong credentials replace no server that answers', async () => {
+      await harmless(site, 'credentials wrong', async () => {
+        expectRefused(await site.terraform('apply'), 'QRT-SERVER-RUNNING', 'credentials');
+      });
+    });
+
+    test.runIf(kind === 'machines')(
+      'a deploy with wrong credentials and no VPN changes nothing when it is declined',
+      async () => {
+        await harmless(site, 'credentials wrong', async () => {
+          const command = `unshare --net '${process.execPath}' '${join(site.lab.folder, 'bin/quorate.mjs')}' deploy ${site.name}`;
+          const { text } = flat(
+            await site.lab.run('script', ['-qec', command, '/dev/null'], { input: 'no\n', variables: site.variables }),
+          );
+          expect(text).toContain('most servers were not found');
+          expect(text).toContain('Nothing was changed.');
+        });
+        await site.healthy();
+      },
+    );
+
+    test('a lost state stops every plan', async () => {
+      await harmless(site, 'state lost', async () => {
+        expectRefused(await site.deploy(), 'QRT-STATE-OUTDATED', '--rebuild-state');
+      });
+    });
+
+    test.runIf(kind === 'machines')("-target does not destroy a voter's server", async () => {
+      const voters = await site.serving();
+      site.edit({ generation: 1 });
+      const server = (
+        await site.lab.run('grep', ['-om1', 'rig_server\\.[^"]*', join(site.lab.store, 'terraform.tfstate')])
+      ).stdout;
+      expectRefused(
+        await site.terraform('apply', `-target=${server}`, '-target=quorate_stock_machine.a'),
+        'QRT-STILL-MEMBER',
+      );
+      expect(await site.machines()).toEqual(expect.arrayContaining([...voters]));
+      expect(await site.serving()).toEqual(voters);
+    });
+
+    test('a whole deploy replaces the machines', async () => {
+      const before = await site.serving();
+      site.edit({ generation: 1 });
+      await site.deployed();
+      expect((await site.healthy()).filter((id) => before.includes(id))).toEqual([]);
+    });
+
+    test('a store from before that is reported as outdated, and nothing recovers the healthy cluster', async () => {
+      await harmless(site, 'store aged', async () => {
+        expectRefused(await site.deploy(), 'QRT-STORE-OUTDATED');
+        const undo = MISTAKES['state aged'](site);
+        try {
+          const { stdout } = await site.quorate('status', '--json');
+          expect(JSON.parse(stdout).problems).toMatchObject([{ code: 'QRT-STORE-OUTDATED' }]);
+          expect(stdout).not.toMatch(HARMFUL);
+          expectRefused(await site.deploy(), 'QRT-STORE-OUTDATED');
+          expectRefused(await site.quorate('restore', '--snapshot', 'latest'), 'QRT-STORE-OUTDATED');
+        } finally {
+          undo();
+        }
+      });
+    });
+
+    test('a state from before that is reported as outdated', async () => {
+      await harmless(site, 'state aged', async () => expectRefused(await site.deploy(), 'QRT-STATE-OUTDATED'));
+    });
+
+    test.each(seeds(2))('the random mistakes of seed %d cost nothing', (seed) => playSequence(site, seed));
+
+    test.each(['state aged', 'state lost'] as const)(
+      '--rebuild-state moves it to new machines: %s',
+      async (mistake) => {
+        const before = await site.serving();
+        MISTAKES[mistake](site);
+        await site.deployed('--rebuild-state');
+        expect((await site.serving()).filter((id) => before.includes(id))).toEqual([]);
+        // Only Terraform deletes servers, and it has lost these.
+        if (kind === 'machines') for (const id of before) await site.rig?.destroy(`${site.name}-${id}`);
+        await site.healthy();
+        expect(await site.deployed()).toContain('nothing to do');
+      },
+    );
+  });
+}

@@ -1,0 +1,59 @@
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { hasRelease, releasedCheckout } from '../../support/labs/released.js';
+import { Site } from '../../support/mistakes/site.js';
+import { HAS_RIG } from '../../support/stock/rig.js';
+
+const COMMIT = '9994b5cf';
+const isThere = await hasRelease(COMMIT);
+
+// Nodes on hosts and on machines have the peer seal.
+for (const kind of ['local', 'hosts'] as const) {
+  describe.runIf(isThere && (kind === 'local' || HAS_RIG))(
+    `a cluster that ${COMMIT} created on the platform ${kind}`,
+    () => {
+      let site: Site;
+      let voters: readonly string[];
+
+      beforeAll(async () => {
+        site = await Site.prepare(kind);
+        site.lab.takeSources(await releasedCheckout(COMMIT));
+        await site.bootstrap();
+        voters = await site.serving();
+        site.lab.takeSources();
+      }, 1_200_000);
+      afterAll(() => site?.end());
+
+      test('is healthy, and a deploy has nothing to do', async () => {
+        const { exitCode, stdout } = await site.lab.quorate(['status', site.name, '--json']);
+        const seal = { type: kind === 'local' ? 'static' : 'peers' };
+        expect({ exitCode, ...JSON.parse(stdout) }).toMatchObject({
+          exitCode: 0,
+          healthy: true,
+          problems: [],
+          notes: [],
+          seal,
+        });
+        expect(await site.deployed()).toContain('nothing to do');
+      });
+
+      test('gets its identity from the next change, and keeps its machines', async () => {
+        site.edit({ deletionProtection: false });
+        await site.deployed();
+        expect(await site.healthy()).toEqual(voters);
+        const read = (file: string) => readFileSync(path.join(site.lab.store, file), 'utf8');
+        const { id } = JSON.parse(read('identity'));
+        const machines = await site.access.environment.driver.list(site.name);
+        expect(machines.map(({ identity }) => identity)).toEqual([id, id, id]);
+        expect(read('terraform.tfstate')).toContain(Buffer.from(id).toString('base64'));
+      });
+
+      test('gets new machines from this version, and keeps its data', async () => {
+        site.edit({ generation: 1 });
+        await site.deployed();
+        expect((await site.healthy()).filter((id) => voters.includes(id))).toEqual([]);
+      }, 1_200_000);
+    },
+  );
+}

@@ -1,0 +1,128 @@
+import { rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { StatusReport } from '../../../src/schema/index.js';
+import { Lab } from '../../support/labs/lab.js';
+import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
+import { hasRelease, releasedCheckout } from '../../support/labs/released.js';
+import { expectDestroyedLast, expectKept, rollOut } from '../../support/labs/rollout.js';
+
+/** Ends with the exit code in the file `verdict`. A hook is not run for a new cluster. */
+const HOOK = 'exit $(cat verdict)';
+
+/** The commits that count as released: clusters that they created have to work with every later commit. */
+const RELEASED = [
+  { commit: '17dfdeb', engine: 'vault', version: '1.21.1' },
+  { commit: '4422575b', engine: 'vault', version: '1.21.4' },
+  { commit: '4422575b', engine: 'openbao', version: '2.7.2' },
+] as const;
+const isWanted = await hasRelease(RELEASED[0].commit);
+
+function stack(environment: string, { engine, version }: { engine: string; version: string }): string {
+  return [
+    "import { App, LocalBackend, TerraformStack } from 'cdktf';",
+    "import { Engine, HaCluster, Platform } from '../src/constructs/index.js';",
+    'const app = new App();',
+    `const stack = new TerraformStack(app, '${environment}');`,
+    `new LocalBackend(stack, { path: '../../../.quorate/${environment}/terraform.tfstate' });`,
+    "new HaCluster(stack, 'vault', {",
+    `  engine: Engine.${engine}('${version}'),`,
+    '  platform: Platform.local(),',
+    `  hook: { command: ['sh', '-c', ${JSON.stringify(HOOK)}], timeoutSeconds: 60 },`,
+    '  deletionProtection: false,',
+    '});',
+    'app.synth();',
+    '',
+  ].join('\n');
+}
+
+const notesOf = async (lab: Lab) => JSON.parse((await lab.quorate(['status', lab.environment, '--json'])).stdout).notes;
+
+describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the release $commit created', (release) => {
+  let lab: Lab;
+  let access: LabAccess;
+  let founded: StatusReport;
+  let snapshot: string;
+
+  const verdict = (code: number) => writeFileSync(path.join(lab.folder, 'verdict'), `${code}`);
+  const secrets = async () => (await access.admin(await access.balancer())).kv2(MOUNT);
+  const take = async (): Promise<string> => {
+    const { exitCode, stdout, text } = await lab.quorate(['snapshot', 'take', lab.environment, '--json']);
+    expect(exitCode, text).toBe(0);
+    return JSON.parse(stdout).id;
+  };
+
+  beforeAll(async () => {
+    lab = Lab.create({
+      label: 'released',
+      main: (name) => stack(name, release),
+      checkout: await releasedCheckout(release.commit),
+    });
+    await lab.cdktfDeploy();
+    founded = await lab.status();
+    access = new LabAccess(lab);
+    await access.prepareMount(await access.balancer());
+    await (await secrets()).put('kept', { value: 'from the release' });
+    snapshot = await take();
+    lab.takeSources();
+    // The first release builds its Vault from the Go module.
+  }, 1_800_000);
+  afterAll(async () => {
+    await access?.close();
+    await lab?.remove();
+  });
+
+  test('is healthy according to this version, with the same nodes', async () => {
+    const status = await lab.status();
+    expect(status).toMatchObject({ healthy: true, voters: 3, cluster_id: founded.cluster_id, problems: [] });
+    expect(status.nodes.map(({ id }) => id)).toEqual(founded.nodes.map(({ id }) => id));
+    const { exitCode, text } = await lab.quorate(['status', lab.environment]);
+    expect(exitCode, text).toBe(0);
+    expect(text).toContain('An earlier version of Quorate deployed this cluster.');
+  });
+
+  test('can be operated by this version through its old agents', async () => {
+    await take();
+    for (const command of [['peers'], ['step-down'], ['snapshot', 'list'], ['keys', 'rotate']]) {
+      const { exitCode, text } = await lab.quorate([...command, lab.environment]);
+      expect(exitCode, `${command.join(' ')}: ${text}`).toBe(0);
+    }
+    // The next deploy gives the roles the policies of this version.
+    const { exitCode, text } = await lab.quorate(['plan', lab.environment]);
+    expect(exitCode, text).toBe(2);
+    expect(text).toMatch(/1 step to take[\s\S]*mend the settings of the engine/);
+  });
+
+  test('keeps its machines if the hook refuses the new ones', async () => {
+    verdict(3);
+    const { exitCode, text } = await lab.cdktf(['deploy', lab.environment, '--auto-approve']);
+    expect(exitCode).not.toBe(0);
+    expect(text).toContain('QRT-ROLLED-BACK');
+    const { voters, nodes } = await lab.status();
+    expect(voters).toBe(3);
+    const voting = nodes.filter(({ voter }) => voter).map(({ id }) => id);
+    expect(voting.toSorted()).toEqual(founded.nodes.map(({ id }) => id).toSorted());
+  });
+
+  test('gets machines of this version by a deploy, without losing a write', async () => {
+    verdict(0);
+    const rollout = await rollOut(lab, access);
+    expectDestroyedLast(rollout);
+    // Standbys of OpenBao that a release made answer reads themselves, until they are replaced.
+    expectKept(release.engine === 'openbao' ? { ...rollout, old: [] } : rollout);
+    expect(rollout.after).toMatchObject({ problems: [], healthy: true, voters: 3, cluster_id: founded.cluster_id });
+    expect(await notesOf(lab)).toEqual([]);
+  });
+
+  test('has nothing to do in the next deploy', async () => {
+    rmSync(path.join(lab.folder, 'verdict'));
+    expect((await lab.cdktfDeploy()).text).toContain('No changes.');
+  });
+
+  test('can restore a snapshot of the released version', async () => {
+    await (await secrets()).put('kept', { value: 'overwritten' });
+    const { exitCode, text } = await lab.quorate(['restore', lab.environment, '--snapshot', snapshot]);
+    expect(exitCode, text).toBe(0);
+    expect((await (await secrets()).get('kept'))?.data).toEqual({ value: 'from the release' });
+  });
+});

@@ -1,0 +1,96 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { breakOff } from '../../support/crash/break-off.js';
+import { Evidence } from '../../support/crash/evidence.js';
+import { expectVerified } from '../../support/crash/verified.js';
+import { Lab } from '../../support/labs/lab.js';
+import { LabAccess } from '../../support/labs/lab-access.js';
+import { expectNothingLost, type Observed, observed } from '../../support/labs/rollout.js';
+import { fewestLive } from '../../support/labs/voter-watch.js';
+import { Random } from '../../support/property/sim/random.js';
+
+/** The steps of a rollout, in their order. */
+const STEPS = [
+  'snapshot',
+  'configure',
+  'hold',
+  'intend',
+  'join',
+  'open',
+  'prove',
+  'admit',
+  'release',
+  'withdraw',
+  'remove',
+  'step-down',
+  'settle',
+] as const;
+const BLOWS = 4;
+
+/** A random sample of the steps, in their order; `QUORATE_SEED` selects another one. */
+function sample(seed: number): readonly string[] {
+  const random = new Random(seed);
+  const ranked = STEPS.map((step) => ({ step, rank: random.next() })).sort((a, b) => a.rank - b.rank);
+  const chosen = new Set(ranked.slice(0, BLOWS).map(({ step }) => step));
+  return STEPS.filter((step) => chosen.has(step));
+}
+
+const CASES = [
+  { from: 'vault@1.19.0', to: 'vault@1.21.4', blows: sample(Number(process.env['QUORATE_SEED'] ?? 1)) },
+  // Killed at every step, because a rollout is the only way from one engine to the other.
+  { from: 'vault@1.21.4', to: 'openbao@2.7.2', blows: ['snapshot', 'try-version', ...STEPS.slice(1)] },
+];
+
+describe.each(CASES)('a rollout from $from to $to that is killed again and again', (one) => {
+  const { blows } = one;
+  const [OLD, NEW] = [{ QUORATE_LAB_ENGINE: one.from }, { QUORATE_LAB_ENGINE: one.to }];
+  let lab: Lab;
+  let other: Lab;
+  let access: LabAccess;
+  let rollout: Observed;
+
+  beforeAll(async () => {
+    lab = Lab.create({ label: 'broken' });
+    other = Lab.create({ environment: lab.environment });
+    access = new LabAccess(lab);
+    await lab.deploy(OLD);
+    rollout = await observed(lab, access, NEW, async () => {
+      for (const step of blows.slice(0, -1)) await killAt(lab, step, NEW);
+      // With `cp`, as people do it: Node's own function fails at the socket of a running engine.
+      mkdirSync(other.store, { recursive: true });
+      execFileSync('cp', ['-r', `${lab.store}/.`, other.store]);
+      for (const step of blows.slice(-1)) await killAt(other, step, NEW);
+      return await other.deploy(NEW);
+    });
+  }, 900_000);
+  afterAll(async () => {
+    await access.close();
+    await other.remove();
+    await lab.remove();
+  });
+
+  test('is completed, the last part of it from another checkout', async ({ annotate }) => {
+    annotate(`killed at: ${blows.join(', ')}`);
+    expect(await other.status()).toMatchObject({ healthy: true, voters: 3, engine: { version: one.to.split('@')[1] } });
+    await expectVerified(other, { elsewhere: [lab] });
+  });
+
+  test('loses no acknowledged write', () => {
+    expectNothingLost(rollout);
+  });
+
+  test('never has fewer than three live voters', () => {
+    expect(fewestLive(rollout.sightings)).toBeGreaterThanOrEqual(3);
+  });
+});
+
+async function killAt(lab: Lab, step: string, variables: Readonly<Record<string, string>>): Promise<void> {
+  const before = new Evidence(lab).journal().length;
+  const reached = (seen: Evidence) =>
+    seen
+      .journal()
+      .slice(before)
+      .some((line) => line.startsWith(`started ${step}`));
+  await breakOff(lab, { name: step, reached }, 'SIGKILL', { variables });
+}

@@ -1,0 +1,39 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type ClusterSpec, writeSpec } from '../../../src/cluster/index.js';
+import { type Environment, openEnvironment } from '../../../src/environment/index.js';
+import { spec, THREE } from '../cluster/spec/example.js';
+import { temporaryFolder } from '../operation/temporary-folder.js';
+
+/** A project in which nothing was deployed. */
+export async function emptyProject(): Promise<string> {
+  const folder = await temporaryFolder();
+  await writeFile(join(folder, 'cdktf.json'), '{}');
+  return folder;
+}
+
+/** A project whose program writes this configuration of the stack `prod`. */
+export async function projectWith(configuration: object, context: object = {}): Promise<string> {
+  const folder = await temporaryFolder();
+  const stack = { workingDirectory: 'stacks/prod', synthesizedStackPath: 'stacks/prod/cdk.tf.json' };
+  const files = { 'manifest.json': { stacks: { prod: stack } }, [stack.synthesizedStackPath]: configuration };
+  const program = `
+    import { mkdirSync, writeFileSync } from 'node:fs';
+    mkdirSync('cdktf.out/stacks/prod', { recursive: true });
+    for (const [name, content] of Object.entries(${JSON.stringify(files)}))
+      writeFileSync('cdktf.out/' + name, JSON.stringify(content));`;
+  await writeFile(join(folder, 'main.mjs'), program);
+  await writeFile(join(folder, 'cdktf.json'), JSON.stringify({ app: 'node main.mjs', context }));
+  return folder;
+}
+
+/** A project whose environment `test` was deployed, and whose machines are gone. */
+export async function deployedProject(
+  change: Partial<ClusterSpec> = {},
+): Promise<{ readonly folder: string; readonly environment: Environment }> {
+  const folder = await emptyProject();
+  const environment = openEnvironment(folder, 'test');
+  await environment.signer.prepare();
+  await writeSpec(environment.store, spec(THREE, change));
+  return { folder, environment };
+}

@@ -1,0 +1,61 @@
+import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { execa } from 'execa';
+import { freePort } from '../aws/aws-server.js';
+
+const RELEASES = '/usr/lib/postgresql';
+const PROGRAMS = (existsSync(RELEASES) ? readdirSync(RELEASES) : [])
+  .map((release) => path.join(RELEASES, release, 'bin'))
+  .find((folder) => existsSync(path.join(folder, 'initdb')));
+
+/** Whether Debian's PostgreSQL is installed. */
+export const HAS_POSTGRES = PROGRAMS !== undefined;
+/** For the title of tests that need it. */
+export const WITHOUT_POSTGRES = HAS_POSTGRES ? '' : ' (skipped: apt-get install postgresql)';
+
+const NOBODY = 65_534;
+/** The server refuses to run as root. */
+const OWNER = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : {};
+
+/** A real PostgreSQL on loopback, with the database `app`. Over TCP it wants passwords. */
+export class Postgres {
+  static async start(): Promise<Postgres> {
+    const server = new Postgres(mkdtempSync(path.join(tmpdir(), 'postgres-')), await freePort());
+    const { folder, port } = server;
+    if (OWNER.uid) chownSync(folder, NOBODY, NOBODY);
+    await server.#own('initdb', [
+      '-D',
+      'data',
+      '-U',
+      'postgres',
+      '--no-sync',
+      '--auth-local=trust',
+      '--auth-host=scram-sha-256',
+    ]);
+    await server.#own('pg_ctl', ['start', '-D', 'data', '-l', 'log', '-o', `-h 127.0.0.1 -p ${port} -k ${folder}`]);
+    await server.#own('createdb', ['-h', folder, '-p', `${port}`, '-U', 'postgres', 'app']);
+    return server;
+  }
+
+  private constructor(
+    private readonly folder: string,
+    readonly port: number,
+  ) {}
+
+  /** Runs statements as the superuser, or as this user over TCP, and returns the rows. Throws when one fails. */
+  async sql(input: string, as?: { readonly username: string; readonly password: string }): Promise<string> {
+    const who = as ? ['-h', '127.0.0.1', '-U', as.username] : ['-h', this.folder, '-U', 'postgres'];
+    const args = ['-XqAtw', '-v', 'ON_ERROR_STOP=1', '-p', `${this.port}`, ...who, 'app'];
+    return (await execa(`${PROGRAMS}/psql`, args, { input, env: { PGPASSWORD: as?.password ?? '' } })).stdout;
+  }
+
+  async remove(): Promise<void> {
+    await this.#own('pg_ctl', ['stop', '-D', 'data', '-m', 'immediate']);
+    rmSync(this.folder, { recursive: true });
+  }
+
+  #own(program: string, args: readonly string[]) {
+    return execa(`${PROGRAMS}/${program}`, args, { cwd: this.folder, env: { LC_ALL: 'C' }, ...OWNER });
+  }
+}

@@ -1,0 +1,18 @@
+import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
+import path from 'node:path';
+import { CONFIGURATION } from '../../../src/cli/init/configuration.js';
+import { bakeCache } from '../../../src/image/index.js';
+
+const [, VERSION] = /providerVersionConstraint: '(.+?)'/.exec(CONFIGURATION) ?? [];
+const PLUGINS = path.join(bakeCache(), `terraform-provider-vault-${VERSION}`, 'plugins');
+
+/** Whether Terraform's real provider `vault` is there: `npm run test:long` installs it. */
+export const HAS_VAULT_PROVIDER = existsSync(PLUGINS);
+/** For the title of tests that need it. */
+export const WITHOUT_VAULT_PROVIDER = HAS_VAULT_PROVIDER ? '' : ` (skipped: ${PLUGINS} is not there)`;
+
+/** Lays the provider below a folder. Terraform finds it without a registry when `XDG_DATA_DIRS` names that folder. */
+export function offerVaultProvider(folder: string): void {
+  mkdirSync(path.join(folder, 'terraform'));
+  symlinkSync(PLUGINS, path.join(folder, 'terraform', 'plugins'));
+}

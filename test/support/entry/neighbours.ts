@@ -1,0 +1,57 @@
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import path from 'node:path';
+import { pipeline } from 'node:stream';
+import { execa } from 'execa';
+import { onTestFinished } from 'vitest';
+import { startAws } from '../aws/aws-server.js';
+import { Sshd } from '../channel/sshd.js';
+import { temporaryFolder } from '../operation/temporary-folder.js';
+import { LEASES } from '../stock/network.js';
+import type { Rig } from '../stock/rig.js';
+
+const GUIDE = new URL('../../../docs/guides/entry.md', import.meta.url);
+
+/** Runs HAProxy on `rig.operator` until the test ends, configured as the guide says but for the addresses. */
+export async function startHaproxy(rig: Rig): Promise<void> {
+  let next = LEASES.first;
+  const configuration = (/```haproxy\n([^`]+)```/.exec(readFileSync(GUIDE, 'utf8'))?.[1] ?? '')
+    .replace('bind :', `bind ${rig.operator}:`)
+    .replaceAll(/10\.0\.0\.\d+/g, () => rig.gateway.replace(/\d+$/, String(next++)));
+  const file = path.join(await temporaryFolder(), 'haproxy.cfg');
+  writeFileSync(file, configuration);
+  await execa('haproxy', ['-c', '-f', file]);
+  const haproxy = execa('haproxy', ['-db', '-f', file], { reject: false });
+  onTestFinished(async () => {
+    haproxy.kill();
+    await haproxy;
+  });
+}
+
+/** Runs a server of SFTP and one of S3 that the machines reach, until the test ends. */
+export async function startStorages({ operator: host }: Rig) {
+  const [sshd, folder, aws] = await Promise.all([Sshd.start(), temporaryFolder(), startAws()]);
+  onTestFinished(() => aws.stop());
+  await fetch(`${aws.url}/snapshots`, { method: 'PUT' });
+  const { port = 22, user, hostKey, privateKey } = sshd.target;
+  const endpoint = `http://${host}:${await relayed(host, Number(new URL(aws.url).port))}`;
+  return [
+    {
+      credentials: '[default]\naws_access_key_id = tests\naws_secret_access_key = of-no-use-elsewhere\n',
+      place: { endpoint, bucket: 'snapshots', region: 'us-east-1', credentialsId: 's3' },
+    },
+    {
+      credentials: privateKey,
+      place: { host, port: await relayed(host, port), user, folder, hostKey, credentialsId: 'nas' },
+    },
+  ];
+}
+
+/** Lets machines reach a server on loopback at this address. @returns the port there */
+async function relayed(address: string, port: number): Promise<number> {
+  const relay = createServer((client) => pipeline(client, connect(port, '127.0.0.1'), client, () => client.destroy()));
+  onTestFinished(() => void relay.close());
+  await once(relay.listen(0, address), 'listening');
+  return (relay.address() as AddressInfo).port;
+}

@@ -1,0 +1,138 @@
+import { rmSync } from 'node:fs';
+import fc from 'fast-check';
+import { expect } from 'vitest';
+import { EVERYTHING } from '../everything.js';
+import type { Outcome } from '../labs/lab.js';
+import type { Site } from './site.js';
+
+type Undo = () => void;
+
+/** The backup of store and state from before all machines were replaced. */
+export const OLD = 'old';
+
+function replaced(part: 'store' | 'state', backup: string) {
+  return (site: Site): Undo => {
+    site.backUp(part, 'current');
+    site.putBack(part, backup);
+    return () => site.putBack(part, 'current');
+  };
+}
+
+/** Each makes a mistake and returns how to undo it. Two that begin with the same word are never made together. */
+export const MISTAKES = {
+  'stack renamed': (site: Site) => site.edit({ id: `${site.name}-new`, stateOf: site.name }),
+  'stack moved to another platform': (site: Site) => site.edit({ platform: site.kind === 'local' ? 'hosts' : 'local' }),
+  'stack of a copy': async (site: Site): Promise<Undo> => {
+    const copy = `${site.lab.store}-copy`;
+    await site.lab.run('cp', ['-a', site.lab.store, copy]);
+    const back = site.edit({ id: `${site.name}-copy` });
+    return () => {
+      back();
+      rmSync(copy, { recursive: true });
+    };
+  },
+  'stack renamed with its state path': (site: Site): Undo => {
+    const back = site.edit({ id: `${site.name}-next` });
+    return () => {
+      back();
+      rmSync(`${site.lab.store}-next`, { recursive: true, force: true });
+    };
+  },
+  'stack in a clone': (site: Site) => site.clone(),
+  'store lost': replaced('store', 'never made'),
+  'store aged': replaced('store', OLD),
+  'state lost': replaced('state', 'never made'),
+  'state aged': replaced('state', OLD),
+  'credentials wrong': (site: Site): Undo => {
+    site.variables = { RIG_ACCOUNT: 'other' };
+    return () => {
+      site.variables = {};
+    };
+  },
+} satisfies Record<string, (site: Site) => Undo | Promise<Undo>>;
+type Mistake = keyof typeof MISTAKES;
+
+/** A lab of another name or in another checkout is simply another lab, and only servers have a provider. */
+function mistakesOn({ kind }: Site): readonly Mistake[] {
+  const harmless: readonly Mistake[] = [
+    ...(kind === 'local' ? (['stack renamed with its state path', 'stack in a clone'] as const) : []),
+    ...(kind === 'machines' ? [] : (['credentials wrong'] as const)),
+  ];
+  return (Object.keys(MISTAKES) as Mistake[]).filter((name) => !harmless.includes(name));
+}
+
+/** Whether the other mistakes leave nothing that ties this stack to the cluster. It then deploys a lab, as it should. */
+function isNewLab({ kind }: Site, mistake: Mistake, all: readonly Mistake[]): boolean {
+  if (!all.includes('state lost')) return false;
+  return kind === 'local'
+    ? mistake === 'stack renamed'
+    : mistake === 'stack moved to another platform' && all.includes('store lost');
+}
+
+const MEMBER = 'quorate_member.members["a"]';
+const MACHINE = {
+  local: 'quorate_machine.machines["a"]',
+  machines: 'quorate_stock_machine.a',
+  hosts: 'quorate_hosted_machine.machines["a"]',
+};
+
+/** What people then run. */
+const COMMANDS = {
+  deploy: (site: Site) => site.deploy(),
+  diff: (site: Site) => site.quorate('diff'),
+  destroy: (site: Site) => site.quorate('destroy', '--auto-approve'),
+  heal: (site: Site) => site.quorate('heal', '--patience', '0'),
+  'terraform apply': (site: Site) => site.terraform('apply'),
+  'terraform destroy': (site: Site) => site.terraform('destroy'),
+  'terraform apply -target': (site: Site) => site.terraform('apply', `-target=${MEMBER}`),
+  'terraform destroy -target': (site: Site) => site.terraform('destroy', `-target=${MACHINE[site.kind]}`),
+} satisfies Record<string, (site: Site) => Promise<Outcome>>;
+type Command = keyof typeof COMMANDS;
+
+/** Advice that discards data or voters. */
+export const HARMFUL = /quorate (restore|recover|failover|remove)\b|QRT-TOTAL-LOSS|QRT-QUORUM-LOST/;
+
+/** Seeds of the sequences. `QUORATE_SEED` repeats one. */
+export function seeds(inCi: number): readonly number[] {
+  const given = process.env['QUORATE_SEED'];
+  return given ? given.split(',').map(Number) : Array.from({ length: EVERYTHING ? 30 : inCi }, (_, index) => index + 1);
+}
+
+/** Makes some mistakes, runs some commands, undoes the mistakes, and checks the invariants after every step. */
+export async function playSequence(site: Site, seed: number): Promise<void> {
+  const sequence = fc.record({
+    mistakes: fc.uniqueArray(fc.constantFrom(...mistakesOn(site)), {
+      minLength: 1,
+      maxLength: 3,
+      selector: (name) => name.split(' ')[0],
+    }),
+    commands: fc.array(fc.constantFrom(...(Object.keys(COMMANDS) as Command[])), { minLength: 2, maxLength: 3 }),
+  });
+  const [{ mistakes, commands } = { mistakes: [], commands: [] }] = fc.sample(sequence, {
+    seed,
+    numRuns: 1,
+    unbiased: true,
+  });
+  const story = [`seed ${seed}: ${mistakes.join(', ')}`];
+  const undos: Undo[] = [];
+  try {
+    const before = await site.machines();
+    for (const name of mistakes.filter((one) => !isNewLab(site, one, mistakes))) {
+      undos.unshift(await MISTAKES[name](site));
+    }
+    for (const name of commands) {
+      const [done, status] = [await COMMANDS[name](site), await site.quorate('status')];
+      story.push(`${name}: ${done.text}`, `status: ${status.text}`);
+      expect(`${done.text} ${status.text}`).not.toMatch(HARMFUL);
+      await site.serving();
+      // A lab whose state is lost moves to new machines. Everywhere else nothing is created or destroyed.
+      if (site.kind !== 'local') expect(await site.machines()).toEqual(before);
+    }
+    for (const undo of undos.splice(0)) undo();
+    story.push(`after undoing it: ${await site.deployed()}`);
+    await site.healthy();
+  } catch (error) {
+    for (const undo of undos) undo();
+    throw new Error(story.join('\n\n'), { cause: error });
+  }
+}

@@ -1,0 +1,55 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { onTestFinished } from 'vitest';
+import type { ObjectStorage } from '../../../src/schema/index.js';
+import { type Handler, Trouble } from '../aws/trouble.js';
+
+const XML = { 'content-type': 'application/xml' };
+
+/** A bucket on a server of this test that knows objects by their keys, and cannot list them. */
+export interface Bucket {
+  /** Names the bucket, with credentials for it. */
+  readonly storage: ObjectStorage;
+  /** By path. */
+  readonly objects: Map<string, Buffer>;
+}
+
+/** Serves a bucket until the test ends. */
+export async function bucket(): Promise<Bucket> {
+  const objects = new Map<string, Buffer>();
+  const answer: Handler = async ({ method, path: url, body, headers }) => {
+    const key = new URL(url, 'http://bucket').pathname;
+    const found = objects.get(key);
+    if (method === 'PUT') {
+      if (found && headers['if-none-match'] === '*') return refusal(412, 'PreconditionFailed');
+      objects.set(key, body);
+      return { status: 200, headers: { etag: '"1"' }, body: '' };
+    }
+    if (found === undefined) return refusal(404, 'NoSuchKey');
+    return { status: 200, headers: { 'content-length': String(found.length) }, body: method === 'HEAD' ? '' : found };
+  };
+  const server = new Trouble('http://127.0.0.1:9', answer);
+  const folder = mkdtempSync(path.join(tmpdir(), 'bucket-'));
+  const credentials = path.join(folder, 'credentials');
+  writeFileSync(credentials, '[default]\naws_access_key_id = tests\naws_secret_access_key = of-no-use-elsewhere\n');
+  const endpoint = await server.listen();
+  onTestFinished(async () => {
+    await server.close();
+    rmSync(folder, { recursive: true });
+  });
+  const storage = {
+    bucket: 'snapshots',
+    prefix: '',
+    region: 'eu-west-1',
+    endpoint,
+    kms_key_id: null,
+    credentials_file: credentials,
+    thinned_by: 'storage' as const,
+  };
+  return { storage, objects };
+}
+
+function refusal(status: number, code: string) {
+  return { status, headers: XML, body: `<Error><Code>${code}</Code></Error>` };
+}

@@ -1,0 +1,83 @@
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, renameSync, rmSync, statSync } from 'node:fs';
+import { createServer } from 'node:net';
+import path from 'node:path';
+import { execa } from 'execa';
+import { PORTS } from '../../../src/schema/index.js';
+
+const FOLDERS = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
+const run = execa({ env: { PATH: FOLDERS.join(':') } });
+const mayRun = (...programs: readonly string[]) =>
+  process.getuid?.() === 0 && programs.every((name) => FOLDERS.some((folder) => existsSync(path.join(folder, name))));
+
+export const HAS_FIREWALL = mayRun('nft');
+export const HAS_DISKS = mayRun('mkfs.ext4', 'fsfreeze') && existsSync('/dev/loop-control');
+
+/** Ends a fault. */
+export type Undo = () => Promise<void>;
+
+/** Listens on the cluster port of a node whose engine is not running. */
+export async function takeClusterPort(address: string): Promise<Undo> {
+  const server = createServer((socket) => socket.destroy()).listen(PORTS.cluster, address);
+  await once(server, 'listening');
+  return async () => void (await once(server.close(), 'close'));
+}
+
+/** Drops the packets to and from the cluster port of one node of a lab. */
+export function blockClusterPort(address: string): Promise<Undo> {
+  if (!/^127(\.\d+){3}$/.test(address)) throw new Error(`${address} is not the loopback address of a node`);
+  const table = `quorate_test_${address.replaceAll('.', '_')}`;
+  const rules = `table ip ${table} { chain out { type filter hook output priority 0;
+    ip daddr ${address} tcp dport ${PORTS.cluster} drop; ip saddr ${address} tcp sport ${PORTS.cluster} drop; }; }`;
+  return hold('nft "$2"', 'nft delete table ip "$1"', table, rules);
+}
+
+/** A file system in a file, mounted over a folder, with that folder's content. */
+export class OwnDisk {
+  /** @param folder in which no program runs. @param scratch another folder of the same file system */
+  static async under(folder: string, scratch: string): Promise<OwnDisk> {
+    const place = mkdtempSync(path.join(scratch, 'disk-'));
+    const image = path.join(place, 'image');
+    await run('mkfs.ext4', ['-q', '-d', folder, image, '8G']);
+    return new OwnDisk(
+      folder,
+      place,
+      await hold('mount -o loop "$2" "$1" && chmod 700 "$1"', 'umount -l "$1"', folder, image),
+    );
+  }
+
+  private constructor(
+    private readonly folder: string,
+    private readonly place: string,
+    private readonly unmount: Undo,
+  ) {}
+
+  /** Makes every write wait. */
+  freeze(): Promise<Undo> {
+    // fsfreeze takes any folder, and would freeze the computer's own file system.
+    if (statSync(this.folder).dev === statSync(path.dirname(this.folder)).dev)
+      throw new Error(`${this.folder} is not mounted`);
+    return hold('fsfreeze --freeze "$1"', 'fsfreeze --unfreeze "$1"', this.folder);
+  }
+
+  /** Makes it an ordinary folder again, with the content that it has now. */
+  async remove(): Promise<void> {
+    const copy = path.join(this.place, 'copy');
+    await run('cp', ['-a', this.folder, copy]);
+    await this.unmount();
+    rmSync(this.folder, { recursive: true });
+    renameSync(copy, this.folder);
+    rmSync(this.place, { recursive: true });
+  }
+}
+
+/** Runs `begin` in a shell that runs `end` when its input closes: a test that is killed leaves no fault behind. */
+async function hold(begin: string, end: string, ...args: readonly string[]): Promise<Undo> {
+  const script = `trap '' PIPE; ${begin} || exit; echo; read -r _; ${end}`;
+  const shell = run('sh', ['-c', script, 'sh', ...args], { detached: true, cleanup: false, cwd: '/' });
+  await Promise.race([once(shell.stdout, 'data'), shell]);
+  return async () => {
+    shell.stdin.end();
+    await shell;
+  };
+}

@@ -1,0 +1,162 @@
+import { once } from 'node:events';
+import { get } from 'node:https';
+import { text as consume } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import { expect } from 'vitest';
+import { bundle } from '../../../src/custody/index.js';
+import { type FaultKind, PORTS, type Problem, type StatusReport } from '../../../src/schema/index.js';
+import { CountingClient } from '../labs/counting-client.js';
+import { Lab, type Outcome } from '../labs/lab.js';
+import { LabAccess, MOUNT } from '../labs/lab-access.js';
+import { Random } from '../property/sim/random.js';
+import { until } from '../until.js';
+
+export type Member = StatusReport['nodes'][number];
+
+const CLIENTS = 2;
+const BETWEEN_COUNTS_MS = 400;
+const BETWEEN_LOOKS_MS = 3_000;
+/** Generous: the computer may be busy. */
+const PATIENCE_MS = 300_000;
+/** A trouble that needs more commands is not repaired by them. */
+const MOST_COMMANDS = 3;
+
+/** A lab with clients that count, and an operator who types only what `quorate status` says. */
+export class Scene {
+  /** Every command that the operator typed, with its exit code. */
+  readonly typed: string[] = [];
+  readonly lab = Lab.create({ label: 'troubles' });
+  readonly random: Random;
+  access = new LabAccess(this.lab);
+  /** The clients log in with it, also after the project has moved. */
+  private readonly ofClients = new LabAccess(this.lab);
+  private clients: readonly CountingClient[] = [];
+  private clusterId: string | null = null;
+
+  constructor(seed: number) {
+    this.random = new Random(seed);
+  }
+
+  async open(): Promise<void> {
+    await this.lab.deploy();
+    const balancer = await this.access.balancer();
+    await this.access.prepareMount(balancer);
+    this.clusterId = (await this.lab.status()).cluster_id;
+    const start = () => CountingClient.start(this.ofClients, balancer, BETWEEN_COUNTS_MS);
+    this.clients = await Promise.all(Array.from({ length: CLIENTS }, start));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.clients.map((client) => client.stop()));
+    await Promise.all([this.access.close(), this.ofClients.close()]);
+    await this.lab.remove();
+  }
+
+  async moveProject(): Promise<void> {
+    await this.access.close();
+    this.lab.move();
+    this.access = new LabAccess(this.lab);
+  }
+
+  /** A random node in this state. @default the active one or a standby */
+  async member(state?: 'active' | 'standby'): Promise<Member> {
+    const wanted = state ?? (this.random.chance(0.5) ? 'active' : 'standby');
+    const { nodes } = await this.look('the cluster is healthy', ({ healthy }) => healthy);
+    const found = this.random.pick(nodes.filter((node) => node.state === wanted));
+    if (found) return found;
+    throw new Error(`no node is ${wanted}: ${JSON.stringify(nodes)}`);
+  }
+
+  /** Runs `quorate status` until it shows this. */
+  look(what: string, shows: (report: StatusReport) => boolean): Promise<StatusReport> {
+    const ask = async () => {
+      const report = await this.lab.status();
+      return shows(report) ? report : await delay(BETWEEN_LOOKS_MS, { not: report });
+    };
+    return until(what, ask, PATIENCE_MS);
+  }
+
+  /** Waits until status names this problem of this node, with this advice. */
+  async told(code: string, { id }: Member, advice = ''): Promise<void> {
+    const isIt = (one: Problem) => one.code === code && one.message.includes(id) && one.fix.includes(advice);
+    await this.look(`status names ${code} of ${id}`, ({ healthy, problems }) => !healthy && problems.some(isIt));
+  }
+
+  /** Waits until the node's metrics have the fault, from which Prometheus raises its alert. */
+  async metricsShow(kind: FaultKind, { address }: Member): Promise<void> {
+    const ca = bundle((await this.access.environment.signer.authorities()).server);
+    const line = new RegExp(`^quorate_node_fault\\{.*kind="${kind}".*\\} 1$`, 'm');
+    await until(`the metrics have the fault ${kind}`, async () => {
+      const signal = AbortSignal.timeout(PATIENCE_MS);
+      const [response] = await once(
+        get(`https://${address}:${PORTS.probe}/metrics`, { ca, agent: false, signal }),
+        'response',
+      );
+      const metrics = await consume(response);
+      return line.test(metrics) || (await delay(BETWEEN_LOOKS_MS, { not: metrics }));
+    });
+  }
+
+  /** Waits until the load balancer sends this node no clients. */
+  async outOfBalancer({ id }: Member): Promise<void> {
+    await this.look(`${id} gets no clients`, ({ load_balancer }) =>
+      (load_balancer?.targets ?? []).some((target) => target.id === id && target.state === 'unhealthy'),
+    );
+  }
+
+  /** Waits until every client has counted further. */
+  async clientsCount(): Promise<void> {
+    const goals = this.clients.map((client) => ({ client, goal: client.count + 3 }));
+    const haveCounted = async () => goals.every(({ client, goal }) => client.count >= goal) || { not: 'counting' };
+    await until('the clients count', haveCounted, PATIENCE_MS);
+  }
+
+  /** Types the first command that status says to run, until the cluster is healthy. */
+  async followStatus(): Promise<void> {
+    const outcomes: Outcome[] = [];
+    for (;;) {
+      const { problems } = await this.look(
+        'status is healthy or names a command',
+        (report) => report.healthy || commandIn(report.problems) !== undefined,
+      );
+      const command = commandIn(problems);
+      if (command === undefined) return;
+      const story = [...outcomes.map(({ text }) => text), JSON.stringify(problems)].join('\n');
+      expect(outcomes.length, story).toBeLessThan(MOST_COMMANDS);
+      // The flag stands for the "yes" of a person at a terminal.
+      const outcome = await this.lab.quorate(command[0] === 'deploy' ? [...command, '--auto-approve'] : command);
+      const failure = outcome.exitCode === 0 ? '' : ` (failed: ${outcome.stderr.slice(-600)})`;
+      this.typed.push(`${command[0]} for ${problems.map(({ code }) => code).join(' ')}${failure}`);
+      outcomes.push(outcome);
+    }
+  }
+
+  /** Expects the same cluster, healthy, with nothing to deploy, and clients that have read nothing old. */
+  async expectWhole(): Promise<void> {
+    await this.clientsCount();
+    const report = await this.look('the cluster is healthy', ({ healthy }) => healthy);
+    expect(report).toMatchObject({ voters: 3, failure_tolerance: 1, cluster_id: this.clusterId });
+    const { exitCode, text } = await this.lab.quorate(['diff', this.lab.environment]);
+    expect.soft(exitCode, `status says healthy, and a deploy has something to do:\n${text}`).toBe(0);
+    expect(this.clients.flatMap(({ old }) => old)).toEqual([]);
+  }
+
+  /** Stops the clients, and expects every node to give each of them its count. */
+  async expectCounts(): Promise<readonly number[]> {
+    const { nodes } = await this.lab.status();
+    for (const client of this.clients) {
+      expect(await client.stop()).toEqual([]);
+      for (const { address } of nodes) {
+        const stored = await (await this.access.admin(address)).kv2(MOUNT).get(client.secret);
+        expect(stored).toEqual({ data: { value: client.count }, version: client.count });
+      }
+    }
+    return this.clients.map(({ count }) => count);
+  }
+}
+
+/** The arguments of the first command of Quorate that any advice begins with. */
+function commandIn(problems: readonly Problem[]): readonly string[] | undefined {
+  const commands = problems.flatMap(({ fix }) => /^Run `(?:npx )?quorate ([^`]+)`/.exec(fix)?.[1] ?? []);
+  return commands[0]?.split(' ');
+}

@@ -1,0 +1,115 @@
+import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { ChildSupervisor } from '../../../../src/agent/engine/child-supervisor.js';
+import { home } from '../../../support/agent/folder.js';
+import { silent } from '../../../support/agent/silent.js';
+import { until } from '../../../support/until.js';
+
+/** Supervises a script in place of the engine; each run adds a line to `runs`. */
+function supervise(script: string, mayStart?: () => boolean) {
+  const place = home();
+  const binary = join(place.root, 'engine');
+  writeFileSync(binary, `#!/bin/sh\necho run >> runs\n${script}\n`);
+  chmodSync(binary, 0o755);
+  const variables = () => ({ HTTPS_PROXY: 'http://proxy:3128' });
+  const supervisor = new ChildSupervisor(binary, place, silent, () => 'signature', variables, mayStart);
+  onTestFinished(() => supervisor.stop());
+  const runs = () => {
+    const path = join(place.root, 'runs');
+    return existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n').length : 0;
+  };
+  return { supervisor, place, runs };
+}
+
+const FOREVER = 'exec tail -f /dev/null';
+const running = (runs: () => number, count: number) =>
+  until(`run ${count} of the engine`, async () => (runs() >= count ? runs() : { not: runs() }));
+
+describe('a supervisor', () => {
+  it('runs one engine however often it is told to start', async () => {
+    const { supervisor, runs } = supervise(FOREVER);
+    await Promise.all([supervisor.start(), supervisor.start()]);
+    await supervisor.start();
+    await running(runs, 1);
+    expect([supervisor.process, supervisor.restarts, supervisor.startedWith]).toEqual(['running', 0, 'signature']);
+    await supervisor.stop();
+    expect(runs()).toBe(1);
+  });
+
+  it('gives the engine its variables and nothing of the agent’s own', async () => {
+    const { supervisor, place, runs } = supervise(`env > variables; ${FOREVER}`);
+    await supervisor.start();
+    await running(runs, 1);
+    const names = await until('the engine has written its variables', async () => {
+      const file = join(place.root, 'variables');
+      const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
+      return text.includes('PATH=') && text.endsWith('\n') ? text.split('\n') : { not: text };
+    });
+    expect(names).toContain('HTTPS_PROXY=http://proxy:3128');
+    expect(names.filter((line) => !/^(HOME|PATH|PWD|OLDPWD|SHLVL|_|HTTPS_PROXY)=|^$/.test(line))).toEqual([]);
+  });
+
+  it('starts an engine that ended no sooner than its disk answers', async () => {
+    let answers = false;
+    const { supervisor, runs } = supervise('exit 1', () => answers);
+    await supervisor.start();
+    await running(runs, 1);
+    await new Promise((done) => setTimeout(done, 1_200));
+    expect([supervisor.process, runs()]).toEqual(['backing-off', 1]);
+    answers = true;
+    await running(runs, 2);
+  });
+
+  it('leaves no process, no pid and no pid file after a stop', async () => {
+    const { supervisor, place, runs } = supervise(FOREVER);
+    await supervisor.start();
+    await running(runs, 1);
+    const { pid } = supervisor;
+    await supervisor.stop();
+    expect([supervisor.process, supervisor.pid, supervisor.startedWith]).toEqual(['stopped', null, null]);
+    expect(existsSync(place.enginePid)).toBe(false);
+    expect(() => process.kill(pid ?? 0, 0)).toThrow('ESRCH');
+  });
+
+  it('restarts an engine that ended by itself, and reports why it ended', async () => {
+    const { supervisor, runs } = supervise('echo "Error initializing storage" >&2; exit 1');
+    await supervisor.start();
+    await running(runs, 2);
+    expect(supervisor.restarts).toBe(1);
+    expect(supervisor.lastError).toBe('Error initializing storage');
+  });
+
+  it('does not restart an engine that was stopped during the back-off', async () => {
+    const { supervisor, runs } = supervise('exit 1');
+    await supervisor.start();
+    await until('the back-off', async () =>
+      supervisor.process === 'backing-off' ? true : { not: supervisor.process },
+    );
+    await supervisor.stop();
+    expect(supervisor.process).toBe('stopped');
+    await supervisor.start();
+    await supervisor.stop();
+    expect(runs()).toBeLessThanOrEqual(2);
+  });
+
+  it('survives a binary that cannot be executed', async () => {
+    const { supervisor, place } = supervise(FOREVER);
+    chmodSync(join(place.root, 'engine'), 0o644);
+    await supervisor.start();
+    await until('the back-off', async () =>
+      supervisor.process === 'backing-off' ? true : { not: supervisor.process },
+    );
+  });
+
+  it('gives the engine a minimal environment, without the variables of the agent', async () => {
+    process.env['QUORATE_CANARY'] = 'hvs.canary';
+    onTestFinished(() => {
+      delete process.env['QUORATE_CANARY'];
+    });
+    const { supervisor, place, runs } = supervise(`env > environment; echo run >> runs; ${FOREVER}`);
+    await supervisor.start();
+    await running(runs, 2);
+    expect(readFileSync(join(place.root, 'environment'), 'utf8')).not.toContain('canary');
+  });
+});

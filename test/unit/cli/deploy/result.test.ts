@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import type { Applied } from '../../../../src/cli/deploy/apply.js';
+import { tell } from '../../../../src/cli/deploy/result.js';
+import { blueGreen } from '../../../support/review/clusters.js';
+import { reviewSynthetic } from '../../../support/review/review.js';
+
+const WARNING = 'Warning: a snapshot is old';
+
+/** What a terminal shows at the end of a deploy with a warning and these errors. */
+async function endOf(errors: readonly string[]): Promise<readonly string[]> {
+  const shown: string[] = [];
+  const show = (text: string) => void shown.push(text.trim());
+  const outputs = { address: 'https://127.64.0.8:8200' };
+  const succeeded = errors.length === 0;
+  const problems = [...errors, WARNING];
+  const applied: Applied = { succeeded, interrupted: false, problems, errors, log: '', outputs, seconds: 2 };
+  await tell({ cwd: '.', env: {}, interactive: false, print: show, note: show }, false, {
+    name: 'lab',
+    review: reviewSynthetic(blueGreen()),
+    result: succeeded ? 'applied' : 'failed',
+    isLab: false,
+    applied,
+    outputs,
+  });
+  return shown;
+}
+
+test('a deploy that succeeds ends with its result, the address and the next command', async () => {
+  expect(await endOf([])).toEqual([
+    WARNING,
+    expect.stringMatching(/^lab: .* after 2\.0 s$/),
+    'address = https://127.64.0.8:8200',
+    'Next:',
+    'npx quorate status lab',
+  ]);
+});
+
+test('a deploy that fails ends with its error, wherever Terraform printed it', async () => {
+  const error = 'Error: QRT-NODE-DOWN: a is down';
+  expect(await endOf([error])).toEqual([WARNING, expect.stringContaining('lab: failed after'), error]);
+});
+
+test.each([
+  ['QRT-UNSEAL-NEEDED', 'its share holders'],
+  ['QRT-KEYS-WITHOUT-CLUSTER', 'a restore'],
+])('a deploy that stops with %s waits for %s, and advises no other deploy', async (code, awaited) => {
+  expect(await endOf([code])).toEqual([WARNING, `lab: stopped after 2.0 s, and waits for ${awaited}.`, code]);
+});

@@ -1,0 +1,37 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { releaseUnfinished } from '../../../../src/cli/deploy/unenrolled.js';
+import { environmentOf } from '../../../../src/cli/project.js';
+import { aws } from '../../../../src/platforms/aws/platform.js';
+import { Ec2Site } from '../../../../src/platforms/aws/site/site.js';
+import { Pins } from '../../../../src/platforms/pins.js';
+import { ID, PIN, ToldEc2 } from '../../../support/platforms/aws/site/told-ec2.js';
+
+test('a destroy lifts the protection of its machines without a member, and of no others', async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'unenrolled-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const environment = environmentOf(cwd, 'prod');
+  await environment.moveSite({ type: 'ec2', region: 'eu-west-1' });
+  const [unenrolled, notInPlan] = ['i-00000000011111111', 'i-00000000022222222'];
+  const ec2 = new ToldEc2();
+  ec2.tagged.push(...[ID, unenrolled, notInPlan].map((id) => ToldEc2.instance(id)));
+  const pins = new Pins(environment.store);
+  await pins.add(PIN);
+  const unused = { groups: { targetsOf: async () => null }, operatorKey: async () => '' };
+  const site = new Ec2Site({ environment: 'prod', ec2: ec2.client, pins, liftingMs: 0, ...unused });
+  const chosen = vi.spyOn(aws, 'site').mockResolvedValue(site);
+  onTestFinished(() => chosen.mockRestore());
+  const resource_changes = [ID, unenrolled].map((id) => ({
+    address: `aws_instance.machines["${id}"]`,
+    type: 'aws_instance',
+    change: { actions: ['delete'], before: { id }, after: null },
+  }));
+  const note = vi.fn();
+
+  await releaseUnfinished({ cwd, note }, 'prod', { resource_changes });
+
+  expect(ec2.asked.filter((asked) => asked !== 'tags')).toEqual([`protect ${unenrolled} false`]);
+  expect(note.mock.calls).toEqual([[expect.stringContaining('a-11111111')]]);
+});

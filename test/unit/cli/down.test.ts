@@ -1,0 +1,101 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import { downCommand } from '../../../src/cli/down.js';
+import { OperationLock } from '../../../src/operation/index.js';
+import { call } from '../../support/cli/called.js';
+import { deployedProject, emptyProject } from '../../support/cli/project.js';
+
+test('succeeds if the environment does not exist, so that it can be repeated', async () => {
+  const { exitCode, stderr } = await call(downCommand, await emptyProject(), ['lab']);
+  expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: 'lab: there is nothing here\n' });
+});
+
+test('keeps a cluster with deletion protection, unless --force is given', async () => {
+  const { folder, environment } = await deployedProject({ deletion_protection: true });
+  const refused = await call(downCommand, folder, ['test']);
+  expect(refused.exitCode).toBe(1);
+  expect(refused.stderr).toContain('QRT-PROTECTED');
+  expect(existsSync(environment.paths.home)).toBe(true);
+  const forced = await call(downCommand, folder, ['test', '--force']);
+  expect(forced).toMatchObject({ exitCode: 0, stderr: 'test is gone: data, keys and state\n' });
+  expect(existsSync(environment.paths.home)).toBe(false);
+});
+
+test('refuses while an operation runs, and names the operation', async () => {
+  const { folder, environment } = await deployedProject({ deletion_protection: false });
+  const lock = await OperationLock.acquire(environment.store, { operation: 'deploy-1' });
+  try {
+    const { exitCode, stderr } = await call(downCommand, folder, ['test']);
+    expect(exitCode).toBe(1);
+    expect(stderr).toMatch(/^QRT-LOCKED: \S+@\S+ is working on test since \S+ \(deploy-1, process \d+\)/);
+    expect(existsSync(environment.paths.home)).toBe(true);
+  } finally {
+    await lock.release();
+  }
+});
+
+test('refuses during a deploy that still creates machines and only holds the lock of its state', async () => {
+  const { folder, environment } = await deployedProject({ deletion_protection: false });
+  const state = path.join(environment.paths.home, 'terraform.tfstate');
+  mkdirSync(path.dirname(state), { recursive: true });
+  writeFileSync(state, '{}');
+  // Prints "held" when it has the lock, and keeps the lock until its input ends.
+  const holder = spawn('flock', [state, 'sh', '-c', 'echo held; read -r _'], { stdio: ['pipe', 'pipe', 'inherit'] });
+  await once(holder.stdout, 'data');
+  const refused = await call(downCommand, folder, ['test']);
+  expect(refused).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('QRT-LOCKED: Terraform is working on test'),
+  });
+  expect(existsSync(state)).toBe(true);
+  holder.stdin.end();
+  await once(holder, 'close');
+  expect(await call(downCommand, folder, ['test'])).toMatchObject({ exitCode: 0 });
+});
+
+/** A project whose environment was deployed with its Terraform state in another place than the environment's folder. */
+async function withState(
+  backend: object | null,
+  resources: readonly string[],
+): Promise<{ folder: string; state: string }> {
+  const { folder } = await deployedProject({ deletion_protection: false });
+  const stack = path.join(folder, 'cdktf.out/stacks/test');
+  mkdirSync(path.join(stack, '.terraform'), { recursive: true });
+  if (backend) writeFileSync(path.join(stack, '.terraform/terraform.tfstate'), JSON.stringify({ backend }));
+  const state = path.join(folder, 'terraform.test.tfstate');
+  const entries = resources.map((address) => {
+    const [type, name] = address.split('.');
+    return { mode: 'managed', type, name };
+  });
+  writeFileSync(state, JSON.stringify({ resources: entries }));
+  return { folder, state };
+}
+
+test('deletes a Terraform state beside the project, which would expect machines that are gone', async () => {
+  const { folder, state } = await withState({ type: 'local', config: { path: '../../../terraform.test.tfstate' } }, [
+    'quorate_cluster.cluster',
+  ]);
+  writeFileSync(`${state}.backup`, '{}');
+  expect(await call(downCommand, folder, ['test'])).toMatchObject({
+    exitCode: 0,
+    stderr: expect.not.stringContaining('state rm'),
+  });
+  expect([existsSync(state), existsSync(`${state}.backup`)]).toEqual([false, false]);
+});
+
+test('keeps a Terraform state that holds other resources, and says which of ours to take out', async () => {
+  const { folder, state } = await withState(null, ['quorate_cluster.cluster', 'aws_s3_bucket.others']);
+  const { exitCode, stderr } = await call(downCommand, folder, ['test']);
+  expect(exitCode).toBe(0);
+  expect(stderr).toContain('terraform.test.tfstate holds more than the cluster and is kept');
+  expect(stderr).toContain('state rm quorate_cluster.cluster`');
+  expect(existsSync(state)).toBe(true);
+});
+
+test('says what is left to do in a state that is kept elsewhere', async () => {
+  const { folder } = await withState({ type: 's3', config: { bucket: 'states' } }, []);
+  expect((await call(downCommand, folder, ['test'])).stderr).toContain('The state of test is kept elsewhere (s3)');
+});

@@ -1,0 +1,36 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { monitorCommand } from '../../../src/cli/monitor.js';
+import { call } from '../../support/cli/called.js';
+import { deployedProject, emptyProject } from '../../support/cli/project.js';
+
+test('writes the files and says what comes next', async () => {
+  const { folder } = await deployedProject();
+  const { exitCode, stdout, stderr } = await call(monitorCommand, folder, ['test', '--out', 'watch/test']);
+  expect({ exitCode, stdout }, stderr).toEqual({
+    exitCode: 0,
+    stdout: 'wrote prometheus.yml, rules.yml, dashboard.json, ca.pem, targets.json to watch/test\n',
+  });
+  expect(stderr).toContain('prometheus --config.file=watch/test/prometheus.yml');
+});
+
+test('alerts link to where people read the manual', async () => {
+  const { folder } = await deployedProject();
+  await call(monitorCommand, folder, ['test', '--out', '.', '--manual', 'https://git.example.com/docs/']);
+  const [{ rules }] = parse(await readFile(join(folder, 'rules.yml'), 'utf8')).groups;
+  const links = rules.flatMap(
+    ({ annotations }: { annotations?: { runbook_url: string } }) => annotations?.runbook_url ?? [],
+  );
+  expect(links).toContain('https://git.example.com/docs/guides/certificates.md');
+});
+
+test('refuses a folder that it cannot make, and an environment that was not deployed', async () => {
+  const { folder } = await deployedProject();
+  await writeFile(join(folder, 'taken'), '');
+  const refused = await call(monitorCommand, folder, ['test', '--out', 'taken']);
+  expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('QRT-MONITORING-FOLDER') });
+  const missing = await call(monitorCommand, await emptyProject(), ['test', '--out', 'watch']);
+  expect(missing).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('QRT-NOT-DEPLOYED') });
+});

@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import { storeCommand } from '../../../src/cli/store.js';
+import { call } from '../../support/cli/called.js';
+import { emptyProject, projectWith } from '../../support/cli/project.js';
+
+async function refused(args: readonly string[]) {
+  const { exitCode, stderr } = await call(storeCommand, await emptyProject(), ['move', ...args]);
+  expect(exitCode).toBe(1);
+  return stderr;
+}
+
+test('store move fails if no place is named, and shows an example', async () => {
+  expect(await refused(['prod'])).toMatch(/QRT-STORE-PLACE.*\n.*--bucket BUCKET --region REGION/);
+  expect(await refused(['prod', '--bucket', 'acme'])).toMatch(/region/);
+  expect(await refused(['prod', '--bucket', 'acme', '--region', 'r', '--prefix', 'no-slash'])).toMatch(/prefix/);
+  expect(await refused(['prod', '--bucket', 'gs://acme/folder'])).toMatch(/gs:\/\/BUCKET.*\n.*--prefix/);
+  expect(await refused(['../prod', '--bucket', 'acme', '--region', 'r'])).toContain('QRT-ENVIRONMENT');
+});
+
+test('store move uses the bucket of the Terraform state by default', async () => {
+  const s3 = { bucket: 'acme-terraform-state', region: 'eu-west-1' };
+  const folder = await projectWith({ terraform: { backend: { s3 } } });
+  // An invalid prefix stops the command before it contacts any server.
+  const { exitCode, stderr } = await call(storeCommand, folder, ['move', 'prod', '--prefix', 'no-slash']);
+  expect({ exitCode, stderr }).toEqual({ exitCode: 1, stderr: expect.stringContaining('at prefix') });
+  expect(stderr).not.toMatch(/at (bucket|region)/);
+});

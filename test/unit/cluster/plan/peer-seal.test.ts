@@ -1,0 +1,76 @@
+import { describe, expect, test } from 'vitest';
+import type { Observed } from '../../../../src/cluster/index.js';
+import { type PlanTimeSettings, planAtPlanTime } from '../../../../src/cluster/plan/index.js';
+import { engineCapabilities } from '../../../../src/engine/index.js';
+import { decided, desired, running, withReport } from '../builders.js';
+
+const IDS = ['a-1', 'b-1', 'c-1'];
+const WANTED = desired(IDS, { seal: 'peers' });
+
+function sealed(change: Partial<NonNullable<Observed['peerSeal']>> = {}): Observed {
+  const look = IDS.reduce((seen, id) => withReport(seen, id, { sealType: 'peers', keyRevision: 3 }), running(IDS));
+  const custody = look.custody.state === 'confirmed' ? { ...look.custody, seal: 'peers' as const } : look.custody;
+  return { ...look, custody, peerSeal: { revision: 3, generation: 1, members: IDS, exposed: false, ...change } };
+}
+
+describe('a cluster with a peer seal', () => {
+  test('needs nothing while every member has the keys', () => {
+    expect(decided(WANTED, sealed())).toBe('nothing');
+  });
+
+  test.each([null, 2])('gives the keys to a member with revision %s, also without a leader', (keyRevision) => {
+    const look = withReport(sealed(), 'b-1', { keyRevision });
+    expect(decided(WANTED, look)).toBe('give-seal-key b-1');
+    expect(decided(WANTED, { ...look, cluster: null })).toBe('give-seal-key b-1');
+  });
+
+  test.each([{ exposed: true }, { members: [...IDS, 'd-1'] }])('rotates the key after a removal: %j', (change) => {
+    expect(decided(WANTED, sealed(change))).toBe('rotate-seal-key a-1 b-1 c-1');
+  });
+
+  test('finishes one rotation before the next', () => {
+    const look = sealed({ exposed: true });
+    const nodes = look.nodes.map((node) => (node.id === 'b-1' ? { ...node, configuration: 'restart' as const } : node));
+    expect(decided(WANTED, { ...look, nodes })).toBe('restart b-1');
+  });
+});
+
+describe.each([
+  { name: 'vault', version: '1.21.4' },
+  { name: 'openbao', version: '2.7.2' },
+] as const)("Terraform's plan of a peer seal on $name", (engine) => {
+  const settings: PlanTimeSettings = {
+    engine,
+    engineBefore: engine.name,
+    seal: 'peers',
+    sealBefore: 'peers',
+    formerSeal: null,
+    unattendedUnseal: false,
+    allowUnknownVersionPair: false,
+    hook: false,
+    standby: false,
+    balancer: true,
+    returnTo: null,
+  };
+  const planned = (image: string) => {
+    const slots = ['a', 'b', 'c'];
+    const prior = slots.map((slot) => ({ slot, image: 'one', version: engine.version, machine: 'running' as const }));
+    const members = slots.map((slot) => ({ slot, image, replaced: false }));
+    const steps = planAtPlanTime(prior, members, settings, engineCapabilities(engine));
+    return steps === 'unknown' ? [steps] : steps.map(({ step, tolerance }) => `${step}: ${tolerance}`);
+  };
+
+  test('is empty when nothing changes', () => {
+    expect(planned('one')).toEqual([]);
+  });
+
+  test('shows the rotation after the last removal, with the tolerance during each restart', () => {
+    const steps = planned('two');
+    const rotation = steps.indexOf('rotate the key of the seal: 1');
+    expect(steps[0]).toMatch(/^give the key of the seal to new a new b new c/);
+    expect(rotation).toBeGreaterThan(steps.findLastIndex((step) => step.startsWith('remove')));
+    expect(steps.slice(rotation + 1, rotation + 4).sort()).toEqual(
+      ['a', 'b', 'c'].map((slot) => `restart new ${slot}: 0`),
+    );
+  });
+});

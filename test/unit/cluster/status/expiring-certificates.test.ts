@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import { expiringCertificates, expiringNames } from '../../../../src/cluster/status/problems.js';
+import { look } from './look.js';
+
+const NOW = Date.parse('2030-01-01T00:00:00Z');
+
+/** The first node's certificate ends at this time; nothing is known of the others. */
+function endingAt(not_after: string) {
+  const { nodes } = look();
+  return {
+    nodes: nodes.map((node, index) =>
+      index === 0 && node.status
+        ? { ...node, status: { ...node.status, certificate: { serial: '01', not_after, failure: null } } }
+        : node,
+    ),
+  };
+}
+
+test('a certificate is a problem three weeks before its end, and after it', () => {
+  expect(expiringCertificates(endingAt('2030-01-23T00:00:00Z'), 'lab', NOW)).toEqual([]);
+  for (const [end, word] of [
+    ['2030-01-20T00:00:00Z', 'ends'],
+    ['2029-12-31T00:00:00Z', 'ended'],
+  ] as const) {
+    expect(expiringCertificates(endingAt(end), 'lab', NOW)).toMatchObject([
+      { code: 'QRT-CERTIFICATE-EXPIRES', message: expect.stringContaining(`${word} at ${end}`) },
+    ]);
+  }
+});
+
+test('a certificate of another authority is a problem in the last quarter of its lifetime, three weeks at most', () => {
+  const named = (not_before: string, not_after: string) => {
+    const { nodes } = look();
+    const names_certificate = { serial: '01', not_before, not_after };
+    const shown = nodes.map((node) => ({ ...node, status: node.status && { ...node.status, names_certificate } }));
+    return expiringNames({ nodes: shown }, { environment: 'lab', names: ['vault.example.com'] }, NOW);
+  };
+  expect(named('2029-12-30T00:00:00Z', '2030-01-05T00:00:00Z')).toEqual([]);
+  expect(named('2029-10-20T00:00:00Z', '2030-01-23T00:00:00Z')).toEqual([]);
+  for (const begin of ['2029-12-27T00:00:00Z', '2029-01-01T00:00:00Z']) {
+    expect(named(begin, '2030-01-02T00:00:00Z')).toMatchObject([
+      { code: 'QRT-CERTIFICATE-EXPIRES', message: expect.stringContaining('vault.example.com ends at 2030-01-02') },
+    ]);
+  }
+});

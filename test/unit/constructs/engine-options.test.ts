@@ -1,0 +1,74 @@
+import { expect, test } from 'vitest';
+import { engineOptionsOf } from '../../../src/constructs/engine-options.js';
+import { type EngineOptionsProps, Seal, type TransitSealProps } from '../../../src/constructs/index.js';
+import { sealStanza } from '../../../src/engine/index.js';
+import { asKeptBy, digestOf, sealConfiguration } from '../../../src/schema/index.js';
+import { CONFIGURATION } from '../../support/agent/machine.js';
+
+test('an engine without options adds no attribute', () => {
+  expect(engineOptionsOf({})).toBeUndefined();
+});
+
+test('periods become seconds, data becomes JSON, and names of headers stay as they are', () => {
+  const responseHeaders = { '4xx': { 'X-Help_Desk': 'ask us' } };
+  const userLockout = { all: { counterReset: '2m' } };
+  expect(engineOptionsOf({ maxLeaseTtl: '7d', userLockout, responseHeaders, configuration: { a: 1 } })).toEqual({
+    maxLeaseTtl: 604_800,
+    userLockout: { all: { counterReset: 120 } },
+    responseHeaders,
+    configuration: '{"a":1}',
+  });
+});
+
+test.each<[object, string]>([
+  [{ logLevl: 'debug' }, 'there is no option logLevl'],
+  [{ log_level: 'debug' }, 'write logLevel'],
+  [{ logLevel: 'loud' }, 'logLevel: Invalid option'],
+  [{ standbyReads: true }, 'is a property of HaCluster'],
+  [{ maxLeaseTtl: '10m' }, 'maxLeaseTtl: expected one hour'],
+  [{ defaultLeaseTtl: 600 }, "for example '8h'"],
+  [{ forwardedFor: { from: ['0.0.0.0/0'] } }, 'not all of them'],
+  [{ proxyProtocol: { from: ['10.0.0.0/33'] } }, 'proxyProtocol.from.0: expected an address'],
+  [{ telemetry: { statsdAddress: 'statsd' } }, 'expected host:port'],
+  [{ userLockout: { oidc: {} } }, 'expected all, approle, ldap or userpass'],
+  [{ responseHeaders: { default: { 'X-Vault-Index': '1' } } }, 'does not begin with X-Vault-'],
+  [{ auditDevices: { siem: { address: 'tcp://siem.example.net:9090' } } }, 'use Audit.toServer'],
+  [{ configuration: { cluster_name: 'x' } }, 'cluster_name: Quorate sets it'],
+])('%j is refused', (props, message) => {
+  expect(() => engineOptionsOf(props as EngineOptionsProps)).toThrow(message);
+});
+
+const TRANSIT = { address: 'https://vault.example.com:8200', keyName: 'prod' };
+const AZURE = { tenantId: 't', vaultName: 'v', keyName: 'k' };
+const configured = ({ type, options }: Seal) => sealConfiguration.parse({ type, ...options });
+const stanza = (seal: Seal) =>
+  sealStanza(configured(seal), {
+    token: 'ours',
+    serverCa: '/ours',
+    keys: [],
+    credentials: { text: 'theirs', file: '' },
+  });
+
+test("an existing transit server gets the stored token, and nothing of the environment's own", () => {
+  const text = stanza(Seal.transit({ ...TRANSIT, namespace: 'ops' }));
+  expect(text).toContain('namespace = "ops"\n  token = "theirs"');
+  expect(text).not.toMatch(/ours|credentials_id/);
+});
+
+test.each([
+  [{ token: 'sesame' }, 'quorate keys credentials'],
+  [{ address: 'http://vault.example.com' }, 'https://'],
+  [{ address: 'https://me:sesame@vault.example.com' }, 'without a login'],
+  [{ caCert: '/etc/ca.pem' }, 'PEM text'],
+])('a transit server with %j is refused', (change, message) => {
+  expect(() => Seal.transit({ ...TRANSIT, ...change } as TransitSealProps)).toThrow(message);
+});
+
+test("Azure's cloud and resource reach the engine; earlier agents drop them and the options", () => {
+  const seal = Seal.azureKeyVault({ ...AZURE, environment: 'AZURECHINACLOUD', resource: 'managedhsm.azure.cn' });
+  expect(stanza(seal)).toContain('environment = "AZURECHINACLOUD"\n  resource = "managedhsm.azure.cn"');
+  expect(() => Seal.azureKeyVault({ ...AZURE, resource: 'https://vault.azure.net' })).toThrow('a DNS suffix');
+  const sent = { ...CONFIGURATION, seal: configured(seal), additions: { server: 'a = 1' } };
+  expect(digestOf(asKeptBy(5, sent))).toBe(digestOf({ ...CONFIGURATION, seal: configured(Seal.azureKeyVault(AZURE)) }));
+  expect(digestOf(asKeptBy(6, sent))).toBe(digestOf(sent));
+});

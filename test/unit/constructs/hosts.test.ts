@@ -1,0 +1,84 @@
+import { TerraformStack, Testing } from 'cdktf';
+import { expect, test } from 'vitest';
+import {
+  Custody,
+  Engine,
+  Entry,
+  HaCluster,
+  type HaClusterProps,
+  type HostProps,
+  type HostsPlatformProps,
+  Platform,
+  Seal,
+} from '../../../src/index.js';
+
+const host = (n: number): HostProps => ({ address: `10.0.0.1${n}`, nodeAddresses: [`10.0.0.2${n}`, `10.0.0.3${n}`] });
+const THREE = [1, 2, 3].map(host);
+const first = (change: object) => [{ ...host(1), ...change }, host(2), host(3)];
+
+function synth(hosts = THREE, props: Partial<HostsPlatformProps> = {}, cluster: Partial<HaClusterProps> = {}) {
+  const stack = new TerraformStack(Testing.app(), 'prod');
+  const platform = Platform.hosts(hosts, { entry: Entry.at('vault.example.com'), ...props });
+  new HaCluster(stack, 'vault', { engine: Engine.openbao('2.7.2'), platform, custody: Custody.lab(), ...cluster });
+  const { resource, locals } = JSON.parse(Testing.synth(stack));
+  return { ...resource, hosts: locals.quorate_hosts };
+}
+
+test('lists each host with its defaults, makes new machines first, and seals with the peers', () => {
+  const {
+    hosts,
+    quorate_hosted_machine: hosted,
+    quorate_cluster: made,
+  } = synth(first({ zone: 'rack-1', user: 'admin' }));
+  expect(hosts).toMatchObject([
+    { address: '10.0.0.11', zone: 'rack-1', login: { user: 'admin', port: 22 } },
+    { address: '10.0.0.12' },
+    { zone: '10.0.0.13', node_addresses: ['10.0.0.23', '10.0.0.33'], login: { user: 'root' } },
+  ]);
+  expect(hosted.machines.lifecycle).toEqual({ create_before_destroy: true });
+  expect(made.cluster.seal).toEqual({ type: 'peers' });
+});
+
+test('another host changes nothing of the other machines', () => {
+  const before = synth().quorate_hosted_machine.machines;
+  const other = first({ address: '10.9.0.1', nodeAddresses: ['10.9.0.2'] });
+  expect(synth(other).quorate_hosted_machine.machines).toMatchObject(before);
+});
+
+test('a virtual address gets into the identity, and its package into the image', () => {
+  const [plain, virtual] = [synth(), synth(THREE, { entry: Entry.virtualIp('10.0.0.10') })];
+  expect(JSON.parse(virtual.quorate_hosted_machine.machines.seed).virtual_ip.address).toBe('10.0.0.10');
+  expect(virtual.quorate_image.image.packages).toEqual(['systemd-container', 'keepalived']);
+  expect(virtual.quorate_image.image.digest).not.toBe(plain.quorate_image.image.digest);
+});
+
+test.each<[string, Parameters<typeof synth>]>([
+  ['one host for each node', [[]]],
+  ['2 hosts for 3 nodes', [THREE.slice(1)]],
+  ['needs nodeAddresses', [first({ nodeAddresses: undefined })]],
+  ['needs nodeAddresses', [first({ nodeAddresses: ['10.0.0.21/24'] })]],
+  ['received 10.0.0.11 twice', [first({ nodeAddresses: ['10.0.0.11'] })]],
+  ['received 10.0.0.22 twice', [first({ nodeAddresses: ['10.0.0.22'] })]],
+  ['received 10.0.0.21 twice', [THREE, { entry: Entry.virtualIp('10.0.0.21') }]],
+  ['wrong hostKey', [first({ hostKey: 'SHA256:abc' })]],
+  ['wrong address', [first({ address: 'admin@10.0.0.11' })]],
+  ['wrong user', [first({ user: 'a b' })]],
+  ['is an IPv4 address', [first({ gateway: 'router' })]],
+  ['operators lists networks', [THREE, { operators: ['10.0.0.1'] }]],
+  ['10.0.0.21 is in none of 10.1.0.0/16', [THREE, { members: ['10.1.0.0/16'] }]],
+  ['needs an entry', [THREE, { entry: undefined as never }]],
+  ['who holds the shares', [THREE, {}, { custody: undefined as never }]],
+  ['only works on the local platform', [THREE, {}, { seal: Seal.transit() }]],
+  ['could never be replaced', [[{ ...host(1), nodeAddresses: ['10.0.0.21'] }], {}, { nodes: 1 }]],
+])('refuses with "%s"', (message, args) => {
+  expect(() => synth(...args)).toThrow(message);
+});
+
+test('followers get the hosts of their zones, wherever those are in the list', () => {
+  const [far, followers] = [{ ...host(4), zone: 'dc-2' }, { zones: ['dc-2'] }];
+  const { hosts } = synth([far, ...THREE], {}, { followers });
+  expect(hosts).toMatchObject([true, false, false, false].map((follower) => ({ follower })));
+  expect(() => synth(THREE, {}, { followers })).toThrow('0 hosts in followers.zones for 1 followers');
+  const single = { ...far, nodeAddresses: ['10.0.0.24'] };
+  expect(() => synth([single, ...THREE], {}, { followers })).toThrow('two nodeAddresses');
+});

@@ -1,0 +1,26 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import repeats from '../../long/repeats.json' with { type: 'json' };
+
+const isThere = (name: string) => ['', '.ts', '.test.ts'].some((ending) => existsSync(`test/${name}${ending}`));
+const repeated = Object.values(repeats).flatMap(({ suites }) => suites);
+
+test.each(['docs/testing.md', 'docs/architecture.md', 'CONTRIBUTING.md'])('every test that %s names exists', (page) => {
+  const named = readFileSync(page, 'utf8').matchAll(
+    /`(?:test\/)?((?:unit|integration|e2e|long|support|runner)\/[\w./-]*)`/g,
+  );
+  const names = Array.from(named, ([, name = '']) => name);
+  expect(names.length).toBeGreaterThan(0);
+  expect(names.filter((name) => !isThere(name))).toEqual([]);
+});
+
+test('every suite that a shard repeats exists', () => {
+  expect(repeated.filter((name) => !existsSync(`test/${name}.test.ts`))).toEqual([]);
+});
+
+test('every suite with cases for the long tier is repeated by a shard', () => {
+  const suites = readdirSync('test', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.test.ts'));
+  const withCases = suites.filter((name) => /^import \{ EVERYTHING \}/m.test(readFileSync(`test/${name}`, 'utf8')));
+  expect(withCases.length).toBeGreaterThan(0);
+  expect(withCases.filter((name) => !repeated.includes(name.replace('.test.ts', '')))).toEqual([]);
+});

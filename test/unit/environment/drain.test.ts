@@ -1,0 +1,52 @@
+import { expect, it } from 'vitest';
+import { writeSpec } from '../../../src/cluster/index.js';
+import { drain, type Environment } from '../../../src/environment/index.js';
+import { QuorateError } from '../../../src/schema/index.js';
+import { spec, THREE } from '../../support/cluster/spec/example.js';
+import { MemoryStore } from '../../support/operation/memory-store.js';
+
+const COPIES = {
+  bucket: 'acme-snapshots',
+  region: 'eu-west-1',
+  prefix: '',
+  endpoint: null,
+  kms_key_id: null,
+  credentials_file: null,
+  thinned_by: 'storage',
+} as const;
+
+/** Drains a machine and returns what its agent was asked for. */
+async function draining(ships: boolean, copies: boolean, machine: 'running' | 'stopped' | 'not met') {
+  const [store, asked] = [new MemoryStore(), [] as string[]];
+  await writeSpec(store, {
+    ...spec(THREE),
+    audit: ships ? { ship_to: 'file:///mnt/audit', ca_file: null } : null,
+    snapshots: copies ? { every: 3600, keep: { hourly: 1, daily: 0, weekly: 0 }, storage: COPIES } : null,
+  });
+  const note = (what: string) => async () => void asked.push(what);
+  const agent = { leave: note('leave'), drainAudit: note('audit'), drainSnapshots: note('snapshots') };
+  const environment = {
+    store,
+    site: async () => ({ state: async () => (machine === 'stopped' ? 'stopped' : 'running') }),
+    agent: async () => {
+      if (machine === 'not met') throw new QuorateError('QRT-NOT-MET', 'nobody has met it', 'Deploy again.');
+      return agent;
+    },
+  } as unknown as Environment;
+  await drain(environment, 'a-1a2b3c4d');
+  return asked;
+}
+
+it('stops the engine before it ships the rest of the audit log', async () => {
+  expect(await draining(true, true, 'running')).toEqual(['leave', 'audit', 'snapshots']);
+});
+
+it('ships snapshots while the engine keeps running', async () => {
+  expect(await draining(false, true, 'running')).toEqual(['snapshots']);
+});
+
+it('asks for nothing if nothing is shipped, the machine is stopped, or its host key is not recorded yet', async () => {
+  expect(await draining(false, false, 'running')).toEqual([]);
+  expect(await draining(true, true, 'stopped')).toEqual([]);
+  expect(await draining(true, true, 'not met')).toEqual([]);
+});

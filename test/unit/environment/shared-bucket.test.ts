@@ -1,0 +1,52 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import { moveStore, openEnvironment, takeDown } from '../../../src/environment/index.js';
+import type { StorePlace } from '../../../src/schema/index.js';
+import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { VersionedBucket } from '../../support/operation/versioned-bucket.js';
+
+/** What other teams, and Terraform, keep in the bucket. */
+const OTHERS = ['env:/prod/terraform.tfstate', 'machines/list', 'reports/2026.csv', 'terraform.tfstate'];
+
+/** A project whose environments have their stores at these places of a bucket that others use as well. */
+async function project(places: Readonly<Record<string, Partial<StorePlace>>>) {
+  const bucket = await VersionedBucket.open();
+  bucket.put(...OTHERS);
+  const projectDir = await temporaryFolder();
+  const stores = Object.fromEntries(Object.entries(places).map(([name, place]) => [name, bucket.entry(place)]));
+  writeFileSync(path.join(projectDir, 'cdktf.json'), JSON.stringify({ context: { quorate: { stores } } }));
+  const move = (name: string, to: StorePlace) =>
+    moveStore({ projectDir, name, to, signal: new AbortController().signal, progress: () => undefined });
+  return { bucket, projectDir, move };
+}
+
+test('an environment in the root of a bucket is removed, and what others have there stays', async () => {
+  const { bucket, projectDir } = await project({ lab: {} });
+  const environment = openEnvironment(projectDir, 'lab');
+  await environment.signer.prepare();
+  expect(bucket.keys).toContain('working/authorities');
+  await takeDown(environment, false);
+  expect(bucket.keys).toEqual(OTHERS);
+});
+
+test('a store is moved out of the root of a bucket, and what others have there stays', async () => {
+  const { bucket, projectDir, move } = await project({ prod: {} });
+  const { signer } = openEnvironment(projectDir, 'prod');
+  await signer.prepare();
+  const { client } = await signer.authorities();
+  await move('prod', bucket.place({ prefix: 'quorate/prod/' }));
+  expect((await openEnvironment(projectDir, 'prod').signer.authorities()).client).toEqual(client);
+  expect(bucket.keys.filter((key) => OTHERS.includes(key.replace('quorate/prod/', '')))).toEqual(OTHERS);
+});
+
+test('a store is not moved to the place of another environment, even if that one was not deployed yet', async () => {
+  const { bucket, projectDir, move } = await project({ prod: { prefix: 'quorate/prod/' } });
+  await openEnvironment(projectDir, 'staging').signer.prepare();
+  await expect(move('staging', bucket.place({ prefix: 'quorate/prod/' }))).rejects.toMatchObject({
+    code: 'QRT-STORE-PLACE',
+    message: expect.stringMatching(/^staging and prod /),
+  });
+  expect(readFileSync(path.join(projectDir, 'cdktf.json'), 'utf8')).not.toContain('staging');
+  expect(bucket.keys).toEqual(OTHERS);
+});

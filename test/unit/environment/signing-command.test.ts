@@ -1,0 +1,39 @@
+import { chmodSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { inspect } from 'node:util';
+import { expect, test } from 'vitest';
+import { openEnvironment } from '../../../src/environment/index.js';
+import { vouchBy } from '../../../src/environment/named-authority.js';
+import { operate } from '../../../src/environment/operate.js';
+import { readJournal } from '../../../src/operation/index.js';
+import { emptyProject } from '../../support/cli/project.js';
+
+const SECRETS = ['hunter2', 'MIIEvQIBADANBgkqhkiG9w0', 's3cr3t-of-the-ca', 'correct-horse'];
+
+/** Signs nothing, and prints what scripts print when they are debugged. */
+const SCRIPT = `#!/bin/sh
+echo "-----BEGIN PRIVATE KEY-----"; echo "${SECRETS[1]}"
+set -x
+: CA_PASSWORD=${SECRETS[0]}
+set +x
+echo "login as ci with password ${SECRETS[2]}" >&2
+echo "the authority refused passphrase=${SECRETS[3]} of ci" >&2
+exit 7
+`;
+
+test('a signing command that fails leaves its exit code in error and journal, and none of the secrets it printed', async () => {
+  const folder = await emptyProject();
+  writeFileSync(path.join(folder, 'sign.sh'), SCRIPT);
+  chmodSync(path.join(folder, 'sign.sh'), 0o755);
+  writeFileSync(path.join(folder, 'root.pem'), 'a root');
+  const environment = openEnvironment(folder, 'lab');
+  const vouch = vouchBy(folder, 'lab', { roots: 'root.pem', sign: ['./sign.sh'] });
+  const signing = operate(environment, 'deploy', new AbortController().signal, () => vouch('a request'));
+  const error: unknown = await signing.catch((thrown: unknown) => thrown);
+  expect(error).toMatchObject({ code: 'QRT-AUTHORITY' });
+  const journal = (await readJournal(environment.store)).map(({ entry }) => entry.result).join('\n');
+  expect(journal).toContain('it ended with 7: the authority refused passphrase=(masked) of ci');
+  // As a developer's console would show it, with all causes.
+  const everything = `${inspect(error, { depth: 10 })}\n${journal}`;
+  expect(SECRETS.filter((secret) => everything.includes(secret))).toEqual([]);
+});

@@ -1,0 +1,70 @@
+import { expect, test } from 'vitest';
+import type { AccountFinding } from '../../../../src/platforms/aws/preflight/finding.js';
+import { preflightBy } from '../../../../src/provider/resources/preflight.js';
+import { quoratePreflight } from '../../../../src/schema/resources/index.js';
+import { ORDER } from '../../../support/platforms/aws/preflight/told-account.js';
+import { called } from '../../../support/provider/resources/harness.js';
+
+const REFUSAL: AccountFinding = {
+  severity: 'error',
+  code: 'QRT-QUOTA',
+  message: 'there is room for 4 of 5 machines',
+  cure: 'Ask for more.',
+};
+const OTHER = { ...ORDER, image: `sha256:${'3'.repeat(64)}` };
+const MADE = { ...ORDER, id: 'prod', refused: [] };
+
+/** The resource for an account in which every check has these findings. */
+const over = (...findings: readonly AccountFinding[]) =>
+  called(
+    quoratePreflight,
+    preflightBy(async () => findings),
+    '/nowhere',
+  );
+
+test('a first deploy fails in its plan if the account has an error', async () => {
+  const { diagnostics } = await over(REFUSAL).plan(null, ORDER);
+  expect(diagnostics).toMatchObject([{ severity: 'ERROR', summary: expect.stringContaining('QRT-QUOTA') }]);
+});
+
+test('a later plan only warns, because a destroy needs that plan too, and the apply fails', async () => {
+  const account = over(REFUSAL);
+  for (const config of [ORDER, OTHER]) {
+    const { diagnostics, planned } = await account.plan(MADE, config);
+    expect(diagnostics).toMatchObject([{ severity: 'WARNING', summary: expect.stringContaining('QRT-QUOTA') }]);
+    const { diagnostics: refused, state } = await account.apply(MADE, planned as Record<string, unknown>);
+    expect(refused).toMatchObject([{ severity: 'ERROR', summary: expect.stringContaining('room for 4 of 5') }]);
+    expect(state).toEqual(MADE);
+  }
+});
+
+test('a later plan fails while a key is scheduled for deletion', async () => {
+  const { diagnostics } = await over({ ...REFUSAL, code: 'QRT-KEY-DELETION' }).plan(MADE, ORDER);
+  expect(diagnostics).toMatchObject([{ severity: 'ERROR', summary: expect.stringContaining('QRT-KEY-DELETION') }]);
+});
+
+test('without findings there is an update only if the stack changed', async () => {
+  const account = over();
+  expect((await account.plan(MADE, ORDER)).planned).toEqual(MADE);
+  const { planned } = await account.plan(MADE, OTHER);
+  const { state, diagnostics } = await account.apply(MADE, planned as Record<string, unknown>);
+  expect(diagnostics ?? []).toEqual([]);
+  expect(state).toEqual({ ...MADE, ...OTHER });
+});
+
+test('a review is not refused for permissions that only deploys need', async () => {
+  const forbidden = { ...REFUSAL, code: 'QRT-PERMISSION' } as const;
+  const planned = (plansOnly: boolean) =>
+    called(
+      quoratePreflight,
+      preflightBy(
+        async () => [forbidden, REFUSAL],
+        async () => plansOnly,
+      ),
+      '/nowhere',
+    ).plan(null, ORDER);
+  const told = async (plansOnly: boolean) =>
+    (await planned(plansOnly)).diagnostics?.map(({ summary }) => summary.split(':')[0]);
+  expect(await told(false)).toEqual(['QRT-PERMISSION', 'QRT-QUOTA']);
+  expect(await told(true)).toEqual(['QRT-QUOTA']);
+});

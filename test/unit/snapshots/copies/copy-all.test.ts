@@ -1,0 +1,136 @@
+import { truncateSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import { expect, test } from 'vitest';
+import {
+  copyAll,
+  fetchCopy,
+  type SnapshotCopies,
+  SnapshotFolder,
+  type SnapshotManifest,
+  thinOut,
+  thinOutCopies,
+  uncopied,
+} from '../../../../src/snapshots/index.js';
+import { archiveOf } from '../../../support/snapshots/archive.js';
+import { MemoryCopies } from '../../../support/snapshots/copies.js';
+import { folder, kept, ORIGIN } from '../../../support/snapshots/kept.js';
+
+const NONE = { hourly: 0, daily: 0, weekly: 0 };
+const CLUSTER = ORIGIN.cluster_id;
+const unused = async () => await Promise.reject(new Error('not used here'));
+
+/** Storage for copies that can be down. */
+function place(): SnapshotCopies & { away: boolean; readonly put: SnapshotCopies['put']; readonly kept: string[] } {
+  const kept: string[] = [];
+  const self = {
+    place: 'a place',
+    away: false,
+    kept,
+    put: async ({ id }: SnapshotManifest) => {
+      if (self.away) throw new Error('503');
+      kept.push(id);
+    },
+    list: unused,
+    manifest: unused,
+    archive: unused,
+    remove: unused,
+    close: async () => undefined,
+  };
+  return self;
+}
+
+async function folderOf(count: number): Promise<{ snapshots: SnapshotFolder; ids: string[] }> {
+  const snapshots = new SnapshotFolder(folder());
+  const ids: string[] = [];
+  for (let index = 1; index <= count; index++) {
+    const archive = Readable.from([await archiveOf(index)]);
+    ids.push((await snapshots.keep(archive, { ...ORIGIN, kind: 'scheduled' })).id);
+  }
+  return { snapshots, ids };
+}
+
+test('nothing is deleted while the storage is down; later everything is copied, then thinned out', async () => {
+  const { snapshots, ids } = await folderOf(3);
+  const copies = place();
+  copies.away = true;
+  await expect(copyAll(snapshots, copies, CLUSTER)).rejects.toThrow('503');
+  await thinOut(snapshots, copies, NONE, Date.now());
+  expect(await snapshots.list()).toHaveLength(3);
+  copies.away = false;
+  await copyAll(snapshots, copies, CLUSTER);
+  expect(copies.kept.toSorted()).toEqual(ids.toSorted());
+  await thinOut(snapshots, copies, NONE, Date.now());
+  expect(await snapshots.list()).toHaveLength(1);
+});
+
+test('a snapshot is copied once to each place', async () => {
+  const { snapshots } = await folderOf(2);
+  const copies = place();
+  await copyAll(snapshots, copies, CLUSTER);
+  await copyAll(snapshots, copies, CLUSTER);
+  expect(copies.kept).toHaveLength(2);
+  expect(await uncopied(snapshots, { place: 'another place' }, CLUSTER)).toHaveLength(2);
+});
+
+test('a snapshot in escrow is copied nowhere, and an older one is deleted without a copy', async () => {
+  const { snapshots } = await folderOf(1);
+  const escrow = { ...ORIGIN, kind: 'escrow' } as const;
+  await snapshots.keep(Readable.from([await archiveOf(2)]), escrow);
+  const newest = await snapshots.keep(Readable.from([await archiveOf(3)]), escrow);
+  const copies = place();
+  await copyAll(snapshots, copies, CLUSTER);
+  expect(copies.kept).toHaveLength(1);
+  await thinOut(snapshots, copies, NONE, Date.now());
+  expect((await snapshots.list()).map(({ id }) => id)).toEqual([newest.id, ...copies.kept]);
+});
+
+test('a broken archive is reported and not copied, but the others are', async () => {
+  const { snapshots, ids } = await folderOf(3);
+  const [, broken = ''] = ids;
+  truncateSync(snapshots.archiveOf(broken), 100);
+  const copies = place();
+  await expect(copyAll(snapshots, copies, CLUSTER)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-TRUNCATED' });
+  expect(copies.kept.toSorted()).toEqual(ids.filter((id) => id !== broken).toSorted());
+});
+
+test('a snapshot of another cluster is not copied to the place of this one', async () => {
+  const { snapshots } = await folderOf(1);
+  await snapshots.keep(Readable.from([await archiveOf(9)]), { ...ORIGIN, cluster_id: 'another' });
+  const copies = place();
+  await copyAll(snapshots, copies, CLUSTER);
+  expect(copies.kept).toHaveLength(1);
+});
+
+test('a snapshot that is being restored is kept in spite of the schedule, for a day and no longer', async () => {
+  const { snapshots, ids } = await folderOf(3);
+  const [oldest = '', middle = '', newest = ''] = ids;
+  await snapshots.hold({ id: oldest });
+  await thinOut(snapshots, null, NONE, Date.now());
+  expect((await snapshots.list()).map(({ id }) => id)).toEqual([newest, oldest]);
+  await expect(snapshots.hold({ id: middle })).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-MISSING' });
+  await thinOut(snapshots, null, NONE, Date.now() + 25 * 3_600_000);
+  expect((await snapshots.list()).map(({ id }) => id)).toEqual([newest]);
+});
+
+test('the copy of a snapshot that an operator is to fetch is kept in spite of the schedule', async () => {
+  const { snapshots, ids } = await folderOf(3);
+  const [oldest = '', , newest = ''] = ids;
+  const copies = new MemoryCopies();
+  await copyAll(snapshots, copies, CLUSTER);
+  await snapshots.hold({ id: oldest });
+  await thinOutCopies(snapshots, copies, NONE, Date.now());
+  expect((await copies.list()).map(({ id }) => id)).toEqual([newest, oldest]);
+});
+
+test('a snapshot that was fetched to be restored is held, also if it was there', async () => {
+  const { snapshots, manifest, file } = await kept();
+  const copies = new MemoryCopies();
+  await copies.put(manifest, file);
+  const elsewhere = new SnapshotFolder(folder());
+  for (const to of [snapshots, elsewhere]) {
+    await fetchCopy(to, copies, manifest);
+    expect(await to.isHeld(manifest.id, Date.now())).toBe(true);
+  }
+  expect(await elsewhere.list()).toEqual([manifest]);
+  expect(await elsewhere.isCopied(manifest.id, copies.place)).toBe(true);
+});

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import {
+  allCopies,
+  newestCopy,
+  type SnapshotCopies,
+  type SnapshotManifest,
+  type StoredCopy,
+} from '../../../../src/snapshots/index.js';
+
+const copyOf = (id: string): StoredCopy => ({ id, kind: 'scheduled', taken: '2030-01-01T00:00:00Z' });
+
+/**
+ * Storage from which copies are deleted meanwhile: `looks` are the results of its listings, `there` can still be read.
+ */
+function thinned(looks: readonly (readonly string[])[], there: readonly string[]): SnapshotCopies {
+  let look = -1;
+  const list = async () => {
+    look = Math.min(look + 1, looks.length - 1);
+    return (looks[look] ?? []).map(copyOf);
+  };
+  const manifest = async ({ id }: StoredCopy) => (there.includes(id) ? ({ id } as SnapshotManifest) : null);
+  return { place: 's3://somewhere/', list, manifest } as unknown as SnapshotCopies;
+}
+
+test('copies that are deleted while they are read are left out', async () => {
+  const all = await allCopies(thinned([['3', '2', '1']], ['3', '1']));
+  expect(all.map(({ id }) => id)).toEqual(['3', '1']);
+});
+
+test('if the newest copy is replaced by a newer one while it is read, the newer one is returned', async () => {
+  expect(await newestCopy(thinned([['1'], ['2']], ['2']))).toMatchObject({ id: '2' });
+  expect(await newestCopy(thinned([[]], []))).toBeNull();
+});
+
+test('the error for a copy that is always listed and never there names the storage', async () => {
+  await expect(newestCopy(thinned([['1']], []))).rejects.toMatchObject({
+    code: 'QRT-SNAPSHOT-STORAGE',
+    message: expect.stringContaining('s3://somewhere/'),
+  });
+});

@@ -1,0 +1,26 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { generationsIn } from '../../../src/snapshots/index.js';
+import { folder } from '../../support/agent/folder.js';
+
+const FINGERPRINT = '0123456789abcdef';
+/** What zlib unpacks at a time. */
+const CHUNK = 16 * 1024;
+
+function archiveOf(content: string): string {
+  const file = join(folder(), 'snapshot');
+  writeFileSync(file, gzipSync(content));
+  return file;
+}
+
+test('the keys of a snapshot from within a rotation are both found, also across two chunks', async () => {
+  const content = `${' '.repeat(CHUNK - 2)}g12-${FINGERPRINT}2${' '.repeat(CHUNK)}g13-${FINGERPRINT}`;
+  expect(await generationsIn(archiveOf(content), FINGERPRINT)).toEqual({ storage: 12, sums: 13 });
+});
+
+test('a snapshot of another peer seal is refused', async () => {
+  const found = generationsIn(archiveOf(`g1-${'f'.repeat(16)}`), FINGERPRINT);
+  await expect(found).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-OTHER-SEAL' });
+});
