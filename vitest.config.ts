@@ -6,12 +6,14 @@ import { installAwsBindings } from './scripts/setup/dependencies.mjs';
 import { REPEATS, SHARDS } from './scripts/setup/shards.mjs';
 import { LongestFirst } from './test/runner/longest-first.js';
 import { sharingAProcess } from './test/runner/sharing.js';
+import { provideTerraform } from './test/runner/terraform.js';
 import { EVERYTHING } from './test/support/everything.js';
 
 // No test asks the vendors for their releases. Workers and the programs that they start inherit this.
 process.env['QUORATE_ENGINE_NEWS'] = 'off';
 
 await installAwsBindings();
+await provideTerraform();
 
 /** An upgrade under clients keeps two cores busy. Beside another suite it takes twice as long, and its leader is deposed. */
 const UPGRADE = 'test/integration/upgrade.test.ts';

@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { HAS_GO } from '../support/agent/go.js';
 import { HAS_PROVIDER } from '../support/aws/provider.js';
 import { HAS_SSHD } from '../support/channel/sshd.js';
 import { HAS_CLOUD_PROVIDERS } from '../support/clouds/providers.js';
@@ -21,7 +22,7 @@ const BY_SET_UP = 'install micromamba';
 /** What tests are skipped without: whether it is there, the tests, and how to get it. */
 const QUICK = [
   [hasVault('1.21.4') && hasVault('1.19.0'), 'Vault', 'npx quorate engine fetch vault@1.21.4 vault@1.19.0'],
-  [runs('go', 'version'), 'Go programs', 'install Go'],
+  [HAS_GO, 'Go programs', 'install Go'],
   [existsSync('/usr/bin/systemd-analyze'), 'systemd units', 'apt-get install systemd'],
   [await hasPython(), 'the Python client', 'apt-get install python3-venv'],
 ] as const;
