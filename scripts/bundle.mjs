@@ -22,9 +22,9 @@ const stacks = join(dist, 'stacks.mjs');
 
 /** One file each, because they are copied to where they run. */
 const PROGRAMS = {
-  balancer: 'src/machines/balancer/main.ts',
-  fence: 'src/machines/fence/main.ts',
-  metadata: 'src/machines/nspawn/metadata/main.ts',
+  balancer: 'src/drivers/balancer/main.ts',
+  fence: 'src/sandbox/network/main.ts',
+  metadata: 'src/drivers/nspawn/metadata/main.ts',
 };
 /** They run the script beside them with the code that V8 compiled in an earlier run. */
 const LAUNCHERS = { provider: 'src/provider/launch.ts', 'quorate/main': 'src/cli/launch.ts' };

@@ -1,5 +1,5 @@
 // What `import … from 'quorate'` gives.
-import { printErrorsPlainly } from './constructs/plain-errors.js';
+import { printErrorsPlainly } from './constructs/index.js';
 
 export * from './constructs/index.js';
 

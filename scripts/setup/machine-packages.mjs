@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { run } from './child.mjs';
 
 /** The package of each program, as `quorate doctor` names it. */
-const PACKAGES = new URL('../../src/machines/nspawn/programs.json', import.meta.url);
+const PACKAGES = new URL('../../src/drivers/nspawn/programs.json', import.meta.url);
 const FOLDERS = ['/usr/bin', '/usr/sbin', '/bin', '/sbin'];
 
 /** Packages of the programs that are in none of these folders. */

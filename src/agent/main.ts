@@ -2,7 +2,7 @@ import { chmodSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { socketPath } from '../process/index.js';
+import { socketPath } from '../lib/index.js';
 import { AGENT_SOCKET, identityDocument, imageManifest, MACHINE_KEYS, MACHINE_RUN, reasonOf } from '../schema/index.js';
 import { keepAuditBounded, keepShipping } from './audit/keep.js';
 import { AuditShipper } from './audit/ship.js';
@@ -14,8 +14,8 @@ import { DiskWatch } from './disk/disk-watch.js';
 import { ChildSupervisor } from './engine/child-supervisor.js';
 import { OwnEngine } from './engine/own-engine.js';
 import { UnitSupervisor } from './engine/unit-supervisor.js';
-import { followAdmission } from './entry/holding.js';
 import { prepareKeepalived } from './entry/service.js';
+import { followAdmission } from './entry/virtual-ip.js';
 import { type AgentHome, agentHome, machineHome } from './home.js';
 import { probeServer, tls } from './http/probe.js';
 import { redirectedServer } from './http/redirected.js';
@@ -40,7 +40,7 @@ import { AgentMemory, inForce, signatureOf } from './state.js';
 import { boot } from './verbs/lifecycle.js';
 import { NodeFaults } from './watch/faults.js';
 import { keepWatching } from './watch/keep-watching.js';
-import { haltIfSuperseded, keepWatchingPlaces } from './watch/places.js';
+import { haltIfSuperseded, keepWatchingPlaces } from './watch/sites.js';
 
 const SEAL_WATCH_MS = 2_000;
 /** A token lasts for 32 days. */

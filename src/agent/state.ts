@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { processIdentity } from '../process/index.js';
+import { processIdentity } from '../lib/index.js';
 import {
   digestOf,
   engineAdditions,

@@ -1,7 +1,7 @@
 export { AgentClient } from './agent-client.js';
-export { type AgentChannel, type AgentReply, type AgentRequest, AgentUnreachable, unixChannel } from './channel.js';
+export { type AgentChannel, AgentUnreachable, unixChannel } from './channel.js';
+export { straightTo } from './direct.js';
 export { newSshKeyPair, type SshKeyPair } from './ssh/key-pair.js';
 export { SshPool } from './ssh/pool.js';
 export { SshSession } from './ssh/session.js';
 export type { SshTarget } from './ssh/target.js';
-export { straightTo } from './straight.js';

@@ -2,25 +2,19 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { EngineClient } from '../engine/index.js';
-import {
-  type Adopted,
-  adoptJob,
-  archivedShares,
-  type ForeignCluster,
-  type HandedOver,
-  handOverJob,
-  JointCluster,
-  type JointReport,
-  joinOutsideJob,
-  leaveOutsideJob,
-  lookAtForeign,
-  wayToRoot,
-} from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import { archivedShares } from '../operations/adopt/archived-keys.js';
+import { wayToRoot } from '../operations/adopt/compatibility.js';
+import { type Adopted, adoptJob } from '../operations/adopt/from-snapshot.js';
+import { type HandedOver, handOverJob } from '../operations/adopt/hand-over.js';
+import { type ForeignCluster, lookAtForeign } from '../operations/adopt/inspect.js';
+import { type JointReport, joinOutsideJob } from '../operations/adopt/join.js';
+import { leaveOutsideJob } from '../operations/adopt/leave.js';
+import { JointCluster } from '../operations/adopt/mixed-cluster.js';
 import { QuorateError, reasonOf, seconds } from '../schema/index.js';
 import { type DayTwoCommand, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { EXIT, ending } from './exit.js';
-import { foreignAddress } from './foreign-address.js';
-import { processShell, type Shell } from './shell.js';
+import { foreignAddress } from './server-address.js';
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
 import { readSnapshotShares } from './unseal/snapshot-shares.js';
 import { writeShares } from './unseal/write-shares.js';

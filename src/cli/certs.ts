@@ -1,12 +1,14 @@
 import { X509Certificate } from 'node:crypto';
 import { Command } from 'commander';
-import { type Rollover, readRollover, renewCertificatesJob, rolloverJob } from '../cluster/index.js';
-import { enrolSealServer, lookAtCluster, publishAuthorities, renewNamesCertificate } from '../environment/index.js';
+import { enrolSealServer, lookAtCluster, publishAuthorities } from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import { renewNamesCertificate } from '../operations/certificates/names-certificate.js';
+import { renewCertificatesJob } from '../operations/certificates/renew.js';
+import { type Rollover, readRollover, rolloverJob } from '../operations/certificates/rollover.js';
 import { paintFor } from '../schema/index.js';
 import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
-import { processShell, type Shell } from './shell.js';
 
 const DAY_MS = 24 * 3600_000;
 

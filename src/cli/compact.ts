@@ -1,26 +1,16 @@
 import { Command } from 'commander';
-import {
-  type DataFile,
-  type Environment,
-  gainOf,
-  inOrder,
-  isSmaller,
-  isWorthIt,
-  readFiles,
-  readFree,
-  readStatus,
-  type Storage,
-} from '../environment/index.js';
-import { waitUntil } from '../process/index.js';
+import { type Environment, environmentOf, notDeployed } from '../environment/index.js';
+import { processShell, type Shell, waitUntil } from '../lib/index.js';
+import { type DataFile, gainOf, inOrder, isSmaller, isWorthIt, type Storage } from '../operations/compact/gain.js';
+import { readFiles, readFree } from '../operations/compact/storage.js';
+import { machineAddress } from '../operations/heal/only-replaces.js';
+import { busyWith, type LastStack, lastStack, replaceMachines, unfit } from '../operations/heal/replace.js';
+import { readStatus } from '../operations/status/status.js';
 import { deployCommand, paintFor, QuorateError, type StatusReport } from '../schema/index.js';
+import { planIn } from '../terraform/stack-plan.js';
 import { dayTwoOptions } from './day-two.js';
 import { EXIT, ending } from './exit.js';
-import { machineAddress } from './heal/only-replaces.js';
-import { busyWith, type LastStack, lastStack, replaceMachines, unfit } from './heal/replace.js';
-import { environmentOf, notDeployed } from './project.js';
 import { table } from './render/table.js';
-import { processShell, type Shell } from './shell.js';
-import { planIn } from './stack-plan.js';
 
 /** After a replacement the load balancer and the last vote may take a moment. */
 const SETTLING_MS = 60_000;

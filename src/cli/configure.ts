@@ -1,8 +1,8 @@
 import { Command } from 'commander';
-import { configureJob } from '../cluster/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import { configureJob } from '../operations/settings/configure.js';
 import { QuorateError } from '../schema/index.js';
 import { dayTwoOptions, runDayTwo } from './day-two.js';
-import { processShell, type Shell } from './shell.js';
 import { ownInput, type ShareInput, secretLine } from './unseal/read-share.js';
 
 interface ConfigureOptions {

@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline/promises';
+import type { Shell } from '../lib/index.js';
 import { QuorateError } from '../schema/index.js';
-import type { Shell } from './shell.js';
 
 /**
  * Asks the user to confirm by typing the environment's name.

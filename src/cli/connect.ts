@@ -3,11 +3,11 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { Command, InvalidArgumentError } from 'commander';
 import { connectToCluster, type Entry, type Environment, entryOf, publishAuthorities } from '../environment/index.js';
+import { interruptible, processShell, type Shell } from '../lib/index.js';
 import { PORTS, QuorateError, reasonOf } from '../schema/index.js';
 import { deployed } from './day-two.js';
-import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
+import { EXIT, ending, withExitCodes } from './exit.js';
 import { clientVariables, renderExports } from './login.js';
-import { processShell, type Shell } from './shell.js';
 
 /** Every node's certificate is valid for this address. */
 const HERE = '127.0.0.1';

@@ -1,9 +1,11 @@
 import type { Command } from 'commander';
-import { type ClusterSpec, type Preparation, readSpec } from '../cluster/index.js';
-import { assertOwnStore, carryOut, type Environment, foresee } from '../environment/index.js';
-import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
-import { environmentOf, notDeployed } from './project.js';
-import type { Shell } from './shell.js';
+import { type ClusterSpec, readSpec } from '../cluster/index.js';
+import { assertOwnStore, type Environment, environmentOf, notDeployed } from '../environment/index.js';
+import type { Shell } from '../lib/index.js';
+import { interruptible } from '../lib/index.js';
+import type { Preparation } from '../operations/job/job.js';
+import { carryOut, foresee } from '../operations/job/run.js';
+import { EXIT, ending, withExitCodes } from './exit.js';
 
 /** Options of every command that changes a running cluster. */
 interface DayTwoOptions {

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import { approval, who } from '../operation/index.js';
+import { originalName } from '../environment/index.js';
+import { drawsLists, processShell, type Shell, wrap } from '../lib/index.js';
 import {
   githubContext,
   isReviewJson,
@@ -12,17 +13,15 @@ import {
   toReview,
 } from '../review/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
+import { approval, who } from '../state/index.js';
+import { type Applied, type ApplyView, applyPlan, outputsOf } from '../terraform/apply.js';
+import { DeletedServers } from '../terraform/generations.js';
+import type { StackPlan } from '../terraform/stack-plan.js';
 import { ask } from './confirm.js';
-import { type Applied, type ApplyView, applyPlan, outputsOf } from './deploy/apply.js';
 import { reviewDeploy } from './deploy/first-use.js';
 import { isOnThisComputer, newCustodyOf, noteHolders } from './deploy/new-custody.js';
 import { type DeployResult, tell } from './deploy/result.js';
 import { EXIT, ending, printError, withExitCodes } from './exit.js';
-import { DeletedServers } from './generations.js';
-import { originalName } from './project.js';
-import { wrap } from './render/wrap.js';
-import { drawsLists, processShell, type Shell } from './shell.js';
-import type { StackPlan } from './stack-plan.js';
 
 interface Options {
   readonly autoApprove: boolean;

@@ -1,11 +1,10 @@
 import { Command } from 'commander';
+import { forJobLog, processShell, wrap } from '../lib/index.js';
 import { render } from '../review/index.js';
 import { noteHolders } from './deploy/new-custody.js';
 import { EXIT, printError } from './exit.js';
-import { wrap } from './render/wrap.js';
 import { addReportOptions, type ReportOptions } from './review-options.js';
 import { reviewStack } from './review-run.js';
-import { forJobLog, processShell } from './shell.js';
 
 /** `quorate diff ENV`: plan and review in the terminal, in one step. */
 export function diffCommand(): Command {

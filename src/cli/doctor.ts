@@ -1,11 +1,11 @@
 import { Command } from 'commander';
+import { environmentOf, projectFolder } from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
 import { type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
+import { configurationOf, hasStacks } from '../terraform/synthesis.js';
 import { examine } from './doctor/checks.js';
 import { type Finding, fail, ok } from './doctor/finding.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { environmentOf, projectFolder } from './project.js';
-import { processShell, type Shell } from './shell.js';
-import { configurationOf, hasStacks } from './synthesis.js';
 
 interface DoctorOptions {
   readonly json: boolean;

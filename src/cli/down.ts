@@ -2,16 +2,22 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { Command } from 'commander';
 import * as z from 'zod';
-import { assertOwnStore, type Environment, takeDown, terraformAtWork } from '../environment/index.js';
-import { findBalancer } from '../machines/index.js';
-import { currentHolder, DiskStore } from '../operation/index.js';
+import { findBalancer } from '../drivers/index.js';
+import {
+  assertOwnStore,
+  type Environment,
+  environmentOf,
+  projectFolder,
+  terraformAtWork,
+} from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import { takeDown } from '../operations/destroy/take-down.js';
 import { QuorateError } from '../schema/index.js';
+import { currentHolder, DiskStore } from '../state/index.js';
+import { terraformBinary } from '../terraform/run.js';
+import { stackFolder } from '../terraform/synthesis.js';
 import { confirm } from './confirm.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { environmentOf, projectFolder } from './project.js';
-import { processShell, type Shell } from './shell.js';
-import { stackFolder } from './synthesis.js';
-import { terraformBinary } from './terraform.js';
 
 /** `quorate down ENV`: removes a local environment completely, even if Terraform does not know all of it. */
 export function downCommand(shell: Shell = processShell): Command {

@@ -1,9 +1,12 @@
 import { Command } from 'commander';
-import { type DrillReport, failoverDrill, healJob, partitionDrill, rebootDrill } from '../cluster/index.js';
-import { drillTools, type RestoreDrill, restoreDrillJob } from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import type { DrillReport } from '../operations/drills/drill.js';
+import { failoverDrill, healJob, partitionDrill, rebootDrill } from '../operations/drills/drills.js';
+import { drillTools } from '../operations/drills/faults.js';
+import { restoreDrillJob } from '../operations/drills/restore.js';
+import type { RestoreDrill } from '../operations/drills/restore-record.js';
 import { seconds } from '../schema/index.js';
 import { dayTwoOptions, runDayTwo } from './day-two.js';
-import { processShell, type Shell } from './shell.js';
 
 /** `quorate drill failover|partition|reboot|restore|heal ENV` */
 export function drillCommand(shell: Shell = processShell): Command {

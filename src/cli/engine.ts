@@ -17,18 +17,18 @@ import {
   type VerifiedEngine,
   verifyEngines,
 } from '../engine/index.js';
+import { projectFolder } from '../environment/index.js';
+import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { lockRelease } from './engine/lock.js';
+import { newsCommand } from './engine/news.js';
 import {
   architectureOption,
   type EngineCommandContext,
   exportCommand,
   type ForMachines,
   importCommand,
-} from './engine/carry.js';
-import { lockRelease } from './engine/lock.js';
-import { newsCommand } from './engine/news.js';
-import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
-import { projectFolder } from './project.js';
-import { processShell, type Shell } from './shell.js';
+} from './engine/transfer.js';
+import { EXIT, ending, withExitCodes } from './exit.js';
 
 /**
  * `quorate engine list | news | add | fetch | verify | export | import`.

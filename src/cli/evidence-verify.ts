@@ -1,11 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { Command } from 'commander';
-import { operatorAuthorities, type VerifiedEvidence, verifyEvidence } from '../environment/index.js';
+import { environmentOf } from '../environment/index.js';
+import type { Shell } from '../lib/index.js';
+import { operatorAuthorities } from '../operations/evidence/sign.js';
+import { type VerifiedEvidence, verifyEvidence } from '../operations/evidence/verify.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { environmentOf } from './project.js';
-import type { Shell } from './shell.js';
 
 interface Options {
   readonly authority?: string;

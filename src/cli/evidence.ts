@@ -1,14 +1,16 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
-import { collectEvidence, type Evidence, evidencePage, evidenceSigner } from '../environment/index.js';
-import { maskShapes } from '../review/index.js';
-import { paintFor, QuorateError, reasonOf } from '../schema/index.js';
+import { environmentOf, notDeployed } from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import { collectEvidence } from '../operations/evidence/collect.js';
+import type { Evidence } from '../operations/evidence/evidence.js';
+import { evidencePage } from '../operations/evidence/page.js';
+import { evidenceSigner } from '../operations/evidence/sign.js';
+import { maskShapes, paintFor, QuorateError, reasonOf } from '../schema/index.js';
 import { verifyCommand } from './evidence-verify.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { environmentOf, notDeployed } from './project.js';
 import { table } from './render/table.js';
-import { processShell, type Shell } from './shell.js';
 
 const HELP = `
 It is collected from the journal of the environment. What is not on record there is named as missing.

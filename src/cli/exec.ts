@@ -4,12 +4,13 @@ import { readFile } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { Command } from 'commander';
 import { EngineClient, findPrograms } from '../engine/index.js';
-import { engineProgram, publishAuthorities } from '../environment/index.js';
+import { publishAuthorities } from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import { engineProgram } from '../sandbox/index.js';
 import { reasonOf } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { ending, withExitCodes } from './exit.js';
 import { clientEntry, clientVariables, requestToken } from './login.js';
-import { processShell, type Shell } from './shell.js';
 
 /** Exit codes of our own, as `env` has them. */
 const FAILED = 125;

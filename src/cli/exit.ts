@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
+import { processShell, type Shell } from '../lib/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
-import { processShell, type Shell } from './shell.js';
 
 /** Exit codes of `quorate`; some commands give 0, 1 and 2 meanings of their own, which their help states. */
 export const EXIT = { done: 0, failed: 1, cannotTell: 2, usage: 64 } as const;
@@ -29,16 +29,4 @@ export function withExitCodes(command: Command, meanings: Readonly<Record<number
   const all = { ...meanings, [EXIT.usage]: 'wrong usage' };
   const texts = Object.entries(all).map(([code, meaning]) => `${code} ${meaning}`);
   return command.addHelpText('after', `\nExit codes: ${texts.join('; ')}.`);
-}
-
-/** Aborts the work's signal on Ctrl-C or SIGTERM, so that the work can clean up before the program ends. */
-export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const abort = new AbortController();
-  const interrupt = (name: NodeJS.Signals) => abort.abort(new Error(`ended by ${name}; nothing half done was kept`));
-  process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
-  try {
-    return await work(abort.signal);
-  } finally {
-    process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
-  }
 }

@@ -1,11 +1,12 @@
-import { backJob, followersLoss, type MovedBack, type TakenOver, toFollowersJob } from '../cluster/index.js';
-import { lookInto } from '../environment/index.js';
-import { brokenOffSteps } from '../operation/index.js';
+import type { Shell } from '../lib/index.js';
+import { interruptible } from '../lib/index.js';
+import { backJob, type MovedBack } from '../operations/failover/failback.js';
+import { followersLoss, type TakenOver, toFollowersJob } from '../operations/failover/to-followers.js';
+import { lookInto } from '../operations/job/run.js';
 import { deployCommand, seconds } from '../schema/index.js';
+import { brokenOffSteps } from '../state/index.js';
 import { confirm } from './confirm.js';
 import { runDayTwo } from './day-two.js';
-import { interruptible } from './exit.js';
-import type { Shell } from './shell.js';
 
 interface Options {
   readonly plan: boolean;

@@ -1,10 +1,10 @@
 import { Command, Option } from 'commander';
-import { type FailedOver, failoverJob } from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import { type FailedOver, failoverJob } from '../operations/failover/to-standby.js';
 import { seconds } from '../schema/index.js';
 import { confirm } from './confirm.js';
 import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { back, toFollowers } from './failover-followers.js';
-import { processShell, type Shell } from './shell.js';
 import { ownInput, personalShare, type ShareInput } from './unseal/read-share.js';
 
 interface Options {

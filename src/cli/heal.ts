@@ -1,24 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Command, InvalidArgumentError } from 'commander';
 import type { ClusterSpec } from '../cluster/index.js';
-import {
-  decideHealing,
-  type Environment,
-  endedSince,
-  type HealingRules,
-  keepLosses,
-  lookAtCluster,
-  notStarted,
-  readLosses,
-  repairMembers,
-  writeLosses,
-} from '../environment/index.js';
+import { type Environment, environmentOf, lookAtCluster, notDeployed, projectFolder } from '../environment/index.js';
+import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { decideHealing, type HealingRules, notStarted, readLosses, writeLosses } from '../operations/heal/losses.js';
+import { endedSince, keepLosses } from '../operations/heal/past-losses.js';
+import { repairMembers } from '../operations/heal/repair.js';
+import { addressesOf, busyWith, lastStack, replaceMachines } from '../operations/heal/replace.js';
+import { serviceOf, writeService } from '../operations/heal/service.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
-import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
-import { addressesOf, busyWith, lastStack, replaceMachines } from './heal/replace.js';
-import { serviceOf, writeService } from './heal/service.js';
-import { environmentOf, notDeployed, projectFolder } from './project.js';
-import { processShell, type Shell } from './shell.js';
+import { EXIT, ending, withExitCodes } from './exit.js';
 
 const LOOK_MS = 30_000;
 const MINUTE_MS = 60_000;

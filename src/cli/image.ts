@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { Command } from 'commander';
 import * as z from 'zod';
-import { bakeImage, environmentPaths, imagesInUse, openEnvironment } from '../environment/index.js';
+import { environmentOf, environmentPaths, imagesInUse, openEnvironment, projectFolder } from '../environment/index.js';
 import {
   assetsFolder,
   bakeCache,
@@ -13,14 +13,14 @@ import {
   type StoredImage,
   signImage,
 } from '../image/index.js';
+import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { bakeImage } from '../operations/deploy/bake-image.js';
 import { type DeclaredImage, imageAccount, stockMachines } from '../platforms/index.js';
 import { declaredPlugin, paintFor, QuorateError, reasonOf } from '../schema/index.js';
 import { configSchema, optional, quorateImage, required } from '../schema/resources/index.js';
-import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
-import { environmentOf, projectFolder } from './project.js';
+import { configurationOf } from '../terraform/synthesis.js';
+import { EXIT, ending, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
-import { processShell, type Shell } from './shell.js';
-import { configurationOf } from './synthesis.js';
 
 const SHORT = 'sha256:'.length + 12;
 

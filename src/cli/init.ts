@@ -3,13 +3,13 @@ import { dirname, join } from 'node:path';
 import { Command } from 'commander';
 import { execa } from 'execa';
 import * as z from 'zod';
+import { processShell, type Shell } from '../lib/index.js';
 import { maskShapes, QuorateError, reasonOf } from '../schema/index.js';
 import { ask } from './confirm.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { configurationLines, IGNORED, mainLines, type ProjectStyle, projectFiles } from './init/files.js';
 import { type PackageManager, packageManagerOf } from './init/package-manager.js';
 import { startingVersion } from './init/release.js';
-import { processShell, type Shell } from './shell.js';
 
 /** Packages that the project's files need, in versions that are tested together. */
 const PACKAGES = {

@@ -1,13 +1,15 @@
 import { resolve } from 'node:path';
 import { Command } from 'commander';
-import { rotateKeyJob } from '../cluster/index.js';
-import { type KeysReport, operatorKeyJob, peerSealShares, readKeys, readShares } from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import { peerSealShares } from '../operations/keys/peer-seal.js';
+import { type KeysReport, readKeys, readShares } from '../operations/keys/report.js';
+import { rotateKeyJob } from '../operations/keys/rotate.js';
+import { operatorKeyJob } from '../operations/keys/rotate-operator-key.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
 import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { rekeyCommand, rootCommand, verifyCommand } from './keys/ceremonies.js';
 import { credentialsCommand } from './keys/credentials.js';
-import { processShell, type Shell } from './shell.js';
 import { ownInput, type ShareInput } from './unseal/read-share.js';
 import { writeShares } from './unseal/write-shares.js';
 

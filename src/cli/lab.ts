@@ -1,9 +1,9 @@
 import { Argument, Command } from 'commander';
 import { Listr, type ListrTask } from 'listr2';
-import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
+import { drawsLists, interruptible, processShell, type Shell } from '../lib/index.js';
+import { EXIT, ending, withExitCodes } from './exit.js';
 import { EXERCISES, type Exercise, type ExerciseStep } from './lab/exercises.js';
 import { Practice } from './lab/practice.js';
-import { drawsLists, processShell, type Shell } from './shell.js';
 
 /** `quorate lab exercise 1|2|3|4|all [ENV]`: a course in four exercises, each step explained and shown. */
 export function labCommand(shell: Shell = processShell): Command {

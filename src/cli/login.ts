@@ -3,11 +3,10 @@ import type { ClusterSpec } from '../cluster/index.js';
 import { ROLES, type RoleName } from '../custody/index.js';
 import { EngineError, EngineUnreachable, type TokenGrant } from '../engine/index.js';
 import { type Environment, entryOf, namedEntryOf, publishAuthorities, withCluster } from '../environment/index.js';
-import { quotedWord } from '../process/index.js';
+import { processShell, quotedWord, type Shell } from '../lib/index.js';
 import { CERTIFICATE_MOUNT, type EngineName, QuorateError } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { processShell, type Shell } from './shell.js';
 
 /** `quorate login ENV`: prints a token to standard output, and nothing else. */
 export function loginCommand(shell: Shell = processShell): Command {

@@ -1,12 +1,10 @@
 import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
-import { writeMonitoring } from '../environment/index.js';
-import { shellWord } from '../process/index.js';
+import { projectFolder, writeMonitoring } from '../environment/index.js';
+import { processShell, type Shell, shellWord } from '../lib/index.js';
 import { deployed } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { projectFolder } from './project.js';
-import { processShell, type Shell } from './shell.js';
 
 interface MonitorOptions {
   readonly out: string;

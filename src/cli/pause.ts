@@ -1,10 +1,10 @@
 import { Command } from 'commander';
 import { deletePause, readPause, writePause } from '../cluster/index.js';
-import { currentHolder, who } from '../operation/index.js';
+import { processShell, type Shell } from '../lib/index.js';
 import { deployCommand } from '../schema/index.js';
+import { currentHolder, who } from '../state/index.js';
 import { deployed } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { processShell, type Shell } from './shell.js';
 
 /** `quorate pause ENV`: stops all changes to the cluster until `quorate resume ENV`. */
 export function pauseCommand(shell: Shell = processShell): Command {

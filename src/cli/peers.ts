@@ -1,11 +1,11 @@
 import { Command } from 'commander';
 import type { ClusterAccess, ClusterSpec, MachineView } from '../cluster/index.js';
 import { type Environment, withCluster } from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
 import { type AgentStatus, type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { type Cell, table } from './render/table.js';
-import { processShell, type Shell } from './shell.js';
 
 /** `quorate peers ENV`: shows the Raft configuration, with slot and zone of each server from the platform. */
 export function peersCommand(shell: Shell = processShell): Command {

@@ -1,12 +1,11 @@
 import { Command } from 'commander';
 import * as z from 'zod';
-import { placesOf } from '../environment/index.js';
+import { originalName, placesOf, projectFolder } from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
 import { accountOf } from '../platforms/index.js';
 import { deployCommand } from '../schema/index.js';
+import { configurationOf } from '../terraform/synthesis.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { originalName, projectFolder } from './project.js';
-import { processShell, type Shell } from './shell.js';
-import { configurationOf } from './synthesis.js';
 
 const operator = z.object({ site: z.object({ type: z.string() }).optional() });
 const synthesised = z.object({

@@ -1,11 +1,10 @@
 import { Command } from 'commander';
-import { assertCurrentStore, assertOwnStore, lookClosely } from '../environment/index.js';
+import { assertCurrentStore, assertOwnStore, environmentOf, lookClosely, notDeployed } from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
 import { paintFor } from '../schema/index.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { type PlanReport, planReportOf } from './plan/report.js';
-import { environmentOf, notDeployed } from './project.js';
 import { renderPlan } from './render/plan.js';
-import { processShell, type Shell } from './shell.js';
 
 /** Exit code of a plan: scripts tell "nothing to do" from "a deploy would work" from "a deploy would stop". */
 export const PLAN_EXIT: Readonly<Record<PlanReport['outcome'], number>> = { nothing: 0, steps: 2, held: 1, refused: 1 };

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import packageJson from '../../package.json' with { type: 'json' };
-import { processShell, type Shell } from './shell.js';
+import { processShell, type Shell } from '../lib/index.js';
 
 type Listed = readonly [summary: string, load: (shell: Shell) => Promise<Command>];
 

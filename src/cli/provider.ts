@@ -3,16 +3,15 @@ import { basename, isAbsolute, join, relative, resolve } from 'node:path';
 import { Command } from 'commander';
 import { execa } from 'execa';
 import { installProvider, obstructingFile } from '../distribution/index.js';
+import { projectFolder } from '../environment/index.js';
 import { assetsFolder } from '../image/index.js';
-import { endOfOutput, shellWord } from '../process/index.js';
+import { endOfOutput, processShell, type Shell, shellWord } from '../lib/index.js';
 import { QuorateError } from '../schema/index.js';
 import { PROVIDER } from '../schema/resources/index.js';
-import { chooseTerraform } from './choose-terraform.js';
+import { chooseTerraform } from '../terraform/choose-binary.js';
+import { terraformBinary } from '../terraform/run.js';
+import { synthesise } from '../terraform/synthesis.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { projectFolder } from './project.js';
-import { processShell, type Shell } from './shell.js';
-import { synthesise } from './synthesis.js';
-import { terraformBinary } from './terraform.js';
 
 /** `quorate provider install|export`: for configurations that are written in HCL, without CDKTF. */
 export function providerCommand(shell: Shell = processShell): Command {

@@ -1,21 +1,15 @@
 import { Command } from 'commander';
-import {
-  deleteStorageJob,
-  finishRecoveryJob,
-  type LostQuorum,
-  listStorage,
-  quorumLoss,
-  readStorage,
-  recoverQuorumJob,
-  recoveryTokenJob,
-  startRecoveryJob,
-} from '../cluster/index.js';
-import { lookInto } from '../environment/index.js';
+import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { lookInto } from '../operations/job/run.js';
+import { finishRecoveryJob } from '../operations/recover/finish.js';
+import { quorumLoss, recoverQuorumJob } from '../operations/recover/quorum.js';
+import { startRecoveryJob } from '../operations/recover/start.js';
+import { deleteStorageJob, listStorage, readStorage, recoveryTokenJob } from '../operations/recover/storage.js';
+import type { LostQuorum } from '../operations/recover/survivors.js';
 import { deployCommand, QuorateError, seconds } from '../schema/index.js';
 import { confirm } from './confirm.js';
 import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
-import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
-import { processShell, type Shell } from './shell.js';
+import { EXIT, ending, withExitCodes } from './exit.js';
 import { ownInput, personalShare, renderTurn, type ShareInput } from './unseal/read-share.js';
 
 /** `quorate recover start|token|list|read|delete|finish|quorum ENV`. */

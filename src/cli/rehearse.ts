@@ -2,25 +2,18 @@ import { access, constants, writeFile } from 'node:fs/promises';
 import { dirname, extname, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { EngineClient, parseRelease } from '../engine/index.js';
-import {
-  givenText,
-  programAt,
-  type RehearsalOrder,
-  type RehearsalReport,
-  readLogins,
-  refusal,
-  rehearsalMarkdown,
-  rehearsalPage,
-  rehearsalText,
-  rehearse,
-  serverSettings,
-} from '../rehearse/index.js';
+import { interruptible, processShell, type Shell, wrap } from '../lib/index.js';
+import { givenText, refusal } from '../operations/rehearse/input-files.js';
+import { readLogins } from '../operations/rehearse/logins.js';
+import { type RehearsalOrder, rehearse } from '../operations/rehearse/rehearse.js';
+import { rehearsalMarkdown, rehearsalPage, rehearsalText } from '../operations/rehearse/render.js';
+import type { RehearsalReport } from '../operations/rehearse/report.js';
+import { programAt } from '../operations/rehearse/route.js';
+import { serverSettings } from '../operations/rehearse/server-settings.js';
 import { engineName, paintFor, QuorateError, reasonOf } from '../schema/index.js';
-import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
-import { foreignAddress } from './foreign-address.js';
+import { EXIT, ending, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
-import { wrap } from './render/wrap.js';
-import { processShell, type Shell } from './shell.js';
+import { foreignAddress } from './server-address.js';
 import { ownInput, readShares, type ShareInput, sharesIn } from './unseal/read-share.js';
 
 interface Options {

@@ -1,8 +1,10 @@
 import { Command } from 'commander';
-import { joinJob, type RejoinedMember, rejoinJob, removeJob, stepDownJob } from '../cluster/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import { joinJob, type RejoinedMember, rejoinJob } from '../operations/members/rejoin.js';
+import { removeJob } from '../operations/members/remove.js';
+import { stepDownJob } from '../operations/members/step-down.js';
 import { seconds } from '../schema/index.js';
 import { type DayTwoCommand, dayTwoOptions, runDayTwo } from './day-two.js';
-import { processShell, type Shell } from './shell.js';
 
 /** `quorate join ENV NODE`: joins an empty node to the cluster. */
 export function joinCommand(shell: Shell = processShell): Command {

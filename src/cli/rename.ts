@@ -1,12 +1,20 @@
 import { Command } from 'commander';
 import { readSpec } from '../cluster/index.js';
-import { assertOwnStore, openEnvironment, placesOf, writeRenamed } from '../environment/index.js';
-import { readIdentity } from '../operation/index.js';
+import {
+  assertOwnStore,
+  environmentOf,
+  notDeployed,
+  openEnvironment,
+  placesOf,
+  projectFolder,
+  validName,
+  writeRenamed,
+} from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
+import { readIdentity } from '../state/index.js';
+import { hasStacks } from '../terraform/synthesis.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { environmentOf, notDeployed, projectFolder, validName } from './project.js';
-import { processShell, type Shell } from './shell.js';
-import { hasStacks } from './synthesis.js';
 
 /** `quorate rename ENV NAME`: lets the stack of another name operate an environment. */
 export function renameCommand(shell: Shell = processShell): Command {

@@ -1,8 +1,9 @@
 import { Command } from 'commander';
-import { type Restored, restoreJob } from '../cluster/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import type { Restored } from '../operations/restore/report.js';
+import { restoreJob } from '../operations/restore/restore.js';
 import { seconds } from '../schema/index.js';
 import { dayTwoOptions, runDayTwo } from './day-two.js';
-import { processShell, type Shell } from './shell.js';
 
 /** `quorate restore ENV --snapshot ID`: restores a snapshot. */
 export function restoreCommand(shell: Shell = processShell): Command {

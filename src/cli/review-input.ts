@@ -1,7 +1,7 @@
 import { existsSync, fstatSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { textOf } from '../process/index.js';
+import { textOf } from '../lib/index.js';
 import {
   ACKNOWLEDGEMENT_FILE,
   type AcknowledgementEntry,
@@ -16,7 +16,7 @@ import {
   REVIEW_FILE,
 } from '../review/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
-import { toBeReviewed } from './large-plan.js';
+import { toBeReviewed } from '../terraform/large-plan.js';
 import { type ArchivedFile, isArchive, readArchive } from './review-archive.js';
 
 /** V8 cannot hold a much longer string; a plan of this size has hundreds of thousands of resources. */

@@ -37,7 +37,7 @@ export async function approvalKeyOfStack(name: string, note: (text: string) => v
   const given = approvalKeyOfVariable();
   if (given !== undefined) return given;
   try {
-    const { environmentOf } = await import('./project.js');
+    const { environmentOf } = await import('../environment/project.js');
     const { working, store } = environmentOf(process.cwd(), name);
     const passing = Boolean(process.env['CI']) && isAbsolute(store.location);
     const kept = passing

@@ -1,9 +1,9 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { shellWord } from '../process/index.js';
+import { shellWord } from '../lib/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
-import { privateFolder } from './private-folder.js';
-import { showPlan, terraformBinary } from './terraform.js';
+import { privateFolder } from '../terraform/private-directory.js';
+import { showPlan, terraformBinary } from '../terraform/run.js';
 
 /** A plan file, which only the program that made it can read. */
 export interface PlanFile {

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
+import { processShell } from '../lib/index.js';
 import { isReviewJson, type Review, reviewPlan, securityOnly, toPlan, toReview } from '../review/index.js';
 import { QuorateError } from '../schema/index.js';
+import type { PlanOptions, StackPlan } from '../terraform/stack-plan.js';
 import { readAcknowledgements, readJsonFile } from './review-input.js';
 import { approvalKeyOfStack } from './review-key.js';
 import type { ReportOptions } from './review-options.js';
-import { processShell } from './shell.js';
-import type { PlanOptions, StackPlan } from './stack-plan.js';
 
 /** A plan, or a review that was written before, and where it comes from. */
 export interface Source {
@@ -31,7 +31,7 @@ export async function reviewStack(
   planning: PlanOptions = processShell,
 ): Promise<{ plan: StackPlan; review: Review }> {
   planning.note(`planning ${name} …`);
-  const { planStack } = await import('./stack-plan.js');
+  const { planStack } = await import('../terraform/stack-plan.js');
   const plan = await planStack(name, planning);
   if (plan.complaint !== null) planning.note(plan.complaint);
   try {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Command, Option } from 'commander';
-import { shellWord } from '../process/index.js';
+import { forJobLog, processShell, shellWord } from '../lib/index.js';
 import {
   copyable,
   type Format,
@@ -32,7 +32,6 @@ import {
 } from './review-options.js';
 import { commandFor, type NamedPlan, projectNames } from './review-projects.js';
 import { reviewSource, reviewStack } from './review-run.js';
-import { forJobLog, processShell } from './shell.js';
 
 interface Options extends ReportOptions {
   readonly stack?: string;

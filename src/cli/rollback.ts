@@ -1,23 +1,17 @@
 import { Command } from 'commander';
-import { type ClusterSpec, returnJob } from '../cluster/index.js';
-import {
-  carryOut,
-  type Environment,
-  foresee,
-  judgeRollBack,
-  lookAtCluster,
-  type RestoreCost,
-  restoreCost,
-  rollBack,
-} from '../environment/index.js';
+import type { ClusterSpec } from '../cluster/index.js';
+import { type Environment, lookAtCluster, notDeployed } from '../environment/index.js';
+import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { carryOut, foresee } from '../operations/job/run.js';
+import { returnJob } from '../operations/rollback/allow-downgrade.js';
+import { type RestoreCost, restoreCost } from '../operations/rollback/restore-cost.js';
+import { judgeRollBack, rollBack } from '../operations/rollback/roll-back.js';
 import { duration, paintFor, QuorateError } from '../schema/index.js';
 import { confirm } from './confirm.js';
 import { deployed } from './day-two.js';
-import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
+import { EXIT, ending, withExitCodes } from './exit.js';
 import { type PlanReport, planReportOf } from './plan/report.js';
-import { notDeployed } from './project.js';
 import { renderPlan } from './render/plan.js';
-import { processShell, type Shell } from './shell.js';
 
 interface RollbackOptions {
   readonly plan: boolean;

@@ -1,13 +1,8 @@
 import { Command } from 'commander';
-import {
-  type SecretDiff,
-  type SecretRestore,
-  secretDiffJob,
-  secretRescueJob,
-  secretRestoreJob,
-} from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import { secretRescueJob } from '../operations/secrets/rescue.js';
+import { type SecretDiff, type SecretRestore, secretDiffJob, secretRestoreJob } from '../operations/secrets/restore.js';
 import { dayTwoOptions, runDayTwo } from './day-two.js';
-import { processShell, type Shell } from './shell.js';
 
 interface Options {
   readonly snapshot: string;

@@ -7,11 +7,13 @@ import {
   type KeptSnapshot,
   keptSnapshots,
   list,
-  pruneSnapshotsJob,
-  takeSnapshotJob,
   verifyKept,
 } from '../cluster/index.js';
-import { escrowJob, fetchSnapshot, withCluster, withCopies } from '../environment/index.js';
+import { fetchSnapshot, withCluster, withCopies } from '../environment/index.js';
+import { processShell, type Shell } from '../lib/index.js';
+import { escrowJob } from '../operations/snapshots/escrow.js';
+import { pruneSnapshotsJob } from '../operations/snapshots/prune.js';
+import { takeSnapshotJob } from '../operations/snapshots/take.js';
 import { paintFor, reasonOf } from '../schema/index.js';
 import { allCopies, type SnapshotCopies, SnapshotFolder } from '../snapshots/index.js';
 import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
@@ -23,7 +25,6 @@ import {
   renderVerdicts,
   type SnapshotVerdict,
 } from './render/snapshots.js';
-import { processShell, type Shell } from './shell.js';
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
 
 /** `quorate snapshot take|escrow|list|inspect|verify|pull|copies|fetch|prune ENV`. */

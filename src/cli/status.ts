@@ -1,12 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Command } from 'commander';
-import { lastRefusal, readStatus } from '../environment/index.js';
+import { environmentOf, lastRefusal, notDeployed } from '../environment/index.js';
+import { processShell, REDRAW, type Shell } from '../lib/index.js';
+import { readStatus } from '../operations/status/status.js';
 import type { StatusReport } from '../schema/index.js';
 import { paintFor } from '../schema/index.js';
 import { EXIT, printError, withExitCodes } from './exit.js';
-import { environmentOf, notDeployed } from './project.js';
 import { renderRefusal, renderStatus } from './render/status-text.js';
-import { processShell, REDRAW, type Shell } from './shell.js';
 
 const WATCH_MS = 1_000;
 

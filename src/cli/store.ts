@@ -1,11 +1,11 @@
 import { Command } from 'commander';
 import * as z from 'zod';
-import { moveStore, ownPrefix, placesOf } from '../environment/index.js';
+import { originalName, ownPrefix, placesOf, projectFolder, validName } from '../environment/index.js';
+import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { moveStore } from '../operations/store/move-store.js';
 import { cloudBucketAt, QuorateError, type StorePlace, storePlace } from '../schema/index.js';
-import { EXIT, ending, interruptible, withExitCodes } from './exit.js';
-import { originalName, projectFolder, validName } from './project.js';
-import { processShell, type Shell } from './shell.js';
-import { configurationOf, hasStacks } from './synthesis.js';
+import { configurationOf, hasStacks } from '../terraform/synthesis.js';
+import { EXIT, ending, withExitCodes } from './exit.js';
 
 interface MoveOptions {
   readonly bucket?: string;

@@ -1,8 +1,8 @@
 import { Command } from 'commander';
+import { processShell, type Shell } from '../lib/index.js';
 import { deployCommand, hasPeerSeal, type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { processShell, type Shell } from './shell.js';
 import { giveShare, isBetweenSeals, type ShareOutcome, sealedNodes } from './unseal/give-share.js';
 import { type UnsealOptions, unsealPeers } from './unseal/peer-key.js';
 import { ownInput, readShare, type ShareInput } from './unseal/read-share.js';

@@ -1,16 +1,14 @@
 import { Command } from 'commander';
 import { isLockedRelease, PROJECT_LOCK, releaseName } from '../engine/index.js';
-import { readStatus } from '../environment/index.js';
-import { placeName } from '../process/index.js';
+import { environmentOf, notDeployed, originalName, projectFolder } from '../environment/index.js';
+import { placeName, processShell, type Shell, wrap } from '../lib/index.js';
+import { readStatus } from '../operations/status/status.js';
 import { type Review, render } from '../review/index.js';
 import { type Architecture, deployCommand, type EngineRelease, QuorateError } from '../schema/index.js';
+import { hasStacks, synthesise } from '../terraform/synthesis.js';
 import { lockingReleases, lockRelease, nowLocked } from './engine/lock.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { environmentOf, notDeployed, originalName, projectFolder } from './project.js';
-import { wrap } from './render/wrap.js';
 import { reviewStack } from './review-run.js';
-import { processShell, type Shell } from './shell.js';
-import { hasStacks, synthesise } from './synthesis.js';
 import { chooseRelease } from './upgrade/choose.js';
 import { editStack } from './upgrade/edit-stack.js';
 

@@ -1,9 +1,8 @@
 import { Command } from 'commander';
-import { lastRefusal } from '../environment/index.js';
+import { environmentOf, lastRefusal } from '../environment/index.js';
+import { drawsLists, processShell, type Shell } from '../lib/index.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { environmentOf } from './project.js';
 import { renderRefusal } from './render/status-text.js';
-import { drawsLists, processShell, type Shell } from './shell.js';
 import { type Ending, watchOperations } from './watch/follow.js';
 import { LinesView } from './watch/lines.js';
 import type { OperationView } from './watch/view.js';

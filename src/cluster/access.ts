@@ -1,7 +1,7 @@
 import type { AgentClient } from '../channel/index.js';
 import type { SealedStore, Signer, WorkingStore } from '../custody/index.js';
-import type { EnvironmentStore, HeldLock } from '../operation/index.js';
-import type { SnapshotCopies, SnapshotFolder, SnapshotManifest } from '../snapshots/index.js';
+import type { SnapshotCopies, SnapshotFolder } from '../snapshots/index.js';
+import type { EnvironmentStore } from '../state/index.js';
 import type { KeysState } from './keys/state.js';
 import type { Logins } from './logins.js';
 import type { MachineState, TargetState } from './model/index.js';
@@ -74,24 +74,4 @@ export interface ClusterAccess extends ClusterView {
     variables: Readonly<Record<string, string>>,
     run: { readonly signal: AbortSignal; readonly progress: (line: string) => void },
   ): Promise<string | null>;
-  /**
-   * Restores this snapshot into an isolated node with the engine of the stack's image, and checks that this engine
-   * serves everything in it.
-   *
-   * @throws QuorateError `QRT-VERSION-TRIAL` names what the engine does not serve, `QRT-FENCE` when nothing can be
-   * isolated on this computer
-   */
-  tryVersion(
-    manifest: SnapshotManifest,
-    order: {
-      readonly spec: ClusterSpec;
-      readonly lock: HeldLock;
-      readonly signal: AbortSignal;
-      readonly progress: (line: string) => void;
-      /** Mounts that are parts of the present engine itself: the new one need not serve them. */
-      readonly core: readonly string[];
-      /** The current version, if the only reason for the trial is that Quorate does not know the new release. */
-      readonly from?: string | undefined;
-    },
-  ): Promise<void>;
 }

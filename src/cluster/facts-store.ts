@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../operation/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson } from '../state/index.js';
 import { NO_FACTS, NO_NODE_FACTS, type OperationFacts } from './model/index.js';
 
 const KEY = 'cluster/facts';

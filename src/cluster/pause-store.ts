@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../operation/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson } from '../state/index.js';
 import type { Pause } from './model/index.js';
 
 const KEY = 'cluster/pause';

@@ -1,4 +1,4 @@
-import { ownPlace, type SourcePlace } from '../process/index.js';
+import { ownPlace, type SourcePlace } from '../lib/index.js';
 import type { EngineOptionsProps } from './engine-options.js';
 
 /** An engine binary that you provide. */

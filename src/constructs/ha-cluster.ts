@@ -1,8 +1,7 @@
 import { Annotations, TerraformStack } from 'cdktf';
 import { Construct } from 'constructs';
-import { readImageInputs } from '../image/index.js';
+import { assetsFolder, readImageInputs } from '../image/index.js';
 import { entrySize, imageDigestOf, PORTS, serverName, tcpPort, USUAL_ARCHITECTURE } from '../schema/index.js';
-import { assetsFolder } from './assets.js';
 import { authMethodsOf } from './auth-method.js';
 import { autopilotOf } from './autopilot.js';
 import type { ClusterResource } from './cluster-resource.js';

@@ -1,5 +1,5 @@
 import { writeSync } from 'node:fs';
-import { ownPlace, placeName } from '../process/index.js';
+import { ownPlace, placeName } from '../lib/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
 
 /**

@@ -8,7 +8,7 @@ import { type Authorities, type EnrolledIdentity, noAuthority, type Signer } fro
 import type { WorkingStore } from './working/working-store.js';
 import { createAuthority, mayHaveIssuers, opened, type StoredAuthority, storedAuthority } from './x509/authority.js';
 import type { SignedCertificate } from './x509/end-certificate.js';
-import type { Vouch } from './x509/vouched.js';
+import type { Vouch } from './x509/issued-chain.js';
 
 const NAME = 'authorities';
 

@@ -1,54 +1,32 @@
 export { FileSigner } from './file-signer.js';
 export { roleOf } from './issue.js';
-export { type DistantKeys, KmsSigner } from './kms-signer.js';
+export { KmsSigner } from './kms-signer.js';
 export { KnownAuthorities } from './known-authorities.js';
-export { clusterServerName, namesOfAll } from './node-names.js';
+export { namesOfAll } from './node-names.js';
 export { findMasterKey, keepMasterKey, MasterKey, masterKey } from './peers/master-key.js';
 export { findKeyInShares, keepMasterShares, masterKeyFrom, readMasterShares } from './peers/master-shares.js';
-export { type Holder, nameOfKey } from './pgp/holders.js';
+export { nameOfKey } from './pgp/holders.js';
 export { decryptMessage, encryptMessage, generateKeyPair, type PgpKeyPair } from './pgp/key-pair.js';
-export { parseRecipients, type Recipient, type RecipientInput } from './pgp/recipient.js';
+export { parseRecipients, type Recipient } from './pgp/recipient.js';
 export { type CertificateRole, certificateRoles } from './roles/certificate-roles.js';
-export { policyDocuments, type RoleSelection } from './roles/documents.js';
-export type { PolicyDocument } from './roles/policy.js';
+export { policyDocuments } from './roles/documents.js';
 export { RENEWAL_TTL, type Renewal, renewalOf, renewedBy } from './roles/renewal.js';
-export { type LoginRole, ROLES, type RoleName } from './roles/role.js';
-export { decideInitialization, type InitDecision } from './sealed/decide.js';
-export type {
-  CustodyEvent,
-  EntryIn,
-  EntryState,
-  Intent,
-  NodeView,
-  SealedEntry,
-  ServersView,
-  ShareSet,
-} from './sealed/entry.js';
+export { ROLES, type RoleName } from './roles/role.js';
+export { decideInitialization } from './sealed/decide.js';
+export type { CustodyEvent, EntryIn, Intent, NodeView, SealedEntry, ServersView, ShareSet } from './sealed/entry.js';
 export { sealedEntry } from './sealed/entry.js';
-export { type InitializationEffects, type InitializationOutcome, initialize } from './sealed/initialize.js';
+export { initialize } from './sealed/initialize.js';
 export { backInForce, generationAt, sharesOf } from './sealed/rekey.js';
 export { SealedStore } from './sealed/sealed-store.js';
-export { type Authorities, bundle, type EnrolledIdentity, type Signer } from './signer.js';
-export { adoptKeyPair, deleteKeyPair, ensureKeyPair, type KeyPairName, readKeyPair } from './working/key-pairs.js';
-export {
-  forgetFormerNamesKeys,
-  forgetNamesCertificate,
-  type KeptNamesCertificate,
-  keepNamesCertificate,
-  namesCertificate,
-} from './working/names-certificate.js';
-export {
-  type OperatorIdentity,
-  operatorIdentity,
-  operatorIdentityFor,
-  reviewerIdentityFor,
-} from './working/operator-identity.js';
+export { bundle, type EnrolledIdentity, type Signer } from './signer.js';
+export { adoptKeyPair, deleteKeyPair, ensureKeyPair, readKeyPair } from './working/key-pairs.js';
+export { forgetFormerNamesKeys, forgetNamesCertificate, type KeptNamesCertificate, keepNamesCertificate, namesCertificate } from './working/names-certificate.js';
+export { type OperatorIdentity, operatorIdentity, operatorIdentityFor, reviewerIdentityFor } from './working/operator-identity.js';
 export { keepSealCredentials, sealCredentials } from './working/seal-credentials.js';
 export { ensureStaticSealKey, staticSealKeys } from './working/seal-keys.js';
 export { storageCredentials } from './working/storage-credentials.js';
 export { isProbe, movedError, TOMBSTONE, WorkingStore } from './working/working-store.js';
 export { selfSigned } from './x509/authority.js';
-export type { SignedCertificate } from './x509/end-certificate.js';
 export { isBoundTo } from './x509/end-certificate.js';
+export { certificatesOf, type Vouch } from './x509/issued-chain.js';
 export { acceptableFor, namesLacking, requestForNames } from './x509/names-certificate.js';
-export { certificatesOf, type Vouch } from './x509/vouched.js';

@@ -5,10 +5,10 @@ import type { RoleName } from './roles/role.js';
 import { type Authorities, type EnrolledIdentity, noAuthority, type Signer } from './signer.js';
 import type { WorkingStore } from './working/working-store.js';
 import { authorityCertificate, certified, followersOf, mayHaveIssuers } from './x509/authority.js';
-import { distantSigner } from './x509/distant-key.js';
 import type { SignedCertificate } from './x509/end-certificate.js';
+import type { Vouch } from './x509/issued-chain.js';
 import type { AuthorityKind, SigningAuthority } from './x509/keys.js';
-import type { Vouch } from './x509/vouched.js';
+import { distantSigner } from './x509/remote-key.js';
 
 const NAME = 'distant-authorities';
 /** Earlier releases stored only the certificate, which was always a root. */

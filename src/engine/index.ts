@@ -1,14 +1,6 @@
 export * from './acquire/index.js';
 export { findPrograms } from './acquire/sources/find-program.js';
-export {
-  AUDIT_DEVICE,
-  auditDifference,
-  ensureAudit,
-  executableAudit,
-  isExecutableMode,
-  makeWayForConfigured,
-  mendAudit,
-} from './audit-device.js';
+export { AUDIT_DEVICE, auditDifference, ensureAudit, executableAudit, isExecutableMode, makeWayForConfigured, mendAudit } from './audit-device.js';
 export { type EngineCapabilities, engineCapabilities } from './capabilities.js';
 export * from './client/index.js';
 export { attributeSetTwice, type HclItem, parseHcl } from './hcl.js';

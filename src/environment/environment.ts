@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { AgentClient } from '../channel/index.js';
 import { type Signer, WorkingStore } from '../custody/index.js';
-import { LocalDriver, type MachineDriver } from '../machines/index.js';
+import { LocalDriver, type MachineDriver } from '../drivers/index.js';
 import type { Discovery } from '../monitoring/index.js';
-import type { EnvironmentStore } from '../operation/index.js';
 import type { Site } from '../platforms/index.js';
 import { PLATFORMS, type Place, readPlatform, writePlace } from '../platforms/index.js';
 import { SnapshotFolder } from '../snapshots/index.js';
+import type { EnvironmentStore } from '../state/index.js';
+import { signerOf, storeOf } from './open-store.js';
 import { operatorKey } from './operator-key.js';
 import { type EnvironmentPaths, environmentPaths } from './paths.js';
-import { signerOf, storeOf } from './store-of.js';
 
 /** An open environment: everything that commands and Terraform resources work with. */
 export interface Environment {

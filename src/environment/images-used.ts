@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { writeFileAtomically } from '../process/index.js';
+import { writeFileAtomically } from '../lib/index.js';
 import { imageDigest } from '../schema/index.js';
 import type { Environment } from './environment.js';
 import type { EnvironmentPaths } from './paths.js';

@@ -3,11 +3,11 @@ import { mkdir, readFile, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readSpec } from '../cluster/index.js';
 import { knownReleaseData } from '../engine/index.js';
+import { writeFileAtomically } from '../lib/index.js';
 import type { Target } from '../monitoring/index.js';
-import { writeFileAtomically } from '../process/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
-import { publishAuthorities } from './named-authority.js';
+import { publishAuthorities } from './external-ca.js';
 
 /** Link in the environment's folder to the folder with the files for monitoring, which operations keep up to date. */
 const LINK = '.monitoring';

@@ -1,8 +1,8 @@
 import { type ClusterSpec, FactsStore, type Logins, type Look, membersOf, readSpec } from '../cluster/index.js';
-import { outdatedStore } from '../operation/index.js';
 import { machineId } from '../schema/index.js';
+import { outdatedStore } from '../state/index.js';
 import type { Environment } from './environment.js';
-import { observerLogins, readPlanningAccess } from './planning/access.js';
+import { observerLogins, readPlanningAccess } from './planning-access.js';
 
 /** A node that is down must not delay a recovery for longer. */
 const WITHIN = { deadlineMs: 1_500 };

@@ -1,7 +1,7 @@
 import type { Machine } from '../platforms/index.js';
 import type { RuntimeConfiguration } from '../schema/index.js';
 import { type EngineRelease, PORTS } from '../schema/index.js';
-import { enrol } from './enrol.js';
+import { enrol } from './enroll.js';
 import type { Environment } from './environment.js';
 
 /** How members reach the transit seal. */

@@ -1,9 +1,9 @@
 import type { ClusterSpec } from '../cluster/index.js';
 import { SealedStore, storageCredentials } from '../custody/index.js';
-import { QuorateError, type SnapshotStorage } from '../schema/index.js';
-import { fetchCopy, newestCopy, ObjectCopies, type SnapshotCopies, type SnapshotManifest } from '../snapshots/index.js';
+import { QuorateError, type SnapshotManifest, type SnapshotStorage } from '../schema/index.js';
+import { fetchCopy, newestCopy, ObjectCopies, type SnapshotCopies } from '../snapshots/index.js';
 import type { Environment } from './environment.js';
-import { STORAGE_TOKENS } from './store-of.js';
+import { STORAGE_TOKENS } from './open-store.js';
 
 /** The copies of a cluster's snapshots, reached with the credentials in the working store, or the caller's own. Close them after use. */
 export function copiesOf(environment: Environment, storage: SnapshotStorage, clusterId: string): SnapshotCopies {

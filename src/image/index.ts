@@ -1,9 +1,8 @@
 export { architectureOf, assertBuiltFor, assertRunsHere } from './architecture.js';
 export { assetsFolder } from './assets.js';
-export { type Customization, type ImageEngine, lockedArtefacts, readImageInputs } from './inputs.js';
-export { bakeMachineImage, type MachineBake, ROOT_FILE } from './machine/bake.js';
-export { BASE_PACKAGES, debianBase } from './machine/base.js';
-export type { Builder, BuilderOrder, Builders } from './machine/builder.js';
+export { type Customization, lockedArtefacts, readImageInputs } from './inputs.js';
+export { bakeMachineImage, ROOT_FILE } from './machine/bake.js';
+export { BASE_PACKAGES } from './machine/base.js';
 export { bakeCache } from './machine/cache.js';
 export { hostKeyOnConsole } from './machine/console-key.js';
 export { customize } from './machine/customize.js';
@@ -16,9 +15,9 @@ export { downloadOn, putOn, type Runner, runOn, waitForSession } from './machine
 export { billOfMaterials } from './machine/sbom.js';
 export { runSteps, type Step } from './machine/steps.js';
 export { bringPackages, CARRIED, installPackages, missingPackages } from './machine/stock-packages.js';
-export { exportCaches, importCaches } from './offline/carry.js';
-export { type AcquiredEngine, bakeProcessImage, imageFolder, type ProcessBake } from './process/bake.js';
+export { exportCaches, importCaches } from './offline/transfer.js';
+export { type AcquiredEngine, bakeProcessImage, imageFolder } from './process/bake.js';
 export { draftOf, removeAbandonedDrafts } from './process/drafts.js';
-export { type ImageCondition, inspectImage, readManifest } from './process/verify.js';
+export { inspectImage, readManifest } from './process/verify.js';
 export { assertSigned, signImage } from './signature.js';
 export { listImages, removeImage, type StoredImage } from './store.js';

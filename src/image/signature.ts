@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { textOf, writeFileAtomically } from '../process/index.js';
+import { textOf, writeFileAtomically } from '../lib/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
 import { readManifest } from './process/verify.js';
 

@@ -2,9 +2,9 @@ import { get } from 'node:https';
 import { checkServerIdentity, type TLSSocket } from 'node:tls';
 import { type AgentChannel, AgentClient } from '../channel/index.js';
 import { readSpec } from '../cluster/index.js';
-import type { EnvironmentStore } from '../operation/index.js';
-import { type WaitOptions, waitUntil } from '../process/index.js';
+import { type WaitOptions, waitUntil } from '../lib/index.js';
 import { BALANCER_HEADER, PORTS, QuorateError, reasonOf, type StatusReport } from '../schema/index.js';
+import type { EnvironmentStore } from '../state/index.js';
 
 const ANSWER_MS = 10_000;
 /** After checks have passed for so long, the balancers of Azure and Google Cloud send traffic: two checks of either. */

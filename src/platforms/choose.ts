@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../operation/index.js';
 import type { ImageForm } from '../schema/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson } from '../state/index.js';
 import { aws } from './aws/platform.js';
 import { azure } from './azure/platform.js';
 import { google } from './google/platform.js';
@@ -14,7 +14,7 @@ import type { Account, Images, Place, Platform } from './platform.js';
 export const PLATFORMS: readonly Platform[] = [local, aws, machines, hosts, azure, google];
 
 /** What the resources of `Platform.machines` do. Loaded on demand. */
-export const stockMachines = () => import('./machines/life.js');
+export const stockMachines = () => import('./machines/lifecycle.js');
 
 const KEY = 'site';
 

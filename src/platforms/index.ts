@@ -1,13 +1,4 @@
-export {
-  accountOf,
-  imageAccount,
-  imagesOf,
-  isElsewhere,
-  PLATFORMS,
-  readPlatform,
-  stockMachines,
-  writePlace,
-} from './choose.js';
+export { accountOf, imageAccount, imagesOf, isElsewhere, PLATFORMS, readPlatform, stockMachines, writePlace } from './choose.js';
 export { hasRecordOf } from './pins.js';
 export type * from './platform.js';
 export type { Hosting, ListedMachine, Machine, Site } from './site.js';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson, isStoreKey, StoreConflict } from '../operation/index.js';
 import { host, imageDigest, machineId } from '../schema/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson, isStoreKey, StoreConflict } from '../state/index.js';
 
 const FOLDER = 'machines/';
 

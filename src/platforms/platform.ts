@@ -1,10 +1,10 @@
 import type * as z from 'zod';
+import type { MachineDriver } from '../drivers/index.js';
 import type { AcquiredEngine } from '../image/index.js';
-import type { MachineDriver } from '../machines/index.js';
 import type { Discovery } from '../monitoring/index.js';
-import type { EnvironmentStore } from '../operation/index.js';
 import type { Architecture, ImageForm, ImageInputs, StorePlace } from '../schema/index.js';
 import type { ConfigOf, quorateImage, quoratePreflight } from '../schema/resources/index.js';
+import type { EnvironmentStore } from '../state/index.js';
 import type { PlatformResources } from './resources/index.js';
 import type { Site } from './site.js';
 

@@ -1,7 +1,8 @@
 import type { Duplex } from 'node:stream';
 import type { AgentChannel } from '../channel/index.js';
-import type { Faults, MachineState, TargetState } from '../cluster/index.js';
-import type { MachineRecord } from '../machines/index.js';
+import type { MachineState, TargetState } from '../cluster/index.js';
+import type { MachineRecord } from '../drivers/index.js';
+import type { Faults } from '../operations/drills/tools.js';
 import { type Architecture, type Host, QuorateError, type StatusReport } from '../schema/index.js';
 
 /** A machine of an environment, on any site. */

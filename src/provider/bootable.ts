@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { MachineSpec } from '../drivers/index.js';
 import { imageFolder, inspectImage, ROOT_FILE } from '../image/index.js';
-import type { MachineSpec } from '../machines/index.js';
 import { QuorateError } from '../schema/index.js';
 
 /**

@@ -1,17 +1,10 @@
 import { basename, dirname, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import {
-  type Environment,
-  endRefusal,
-  environmentPaths,
-  type Identity,
-  noteRefusal,
-  openEnvironment,
-  readIdentity,
-  useLocalHost,
-} from '../environment/index.js';
+import { type Environment, endRefusal, environmentPaths, noteRefusal, openEnvironment } from '../environment/index.js';
+import { useLocalHost } from '../operations/deploy/unchangeable.js';
 import { environmentName } from '../schema/index.js';
+import { type Identity, readIdentity } from '../state/index.js';
 import { type Guarded, resourceDefiner } from './framework/index.js';
 import { assertNotPaused } from './pause.js';
 

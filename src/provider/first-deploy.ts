@@ -1,15 +1,11 @@
 import * as z from 'zod';
 import type { ClusterSpec } from '../cluster/index.js';
-import {
-  assertMayBegin,
-  assertNotRunning,
-  checkStoreIsKept,
-  type Endpoint,
-  type FirstDeploy,
-  isDenied,
-} from '../environment/index.js';
+import { assertNotRunning, type Endpoint } from '../operations/deploy/existing-cluster.js';
+import { assertMayBegin, type FirstDeploy } from '../operations/deploy/first-deploy.js';
+import { checkStoreIsKept } from '../operations/deploy/store-check.js';
 import { PORTS, reasonOf } from '../schema/index.js';
 import type { quorateCluster } from '../schema/resources/index.js';
+import { isDenied } from '../state/index.js';
 import type { Deployment } from './deployment.js';
 import type { PlanWork } from './framework/index.js';
 import { isUnknown, isWhollyKnown } from './protocol/index.js';

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { runWithCodeCache } from '../process/index.js';
+import { runWithCodeCache } from '../lib/index.js';
 
 // Entry of `provider.mjs`: runs the provider proper, which is beside it.
 runWithCodeCache(fileURLToPath(new URL('provider.cjs', import.meta.url)));

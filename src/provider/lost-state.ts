@@ -1,9 +1,11 @@
 // Which machines Terraform's state has, and what happens when it has lost those that the cluster runs on.
 import { type ClusterSpec, FactsStore, readSpec } from '../cluster/index.js';
 import type { Environment } from '../environment/index.js';
-import { assertCurrentStore, ensureIdentity, isSelfContained } from '../environment/index.js';
+import { assertCurrentStore } from '../environment/index.js';
+import { isSelfContained } from '../operations/destroy/remote-machines.js';
 import { REBUILD_STATE } from '../platforms/index.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
+import { ensureIdentity } from '../state/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isUnknown } from './protocol/index.js';
 

@@ -1,6 +1,6 @@
 // Compares every object in Terraform's state with the environment's store, before it is read, planned or changed.
 import { membersOf, readSpec } from '../cluster/index.js';
-import { assertOwnStore, type Environment, ensureIdentity, missingStore, outdatedStore } from '../environment/index.js';
+import { assertOwnStore, type Environment } from '../environment/index.js';
 import { hasRecordOf, isElsewhere } from '../platforms/index.js';
 import { QuorateError } from '../schema/index.js';
 import {
@@ -11,6 +11,7 @@ import {
   quorateOperator,
   quorateStockMachine,
 } from '../schema/resources/index.js';
+import { ensureIdentity, missingStore, outdatedStore } from '../state/index.js';
 import type { Deployment } from './deployment.js';
 import type { Guard, Guarded } from './framework/index.js';
 import { mayRebuildState, outdatedState } from './lost-state.js';

@@ -9,8 +9,9 @@ import {
   problemError,
   readSpec,
 } from '../cluster/index.js';
-import { type Environment, lookAtCluster, outdatedStore, withCluster } from '../environment/index.js';
+import { type Environment, lookAtCluster, withCluster } from '../environment/index.js';
 import { QuorateError } from '../schema/index.js';
+import { outdatedStore } from '../state/index.js';
 
 /** Refusals that can pass by themselves: during an election, on a busy computer, until a removal is read back twice. */
 const PASSING = ['QRT-MEMBERSHIP-UNREADABLE', 'QRT-REMOVAL-UNCONFIRMED'];

@@ -1,16 +1,7 @@
 export { ACKNOWLEDGEMENT_FILE, type AcknowledgementEntry, parseAcknowledgements } from './acknowledge/file.js';
-export {
-  type ApplyResult,
-  followsPullRequest,
-  githubContext,
-  gitlabContext,
-  postApplyResult,
-  postReview,
-  setOutputs,
-} from './deliver/github/index.js';
+export { followsPullRequest, githubContext, gitlabContext, postApplyResult, postReview, setOutputs } from './deliver/github/index.js';
 export { REVIEW_FILE, writeArtifact, writeReport } from './deliver/report.js';
 export { refusalOf } from './fingerprint/refusal.js';
-export { maskShapes } from './mask/patterns.js';
 export { type PlanMask, planMaskOf } from './mask/plan-mask.js';
 export type { Review } from './model.js';
 export { isPlanOrReview, type PlanSource, parseJson, plansIn } from './plan/documents.js';
@@ -18,6 +9,6 @@ export { toPlan } from './plan/parse.js';
 export { joinReviews, projectsOf } from './projects/join.js';
 export { copyable } from './render/commands.js';
 export { FORMATS, type Format, type RenderOptions, render, renderOptionsFor } from './render/index.js';
-export { isReviewJson, reviewJsonSchema, toReview } from './render/json.js';
+export { isReviewJson, toReview } from './render/json.js';
 export { securityOnly } from './render/security-only.js';
-export { type ReviewOptions, reviewPlan } from './review.js';
+export { reviewPlan } from './review.js';

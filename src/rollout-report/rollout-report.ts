@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type JournalEntry, WHOLE } from '../operation/index.js';
 import { isOfType, stepOf } from '../schema/index.js';
+import { type JournalEntry, WHOLE } from '../state/index.js';
 import { gapOf, type Sample } from './canary/sample.js';
 import { leadersOf, type MembershipMoment, quorumOf } from './membership.js';
 import { isReturn } from './return.js';

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { writeFileAtomically } from '../process/index.js';
+import { writeFileAtomically } from '../lib/index.js';
 import { QuorateError, type SnapshotManifest, type SnapshotOrigin, snapshotManifest } from '../schema/index.js';
 import { receive } from './receive.js';
 import { isOrdinary } from './retention.js';
-import { missing, sha256Of, verifyKept } from './verify/kept.js';
+import { missing, sha256Of, verifyKept } from './verify/stored.js';
 
 /** How long a snapshot is held: enough to restore a large store, with a person who hesitates in between. */
 const HELD_MS = 24 * 3_600_000;

@@ -1,15 +1,14 @@
-export type { SnapshotKind, SnapshotManifest, SnapshotOrigin } from '../schema/index.js';
 export { copyAll, thinOut, thinOutCopies, uncopied } from './copies/copy-all.js';
 export { ObjectCopies } from './copies/object-copies.js';
 export { allCopies, fetchCopy, newestCopy } from './copies/read-copies.js';
 export type { SnapshotCopies, StoredCopy } from './copies/snapshot-copies.js';
 export { SnapshotFolder } from './folder.js';
-export { makeRoom } from './make-room.js';
+export { makeRoom } from './free-space.js';
 export { peerFingerprintIn } from './peer-fingerprint.js';
 export { generationsIn } from './peer-generations.js';
 export { isOrdinary, superfluous } from './retention.js';
 export { sealInUse, sealKeyOf } from './seal-key.js';
 export { readArchive, type SnapshotFacts, verifyArchive } from './verify/archive.js';
-export { assertFits, type RestoreTarget } from './verify/fits.js';
-export { sha256Of } from './verify/kept.js';
+export { assertFits } from './verify/compatibility.js';
+export { sha256Of } from './verify/stored.js';
 export type { StoredEngine } from './verify/versioned-secrets.js';

@@ -1,12 +1,13 @@
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { BalancerClient, startBalancer, stopBalancer } from '../../src/machines/index.js';
-import { randomMachineAddress } from '../../src/machines/loopback.js';
-import { readPidFile, waitUntil } from '../../src/process/index.js';
+import { BalancerClient, startBalancer, stopBalancer } from '../../src/drivers/index.js';
+import { randomMachineAddress } from '../../src/drivers/loopback.js';
+import { waitUntil } from '../../src/lib/index.js';
+import { readPidFile } from '../../src/lib/pid-file.js';
 import { PORTS } from '../../src/schema/index.js';
-import { certificate } from '../support/machines/balancer/certificate.js';
-import { balancerProgram } from '../support/machines/balancer/program.js';
+import { certificate } from '../support/drivers/balancer/certificate.js';
+import { balancerProgram } from '../support/drivers/balancer/program.js';
 import { measure } from './balancer/measure.js';
 import { startTarget } from './balancer/target.js';
 

@@ -1,11 +1,12 @@
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { processesOf } from '../../src/drivers/nspawn/container.js';
 import { openEnvironment } from '../../src/environment/index.js';
-import { debianBase, imageFolder, listImages, ROOT_FILE, removeImage } from '../../src/image/index.js';
-import { processesOf } from '../../src/machines/nspawn/container.js';
+import { imageFolder, listImages, ROOT_FILE, removeImage } from '../../src/image/index.js';
+import { debianBase } from '../../src/image/machine/base.js';
+import { HAS_MACHINES } from '../support/drivers/nspawn/has-machines.js';
 import { Lab } from '../support/labs/lab.js';
-import { HAS_MACHINES } from '../support/machines/nspawn/has-machines.js';
 import { type Figure, seconds } from './measure.js';
 
 /** Figures of the images of machines; none where no machine can be booted. */

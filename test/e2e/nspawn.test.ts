@@ -2,11 +2,11 @@ import { generateKeyPairSync } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { controlGroupsOf, cutPower } from '../../src/machines/nspawn/container.js';
+import { controlGroupsOf, cutPower } from '../../src/drivers/nspawn/container.js';
+import { HAS_MACHINES } from '../support/drivers/nspawn/has-machines.js';
+import { inside } from '../support/drivers/nspawn/inside.js';
 import { Lab } from '../support/labs/lab.js';
 import { leaderAndFollower } from '../support/labs/lab-access.js';
-import { HAS_MACHINES } from '../support/machines/nspawn/has-machines.js';
-import { inside } from '../support/machines/nspawn/inside.js';
 
 const MEMORY_MIB = 768;
 const CPUS = 2;

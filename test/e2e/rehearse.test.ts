@@ -2,7 +2,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { readLivePid } from '../../src/process/index.js';
+import { readLivePid } from '../../src/lib/index.js';
 import { Outside } from '../support/labs/outside.js';
 import { Laptop, Original } from '../support/rehearse/laptop.js';
 import { until } from '../support/until.js';

@@ -9,7 +9,7 @@ import { killMachine } from '../support/labs/machines.js';
 import { mainOf } from '../support/labs/main-of.js';
 import { engineOf } from '../support/labs/openbao.js';
 import { leaks, placesBelow } from '../support/labs/secrets.js';
-import { temporaryFolder } from '../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../support/state/temporary-folder.js';
 import { until as untilSoon } from '../support/until.js';
 
 /** A node tries storage that failed again after 15 s. */

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { gapOf } from '../../src/rollout-report/index.js';
+import { gapOf } from '../../src/rollout-report/canary/sample.js';
 import { ENGINE, NEW, OLD } from '../support/labs/engine.js';
 import { Lab } from '../support/labs/lab.js';
 import { LabAccess } from '../support/labs/lab-access.js';

@@ -1,5 +1,5 @@
 import { createServer, type Server } from 'node:http';
-import { openRoles, type RoleCredentials, type Roles } from '../../aws/index.js';
+import { openRoles, type RoleCredentials, type Roles } from '../../cloud-clients/aws/index.js';
 import { CREDENTIALS_PORT, type IdentityDocument, reasonOf } from '../../schema/index.js';
 
 /** Credentials handed out stay valid for at least this long; clients ask for new ones before they expire. */

@@ -1,4 +1,4 @@
-import { openFigures } from '../../aws/index.js';
+import { openFigures } from '../../cloud-clients/aws/index.js';
 import { type AgentStatus, FIGURE, FIGURES_DIMENSION, FIGURES_NAMESPACE, reasonOf } from '../../schema/index.js';
 import type { Node } from '../node.js';
 import { status } from '../verbs/status.js';

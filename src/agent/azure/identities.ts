@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import * as z from 'zod';
-import { keptToken, webJson } from '../../process/index.js';
+import { keptToken, webJson } from '../../lib/index.js';
 import {
   AZURE_HOST,
   CREDENTIALS_PORT,

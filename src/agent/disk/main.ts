@@ -1,7 +1,7 @@
 import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { parentPort, workerData } from 'node:worker_threads';
-import { isAlive } from '../../process/index.js';
+import { isAlive } from '../../lib/index.js';
 import { PORTS } from '../../schema/index.js';
 import { askMachine } from '../engine/machine-verb.js';
 import { areQuorum, isAbleToLead } from '../watch/successor.js';

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
-import { identityOf, type ProcessIdentity, terminate, writePidFile } from '../../process/index.js';
+import { identityOf, type ProcessIdentity, terminate, writePidFile } from '../../lib/index.js';
 import { reasonOf } from '../../schema/index.js';
 import type { AgentHome } from '../home.js';
 import type { AgentLog } from '../log.js';

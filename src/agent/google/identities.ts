@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import * as z from 'zod';
-import { impersonated } from '../../google/index.js';
-import { keptToken, webJson } from '../../process/index.js';
+import { impersonated } from '../../cloud-clients/google/index.js';
+import { keptToken, webJson } from '../../lib/index.js';
 import { CREDENTIALS_PORT, type IdentityDocument, METADATA_ADDRESS } from '../../schema/index.js';
 import { TABLE } from '../entry/packet-filter.js';
 

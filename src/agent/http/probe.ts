@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import { BALANCER_HEADER, PORTS } from '../../schema/index.js';
 import { briefly, isEnrolled, isFitForTraffic, type Node } from '../node.js';
-import { takeoversToTell } from '../watch/places.js';
+import { takeoversToTell } from '../watch/sites.js';
 import { BalancerChecks } from './balancer-checks.js';
 
 /**

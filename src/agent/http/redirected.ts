@@ -3,7 +3,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { connect as connectTls, TLSSocket } from 'node:tls';
 import { EngineClient } from '../../engine/index.js';
-import { waitUntil } from '../../process/index.js';
+import { waitUntil } from '../../lib/index.js';
 import { PORTS } from '../../schema/index.js';
 import { REDIRECTED_FROM } from '../home.js';
 import type { Node } from '../node.js';

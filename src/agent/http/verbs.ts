@@ -21,7 +21,7 @@ import {
   unsealRequest,
 } from '../../schema/index.js';
 import { builtInPlugins } from '../engine/plugins.js';
-import { followAdmission, whileAside } from '../entry/holding.js';
+import { followAdmission, whileAside } from '../entry/virtual-ip.js';
 import { certificateRequest } from '../keys/keys.js';
 import type { Node } from '../node.js';
 import { writeOperators } from '../operators.js';

@@ -1,6 +1,6 @@
 import { uploadSnapshot } from '../../engine/index.js';
-import { QuorateError, type RestoreRequest, type SnapshotOrder } from '../../schema/index.js';
-import { copyAll, fetchCopy, SnapshotFolder, type SnapshotManifest } from '../../snapshots/index.js';
+import { QuorateError, type RestoreRequest, type SnapshotManifest, type SnapshotOrder } from '../../schema/index.js';
+import { copyAll, fetchCopy, SnapshotFolder } from '../../snapshots/index.js';
 import type { Node } from '../node.js';
 import { copiesIn } from './copies.js';
 import { takeSnapshot } from './take.js';

@@ -1,7 +1,7 @@
 import { reasonOf } from '../../schema/index.js';
 import { copyAll, SnapshotFolder, thinOut, thinOutCopies, uncopied } from '../../snapshots/index.js';
 import type { Node } from '../node.js';
-import { type Duty, dutyOf, note } from './duty.js';
+import { type Duty, dutyOf, note } from './schedule.js';
 
 const LOOK_MS = 2_000;
 /** Milliseconds between attempts while copying fails, so that storage that is down is not flooded. */

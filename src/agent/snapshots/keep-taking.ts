@@ -1,15 +1,8 @@
 import { statfs } from 'node:fs/promises';
-import { reasonOf, roomNeeded } from '../../schema/index.js';
-import {
-  isOrdinary,
-  makeRoom,
-  type SnapshotCopies,
-  SnapshotFolder,
-  type SnapshotManifest,
-  type StoredCopy,
-} from '../../snapshots/index.js';
+import { reasonOf, roomNeeded, type SnapshotManifest } from '../../schema/index.js';
+import { isOrdinary, makeRoom, type SnapshotCopies, SnapshotFolder, type StoredCopy } from '../../snapshots/index.js';
 import type { Node } from '../node.js';
-import { dutyOf, note } from './duty.js';
+import { dutyOf, note } from './schedule.js';
 import { takeSnapshot } from './take.js';
 
 /** Milliseconds between two looks: few enough for a new leader to be on time, enough to cause no noticeable load. */

@@ -1,11 +1,10 @@
-import { CERTIFICATE_MOUNT, type RuntimeConfiguration } from '../../schema/index.js';
 import {
-  type SnapshotFolder,
+  CERTIFICATE_MOUNT,
+  type RuntimeConfiguration,
   type SnapshotManifest,
   type SnapshotOrigin,
-  sealInUse,
-  sealKeyOf,
-} from '../../snapshots/index.js';
+} from '../../schema/index.js';
+import { type SnapshotFolder, sealInUse, sealKeyOf } from '../../snapshots/index.js';
 import type { Node } from '../node.js';
 
 /** Milliseconds; a snapshot of a large store takes long. */

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { type EngineClient, EngineError } from '../../engine/index.js';
-import { identityOf } from '../../process/index.js';
+import { identityOf } from '../../lib/index.js';
 import { type JoinRequest, PORTS } from '../../schema/index.js';
 import { awaitEngine } from '../engine/await.js';
 import type { Node } from '../node.js';

@@ -6,9 +6,9 @@ import {
   type Leader,
   sealAhead,
 } from '../../engine/index.js';
-import { isAlive } from '../../process/index.js';
+import { isAlive } from '../../lib/index.js';
 import { type AgentStatus, asPeerSeal } from '../../schema/index.js';
-import { holdsVirtualIp } from '../entry/holding.js';
+import { holdsVirtualIp } from '../entry/virtual-ip.js';
 import { briefly, type Node } from '../node.js';
 import { isWithPeerSeal } from '../state.js';
 import { filesOf } from './own-files.js';

@@ -1,5 +1,5 @@
 import type { Leader } from '../../engine/index.js';
-import { isBindable } from '../../process/index.js';
+import { isBindable } from '../../lib/index.js';
 import { PORTS } from '../../schema/index.js';
 import { briefly, type Node } from '../node.js';
 import { restart } from '../verbs/lifecycle.js';

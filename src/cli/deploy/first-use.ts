@@ -1,8 +1,8 @@
+import type { Shell } from '../../lib/index.js';
+import type { PlanOptions } from '../../terraform/stack-plan.js';
 import { lockingReleases } from '../engine/lock.js';
 import type { ReportOptions } from '../review-options.js';
 import { reviewStack } from '../review-run.js';
-import type { Shell } from '../shell.js';
-import type { PlanOptions } from '../stack-plan.js';
 
 /** Variables by which CI systems show themselves. Jenkins sets no `CI` in older versions, Azure Pipelines none at all. */
 const CI_VARIABLES = ['CI', 'TF_BUILD', 'JENKINS_URL', 'CODEBUILD_BUILD_ID', 'TEAMCITY_VERSION'];

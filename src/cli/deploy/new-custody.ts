@@ -1,7 +1,7 @@
 import * as z from 'zod';
+import type { Shell } from '../../lib/index.js';
 import { quorateCluster, quorateOperator } from '../../schema/resources/index.js';
-import type { Shell } from '../shell.js';
-import type { StackPlan } from '../stack-plan.js';
+import type { StackPlan } from '../../terraform/stack-plan.js';
 
 const plan = z.object({ resource_changes: z.array(z.unknown()) });
 const newCluster = z.object({

@@ -1,8 +1,7 @@
+import { drawsLists, type Shell, wrap } from '../../lib/index.js';
 import type { Review } from '../../review/index.js';
+import type { Applied } from '../../terraform/apply.js';
 import { EXIT } from '../exit.js';
-import { wrap } from '../render/wrap.js';
-import { drawsLists, type Shell } from '../shell.js';
-import type { Applied } from './apply.js';
 
 /** How a deploy ended. */
 export type DeployResult = 'applied' | 'nothing' | 'refused' | 'failed';
@@ -85,8 +84,8 @@ async function linesOf(shell: Shell, { name, review, result, applied, outputs }:
 async function measuredOf({ cwd }: Shell, { quorum: [cluster] }: Review): Promise<readonly string[]> {
   if (!cluster?.environment || !['kept', 'unclear'].includes(cluster.verdict)) return [];
   const [{ environmentOf }, { latestMeasurement }] = await Promise.all([
-    import('../project.js'),
-    import('../../environment/index.js'),
+    import('../../environment/project.js'),
+    import('../../operations/measure/measured.js'),
   ]);
   return await latestMeasurement(environmentOf(cwd, cluster.environment));
 }

@@ -1,10 +1,10 @@
 import { FactsStore, membersOf, readSpec } from '../../cluster/index.js';
-import { dissolveCluster } from '../../environment/index.js';
+import { environmentOf } from '../../environment/index.js';
+import type { Shell } from '../../lib/index.js';
+import { dissolveCluster } from '../../operations/destroy/dissolve.js';
+import { machineAddress } from '../../operations/heal/only-replaces.js';
 import { isElsewhere } from '../../platforms/index.js';
 import { environmentName } from '../../schema/index.js';
-import { machineAddress } from '../heal/only-replaces.js';
-import { environmentOf } from '../project.js';
-import type { Shell } from '../shell.js';
 
 /**
  * Lets Terraform destroy what an unfinished first deploy has left. Machines that were never enrolled have no

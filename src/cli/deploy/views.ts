@@ -1,6 +1,6 @@
+import type { Shell } from '../../lib/index.js';
+import type { ApplyView } from '../../terraform/apply.js';
 import { LiveList } from '../render/live-list.js';
-import type { Shell } from '../shell.js';
-import type { ApplyView } from './apply.js';
 
 const DOING: Readonly<Record<string, string>> = {
   create: 'create',

@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { HostShell, lackedByHost } from '../../drivers/index.js';
 import { openEnvironment } from '../../environment/index.js';
-import { HostShell, lackedByHost } from '../../machines/index.js';
 import { architecture, hostLogin, QuorateError, reasonOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { type Finding, fail, ok, type Surroundings, warn } from './finding.js';
 

@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { assertCurrentStore, assertNotRunning, assertOwnStore, openEnvironment } from '../../environment/index.js';
+import { assertCurrentStore, assertOwnStore, openEnvironment } from '../../environment/index.js';
+import { assertNotRunning } from '../../operations/deploy/existing-cluster.js';
 import { PORTS, QuorateError } from '../../schema/index.js';
 import { type Finding, fail, type Surroundings } from './finding.js';
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { OPENTOFU } from '../../engine/index.js';
-import { terraformFor } from '../choose-terraform.js';
+import { terraformFor } from '../../terraform/choose-binary.js';
 import { type Check, fail, ok, outputOf, type Surroundings } from './finding.js';
 
 /** `replace_triggered_by`, which stacks use, came with 1.2; older versions are not tested. */

@@ -9,12 +9,11 @@ import {
   parsePlugin,
   parseRelease,
 } from '../../engine/index.js';
-import { placeName } from '../../process/index.js';
+import { projectFolder } from '../../environment/index.js';
+import type { Shell } from '../../lib/index.js';
+import { interruptible, placeName } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
-import { interruptible } from '../exit.js';
-import { projectFolder } from '../project.js';
-import type { Shell } from '../shell.js';
-import { SynthesisFailure } from '../synthesis.js';
+import { SynthesisFailure } from '../../terraform/synthesis.js';
 
 type Options = Omit<AcquireOptions, 'policy' | 'signal' | 'onProgress'>;
 

@@ -1,5 +1,6 @@
 import { Argument, Command } from 'commander';
 import { refreshReleaseData, releaseDataFile } from '../../engine/index.js';
+import { interruptible, processShell } from '../../lib/index.js';
 import {
   type EngineName,
   engineName,
@@ -9,10 +10,9 @@ import {
   type ReleaseData,
   safetyOf,
 } from '../../schema/index.js';
-import { EXIT, ending, interruptible, withExitCodes } from '../exit.js';
+import { EXIT, ending, withExitCodes } from '../exit.js';
 import { table } from '../render/table.js';
-import { processShell } from '../shell.js';
-import type { EngineCommandContext } from './carry.js';
+import type { EngineCommandContext } from './transfer.js';
 
 /** `quorate engine news [ENGINE]`: refreshes the release data, and prints what is known, also when a vendor does not answer. */
 export function newsCommand(

@@ -1,6 +1,6 @@
 import { refreshReleaseData } from '../../engine/index.js';
+import type { Shell } from '../../lib/index.js';
 import { NEWEST_TESTED, supportedMinorOf } from '../../schema/index.js';
-import type { Shell } from '../shell.js';
 
 /** How long the vendor may take. */
 const PATIENCE_MS = 10_000;

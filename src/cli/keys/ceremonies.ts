@@ -1,7 +1,9 @@
 import { Command } from 'commander';
-import { cancelRekeyJob, rekeyJob, rootTokenJob, verifySharesJob } from '../../cluster/index.js';
+import type { Shell } from '../../lib/index.js';
+import { cancelRekeyJob, rekeyJob } from '../../operations/keys/rekey.js';
+import { rootTokenJob } from '../../operations/keys/root-token.js';
+import { verifySharesJob } from '../../operations/keys/verify.js';
 import { dayTwoOptions, runDayTwo } from '../day-two.js';
-import type { Shell } from '../shell.js';
 import { personalShare, renderTurn, type ShareInput } from '../unseal/read-share.js';
 
 interface Options {

@@ -1,11 +1,10 @@
 import { text } from 'node:stream/consumers';
 import { Command } from 'commander';
 import { keepSealCredentials } from '../../custody/index.js';
-import { assertOwnStore } from '../../environment/index.js';
+import { assertOwnStore, environmentOf } from '../../environment/index.js';
+import type { Shell } from '../../lib/index.js';
 import { QuorateError, sealSecretId } from '../../schema/index.js';
 import { EXIT, ending, withExitCodes } from '../exit.js';
-import { environmentOf } from '../project.js';
-import type { Shell } from '../shell.js';
 import type { ShareInput } from '../unseal/read-share.js';
 
 /** Keys of service accounts have 2 KB. Secrets Manager, which may be the store, takes 64 KB. */

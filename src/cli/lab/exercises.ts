@@ -1,5 +1,7 @@
-import { rejoinJob, restoreJob, takeSnapshotJob } from '../../cluster/index.js';
 import { imageFolder } from '../../image/index.js';
+import { rejoinJob } from '../../operations/members/rejoin.js';
+import { restoreJob } from '../../operations/restore/restore.js';
+import { takeSnapshotJob } from '../../operations/snapshots/take.js';
 import { QuorateError, type StatusReport, seconds } from '../../schema/index.js';
 import type { Practice } from './practice.js';
 

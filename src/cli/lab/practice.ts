@@ -1,13 +1,15 @@
-import { type ClusterSpec, type Preparation, readSpec } from '../../cluster/index.js';
+import { type ClusterSpec, readSpec } from '../../cluster/index.js';
 import { type EngineClient, EngineError, EngineUnreachable } from '../../engine/index.js';
-import { carryOut, type Environment, entryOf, readStatus, withCluster } from '../../environment/index.js';
-import { waitUntil } from '../../process/index.js';
+import { type Environment, entryOf, environmentOf, withCluster } from '../../environment/index.js';
+import { waitUntil } from '../../lib/index.js';
+import type { Preparation } from '../../operations/job/job.js';
+import { carryOut } from '../../operations/job/run.js';
+import { readStatus } from '../../operations/status/status.js';
 import { QuorateError, reasonOf, type StatusReport } from '../../schema/index.js';
+import { applyPlan } from '../../terraform/apply.js';
+import { planStack } from '../../terraform/stack-plan.js';
 import { deployed } from '../day-two.js';
-import { applyPlan } from '../deploy/apply.js';
 import { LinesView } from '../deploy/views.js';
-import { environmentOf } from '../project.js';
-import { planStack } from '../stack-plan.js';
 
 /** Mount for the secrets that the exercises write; disabled when they are over. */
 const MOUNT = 'quorate-exercise';

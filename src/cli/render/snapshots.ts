@@ -1,6 +1,6 @@
 import type { KeptSnapshot } from '../../cluster/index.js';
+import type { SnapshotManifest } from '../../schema/index.js';
 import { type Paint, plain, type StatusReport } from '../../schema/index.js';
-import type { SnapshotManifest } from '../../snapshots/index.js';
 import { table } from './table.js';
 
 /** Whether a snapshot is whole; `problem` says why it is not. */

@@ -1,4 +1,5 @@
-import type { Status } from '../../environment/index.js';
+import { wrap } from '../../lib/index.js';
+import type { Status } from '../../operations/status/status.js';
 import {
   commandForGap,
   deployCommand,
@@ -12,7 +13,6 @@ import {
 } from '../../schema/index.js';
 import { daysAgo, renderEscrow } from './snapshots.js';
 import { type Cell, table } from './table.js';
-import { wrap } from './wrap.js';
 
 /** Renders a status report as text. */
 export function renderStatus(report: Status, paint: Paint = plain, now = Date.now(), columns?: number): string {

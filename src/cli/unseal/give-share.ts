@@ -1,7 +1,7 @@
 import type { AgentClient } from '../../channel/index.js';
 import type { ClusterSpec } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
-import { waitUntil } from '../../process/index.js';
+import { waitUntil } from '../../lib/index.js';
 import { type AgentStatus, QuorateError, reasonOf } from '../../schema/index.js';
 
 /** After its last share a joining node loads the log, and still reports "sealed" for about a second (measured). */

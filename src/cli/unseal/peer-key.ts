@@ -1,8 +1,9 @@
 import type { ClusterSpec } from '../../cluster/index.js';
-import { bringKeyBack, type Environment, type KeyOutcome } from '../../environment/index.js';
+import type { Environment } from '../../environment/index.js';
+import type { Shell } from '../../lib/index.js';
+import { bringKeyBack, type KeyOutcome } from '../../operations/keys/peer-seal.js';
 import { deployCommand, paintFor } from '../../schema/index.js';
 import { EXIT } from '../exit.js';
-import type { Shell } from '../shell.js';
 import { readShares, type ShareInput, sharesIn } from './read-share.js';
 
 /** Options of `quorate unseal`. */

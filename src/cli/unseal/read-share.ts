@@ -1,8 +1,9 @@
 import { createInterface } from 'node:readline';
 import { Readable, Writable } from 'node:stream';
 import type { ClusterSpec } from '../../cluster/index.js';
-import { type Environment, labHoldsShares } from '../../environment/index.js';
-import { textOf } from '../../process/index.js';
+import type { Environment } from '../../environment/index.js';
+import { textOf } from '../../lib/index.js';
+import { labHoldsShares } from '../../operations/keys/report.js';
 import { QuorateError } from '../../schema/index.js';
 
 /** A share of a 256-bit key is 33 bytes: 66 characters. A whole file is not one. */

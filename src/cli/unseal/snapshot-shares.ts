@@ -1,5 +1,5 @@
 import { findKeyInShares } from '../../custody/index.js';
-import type { GivenShares, WantedShares } from '../../environment/index.js';
+import type { GivenShares, WantedShares } from '../../operations/adopt/from-snapshot.js';
 import { QuorateError } from '../../schema/index.js';
 import { pipedShares, readShare, readShares, type ShareInput, sharesIn } from './read-share.js';
 

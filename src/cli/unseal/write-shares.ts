@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { KeptShares } from '../../environment/index.js';
+import type { KeptShares } from '../../operations/keys/report.js';
 
 /** Writes an encrypted file for each holder, and replaces none. @param kind beginning of their names */
 export async function writeShares(folder: string, kind: string, { recipients, messages }: KeptShares) {

@@ -1,5 +1,7 @@
 import { judgePair } from '../../cluster/index.js';
 import { knownReleaseData, parseRelease, refreshReleaseData, releaseName } from '../../engine/index.js';
+import type { Shell } from '../../lib/index.js';
+import { interruptible } from '../../lib/index.js';
 import {
   type EngineRelease,
   FINAL_VERSION,
@@ -9,8 +11,6 @@ import {
   supportedMinorOf,
   supportGap,
 } from '../../schema/index.js';
-import { interruptible } from '../exit.js';
-import type { Shell } from '../shell.js';
 
 /**
  * The release to upgrade to: the one that was asked for, or the newest of the current minor version.

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { releaseName, type StackReleases } from '../../engine/index.js';
-import type { SourcePlace } from '../../process/index.js';
+import type { SourcePlace } from '../../lib/index.js';
 import type { EngineRelease } from '../../schema/index.js';
 
 /** Where the version is, and why it was not changed there; `obstacle` is null if it was. */

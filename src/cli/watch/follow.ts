@@ -8,7 +8,7 @@ import {
   readLatestOperation,
   tailJournal,
   WHOLE,
-} from '../../operation/index.js';
+} from '../../state/index.js';
 
 /** Interval at which to check whether the operation still holds the lock. */
 const GUARD_MS = 500;

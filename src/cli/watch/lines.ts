@@ -1,4 +1,4 @@
-import { type JournalEntry, WHOLE } from '../../operation/index.js';
+import { type JournalEntry, WHOLE } from '../../state/index.js';
 import type { Ending } from './follow.js';
 import type { OperationView } from './view.js';
 

@@ -1,4 +1,4 @@
-import { type JournalEntry, WHOLE } from '../../operation/index.js';
+import { type JournalEntry, WHOLE } from '../../state/index.js';
 import { LiveList } from '../render/live-list.js';
 import type { Ending } from './follow.js';
 import { detailOf, interruptedLine } from './lines.js';

@@ -1,4 +1,4 @@
-import type { JournalEntry } from '../../operation/index.js';
+import type { JournalEntry } from '../../state/index.js';
 import type { Ending } from './follow.js';
 
 /** Shows operations as they go. Calls come in the order of the journal. */

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { describeStep, reasonOf } from '../../schema/index.js';
+import { describeStep, reasonOf, type Step } from '../../schema/index.js';
 import { FactsStore } from '../facts-store.js';
-import { headOf, isMutating, type OperationFacts, type PlannedStep, problemError, type Step } from '../model/index.js';
+import { headOf, isMutating, type OperationFacts, type PlannedStep, problemError } from '../model/index.js';
 import { type Look, leaderOf, observe } from '../observe/observe.js';
 import {
   beginOperation,
@@ -16,8 +16,8 @@ import { SettingsCheck } from '../settings/check.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
 import { type Convergence, isLeaderless } from '../steps/context.js';
-import { GateFinding } from '../steps/prove.js';
 import { runStep } from '../steps/run-step.js';
+import { GateFinding } from '../steps/verify-write.js';
 import { HookRun } from './hook-run.js';
 import { PluginCheck } from './plugin-check.js';
 

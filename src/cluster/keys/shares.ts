@@ -12,8 +12,8 @@ import {
   type WorkingStore,
 } from '../../custody/index.js';
 import { engineCapabilities } from '../../engine/index.js';
+import type { SnapshotManifest } from '../../schema/index.js';
 import { deployCommand, engineRelease, QuorateError } from '../../schema/index.js';
-import type { SnapshotManifest } from '../../snapshots/index.js';
 import type { ClusterAccess } from '../access.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 

@@ -2,6 +2,6 @@ export * from './desired.js';
 export * from './facts.js';
 export * from './hosts.js';
 export * from './observed.js';
-export * from './places.js';
 export * from './plan.js';
+export * from './sites.js';
 export * from './step.js';

@@ -1,6 +1,13 @@
-import type { AgentStatus, EngineRelease, InitState, ListenerMode, NodeFault, SealType } from '../../schema/index.js';
+import type {
+  AgentStatus,
+  AutopilotSettings,
+  EngineRelease,
+  InitState,
+  ListenerMode,
+  NodeFault,
+  SealType,
+} from '../../schema/index.js';
 import type { HookState, OperationFacts, Pause, RaftServer } from './facts.js';
-import type { AutopilotSettings } from './step.js';
 
 /** State of a machine, as the platform reports it. Only `gone` and `stopped` prove that nothing runs on it (law 9). */
 export type MachineState = 'running' | 'stopped' | 'gone' | 'unknown';

@@ -1,5 +1,5 @@
+import type { Step } from '../../schema/index.js';
 import { QuorateError } from '../../schema/index.js';
-import type { Step } from './step.js';
 
 /** Phase of an operation, as the journal, the report and `membership_plan` name it. */
 export type Phase =

@@ -1,8 +1,8 @@
 import { type AutopilotConfiguration, type EngineClient, EngineError, EngineUnreachable } from '../../engine/index.js';
+import type { AutopilotSettings } from '../../schema/index.js';
 import { hasPeerSeal } from '../../schema/index.js';
 import type { ClusterView } from '../access.js';
 import type {
-  AutopilotSettings,
   CustodyState,
   HookState,
   Membership,

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../operation/index.js';
 import { type PeerSealState, peerSealState, QuorateError } from '../../schema/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
 
 const KEY = 'cluster/peer-seal';
 

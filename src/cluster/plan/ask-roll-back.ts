@@ -2,9 +2,9 @@ import type { EngineCapabilities } from '../../engine/index.js';
 import { deployCommand } from '../../schema/index.js';
 
 import type { Desired, Observed, PlanProblem, RollbackFact } from '../model/index.js';
+import { wayBackOf } from './downgrade.js';
 import { isProvenDead } from './node-state.js';
 import { list, nodeOf, type Situation, situationOf, verb } from './situation.js';
-import { wayBackOf } from './way-back.js';
 
 /** A roll-back that an operator can start, or the reason why there is none. */
 export type RollbackRequest =

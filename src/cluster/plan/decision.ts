@@ -1,4 +1,5 @@
-import type { Phase, PlanProblem, Step, WaitReason } from '../model/index.js';
+import type { Step, WaitReason } from '../../schema/index.js';
+import type { Phase, PlanProblem } from '../model/index.js';
 import type { Situation } from './situation.js';
 
 /** A step as a stage proposes it; quorum figures are added from the projection. */

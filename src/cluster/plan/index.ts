@@ -1,14 +1,12 @@
 export { askRollback, type RollbackRequest } from './ask-roll-back.js';
 export { beginOperation } from './begin.js';
-export { decide, STAGES } from './decide.js';
-export type { Decision, DraftStep, Stage } from './decision.js';
-export { explain } from './explain.js';
+export { decide } from './decide.js';
 export { joiningProblem } from './joining.js';
-export { noteDecision, noteObservation } from './memory.js';
+export { noteObservation } from './memory.js';
 export { noteAfterStep, noteBeforeStep, type StepOutcome } from './memory-step.js';
 export { plan, planned } from './plan.js';
 export { planAtPlanTime, problemAtPlanTime } from './plan-time.js';
-export type { PlannedMember, PlanTimeSettings, PriorMember } from './plan-time-look.js';
+export type { PlannedMember, PlanTimeSettings, PriorMember } from './plan-time-observation.js';
 export { Repetition } from './repetition.js';
 export { list, type Situation, situationOf } from './situation.js';
-export { mayStop, type StopVerdict } from './tally.js';
+export { mayStop } from './tally.js';

@@ -1,4 +1,5 @@
-import { NO_NODE_FACTS, type NodeFacts, type OperationFacts, type Step } from '../model/index.js';
+import type { Step } from '../../schema/index.js';
+import { NO_NODE_FACTS, type NodeFacts, type OperationFacts } from '../model/index.js';
 
 /**
  * How a step ended. `finding` is set when the failure rules the node out for good (it answered 307, it runs another

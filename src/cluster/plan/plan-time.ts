@@ -10,7 +10,7 @@ import {
   type PlanTimeSettings,
   type PriorMember,
   presumedLook,
-} from './plan-time-look.js';
+} from './plan-time-observation.js';
 
 /** The time for which plans are made. Any value will do, as long as it is always the same. */
 const NOW = 1_000_000_000;

@@ -2,6 +2,7 @@ import type { EngineCapabilities } from '../../engine/index.js';
 import type { Desired, Observed, OperationFacts, Plan, PlannedStep, Risk } from '../model/index.js';
 import { decide } from './decide.js';
 import type { Decision, DraftStep } from './decision.js';
+import { isVersionChange } from './downgrade.js';
 import { noteDecision, noteObservation } from './memory.js';
 import type { Projected } from './projected.js';
 import { project } from './projection.js';
@@ -9,7 +10,6 @@ import { isRollout } from './rollout.js';
 import { sealGap, sealInForce } from './seal-change.js';
 import { list, type Situation, situationOf } from './situation.js';
 import { tally } from './tally.js';
-import { isVersionChange } from './way-back.js';
 
 /** No operation on seven nodes has nearly as many steps: a plan that reaches this number goes in circles. */
 const LONGEST_PLAN = 400;

@@ -1,5 +1,5 @@
-import type { SealType } from '../../schema/index.js';
-import type { NodeReport, Observed, Step } from '../model/index.js';
+import type { SealType, Step } from '../../schema/index.js';
+import type { NodeReport, Observed } from '../model/index.js';
 import { changeNode, changeReport, type ProjectionContext, rereadHistory } from './projected.js';
 import { projectPeerSeal } from './projection-peer-seal.js';
 

@@ -1,4 +1,5 @@
-import type { Observed, Step } from '../model/index.js';
+import type { Step } from '../../schema/index.js';
+import type { Observed } from '../model/index.js';
 import { changeNode, changeReport } from './projected.js';
 
 /** What a step does to the keys of a peer seal. */

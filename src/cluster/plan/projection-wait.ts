@@ -1,4 +1,5 @@
-import { type Observed, PRODUCTION_AUTOPILOT, type RaftServer, type Step } from '../model/index.js';
+import type { Step } from '../../schema/index.js';
+import { type Observed, PRODUCTION_AUTOPILOT, type RaftServer } from '../model/index.js';
 import { noteObservation } from './memory.js';
 import {
   changeAutopilot,

@@ -1,4 +1,4 @@
-import type { Step } from '../model/index.js';
+import type { Step } from '../../schema/index.js';
 import { noteAfterStep, noteBeforeStep } from './memory-step.js';
 import type { Projected, ProjectionContext } from './projected.js';
 import { projectEngineStep } from './projection-engine.js';

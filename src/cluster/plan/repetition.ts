@@ -1,5 +1,5 @@
-import { describeStep } from '../../schema/index.js';
-import { isMutating, type Observed, type PlanProblem, type Step, type StepType } from '../model/index.js';
+import { describeStep, type Step, type StepType } from '../../schema/index.js';
+import { isMutating, type Observed, type PlanProblem } from '../model/index.js';
 
 /**
  * How often a step may run while nothing changes; once if it is not listed. Autopilot can miss a promotion or a

@@ -10,8 +10,8 @@ import {
   type RaftServer,
   votingOf,
 } from '../model/index.js';
+import { wayBackOf } from './downgrade.js';
 import { isLive } from './node-state.js';
-import { wayBackOf } from './way-back.js';
 
 /** Everything that the stages look at, derived once from what is desired and observed. */
 export interface Situation {

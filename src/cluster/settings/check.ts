@@ -2,8 +2,8 @@ import { EngineError, EngineUnreachable } from '../../engine/index.js';
 import type { ClusterAccess } from '../access.js';
 import { type Look, leaderOf } from '../observe/observe.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
-import { lookAtSettings, lookAtStackSettings } from './keep.js';
 import { haveTheImage } from './plugins.js';
+import { lookAtSettings, lookAtStackSettings } from './reconcile.js';
 
 /** Answers of an engine that does not know the role, or the authority of its certificate. */
 const REFUSALS = [400, 403];

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../operation/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
 const KEY = 'cluster/declared';

@@ -1,14 +1,7 @@
 import { type EngineCapabilities, engineCapabilities, isUnknownRelease } from '../../engine/index.js';
-import { slownessOf } from '../../schema/index.js';
+import { type AutopilotSettings, slownessOf } from '../../schema/index.js';
 import { describeHolders } from '../keys/shares.js';
-import {
-  type AutopilotSettings,
-  type Desired,
-  type Observed,
-  PRODUCTION_AUTOPILOT,
-  type Timing,
-  timingFor,
-} from '../model/index.js';
+import { type Desired, type Observed, PRODUCTION_AUTOPILOT, type Timing, timingFor } from '../model/index.js';
 import { type ClusterSpec, membersOf } from './cluster-spec.js';
 import { AUTOPILOT_INTERVAL_MS } from './runtime.js';
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../operation/index.js';
 import { type Attributes, quorateCluster, type TerraformTool } from '../../schema/resources/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
 import type { ClusterSpec } from './cluster-spec.js';
 
 const KEY = 'cluster/spec';

@@ -1,9 +1,9 @@
 import type { AgentClient } from '../../channel/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
-import type { HeldLock, Journal } from '../../operation/index.js';
-import { type EngineRelease, QuorateError, slownessOf } from '../../schema/index.js';
+import type { Step } from '../../schema/index.js';
+import { type EngineRelease, QuorateError, type SnapshotManifest, slownessOf } from '../../schema/index.js';
+import type { HeldLock, Journal } from '../../state/index.js';
 import type { ClusterAccess } from '../access.js';
-import type { Step } from '../model/index.js';
 import type { Look } from '../observe/observe.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
@@ -16,9 +16,29 @@ export interface StepContext {
   readonly progress: (line: string) => void;
 }
 
+/** What a command needs to observe the cluster before it does anything. It holds no lock and changes nothing. */
+export type JobContext = Pick<StepContext, 'access' | 'spec' | 'signal'>;
+
+/**
+ * Restores a snapshot in the sandbox, and checks that the engine of the stack's image serves everything in it.
+ *
+ * @throws QuorateError `QRT-VERSION-TRIAL` with what the engine does not serve, `QRT-VERSION-PAIR-UNKNOWN` when the
+ * trial is required and no sandbox is available
+ */
+export type VersionTrial = (
+  manifest: SnapshotManifest,
+  context: StepContext & {
+    /** Mounts that are part of the current engine itself: the new one need not serve them. */
+    readonly core: readonly string[];
+    /** The current version, if the only reason for the trial is that Quorate does not know the new release. */
+    readonly from?: string | undefined;
+  },
+) => Promise<void>;
+
 /** What a convergence works with, and where it reports. */
 export interface Convergence extends StepContext {
   readonly journal: Journal;
+  readonly tryVersion: VersionTrial;
   /** Called with every step before it is run. @default does nothing */
   readonly follow?: (step: Step) => void;
   /** Asked before every step: true ends the convergence there. @default it ends when nothing is left to do */

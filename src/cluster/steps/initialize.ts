@@ -7,8 +7,8 @@ import {
   type SealedEntry,
   type ServersView,
 } from '../../custody/index.js';
-import { newOperationId } from '../../operation/index.js';
 import { type InitReply, QuorateError } from '../../schema/index.js';
+import { newOperationId } from '../../state/index.js';
 import { shareHolders } from '../keys/shares.js';
 import { observeNodes, type SeenNode } from '../observe/nodes.js';
 import { membersOf } from '../spec/cluster-spec.js';

@@ -1,23 +1,23 @@
 import { engineCapabilities, makeWayForConfigured } from '../../engine/index.js';
+import type { AutopilotSettings, Step } from '../../schema/index.js';
 import { PORTS } from '../../schema/index.js';
 import type { HookRun } from '../execute/hook-run.js';
 import { coreMounts } from '../execute/plugins-in-use.js';
-import { restoreSnapshot } from '../jobs/restore/restore-snapshot.js';
 import { formerSharesFor } from '../keys/shares.js';
-import type { AutopilotSettings, Step } from '../model/index.js';
 import { giveSealKey, rotateSealKey } from '../peer-seal/give.js';
-import { findKept } from '../snapshots/kept.js';
+import { restoreSnapshot } from '../restore/restore-snapshot.js';
+import { findKept } from '../snapshots/stored.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import { configure, renewSealToken } from './configure.js';
-import { activeEngine, addressOf, type StepContext } from './context.js';
+import { activeEngine, addressOf, type Convergence, type StepContext } from './context.js';
 import { confirmKeys, initialize } from './initialize.js';
-import { keepSettings } from './keep-settings.js';
+import { correctSettings } from './keep-settings.js';
 import { demote, promote, remove, stepDown } from './membership.js';
-import { prove } from './prove.js';
 import { secure } from './secure.js';
 import { snapshot } from './snapshot.js';
 import { assertSavedIn, assertSecretsSaved, leads } from './unsaved-secrets.js';
 import { unseal } from './unseal.js';
+import { prove } from './verify-write.js';
 
 /** Carries out one step. Every step first looks whether its effect is there, so that it can be run again. */
 export async function runStep(context: HookContext, step: Step): Promise<void> {
@@ -34,7 +34,7 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
     case 'secure':
       return await secure(context, step.node);
     case 'keep-settings':
-      return await keepSettings(context);
+      return await correctSettings(context);
     case 'join':
       return await join(context, step.node, step.leader, step.nonVoter);
     case 'unseal':
@@ -108,9 +108,9 @@ async function nameSuccessors(context: StepContext, id: string): Promise<void> {
 }
 
 /** Tries the new version on the newest snapshot: the one that was taken before this rollout, or a later one. */
-async function tryVersion(context: StepContext, from: string | undefined): Promise<void> {
+async function tryVersion(context: HookContext, from: string | undefined): Promise<void> {
   const { manifest } = await findKept(context.access, 'latest');
-  await context.access.tryVersion(manifest, { ...context, from, core: await coreMounts(await activeEngine(context)) });
+  await context.tryVersion(manifest, { ...context, from, core: await coreMounts(await activeEngine(context)) });
 }
 
 async function restore(context: HookContext, snapshotId: string): Promise<void> {
@@ -137,7 +137,7 @@ function seconds<N extends string>(name: N, value: number | undefined): Partial<
 }
 
 /** The context of steps in a convergence: nothing else runs a hook. */
-type HookContext = StepContext & { readonly hook: HookRun };
+type HookContext = Convergence & { readonly hook: HookRun };
 
 /** Starts the user's hook; the operation goes on looking after the cluster until it ends. */
 function startHook({ access, spec, hook, progress }: HookContext, rollout: string): void {

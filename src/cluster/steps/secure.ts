@@ -1,7 +1,7 @@
 import { certificateRoles, decryptMessage, deleteKeyPair, ensureKeyPair } from '../../custody/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import { CERTIFICATE_MOUNT, QuorateError } from '../../schema/index.js';
-import { keepSettings } from '../settings/keep.js';
+import { keepSettings } from '../settings/reconcile.js';
 import { addressOf, type StepContext } from './context.js';
 
 /**

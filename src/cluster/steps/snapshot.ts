@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { who } from '../../operation/index.js';
-import { QuorateError, type SnapshotOrder } from '../../schema/index.js';
-import { fetchCopy, type SnapshotManifest, sealInUse, sealKeyOf } from '../../snapshots/index.js';
+import { QuorateError, type SnapshotManifest, type SnapshotOrder } from '../../schema/index.js';
+import { fetchCopy, sealInUse, sealKeyOf } from '../../snapshots/index.js';
+import { who } from '../../state/index.js';
 import { throughStorage } from '../snapshots/through-storage.js';
 import { runtimeConfigurationOf } from '../spec/runtime.js';
 import { activeAddress, agentAt, releaseAt, type StepContext } from './context.js';

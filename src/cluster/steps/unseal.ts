@@ -1,6 +1,6 @@
 import type { AgentClient } from '../../channel/index.js';
 import { decryptMessage, ensureKeyPair, type PgpKeyPair, type ShareSet } from '../../custody/index.js';
-import { waitUntil } from '../../process/index.js';
+import { waitUntil } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import type { StepContext } from './context.js';
 

@@ -2,7 +2,7 @@ import type { TerraformResource } from 'cdktf';
 import { PORTS } from '../../schema/index.js';
 import { idOf } from '../cloud/blocks.js';
 import { OPEN_PORTS } from '../cloud/platform.js';
-import type { Access } from '../own-place.js';
+import type { Access } from '../self-managed.js';
 import type { Group } from './group.js';
 import type { AzurePlatformProps } from './props.js';
 

@@ -8,7 +8,7 @@ import type { MachineAnswer, MachineRequest } from '../machines/props.js';
 import { stockMachines } from '../machines/stock.js';
 import type { Placement, PlacementRequest } from '../placement.js';
 import { type Group, groupOf } from './group.js';
-import { protectFormerKey, protectFormerStorage, sealKeyOf, snapshotStorageOf } from './keeping.js';
+import { protectFormerKey, protectFormerStorage, sealKeyOf, snapshotStorageOf } from './key-and-storage.js';
 import { balancerOf, networkOf, securityGroupOf } from './network.js';
 import type { AzurePlatformProps } from './props.js';
 

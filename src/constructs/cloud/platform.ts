@@ -9,9 +9,9 @@ import type { Custody } from '../custody.js';
 import { QuoratePreflight } from '../l1/index.js';
 import type { MachineRequest } from '../machines/props.js';
 import type { Site } from '../machines/stock.js';
-import { type Access, namedCustody, sealsOf } from '../own-place.js';
 import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
+import { type Access, namedCustody, sealsOf } from '../self-managed.js';
 import type { CloudPlatformProps } from './props.js';
 
 const UNIQUE_NAME = /^(?=.{3,22}$)[a-z][a-z0-9]*(-[a-z0-9]+)*$/;

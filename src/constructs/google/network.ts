@@ -2,7 +2,7 @@ import type { TerraformResource } from 'cdktf';
 import { PORTS } from '../../schema/index.js';
 import { type Blocks, idOf } from '../cloud/blocks.js';
 import { OPEN_PORTS } from '../cloud/platform.js';
-import type { Access } from '../own-place.js';
+import type { Access } from '../self-managed.js';
 import type { GooglePlatformProps } from './props.js';
 
 /** Where the health checks of internal passthrough load balancers come from. */

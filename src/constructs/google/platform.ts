@@ -7,7 +7,7 @@ import { CloudPlatform, labelsOf, namedSeal } from '../cloud/platform.js';
 import type { MachineAnswer, MachineRequest } from '../machines/props.js';
 import { stockMachines } from '../machines/stock.js';
 import type { Placement, PlacementRequest } from '../placement.js';
-import { keyNameOf, protectFormerKey, protectFormerStorage, sealKeyOf, snapshotStorageOf } from './keeping.js';
+import { keyNameOf, protectFormerKey, protectFormerStorage, sealKeyOf, snapshotStorageOf } from './key-and-storage.js';
 import { balancerOf, firewallOf, HEALTH_CHECKS, networkOf, type Project } from './network.js';
 import type { GooglePlatformProps } from './props.js';
 

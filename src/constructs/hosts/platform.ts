@@ -6,9 +6,9 @@ import type { Custody } from '../custody.js';
 import { Entry } from '../entry.js';
 import { QuorateHostedMachine, QuorateImage, type QuorateMember, QuorateOperator, QuorateSlots } from '../l1/index.js';
 import { enrolments, MEMBERS, REPLACED } from '../members.js';
-import { type Access, accessOf, namedCustody, sealsOf } from '../own-place.js';
 import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
+import { type Access, accessOf, namedCustody, sealsOf } from '../self-managed.js';
 import { assertAdmitted, type CheckedHost, checkedHosts } from './checks.js';
 import type { HostProps, HostsPlatformProps } from './props.js';
 

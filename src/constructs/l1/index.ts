@@ -1,2 +1,1 @@
-export { type ResourceClass, resourceClass } from './resource-class.js';
 export * from './resources.js';

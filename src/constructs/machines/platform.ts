@@ -4,8 +4,8 @@ import { USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
 import type { Custody } from '../custody.js';
 import { Entry } from '../entry.js';
-import { type Access, accessOf, namedCustody, sealsOf } from '../own-place.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
+import { type Access, accessOf, namedCustody, sealsOf } from '../self-managed.js';
 import type { MachinesPlatformProps } from './props.js';
 import { stockMachines } from './stock.js';
 

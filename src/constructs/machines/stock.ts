@@ -3,9 +3,9 @@ import { Construct } from 'constructs';
 import type { IdentitySeed } from '../../schema/index.js';
 import { QuorateGeneration, QuorateImage, QuorateOperator, QuorateStockMachine } from '../l1/index.js';
 import { enrolments, MEMBERS, REPLACED } from '../members.js';
-import type { Access } from '../own-place.js';
 import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest } from '../placement.js';
+import type { Access } from '../self-managed.js';
 import type { MachineAnswer, MachineRequest } from './props.js';
 import { addressOf, argumentsOf, replacedWith, resourcesIn } from './replaced.js';
 

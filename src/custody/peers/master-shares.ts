@@ -1,7 +1,7 @@
 import { combine, split } from 'shamir-secret-sharing';
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../operation/index.js';
 import { QuorateError } from '../../schema/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
 import { encryptMessage } from '../pgp/key-pair.js';
 import type { Recipient } from '../pgp/recipient.js';
 import { MasterKey } from './master-key.js';

@@ -1,1 +1,1 @@
-export { type Holder, holdersIn, type KeyFile, nameOfKey } from './holders.js';
+export { holdersIn } from './holders.js';

@@ -1,4 +1,4 @@
-import { textOf } from '../../process/index.js';
+import { textOf } from '../../lib/index.js';
 
 const BLOCK = /-----BEGIN PGP ([A-Z ]+)-----(.*?)-----END PGP \1-----/gs;
 /** First byte of an exported key: the tag of a public or secret key packet, in the old or the new packet format. */

@@ -1,5 +1,5 @@
-import { decodeJson, type EnvironmentStore, encodeJson, type StoredValue } from '../../operation/index.js';
 import { QuorateError } from '../../schema/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson, type StoredValue } from '../../state/index.js';
 import { type CustodyEvent, type EntryIn, type SealedEntry, sealedEntry } from './entry.js';
 import { transition } from './transition.js';
 

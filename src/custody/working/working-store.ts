@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from '../../operation/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from '../../state/index.js';
 
 const FOLDER = 'working';
 const PROBE = `${FOLDER}/check-`;

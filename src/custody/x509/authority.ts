@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
+import { roomBelow, type Vouch, type VouchedAuthority, vouched } from './issued-chain.js';
 import {
   type AuthorityKind,
   ECDSA,
@@ -11,7 +12,6 @@ import {
   type SigningAuthority,
 } from './keys.js';
 import { LIFETIME, validity } from './validity.js';
-import { roomBelow, type Vouch, type VouchedAuthority, vouched } from './vouched.js';
 
 /** A CA's certificate and the certificates above it. PEM. */
 export const authorityCertificate = z.object({

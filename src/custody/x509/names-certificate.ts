@@ -1,8 +1,8 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { reasonOf } from '../../schema/index.js';
+import { certificatesIn, pathToRoot, pem } from './issued-chain.js';
 import { ECDSA, exportPrivateKey, loadX509, newKeyPair } from './keys.js';
-import { certificatesIn, pathToRoot, pem } from './vouched.js';
 
 /** A certificate for names of the user's own, as another authority issued it. All texts are PEM. */
 export interface NamesCertificate {

@@ -1,31 +1,22 @@
 export { acquireEngine } from './acquire.js';
-export { type AddedEngine, acquireReleased, addEngine, isLockedRelease, lockEngine } from './add.js';
-export { carriedName, isProgramLocked, takeInEngine } from './carry.js';
+export { acquireReleased, addEngine, isLockedRelease, lockEngine } from './add.js';
 export { engineFile } from './engine-file.js';
 export { isUndelivered } from './failures.js';
-export { type CacheOptions, type ListedEngine, listEngines } from './list.js';
+export { type ListedEngine, listEngines } from './list.js';
 export { isUnknownRelease } from './lock/engines-dir.js';
-export type { Artefact, GoModuleArtefact, LockEntry, VendorArtefact } from './lock/lock-file.js';
 export { PROJECT_LOCK, readProjectLock } from './lock/project-lock.js';
-export { type EnginePolicy, notLocked, resolveEngine } from './lock/resolve.js';
-export { knownReleaseData, releaseDataFile } from './news/kept.js';
+export { notLocked } from './lock/resolve.js';
+export { knownReleaseData, releaseDataFile } from './news/cached.js';
 export { refreshReleaseData } from './news/refresh.js';
 export { acquireOpenTofu, OPENTOFU } from './opentofu.js';
-export type { AcquiredEngine, AcquireOptions } from './options.js';
+export type { AcquireOptions } from './options.js';
 export { architectureOr, enginePlatform, platformFor } from './platform.js';
 export { acquirePlugin, cachePlugin, lockedPlugin, lockPlugin } from './plugins/acquire.js';
-export {
-  PLUGIN_RELEASES,
-  type PluginRelease,
-  parsePlugin,
-  pluginName,
-  releasedFile,
-  releaseOfFile,
-} from './plugins/release.js';
-export { type AcquireEvent, describeProgress, type EngineSource, type OnProgress } from './progress.js';
+export { PLUGIN_RELEASES, type PluginRelease, parsePlugin, pluginName, releasedFile, releaseOfFile } from './plugins/release.js';
+export { type AcquireEvent, describeProgress } from './progress.js';
 export { newestPublished, publishedChangelog } from './published.js';
 export { parseRelease, releaseName } from './release.js';
-export { findPrograms } from './sources/find-program.js';
 export { openHttp } from './sources/http.js';
 export { RELEASES_FILE, reportedReleases, reportReleases, type StackReleases } from './stack-releases.js';
+export { carriedName, isProgramLocked, takeInEngine } from './transfer.js';
 export { type VerifiedEngine, verifyEngines } from './verify.js';

@@ -2,7 +2,7 @@ import semver from 'semver';
 import { type EngineRelease, minorOf, QuorateError } from '../../schema/index.js';
 import { knownEnginesDir } from './lock/engines-dir.js';
 import { readLock } from './lock/lock-file.js';
-import { knownReleaseData } from './news/kept.js';
+import { knownReleaseData } from './news/cached.js';
 import type { AcquireOptions } from './options.js';
 import { publishedReleases } from './published.js';
 import { releaseName } from './release.js';

@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import type * as z from 'zod';
-import { promptly } from '../../process/index.js';
+import { promptly } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { type EngineAnswer, errorsOf, jsonOf } from './answer.js';
 import { CLOSED, Connections, type EngineWire, NOT_CONNECTED } from './connections.js';

@@ -1,6 +1,6 @@
 import { lstat, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { pathWithin } from '../../process/index.js';
+import { pathWithin } from '../../lib/index.js';
 
 /** Files of a single machine, and traces of the bake: removed before the image is packed. `*` is any part of a name. */
 const REMOVED = [

@@ -1,6 +1,6 @@
 import { execa } from 'execa';
 import { findPrograms } from '../../engine/index.js';
-import { endOfOutput } from '../../process/index.js';
+import { endOfOutput } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 
 /** Debian's package of each program that a bake needs. */

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Readable } from 'node:stream';
 import { SshSession, type SshTarget } from '../../channel/index.js';
-import { endOfOutput, quotedWord, waitUntil } from '../../process/index.js';
+import { endOfOutput, quotedWord, waitUntil } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 
 /** Runs commands as root on a builder, or on a server that is set up. */

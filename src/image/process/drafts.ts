@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { identityOf, isAlive, processIdentity } from '../../process/index.js';
+import { identityOf, isAlive, processIdentity } from '../../lib/index.js';
 
 const DRAFT = /\.draft-(?<pid>\d+)-(?<startTime>\d+)-(?<bootId>[0-9a-f-]{36})-[0-9a-f]{8}$/;
 

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { writeFileAtomically } from '../../process/index.js';
+import { writeFileAtomically } from '../../lib/index.js';
 import { type ImageManifest, imageManifest } from '../../schema/index.js';
 import { sha256Of } from '../sha256.js';
 

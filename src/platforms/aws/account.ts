@@ -1,4 +1,4 @@
-import { openAccount, openEc2 } from '../../aws/index.js';
+import { openAccount, openEc2 } from '../../cloud-clients/aws/index.js';
 import { bucketThere } from '../../object-storage/index.js';
 import type { ImageAccount, StoredObject } from '../platform.js';
 import { retireImages } from './image/images.js';

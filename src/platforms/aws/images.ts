@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { openEc2, openTunnel } from '../../aws/index.js';
+import { openEc2, openTunnel } from '../../cloud-clients/aws/index.js';
 import { architectureOf, bakeCache } from '../../image/index.js';
 import type { BakePlace } from '../../schema/index.js';
 import type { Bake, DeclaredImage, Images, ReadyImage } from '../platform.js';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { arm } from '../../azure/index.js';
-import { nullOn } from '../../process/index.js';
+import { arm } from '../../cloud-clients/azure/index.js';
+import { nullOn } from '../../lib/index.js';
 import type { Account, StoredObject } from '../platform.js';
 import { permissions } from './permissions.js';
 import { NAMED, preflight } from './preflight.js';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { arm, armList, armPath } from '../../azure/index.js';
-import { nullOn } from '../../process/index.js';
+import { arm, armList, armPath } from '../../cloud-clients/azure/index.js';
+import { nullOn } from '../../lib/index.js';
 import { type AzureSite, azureSite } from '../../schema/index.js';
 import { findingsOf, roomIn, wantedOf } from '../machines/cloud.js';
 import type { AccountFinding, PreflightOrder } from '../platform.js';

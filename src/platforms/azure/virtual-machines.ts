@@ -1,11 +1,11 @@
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
-import { arm, armPath } from '../../azure/index.js';
-import { isRefusal, nullOn, waitUntil, webRequest } from '../../process/index.js';
+import { arm, armPath } from '../../cloud-clients/azure/index.js';
+import { isRefusal, nullOn, waitUntil, webRequest } from '../../lib/index.js';
 import { type AzureSite, QuorateError, reasonOf } from '../../schema/index.js';
-import type { ServerProvider, Told } from '../machines/ask.js';
 import type { Generation } from '../machines/records.js';
+import type { ServerProvider, Told } from '../machines/state-command.js';
 
 export const COMPUTE = 'api-version=2024-03-01';
 const LOCK = 'providers/Microsoft.Authorization/locks/quorate?api-version=2020-05-01';

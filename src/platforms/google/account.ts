@@ -1,5 +1,5 @@
-import { googleApi } from '../../google/index.js';
-import { nullOn } from '../../process/index.js';
+import { googleApi } from '../../cloud-clients/google/index.js';
+import { nullOn } from '../../lib/index.js';
 import type { Account, StoredObject } from '../platform.js';
 import { permissions } from './permissions.js';
 import { keyState, preflight } from './preflight.js';

@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { googleApi } from '../../google/index.js';
-import { isRefusal } from '../../process/index.js';
+import { googleApi } from '../../cloud-clients/google/index.js';
+import { isRefusal } from '../../lib/index.js';
 import { type GoogleSite, reasonOf } from '../../schema/index.js';
-import type { ServerProvider, Told } from '../machines/ask.js';
 import type { Generation } from '../machines/records.js';
+import type { ServerProvider, Told } from '../machines/state-command.js';
 
 /** A suspended instance, or one under repair, may go on with what it has in memory. */
 const STATES: Readonly<Record<string, Told['state']>> = {

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { googleApi } from '../../google/index.js';
-import { isRefusal, nullOn } from '../../process/index.js';
+import { googleApi } from '../../cloud-clients/google/index.js';
+import { isRefusal, nullOn } from '../../lib/index.js';
 import { type GoogleSite, googleSite } from '../../schema/index.js';
 import { findingsOf, type Present, roomIn, wantedOf } from '../machines/cloud.js';
 import type { AccountFinding, PreflightOrder } from '../platform.js';

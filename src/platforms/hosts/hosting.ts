@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
+import { assertHostFit, HostedMachine, HostShell, newMachineId } from '../../drivers/index.js';
 import { ROOT_FILE, readManifest } from '../../image/index.js';
-import { assertHostFit, HostedMachine, HostShell, newMachineId } from '../../machines/index.js';
 import { type Host, identityDocument, QuorateError } from '../../schema/index.js';
 import type { Pin, Pins } from '../pins.js';
 import type { SiteOwner } from '../platform.js';

@@ -1,6 +1,6 @@
-import { type HostShell, type NodeOnHost, nodesOnHost } from '../../machines/index.js';
-import { missingStore, outdatedStore, readIdentity } from '../../operation/index.js';
+import { type HostShell, type NodeOnHost, nodesOnHost } from '../../drivers/index.js';
 import { QuorateError } from '../../schema/index.js';
+import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
 import { hasRecordOf } from '../pins.js';
 import type { SiteOwner } from '../platform.js';
 import type { HostAddresses } from '../site.js';

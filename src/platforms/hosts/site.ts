@@ -1,14 +1,15 @@
 import { dirname } from 'node:path';
 import { type AgentChannel, SshPool } from '../../channel/index.js';
-import { FactsStore, type Faults, type MachineState } from '../../cluster/index.js';
-import { HostedMachine, HostShell, nodesOnHost } from '../../machines/index.js';
+import { FactsStore, type MachineState } from '../../cluster/index.js';
+import { HostedMachine, HostShell, nodesOnHost } from '../../drivers/index.js';
+import type { Faults } from '../../operations/drills/tools.js';
 import { AGENT_SOCKET, MACHINE_USERS, QuorateError, reasonOf, type StatusReport } from '../../schema/index.js';
 import { entryAsBalancer, type Health, healthAt, silenceOf } from '../ask-agent.js';
 import { type Pin, Pins } from '../pins.js';
 import type { SiteOwner } from '../platform.js';
 import { type Hosting, type ListedMachine, noMachine, type Site } from '../site.js';
 import { hostingOf } from './hosting.js';
-import { listens, Sightings } from './sighting.js';
+import { listens, Sightings } from './reachability.js';
 
 /** A machine boots in a second, and in minutes on an emulated processor. */
 const AGENT_MS = 300_000;

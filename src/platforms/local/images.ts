@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { assertMachinesPossible, nspawnBuilders } from '../../drivers/index.js';
 import {
   architectureOf,
   assertRunsHere,
@@ -9,7 +10,6 @@ import {
   imageFolder,
   inspectImage,
 } from '../../image/index.js';
-import { assertMachinesPossible, nspawnBuilders } from '../../machines/index.js';
 import { type ImageForm, QuorateError } from '../../schema/index.js';
 import type { Images, SiteOwner } from '../platform.js';
 

@@ -1,6 +1,6 @@
 import type { TargetState } from '../../cluster/index.js';
+import { type BalancerStatus, findBalancer, markMachine, unrecordedMachines } from '../../drivers/index.js';
 import { imageFolder } from '../../image/index.js';
-import { type BalancerStatus, findBalancer, markMachine, unrecordedMachines } from '../../machines/index.js';
 import type { StatusReport } from '../../schema/index.js';
 import type { SiteOwner } from '../platform.js';
 import { noMachine, type Site } from '../site.js';

@@ -10,7 +10,7 @@ export const machines = {
   resources: machinesResources,
   imageForms: ['stock'],
   site: async (environment, place) => {
-    const [{ StockSite }, { askedBy }] = await Promise.all([import('./site.js'), import('./ask.js')]);
+    const [{ StockSite }, { askedBy }] = await Promise.all([import('./site.js'), import('./state-command.js')]);
     return new StockSite(environment, askedBy(place, dirname(environment.paths.root)));
   },
   images: async () => (await import('./images.js')).stockImages,

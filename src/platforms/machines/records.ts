@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../operation/index.js';
 import { imageDigest, machineId } from '../../schema/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
 import { DELETED_SERVERS } from '../variables.js';
 
 const FOLDER = 'machines/';

@@ -12,7 +12,7 @@ import {
   runOn,
   sha256,
 } from '../../image/index.js';
-import { quotedWord } from '../../process/index.js';
+import { quotedWord } from '../../lib/index.js';
 import {
   type Architecture,
   type IdentityDocument,

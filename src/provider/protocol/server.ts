@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
-import { identityOf, isAlive } from '../../process/index.js';
+import { identityOf, isAlive } from '../../lib/index.js';
 import { type HandOver, PROGRESS_FILE, reasonOf, SERVES_PROCESS } from '../../schema/index.js';
 import { createServerIdentity } from './certificate.js';
 import { serviceDefinition } from './descriptor.js';

@@ -1,4 +1,4 @@
-import { type BalancerClient, findBalancer } from '../../machines/index.js';
+import { type BalancerClient, findBalancer } from '../../drivers/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { quorateAttachment } from '../../schema/resources/index.js';
 import { type Deployment, defineResource } from '../deployment.js';

@@ -1,17 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type ClusterSpec, describeHolders, FactsStore, type Look, lostSlots } from '../../cluster/index.js';
-import {
-  assertCurrentStore,
-  assertSameName,
-  convergeCluster,
-  dissolveCluster,
-  type Environment,
-  keepLastDeploy,
-  lookToPlan,
-  namesCertificateDue,
-  type PlanningLook,
-  wantedReturn,
-} from '../../environment/index.js';
+import { assertCurrentStore, type Environment } from '../../environment/index.js';
+import { namesCertificateDue } from '../../operations/certificates/names-certificate.js';
+import { convergeCluster } from '../../operations/deploy/converge.js';
+import { lookToPlan, type PlanningLook } from '../../operations/deploy/plan-observation.js';
+import { assertSameName } from '../../operations/deploy/unchangeable.js';
+import { dissolveCluster } from '../../operations/destroy/dissolve.js';
+import { keepLastDeploy } from '../../operations/heal/last-deploy.js';
+import { wantedReturn } from '../../operations/rollback/restore-cost.js';
 import { hasSecondPlace, QuorateError } from '../../schema/index.js';
 import { quorateCluster } from '../../schema/resources/index.js';
 import {
@@ -26,14 +22,14 @@ import { type Deployment, defineResource } from '../deployment.js';
 import { refuseOptions, refuseOtherTransit } from '../engine-options.js';
 import { checkFirstDeploy } from '../first-deploy.js';
 import type { Work } from '../framework/index.js';
-import { replaceInTurn } from '../in-turn.js';
 import { checkStateIsCurrent, claimMembers, disownLost, identify } from '../lost-state.js';
 import { planMembership } from '../membership-plan.js';
 import { readVoters } from '../outage.js';
 import { pauseNotice } from '../pause.js';
 import { refuseLackingPlugins } from '../plugin-plan.js';
 import { isUnknown, isWhollyKnown } from '../protocol/index.js';
-import { warnOfMovedReads } from '../reads.js';
+import { replaceInTurn } from '../rolling-replacement.js';
+import { warnOfMovedReads } from '../standby-reads.js';
 import { refuseProtected } from '../stop-guard.js';
 import { checkStrictness } from '../strictness.js';
 import { assertSameZoneOrder } from '../zone-order.js';

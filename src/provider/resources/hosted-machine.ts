@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { FactsStore, readSpec } from '../../cluster/index.js';
-import { concludeDissolution, drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
+import { drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
+import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import type { Hosting } from '../../platforms/index.js';
 import { QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { type ConfigOf, quorateHostedMachine } from '../../schema/resources/index.js';

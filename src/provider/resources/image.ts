@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { bakeImage, environmentPaths, imageInputsOf } from '../../environment/index.js';
+import { environmentPaths } from '../../environment/index.js';
+import { bakeImage, imageInputsOf } from '../../operations/deploy/bake-image.js';
 import { type DeclaredImage, imagesOf } from '../../platforms/index.js';
 import { imageDigestOf, QuorateError } from '../../schema/index.js';
 import { OWN_INPUTS, quorateImage } from '../../schema/resources/index.js';

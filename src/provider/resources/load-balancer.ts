@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { findBalancer, startBalancer, stopBalancer } from '../../machines/index.js';
+import { findBalancer, startBalancer, stopBalancer } from '../../drivers/index.js';
 import { PORTS } from '../../schema/index.js';
 import { type ConfigOf, quorateLoadBalancer } from '../../schema/resources/index.js';
 import { type Deployment, defineResource } from '../deployment.js';

@@ -1,13 +1,7 @@
 import { FactsStore, isFollower, readSpec } from '../../cluster/index.js';
-import {
-  assertSamePlatform,
-  concludeDissolution,
-  drain,
-  type Environment,
-  isInitializing,
-  noteImage,
-  updateMonitoring,
-} from '../../environment/index.js';
+import { drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
+import { assertSamePlatform } from '../../operations/deploy/unchangeable.js';
+import { concludeDissolution, isInitializing } from '../../operations/destroy/dissolve.js';
 import { DEFAULT_LIMITS } from '../../schema/index.js';
 import { quorateMachine } from '../../schema/resources/index.js';
 import { bootable } from '../bootable.js';

@@ -1,5 +1,6 @@
 import { FactsStore, readPause } from '../../cluster/index.js';
-import { concludeDissolution, drain, type Environment, enrol } from '../../environment/index.js';
+import { drain, type Environment, enrol } from '../../environment/index.js';
+import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import { isElsewhere } from '../../platforms/index.js';
 import { quorateMember } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';

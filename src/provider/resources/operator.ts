@@ -1,9 +1,7 @@
-import {
-  assertNoMachinesAt,
-  assertSamePlatform,
-  checkStoreIsKept,
-  operatorKeyToPlan,
-} from '../../environment/index.js';
+import { assertNoMachinesAt } from '../../operations/deploy/existing-cluster.js';
+import { operatorKeyToPlan } from '../../operations/deploy/plan-observation.js';
+import { checkStoreIsKept } from '../../operations/deploy/store-check.js';
+import { assertSamePlatform } from '../../operations/deploy/unchangeable.js';
 import { quorateOperator } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 

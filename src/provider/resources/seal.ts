@@ -1,6 +1,6 @@
+import type { MachineSpec } from '../../drivers/index.js';
 import { type Environment, findSealServer, prepareSealServer } from '../../environment/index.js';
 import { imageFolder, readManifest } from '../../image/index.js';
-import type { MachineSpec } from '../../machines/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { type ConfigOf, quorateSeal } from '../../schema/resources/index.js';
 import { bootable } from '../bootable.js';

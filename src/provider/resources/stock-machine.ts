@@ -1,4 +1,5 @@
-import { concludeDissolution, drain, operatorKey, updateMonitoring } from '../../environment/index.js';
+import { drain, operatorKey, updateMonitoring } from '../../environment/index.js';
+import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import { stockMachines } from '../../platforms/index.js';
 import { QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { quorateStockMachine } from '../../schema/resources/index.js';

@@ -1,5 +1,5 @@
+import { MASKED } from '../../schema/index.js';
 import { isReadable } from './encoded.js';
-import { MASKED } from './patterns.js';
 import { isReference, namesReference, namesSecret } from './sensitive-attributes.js';
 
 /** Words in names that sound secret. */

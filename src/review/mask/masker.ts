@@ -1,7 +1,6 @@
 import { randomInt } from 'node:crypto';
-import { visible } from '../../schema/index.js';
+import { MASKED, maskShapes, visible } from '../../schema/index.js';
 import { maskAssignments } from './assignments.js';
-import { MASKED, maskShapes } from './patterns.js';
 import type { SafeText } from './safe-text.js';
 
 const PLAN_TIME = '(time of the plan)';

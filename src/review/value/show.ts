@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
+import { MASKED } from '../../schema/index.js';
 import type { Masker } from '../mask/masker.js';
-import { MASKED, SENSITIVE } from '../mask/patterns.js';
+import { SENSITIVE } from '../mask/patterns.js';
 import type { SafeText } from '../mask/safe-text.js';
 import { holdsSecret, isSecretOption, secretNameBeside } from '../mask/sensitive-attributes.js';
 import { decoded, isDocument, isPlain, parseEmbedded } from './embedded.js';

@@ -1,4 +1,4 @@
-import { gapOf, type Sample } from '../../../src/rollout-report/index.js';
+import { gapOf, type Sample } from '../../../src/rollout-report/canary/sample.js';
 import type { Lab } from '../../support/labs/lab.js';
 import { LabAccess } from '../../support/labs/lab-access.js';
 import { startWriters, WRITERS, type Writer } from '../../support/labs/writers.js';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { EngineError } from '../../../src/engine/index.js';
-import { OperationLock } from '../../../src/operation/index.js';
+import { OperationLock } from '../../../src/state/index.js';
 import { CountingClient } from '../../support/labs/counting-client.js';
 import { ENGINE } from '../../support/labs/engine.js';
 import { journalOf } from '../../support/labs/journal.js';

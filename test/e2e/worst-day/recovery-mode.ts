@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest';
-import { readJournal } from '../../../src/operation/index.js';
+import { readJournal } from '../../../src/state/index.js';
 import type { Lab } from '../../support/labs/lab.js';
 import { leaderAndFollower, MOUNT } from '../../support/labs/lab-access.js';
 import { reads } from '../../support/labs/reads.js';

@@ -8,7 +8,7 @@ import { AgentProcess } from '../../support/agent/agent-process.js';
 import { CONFIGURATION, IDENTITY } from '../../support/agent/machine.js';
 import { Authority, type Credential } from '../../support/engine/authority.js';
 import { HAS_VAULT, testEngine } from '../../support/engine/test-engine.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
 import { until } from '../../support/until.js';
 
 /** Has characters that are special in HCL; the name must arrive in the engine unchanged. */

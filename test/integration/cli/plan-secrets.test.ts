@@ -83,7 +83,7 @@ describe('the secrets of a plan', () => {
   });
 
   test('do not stay on the disk when the command is ended by a signal', async () => {
-    const source = new URL('../../../src/cli/private-folder.ts', import.meta.url).href;
+    const source = new URL('../../../src/terraform/private-directory.ts', import.meta.url).href;
     const program = `
       const { privateFolder } = await import('${source}');
       console.log(privateFolder('plan').path, privateFolder('plan').path);

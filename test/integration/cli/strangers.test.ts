@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { execa } from 'execa';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { forJobLog } from '../../../src/cli/shell.js';
+import { forJobLog } from '../../../src/lib/terminal.js';
 import { zipOf } from '../../support/cli/zip.js';
 import { realPlanText } from '../../support/review/plans.js';
 

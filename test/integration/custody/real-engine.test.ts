@@ -22,7 +22,7 @@ import { CERTIFICATE_MOUNT } from '../../../src/schema/index.js';
 import { CustodyEngine } from '../../support/custody/custody-engine.js';
 import { foreignPair } from '../../support/custody/foreign-pair.js';
 import { HAS_VAULT } from '../../support/engine/test-engine.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
 import { until } from '../../support/until.js';
 
 const MODERN = { modernPgpKeys: true };

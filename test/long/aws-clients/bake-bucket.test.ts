@@ -11,7 +11,7 @@ import { BakeBucket, bakeBucketFor } from '../../../src/platforms/aws/image/bake
 import { type BakePlace, storePlace } from '../../../src/schema/index.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { sha256 } from '../../support/image/assets.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 const STORE = storePlace.parse({ bucket: 'acme-quorate', prefix: 'prod/', region: 'eu-west-1' });
 const DAY_MS = 24 * 3_600_000;

@@ -2,13 +2,13 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
-import { openEc2 } from '../../../src/aws/index.js';
+import { openEc2 } from '../../../src/cloud-clients/aws/index.js';
 import { scrapeConfiguration } from '../../../src/monitoring/index.js';
 import { aws } from '../../../src/platforms/aws/platform.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { LAUNCH } from '../../support/aws/launch-order.js';
 import { PROMTOOL } from '../../support/monitoring/prometheus.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 const REGION = 'eu-west-1';
 

@@ -8,7 +8,7 @@ import * as z from 'zod';
 import { newSshKeyPair } from '../../../src/channel/index.js';
 import { bakeHere } from '../../support/aws/platform/bake.js';
 import { World } from '../../support/aws/platform/world.js';
-import { HAS_MACHINES } from '../../support/machines/nspawn/has-machines.js';
+import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { until } from '../../support/until.js';
 
 const REGION = 'eu-west-1';

@@ -8,12 +8,14 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { FileSigner, WorkingStore } from '../../../src/custody/index.js';
-import { moveStore, openEnvironment, takeDown } from '../../../src/environment/index.js';
-import { DiskStore, type EnvironmentStore, OperationLock, readLatestOperation } from '../../../src/operation/index.js';
+import { openEnvironment } from '../../../src/environment/index.js';
+import { takeDown } from '../../../src/operations/destroy/take-down.js';
+import { moveStore } from '../../../src/operations/store/move-store.js';
 import { storePlace } from '../../../src/schema/index.js';
+import { DiskStore, type EnvironmentStore, OperationLock, readLatestOperation } from '../../../src/state/index.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { refusal, Trouble } from '../../support/aws/trouble.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 const REGION = 'eu-west-1';
 const NAME = 'prod';

@@ -3,14 +3,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EC2Client, RegisterImageCommand } from '@aws-sdk/client-ec2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Ec2, openEc2 } from '../../../src/aws/index.js';
-import { debianBase, readImageInputs } from '../../../src/image/index.js';
+import { type Ec2, openEc2 } from '../../../src/cloud-clients/aws/index.js';
+import { readImageInputs } from '../../../src/image/index.js';
+import { debianBase } from '../../../src/image/machine/base.js';
 import { bakeOnEc2 } from '../../../src/platforms/aws/image/bake.js';
 import type { Ec2Bake } from '../../../src/platforms/aws/image/builder-bake.js';
 import { withAws } from '../../support/aws/aws-server.js';
+import { CACHE, HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { assetsInto, sha256 } from '../../support/image/assets.js';
 import { MACHINE_TEMPLATES } from '../../support/image/machine-templates.js';
-import { CACHE, HAS_MACHINES } from '../../support/machines/nspawn/has-machines.js';
 import { EmulatedRegion } from '../../support/platforms/aws/image/emulated-region.js';
 
 const ENGINE = '#!/bin/sh\necho the engine\n';

@@ -7,7 +7,7 @@ import {
 } from '@aws-sdk/client-ec2';
 import { CreateAliasCommand, CreateKeyCommand, DisableKeyCommand, KMSClient } from '@aws-sdk/client-kms';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { openAccount, openEc2 } from '../../../src/aws/index.js';
+import { openAccount, openEc2 } from '../../../src/cloud-clients/aws/index.js';
 import { preflight } from '../../../src/platforms/aws/preflight/preflight.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { LAUNCH } from '../../support/aws/launch-order.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { awsCodeOf, openEc2 } from '../../../src/aws/index.js';
+import { awsCodeOf, openEc2 } from '../../../src/cloud-clients/aws/index.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { LAUNCH } from '../../support/aws/launch-order.js';
 import { Trouble } from '../../support/aws/trouble.js';

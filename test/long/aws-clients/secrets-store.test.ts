@@ -1,9 +1,9 @@
 import { describe, expect, test, vi } from 'vitest';
-import { SecretsStore, SplitStore, StoreConflict } from '../../../src/operation/index.js';
+import { SecretsStore, SplitStore, StoreConflict } from '../../../src/state/index.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { SLOW_DOWN, Trouble } from '../../support/aws/trouble.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
-import { storeContract } from '../../support/operation/store-contract.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
+import { storeContract } from '../../support/state/store-contract.js';
 
 storeContract('two stores', async () => new SplitStore(new MemoryStore(), new MemoryStore()));
 

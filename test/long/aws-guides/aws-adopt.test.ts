@@ -15,10 +15,10 @@ import {
   statusOfProd,
 } from '../../support/aws/prod-account.js';
 import { HAS_PROVIDER } from '../../support/aws/provider.js';
+import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { Authority } from '../../support/engine/authority.js';
 import { RunningEngine } from '../../support/engine/running-engine.js';
 import { byHand, snapshotOf } from '../../support/labs/by-hand.js';
-import { HAS_MACHINES } from '../../support/machines/nspawn/has-machines.js';
 
 const HOST = `127.98.${randomInt(256)}.${randomInt(1, 255)}`;
 const BOUNDARY = `arn:aws:iam::${ACCOUNT}:policy/acme-boundary`;

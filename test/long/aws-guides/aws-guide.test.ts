@@ -7,8 +7,8 @@ import { pythonPackages } from '../../support/aws/aws-server.js';
 import { World } from '../../support/aws/platform/world.js';
 import { DEPLOYS } from '../../support/aws/prod-account.js';
 import { HAS_PROVIDER } from '../../support/aws/provider.js';
+import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { Lab, type Outcome } from '../../support/labs/lab.js';
-import { HAS_MACHINES } from '../../support/machines/nspawn/has-machines.js';
 import { pack } from '../../support/package/project.js';
 
 const ENGINE = { name: 'openbao', version: '2.7.2' } as const;

@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { closeAccount, DEPLOYS, type ProdAccount, prodAccount, statusOfProd } from '../../support/aws/prod-account.js';
 import { HAS_PROVIDER } from '../../support/aws/provider.js';
-import { HAS_MACHINES } from '../../support/machines/nspawn/has-machines.js';
+import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { action, outputsIn, scriptOf, workflow } from '../../support/review/action.js';
 import { HEAD } from '../../support/review/github.js';
 

@@ -13,8 +13,8 @@ import {
   terraformIn,
 } from '../../support/aws/prod-account.js';
 import { HAS_PROVIDER } from '../../support/aws/provider.js';
+import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { endWithSummary } from '../../support/labs/summary.js';
-import { HAS_MACHINES } from '../../support/machines/nspawn/has-machines.js';
 
 /** Left out here: `aws.test.ts` stops, changes and loses the machines of a running cluster. */
 const WITHOUT_MACHINES = `

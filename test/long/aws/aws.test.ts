@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { AUDIT_DEVICE } from '../../../src/engine/index.js';
-import type { Permissions } from '../../../src/platforms/aws/permissions/index.js';
+import type { Permissions } from '../../../src/platforms/aws/permissions/permissions.js';
 import { FIGURE, MACHINE_HOME, MACHINE_PROGRAM, MACHINE_USERS, type StatusReport } from '../../../src/schema/index.js';
 import { ByHand } from '../../support/aws/by-hand.js';
 import { MACHINE_KEY } from '../../support/aws/platform/metadata.js';
@@ -18,12 +18,12 @@ import {
   terraformIn,
 } from '../../support/aws/prod-account.js';
 import { HAS_PROVIDER } from '../../support/aws/provider.js';
+import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
+import { inside } from '../../support/drivers/nspawn/inside.js';
 import type { Lab } from '../../support/labs/lab.js';
 import { lastReportIn } from '../../support/labs/last-report.js';
 import { changeImage } from '../../support/labs/other-image.js';
 import { endWithSummary } from '../../support/labs/summary.js';
-import { HAS_MACHINES } from '../../support/machines/nspawn/has-machines.js';
-import { inside } from '../../support/machines/nspawn/inside.js';
 import { until } from '../../support/until.js';
 
 /** These tests run with `npm run test:aws`. */

@@ -2,7 +2,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { type PgpKeyPair, SealedStore } from '../../../src/custody/index.js';
-import { DiskStore } from '../../../src/operation/index.js';
+import { DiskStore } from '../../../src/state/index.js';
 import { Evidence } from '../../support/crash/evidence.js';
 import { formerPerson, heldBy, labOfPeople, person, signer } from '../../support/crash/people.js';
 import { processesIn } from '../../support/crash/process-tree.js';

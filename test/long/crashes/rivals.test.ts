@@ -1,8 +1,8 @@
 import { cpSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { DiskStore, decodeJson, encodeJson } from '../../../src/operation/index.js';
-import { type LeaseRecord, leaseRecord } from '../../../src/operation/lease.js';
+import { DiskStore, decodeJson, encodeJson } from '../../../src/state/index.js';
+import { type LeaseRecord, leaseRecord } from '../../../src/state/lease.js';
 import { Evidence } from '../../support/crash/evidence.js';
 import { processesIn } from '../../support/crash/process-tree.js';
 import { RunningDeploy } from '../../support/crash/running-deploy.js';

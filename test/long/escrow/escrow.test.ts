@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { drillSockets } from '../../../src/environment/restore-drill/copy.js';
+import { drillSockets } from '../../../src/sandbox/old-copy.js';
 import { snapshotManifest } from '../../../src/schema/index.js';
 import { EmulatedAws } from '../../support/labs/emulated-aws.js';
 import { Lab } from '../../support/labs/lab.js';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { FactsStore } from '../../../src/cluster/index.js';
-import { readLatestOperation, tailJournal } from '../../../src/operation/index.js';
+import { readLatestOperation, tailJournal } from '../../../src/state/index.js';
 import { idsOf, Places } from '../../support/followers/places.js';
 import { SteadyWrites } from '../../support/labs/steady-writes.js';
 

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod';
-import { wholeLog } from '../../../src/environment/compaction/gain.js';
+import { wholeLog } from '../../../src/operations/compact/gain.js';
 import { ENGINE } from '../../support/labs/engine.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';

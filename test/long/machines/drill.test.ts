@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod';
+import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { CountingClient } from '../../support/labs/counting-client.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess } from '../../support/labs/lab-access.js';
-import { HAS_MACHINES } from '../../support/machines/nspawn/has-machines.js';
 
 const report = z.object({
   struck: z.array(z.string()),

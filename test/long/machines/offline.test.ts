@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { Lab } from '../../support/labs/lab.js';
-import { HAS_MACHINES } from '../../support/machines/nspawn/has-machines.js';
 
 const ENGINE = 'openbao@2.7.2';
 

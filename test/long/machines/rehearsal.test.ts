@@ -4,8 +4,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { type StatusReport, statusReport } from '../../../src/schema/index.js';
 import { prodLab } from '../../support/aws/prod-lab.js';
+import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import type { Lab, Outcome } from '../../support/labs/lab.js';
-import { HAS_MACHINES } from '../../support/machines/nspawn/has-machines.js';
 
 const drilled = z.object({
   struck: z.array(z.string()),

@@ -2,9 +2,9 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { openEnvironment } from '../../../src/environment/index.js';
 import { freePort } from '../../support/aws/aws-server.js';
+import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { ForeignCluster } from '../../support/labs/foreign-cluster.js';
 import { sharesBelow } from '../../support/labs/peer-seal.js';
-import { HAS_MACHINES } from '../../support/machines/nspawn/has-machines.js';
 import { blocksOf } from '../../support/manual/pages.js';
 import { Reader } from '../../support/manual/reader.js';
 

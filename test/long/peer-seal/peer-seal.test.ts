@@ -3,6 +3,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { readPeerSeal } from '../../../src/cluster/index.js';
 import { MACHINE_KEYS } from '../../../src/schema/index.js';
+import { inside } from '../../support/drivers/nspawn/inside.js';
 import { whileCounting } from '../../support/labs/counting-client.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, leaderAndFollower, MOUNT } from '../../support/labs/lab-access.js';
@@ -12,7 +13,6 @@ import { ENGINES, engineOf } from '../../support/labs/openbao.js';
 import { changeImage } from '../../support/labs/other-image.js';
 import { filesWith, keyTexts, sharesBelow } from '../../support/labs/peer-seal.js';
 import { REAL } from '../../support/labs/platform.js';
-import { inside } from '../../support/machines/nspawn/inside.js';
 import { until } from '../../support/until.js';
 
 const BACK_MS = 120_000;

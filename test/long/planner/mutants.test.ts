@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { STAGES } from '../../../src/cluster/plan/index.js';
+import { STAGES } from '../../../src/cluster/plan/decide.js';
 import { scenarios } from '../../support/property/arbitraries.js';
 import { MUTANTS } from '../../support/property/mutants.js';
 import { play } from '../../support/property/sim/scenario.js';

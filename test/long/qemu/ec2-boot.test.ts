@@ -13,10 +13,10 @@ import { REAL_TIME, type Time } from '../../../src/platforms/aws/image/time.js';
 import { Ec2Site } from '../../../src/platforms/aws/site/site.js';
 import { Pins } from '../../../src/platforms/pins.js';
 import { CONFIGURATION } from '../../support/agent/machine.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
 import { PINNED } from '../../support/platforms/aws/image/model-ec2.js';
 import { type Guest, VirtualEc2 } from '../../support/qemu/virtual-ec2.js';
 import { HAS_QEMU } from '../../support/qemu/virtual-machine.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
 import { until } from '../../support/until.js';
 
 const ASSETS = resolve('dist/assets');

@@ -12,7 +12,7 @@ import { CLUSTER, LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { listenersIn } from '../../support/labs/machines.js';
 import { MACHINES, REAL } from '../../support/labs/platform.js';
 import { listeners, processesBelow } from '../../support/labs/processes.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
 import { until } from '../../support/until.js';
 
 const lab = Lab.create({ label: 'destroy' });

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { readLivePid } from '../../../src/process/index.js';
+import { readLivePid } from '../../../src/lib/index.js';
 import type { StatusReport } from '../../../src/schema/index.js';
 import { Evidence } from '../../support/crash/evidence.js';
 import { RunningDeploy } from '../../support/crash/running-deploy.js';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { OperationLock, readJournal } from '../../../src/operation/index.js';
+import { OperationLock, readJournal } from '../../../src/state/index.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess } from '../../support/labs/lab-access.js';
 import { ENGINES, engineOf } from '../../support/labs/openbao.js';

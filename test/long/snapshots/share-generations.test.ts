@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { generationOf } from '../../../src/cluster/index.js';
 import { SealedStore } from '../../../src/custody/index.js';
-import { decodeJson, encodeJson } from '../../../src/operation/index.js';
+import { decodeJson, encodeJson } from '../../../src/state/index.js';
 import { Lab, type Outcome } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { killMachine } from '../../support/labs/machines.js';

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { openEnvironment } from '../../../src/environment/index.js';
-import { readLatestOperation, WHOLE } from '../../../src/operation/index.js';
-import { identityOf, isAlive, type ProcessIdentity } from '../../../src/process/index.js';
+import { identityOf, isAlive, type ProcessIdentity } from '../../../src/lib/index.js';
+import { readLatestOperation, WHOLE } from '../../../src/state/index.js';
 import { Lab } from '../../support/labs/lab.js';
 
 const variables = { QUORATE_LAB_SEAL: 'static', QUORATE_LAB_ENGINE: 'openbao@2.7.2', QUORATE_APPROVED_BY: 'ticket 7' };

@@ -1,15 +1,10 @@
 import { expect, test } from 'vitest';
 import type { ClusterSpec } from '../../../src/cluster/index.js';
-import {
-  bakeImage,
-  convergeCluster,
-  enrol,
-  imageInputsOf,
-  openEnvironment,
-  readStatus,
-  withCluster,
-} from '../../../src/environment/index.js';
+import { enrol, openEnvironment, withCluster } from '../../../src/environment/index.js';
 import { assetsFolder } from '../../../src/image/index.js';
+import { bakeImage, imageInputsOf } from '../../../src/operations/deploy/bake-image.js';
+import { convergeCluster } from '../../../src/operations/deploy/converge.js';
+import { readStatus } from '../../../src/operations/status/status.js';
 import { imageDigestOf } from '../../../src/schema/index.js';
 import { configSchema, quorateImage } from '../../../src/schema/resources/index.js';
 import { spec } from '../../support/cluster/spec/example.js';

@@ -2,7 +2,7 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { bundle, decryptMessage, ensureKeyPair, FileSigner, WorkingStore } from '../../../src/custody/index.js';
 import { EngineClient } from '../../../src/engine/index.js';
 import type { EngineRelease } from '../../../src/schema/index.js';
-import { MemoryStore } from '../operation/memory-store.js';
+import { MemoryStore } from '../state/memory-store.js';
 import { until } from '../until.js';
 import { AgentProcess } from './agent-process.js';
 import { CONFIGURATION, IDENTITY } from './machine.js';

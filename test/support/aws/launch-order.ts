@@ -1,4 +1,4 @@
-import type { LaunchOrder } from '../../../src/aws/index.js';
+import type { LaunchOrder } from '../../../src/cloud-clients/aws/ec2.js';
 
 /** One small machine of the emulator's own base image. */
 export const LAUNCH: LaunchOrder = {

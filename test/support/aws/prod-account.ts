@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { acquireEngine } from '../../../src/engine/index.js';
-import type { Permissions } from '../../../src/platforms/aws/permissions/index.js';
+import type { Permissions } from '../../../src/platforms/aws/permissions/permissions.js';
 import { type EngineRelease, type StatusReport, statusReport } from '../../../src/schema/index.js';
 import type { Lab, Outcome } from '../labs/lab.js';
 import { World } from './platform/world.js';

@@ -7,7 +7,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { newSshKeyPair, type SshKeyPair, type SshTarget } from '../../../src/channel/index.js';
-import { temporaryFolder } from '../operation/temporary-folder.js';
+import { temporaryFolder } from '../state/temporary-folder.js';
 import { until } from '../until.js';
 
 const SSHD = '/usr/sbin/sshd';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { onTestFinished } from 'vitest';
-import type { Shell } from '../../../src/cli/shell.js';
+import type { Shell } from '../../../src/lib/terminal.js';
 
 /** Output and exit code of a command. */
 export interface Called {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type ClusterSpec, writeSpec } from '../../../src/cluster/index.js';
 import { type Environment, openEnvironment } from '../../../src/environment/index.js';
 import { spec, THREE } from '../cluster/spec/example.js';
-import { temporaryFolder } from '../operation/temporary-folder.js';
+import { temporaryFolder } from '../state/temporary-folder.js';
 
 /** A project in which nothing was deployed. */
 export async function emptyProject(): Promise<string> {

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import type { EntryState, SealedEntry } from '../../../src/custody/index.js';
+import type { SealedEntry } from '../../../src/custody/index.js';
+import type { EntryState } from '../../../src/custody/sealed/entry.js';
 import type { AnyStep, InitState } from '../../../src/schema/index.js';
 import { inShort } from '../cluster/shorthand.js';
 import type { Lab } from '../labs/lab.js';

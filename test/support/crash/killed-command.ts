@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { expect } from 'vitest';
-import { type PlacedEntry, readLatestOperation, tailJournal } from '../../../src/operation/index.js';
 import type { AnyStep } from '../../../src/schema/index.js';
+import { type PlacedEntry, readLatestOperation, tailJournal } from '../../../src/state/index.js';
 import { inShort } from '../cluster/shorthand.js';
 import type { Lab, Outcome, RunOptions } from '../labs/lab.js';
 import type { LabAccess } from '../labs/lab-access.js';

@@ -6,7 +6,7 @@ import { decryptMessage, type PgpKeyPair, readKeyPair, SealedStore } from '../..
 import type { EngineClient } from '../../../src/engine/index.js';
 import { decodeRootToken } from '../../../src/engine/index.js';
 import { type Environment, openEnvironment, withCluster } from '../../../src/environment/index.js';
-import { runtimeDirectory } from '../../../src/process/index.js';
+import { runtimeDirectory } from '../../../src/lib/index.js';
 import type { StatusReport } from '../../../src/schema/index.js';
 import type { Lab } from '../labs/lab.js';
 import { Evidence } from './evidence.js';

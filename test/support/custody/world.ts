@@ -1,13 +1,9 @@
-import {
-  type EntryIn,
-  type InitializationEffects,
-  type InitializationOutcome,
-  initialize,
-  SealedStore,
-} from '../../../src/custody/index.js';
-import type { EnvironmentStore, ListOptions, PutCondition } from '../../../src/operation/index.js';
+import { type EntryIn, initialize, SealedStore } from '../../../src/custody/index.js';
+import type { InitializationEffects, InitializationOutcome } from '../../../src/custody/sealed/initialize.js';
 import type { InitReply, InitState } from '../../../src/schema/index.js';
-import { MemoryStore } from '../operation/memory-store.js';
+import type { ListOptions, PutCondition } from '../../../src/state/environment-store.js';
+import type { EnvironmentStore } from '../../../src/state/index.js';
+import { MemoryStore } from '../state/memory-store.js';
 import { CLUSTER_ID, intent, reply } from './initialization.js';
 
 /** The deploying process or the node's agent was killed. */

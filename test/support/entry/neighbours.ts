@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
 import { startAws } from '../aws/aws-server.js';
 import { Sshd } from '../channel/sshd.js';
-import { temporaryFolder } from '../operation/temporary-folder.js';
+import { temporaryFolder } from '../state/temporary-folder.js';
 import { LEASES } from '../stock/network.js';
 import type { Rig } from '../stock/rig.js';
 

@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
-import type { MovedBack, TakenOver } from '../../../src/cluster/index.js';
+import type { MovedBack } from '../../../src/operations/failover/failback.js';
+import type { TakenOver } from '../../../src/operations/failover/to-followers.js';
 import type { StatusReport } from '../../../src/schema/index.js';
 import { Lab } from '../labs/lab.js';
 import { LabAccess } from '../labs/lab-access.js';

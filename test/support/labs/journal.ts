@@ -1,4 +1,4 @@
-import { readJournal } from '../../../src/operation/index.js';
+import { readJournal } from '../../../src/state/index.js';
 import type { LabAccess } from './lab-access.js';
 
 /** The entries of the newest operation of this kind, each as the type of its step and its state. */

@@ -1,6 +1,7 @@
 import path from 'node:path';
 import { type EngineClient, EngineUnreachable } from '../../../src/engine/index.js';
-import { clusterAccess, type Environment, openEnvironment } from '../../../src/environment/index.js';
+import { clusterAccess } from '../../../src/environment/cluster-access.js';
+import { type Environment, openEnvironment } from '../../../src/environment/index.js';
 import type { StatusReport } from '../../../src/schema/index.js';
 import { until } from '../until.js';
 import type { Lab } from './lab.js';

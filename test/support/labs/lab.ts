@@ -18,8 +18,9 @@ import { stripVTControlCharacters } from 'node:util';
 import { execa } from 'execa';
 // @ts-expect-error -- scripts run before anything is installed, so they are plain JavaScript without types
 import { isFresh } from '../../../scripts/bundle.mjs';
-import { isStoreKey, STORE_ROOTS } from '../../../src/operation/index.js';
 import { type StatusReport, statusReport } from '../../../src/schema/index.js';
+import { isStoreKey } from '../../../src/state/index.js';
+import { STORE_ROOTS } from '../../../src/state/store-keys.js';
 import { recordCommand } from '../../runner/commands.js';
 import { NEW, SEAL } from './engine.js';
 import { MACHINES } from './platform.js';
@@ -189,9 +190,7 @@ export class Lab {
     if (exitCode !== 0) throw new Error(`${this.folder} is kept, because quorate down failed:\n${text}`);
     rmSync(this.root, { recursive: true, force: true });
     if (unknown.length === 0) return;
-    throw new Error(
-      `src/operation/store-keys.ts lacks documents that would survive in a bucket: ${unknown.join(', ')}`,
-    );
+    throw new Error(`src/state/store-keys.ts lacks documents that would survive in a bucket: ${unknown.join(', ')}`);
   }
 
   /** Documents of the store that only a folder would lose with the environment. */

@@ -1,8 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Environment } from '../../../src/environment/index.js';
-import { decodeJson } from '../../../src/operation/index.js';
-import { type RolloutReport, rolloutReportSchema } from '../../../src/rollout-report/index.js';
+import { rolloutReportSchema } from '../../../src/rollout-report/index.js';
+import type { RolloutReport } from '../../../src/rollout-report/schema.js';
+import { decodeJson } from '../../../src/state/index.js';
 import type { Lab } from './lab.js';
 
 /** The report of the latest operation that left one. */

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { cutPower, processesOf } from '../../../src/machines/nspawn/container.js';
+import { cutPower, processesOf } from '../../../src/drivers/nspawn/container.js';
 import { MACHINE_HOME } from '../../../src/schema/index.js';
-import { firstProcessOf, inside } from '../machines/nspawn/inside.js';
+import { firstProcessOf, inside } from '../drivers/nspawn/inside.js';
 import type { LabAccess } from './lab-access.js';
 import { REAL } from './platform.js';
 import { freezeByPidFile, killByPidFiles, listenersOf, processesBelow } from './processes.js';

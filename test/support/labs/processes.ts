@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
-import { isAlive, type ProcessIdentity, readLivePid } from '../../../src/process/index.js';
+import { isAlive, type ProcessIdentity, readLivePid } from '../../../src/lib/index.js';
 import { until } from '../until.js';
 
 /** A process as /proc shows it. */

@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
-import type { RolloutReport, Sample } from '../../../src/rollout-report/index.js';
+import type { Sample } from '../../../src/rollout-report/canary/sample.js';
+import type { RolloutReport } from '../../../src/rollout-report/schema.js';
 import type { StatusReport } from '../../../src/schema/index.js';
 import { CountingClient } from './counting-client.js';
 import type { Lab, Outcome } from './lab.js';

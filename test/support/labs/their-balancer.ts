@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { Balancer } from '../../../src/machines/balancer/balancer.js';
-import { BALANCER_RULES } from '../../../src/machines/balancer/options.js';
-import { balancerAddress } from '../../../src/machines/loopback.js';
+import { Balancer } from '../../../src/drivers/balancer/balancer.js';
+import { BALANCER_RULES } from '../../../src/drivers/balancer/options.js';
+import { balancerAddress } from '../../../src/drivers/loopback.js';
 
 const PATIENT = { health_interval_ms: 5_000, health_timeout_ms: 20_000, connect_timeout_ms: 3_000, quiescent_ms: null };
 

@@ -1,6 +1,9 @@
 import { bundle, operatorIdentityFor } from '../../../src/custody/index.js';
 import { EngineClient } from '../../../src/engine/index.js';
-import { Canary, POLICIES, type RetryPolicy, type Sample, valueProbe } from '../../../src/rollout-report/index.js';
+import { POLICIES, type RetryPolicy } from '../../../src/rollout-report/canary/policy.js';
+import { valueProbe } from '../../../src/rollout-report/canary/probe.js';
+import type { Sample } from '../../../src/rollout-report/canary/sample.js';
+import { Canary } from '../../../src/rollout-report/index.js';
 import { CERTIFICATE_MOUNT } from '../../../src/schema/index.js';
 import { type LabAccess, MOUNT } from './lab-access.js';
 

@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import { STORE_ROOTS } from '../../../src/operation/index.js';
+import { STORE_ROOTS } from '../../../src/state/store-keys.js';
 import { Lab, type Outcome } from '../labs/lab.js';
 import { LabAccess, MOUNT } from '../labs/lab-access.js';
 import { makeServers } from '../platforms/hosts/servers.js';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Bucket } from '../../../src/object-storage/index.js';
-import { temporaryFolder } from '../operation/temporary-folder.js';
+import { temporaryFolder } from '../state/temporary-folder.js';
 
 /** A file with random bytes, as an upload takes it. */
 export async function randomFile(size: number) {

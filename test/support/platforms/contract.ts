@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type Environment, openEnvironment } from '../../../src/environment/index.js';
-import { isElsewhere, PLATFORMS, type Place, type Platform } from '../../../src/platforms/index.js';
+import { isElsewhere, PLATFORMS, type Place } from '../../../src/platforms/index.js';
+import type { Platform } from '../../../src/platforms/platform.js';
 import { machineId } from '../../../src/schema/index.js';
 
 /** A platform in a new project, with what Terraform and accidents do to its machines. It ends with the test. */

@@ -8,11 +8,12 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import * as z from 'zod';
 import { AgentClient, unixChannel } from '../../../src/channel/index.js';
-import { randomMachineAddress } from '../../../src/machines/loopback.js';
-import { imagesOf, type ListedMachine, type Platform, type Site } from '../../../src/platforms/index.js';
+import { randomMachineAddress } from '../../../src/drivers/loopback.js';
+import { imagesOf, type ListedMachine, type Site } from '../../../src/platforms/index.js';
+import type { Platform } from '../../../src/platforms/platform.js';
 import { noMachine } from '../../../src/platforms/site.js';
 import { AGENT_PROGRAM, nodeIdOf } from '../../../src/schema/index.js';
-import { temporaryFolder } from '../process/helpers.js';
+import { temporaryFolder } from '../lib/helpers.js';
 import { until } from '../until.js';
 
 interface Running {

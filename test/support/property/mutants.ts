@@ -1,5 +1,6 @@
-import type { Step } from '../../../src/cluster/model/index.js';
-import { type Decision, STAGES, type Stage } from '../../../src/cluster/plan/index.js';
+import { STAGES } from '../../../src/cluster/plan/decide.js';
+import type { Decision, Stage } from '../../../src/cluster/plan/decision.js';
+import type { Step } from '../../../src/schema/steps/convergence.js';
 
 /** A planner that was broken on purpose, and the law that has to notice. */
 export interface Mutant {

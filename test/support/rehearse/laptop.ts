@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { type EngineClient, parseRelease } from '../../../src/engine/index.js';
-import type { RehearsalReport } from '../../../src/rehearse/index.js';
+import type { RehearsalReport } from '../../../src/operations/rehearse/report.js';
 import { recordCommand } from '../../runner/commands.js';
 import { Authority } from '../engine/authority.js';
 import { RunningEngine } from '../engine/running-engine.js';

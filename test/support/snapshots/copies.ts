@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { QuorateError } from '../../../src/schema/index.js';
-import type { SnapshotCopies, SnapshotManifest } from '../../../src/snapshots/index.js';
+import type { SnapshotManifest } from '../../../src/schema/snapshots.js';
+import type { SnapshotCopies } from '../../../src/snapshots/index.js';
 
 /** Object storage in memory. */
 export class MemoryCopies implements SnapshotCopies {

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Readable } from 'node:stream';
 import { onTestFinished } from 'vitest';
-import { SnapshotFolder, type SnapshotManifest, type SnapshotOrigin } from '../../../src/snapshots/index.js';
+import type { SnapshotManifest, SnapshotOrigin } from '../../../src/schema/snapshots.js';
+import { SnapshotFolder } from '../../../src/snapshots/index.js';
 import { archiveOf } from './archive.js';
 
 export const ORIGIN: SnapshotOrigin = {

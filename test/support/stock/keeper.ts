@@ -5,7 +5,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { namespaceOf } from '../../../src/machines/nspawn/fabric.js';
+import { namespaceOf } from '../../../src/drivers/nspawn/fabric.js';
 import { Hypervisor, type Kind } from './hypervisor.js';
 import { RigNetwork } from './network.js';
 

@@ -10,7 +10,7 @@ import {
   namespaceOf,
   networksOf,
   removeFabric,
-} from '../../../src/machines/nspawn/fabric.js';
+} from '../../../src/drivers/nspawn/fabric.js';
 import { until } from '../until.js';
 
 export const BRIDGE = 'zone0';

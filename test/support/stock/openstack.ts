@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { execa } from 'execa';
-import { CACHE } from '../machines/nspawn/has-machines.js';
+import { CACHE } from '../drivers/nspawn/has-machines.js';
 import type { Rig } from './rig.js';
 
 const PROVIDER = { name: 'terraform-provider-openstack', version: '3.4.0' };

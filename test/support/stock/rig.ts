@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { execa } from 'execa';
-import { HAS_MACHINES } from '../machines/nspawn/has-machines.js';
+import { HAS_MACHINES } from '../drivers/nspawn/has-machines.js';
 import { until } from '../until.js';
 import { askingAt, type Listed } from './ask.js';
 import type { Kind, State } from './hypervisor.js';

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect } from 'vitest';
 import { agentHome } from '../../../src/agent/home.js';
-import { isAlive, isBindable, readLivePid } from '../../../src/process/index.js';
+import { isAlive, isBindable, readLivePid } from '../../../src/lib/index.js';
 import { PORTS } from '../../../src/schema/index.js';
 import { RunningDeploy } from '../crash/running-deploy.js';
 import { freezeEngine, killAgent, killEngine, loseMachine } from '../labs/machines.js';

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { proxyVariables, useProxy } from '../../../src/agent/proxy.js';
 import { startSignature } from '../../../src/agent/state.js';
-import { bypassesProxy } from '../../../src/process/index.js';
+import { bypassesProxy } from '../../../src/lib/proxy-agent.js';
 import type { RuntimeConfiguration } from '../../../src/schema/index.js';
 import { fakeNode } from '../../support/agent/fake-node.js';
 import { CONFIGURATION, IDENTITY } from '../../support/agent/machine.js';

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { AgentClient, type AgentReply, type AgentRequest, AgentUnreachable } from '../../../src/channel/index.js';
+import type { AgentReply, AgentRequest } from '../../../src/channel/channel.js';
+import { AgentClient, AgentUnreachable } from '../../../src/channel/index.js';
 import { QuorateError } from '../../../src/schema/index.js';
 
 /** A client whose agent gives this answer; `asked` lists the requests. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { AgentUnreachable, unixChannel } from '../../../src/channel/index.js';
 import { reasonOf } from '../../../src/schema/index.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 /** A server on a unix socket that treats every connection like this. */
 async function behind(treat: (socket: Socket) => void): Promise<string> {

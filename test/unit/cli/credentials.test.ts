@@ -5,7 +5,7 @@ import { keysCommand } from '../../../src/cli/keys.js';
 import { sealCredentials } from '../../../src/custody/index.js';
 import { openEnvironment } from '../../../src/environment/index.js';
 import { call } from '../../support/cli/called.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 const [SECRET, OTHER] = ['xyz~secret.of+azure', 'abc~secret.of+azure'];
 const store = (folder: string, given: string, args: readonly string[] = [], isTTY = false) => {

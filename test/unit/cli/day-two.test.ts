@@ -7,8 +7,8 @@ import { labCommand } from '../../../src/cli/lab.js';
 import { recoverCommand } from '../../../src/cli/recover.js';
 import { joinCommand, rejoinCommand, removeCommand, stepDownCommand } from '../../../src/cli/rejoin.js';
 import { restoreCommand } from '../../../src/cli/restore.js';
-import type { Shell } from '../../../src/cli/shell.js';
 import { snapshotCommand } from '../../../src/cli/snapshot.js';
+import type { Shell } from '../../../src/lib/terminal.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject, emptyProject } from '../../support/cli/project.js';
 

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { downCommand } from '../../../src/cli/down.js';
-import { OperationLock } from '../../../src/operation/index.js';
+import { OperationLock } from '../../../src/state/index.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject, emptyProject } from '../../support/cli/project.js';
 

@@ -2,8 +2,8 @@ import type { Command } from 'commander';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { programFor, wholeProgram } from '../../../src/cli/program.js';
 import type { Environment } from '../../../src/environment/index.js';
-import { decodeJson, OperationLock } from '../../../src/operation/index.js';
-import { journalEntry } from '../../../src/operation/journal.js';
+import { decodeJson, OperationLock } from '../../../src/state/index.js';
+import { journalEntry } from '../../../src/state/journal.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject } from '../../support/cli/project.js';
 

@@ -4,11 +4,13 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { evidenceCommand } from '../../../src/cli/evidence.js';
 import { FileSigner, operatorIdentityFor, reviewerIdentityFor, WorkingStore } from '../../../src/custody/index.js';
-import { type Environment, evidenceSigner, operate } from '../../../src/environment/index.js';
+import type { Environment } from '../../../src/environment/index.js';
+import { evidenceSigner } from '../../../src/operations/evidence/sign.js';
+import { operate } from '../../../src/operations/job/operate.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject } from '../../support/cli/project.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 const YEAR = new Date().getUTCFullYear();
 const PAGE = `evidence-test-${YEAR}.html`;

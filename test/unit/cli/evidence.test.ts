@@ -3,7 +3,9 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import { evidenceCommand } from '../../../src/cli/evidence.js';
-import { type Environment, keepLosses, operate } from '../../../src/environment/index.js';
+import type { Environment } from '../../../src/environment/index.js';
+import { keepLosses } from '../../../src/operations/heal/past-losses.js';
+import { operate } from '../../../src/operations/job/operate.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject, emptyProject } from '../../support/cli/project.js';
 

@@ -1,15 +1,15 @@
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { AgentClient } from '../../../src/channel/index.js';
-import { forTerminal, processShell, REDRAW } from '../../../src/cli/shell.js';
 import { watchCommand } from '../../../src/cli/watch.js';
 import { EngineError } from '../../../src/engine/index.js';
+import { forTerminal, processShell, REDRAW } from '../../../src/lib/terminal.js';
 import { failureDiagnostic } from '../../../src/provider/framework/failure.js';
 import { Terminal } from '../../../src/provider/protocol/progress.js';
 import { paintFor, QuorateError, reasonOf } from '../../../src/schema/index.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject } from '../../support/cli/project.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 /** Clears the screen, sets the window's title, reverses the direction of writing, and goes back to the line's start. */
 const HOSTILE = 'one\x1b[2J\x1b]0;title\x07two\u202ethree\rfour\x9b1m';

@@ -5,10 +5,10 @@ import { expect, test } from 'vitest';
 import { envCommand, loginCommand } from '../../../src/cli/login.js';
 import { peersCommand } from '../../../src/cli/peers.js';
 import { planCommand } from '../../../src/cli/plan.js';
-import type { Shell } from '../../../src/cli/shell.js';
 import { statusCommand } from '../../../src/cli/status.js';
 import { unsealCommand } from '../../../src/cli/unseal.js';
 import { watchCommand } from '../../../src/cli/watch.js';
+import type { Shell } from '../../../src/lib/terminal.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject, emptyProject } from '../../support/cli/project.js';
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { statusCommand } from '../../../src/cli/status.js';
 import { watchCommand } from '../../../src/cli/watch.js';
-import { Journal } from '../../../src/operation/index.js';
 import { Deployment } from '../../../src/provider/deployment.js';
+import { Journal } from '../../../src/state/index.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject, emptyProject } from '../../support/cli/project.js';
 

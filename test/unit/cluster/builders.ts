@@ -1,6 +1,6 @@
+import type { DesiredNode } from '../../../src/cluster/model/desired.js';
 import {
   type Desired,
-  type DesiredNode,
   type Membership,
   NO_FACTS,
   NO_NODE_FACTS,

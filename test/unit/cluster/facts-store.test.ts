@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { FactsStore, NO_FACTS } from '../../../src/cluster/index.js';
 import { NO_NODE_FACTS } from '../../../src/cluster/model/index.js';
-import { encodeJson } from '../../../src/operation/index.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
+import { encodeJson } from '../../../src/state/index.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
 
 describe('the facts of operations', () => {
   it('are none before the first operation', async () => {

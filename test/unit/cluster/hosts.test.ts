@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { toleranceInHosts } from '../../../src/cluster/index.js';
+import { toleranceInHosts } from '../../../src/cluster/model/hosts.js';
 
 test.each([
   [3, 'abc', 1],

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
-import { brokenOffSteps, Journal } from '../../../src/operation/index.js';
 import { renderReport, rolloutReport } from '../../../src/rollout-report/index.js';
 import { type AnyStep, describeStep } from '../../../src/schema/index.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
+import { brokenOffSteps, Journal } from '../../../src/state/index.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
 import { BEGIN, upgrade } from '../rollout-report/builders.js';
 
 let words = 0;

@@ -5,8 +5,8 @@ import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { bundle, FileSigner, isBoundTo, namesOfAll, WorkingStore } from '../../../src/custody/index.js';
 import { type StolenIssuer, stolenIssuer } from '../../support/custody/stolen-issuer.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 const NODE = {
   machine_id: 'a-1a2b3c4d',

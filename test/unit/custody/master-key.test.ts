@@ -10,7 +10,7 @@ import {
   readMasterShares,
   WorkingStore,
 } from '../../../src/custody/index.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
 
 async function holders(count: number) {
   const pairs = await Promise.all(Array.from({ length: count }, (_, index) => generateKeyPair(`holder ${index}`)));

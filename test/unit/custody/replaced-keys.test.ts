@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { FileSigner, WorkingStore } from '../../../src/custody/index.js';
-import { BucketStore } from '../../../src/operation/index.js';
-import { VersionedBucket } from '../../support/operation/versioned-bucket.js';
+import { BucketStore } from '../../../src/state/index.js';
+import { VersionedBucket } from '../../support/state/versioned-bucket.js';
 
 const KEY = 'working/authorities';
 

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { FileSigner, renewalOf, WorkingStore } from '../../../src/custody/index.js';
 import { certificateRequest } from '../../support/custody/request.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
 
 const identity = {
   machine_id: 'b-1a2b3c4d',

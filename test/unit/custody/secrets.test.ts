@@ -11,7 +11,7 @@ import {
   WorkingStore,
 } from '../../../src/custody/index.js';
 import { CLUSTER_ID, intent, reply } from '../../support/custody/initialization.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
 
 const MODERN = { modernPgpKeys: true };
 

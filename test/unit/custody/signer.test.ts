@@ -8,22 +8,22 @@ import { type ConnectionOptions, connect, createServer } from 'node:tls';
 import { promisify } from 'node:util';
 import { CreateAliasCommand, CreateKeyCommand, KMSClient } from '@aws-sdk/client-kms';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { openSigningKeys } from '../../../src/aws/index.js';
+import { openSigningKeys } from '../../../src/cloud-clients/aws/index.js';
 import {
   bundle,
-  clusterServerName,
-  type DistantKeys,
   type EnrolledIdentity,
   FileSigner,
   KmsSigner,
   type Signer,
   WorkingStore,
 } from '../../../src/custody/index.js';
+import type { DistantKeys } from '../../../src/custody/kms-signer.js';
+import { clusterServerName } from '../../../src/custody/node-names.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { certificateRequest } from '../../support/custody/request.js';
 import { EVERYTHING } from '../../support/everything.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 const identity: EnrolledIdentity = {
   machine_id: 'b-1a2b3c4d',

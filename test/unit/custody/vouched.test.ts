@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { FileSigner, type Vouch, WorkingStore } from '../../../src/custody/index.js';
 import { type CorporateAuthority, corporateAuthority } from '../../support/custody/corporate-authority.js';
 import { certificateRequest } from '../../support/custody/request.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
 
 const DAY_MS = 24 * 3600_000;
 const IDENTITY = { machine_id: 'a-00000000', address: '127.1.2.3', cluster_name: 'vault', balancer_address: null };

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { publishAuthorities } from '../../../src/environment/index.js';
 import { deployedProject } from '../../support/cli/project.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 test('the authorities can be written in a fresh checkout, whose environment has no folder yet', async () => {
   const { signer, paths, working } = (await deployedProject()).environment;

@@ -3,7 +3,7 @@ import { writeSpec } from '../../../src/cluster/index.js';
 import { drain, type Environment } from '../../../src/environment/index.js';
 import { QuorateError } from '../../../src/schema/index.js';
 import { spec, THREE } from '../../support/cluster/spec/example.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
 
 const COPIES = {
   bucket: 'acme-snapshots',

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { hookRunner } from '../../../src/environment/hook.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 async function run(script: string, timeout = 30, signal = new AbortController().signal) {
   const folder = await temporaryFolder();

@@ -1,10 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { moveStore, openEnvironment, takeDown } from '../../../src/environment/index.js';
+import { openEnvironment } from '../../../src/environment/index.js';
+import { takeDown } from '../../../src/operations/destroy/take-down.js';
+import { moveStore } from '../../../src/operations/store/move-store.js';
 import type { StorePlace } from '../../../src/schema/index.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
-import { VersionedBucket } from '../../support/operation/versioned-bucket.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { VersionedBucket } from '../../support/state/versioned-bucket.js';
 
 /** What other teams, and Terraform, keep in the bucket. */
 const OTHERS = ['env:/prod/terraform.tfstate', 'machines/list', 'reports/2026.csv', 'terraform.tfstate'];

@@ -2,10 +2,10 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { inspect } from 'node:util';
 import { expect, test } from 'vitest';
+import { vouchBy } from '../../../src/environment/external-ca.js';
 import { openEnvironment } from '../../../src/environment/index.js';
-import { vouchBy } from '../../../src/environment/named-authority.js';
-import { operate } from '../../../src/environment/operate.js';
-import { readJournal } from '../../../src/operation/index.js';
+import { operate } from '../../../src/operations/job/operate.js';
+import { readJournal } from '../../../src/state/index.js';
 import { emptyProject } from '../../support/cli/project.js';
 
 const SECRETS = ['hunter2', 'MIIEvQIBADANBgkqhkiG9w0', 's3cr3t-of-the-ca', 'correct-horse'];

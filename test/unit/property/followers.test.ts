@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { STAGES, type Stage } from '../../../src/cluster/plan/index.js';
+import { STAGES } from '../../../src/cluster/plan/decide.js';
+import type { Stage } from '../../../src/cluster/plan/decision.js';
 import { EVERYTHING } from '../../support/everything.js';
 import { runs, scenarios } from '../../support/property/arbitraries.js';
 import { CALM, storm } from '../../support/property/lives.js';

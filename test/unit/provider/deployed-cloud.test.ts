@@ -4,8 +4,8 @@ import { openEnvironment } from '../../../src/environment/index.js';
 import type { PreflightOrder } from '../../../src/platforms/index.js';
 import { checkDeployed } from '../../../src/provider/deployed-cloud.js';
 import { spec, THREE } from '../../support/cluster/spec/example.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
 import { ORDER } from '../../support/platforms/aws/preflight/told-account.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 const DEPLOYED = { ...ORDER, names: { key: 'ours', audit: 'logs' } };
 

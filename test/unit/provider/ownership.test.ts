@@ -1,14 +1,15 @@
 import { describe, expect, test, vi } from 'vitest';
 import { FactsStore, NO_FACTS, writeSpec } from '../../../src/cluster/index.js';
-import { openEnvironment, takeDown } from '../../../src/environment/index.js';
-import { ensureIdentity, readIdentity } from '../../../src/operation/index.js';
+import { openEnvironment } from '../../../src/environment/index.js';
+import { takeDown } from '../../../src/operations/destroy/take-down.js';
 import { writePlace } from '../../../src/platforms/index.js';
 import { Deployment } from '../../../src/provider/deployment.js';
 import { checkStateIsCurrent, identify } from '../../../src/provider/lost-state.js';
 import { ownership } from '../../../src/provider/ownership.js';
+import { ensureIdentity, readIdentity } from '../../../src/state/index.js';
 import { emptyProject } from '../../support/cli/project.js';
 import { spec, THREE } from '../../support/cluster/spec/example.js';
-import { MemoryStore } from '../../support/operation/memory-store.js';
+import { MemoryStore } from '../../support/state/memory-store.js';
 
 const OTHER = '9f0c1c8e-6f53-4d0b-9f57-0d5c3f5f7a11';
 

@@ -1,6 +1,9 @@
-import { type JournalEntry, WHOLE } from '../../../src/operation/index.js';
-import type { MembershipMoment, NodeMoment, RolloutRecord, Sample } from '../../../src/rollout-report/index.js';
+import type { Sample } from '../../../src/rollout-report/canary/sample.js';
+import type { NodeMoment } from '../../../src/rollout-report/index.js';
+import type { MembershipMoment } from '../../../src/rollout-report/membership.js';
+import type { RolloutRecord } from '../../../src/rollout-report/rollout-report.js';
 import { type AnyStep, describeStep } from '../../../src/schema/index.js';
+import { type JournalEntry, WHOLE } from '../../../src/state/index.js';
 
 /** Beginning of every record made here. */
 export const BEGIN = Date.parse('2026-01-02T03:04:05.000Z');

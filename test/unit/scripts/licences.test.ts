@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 // @ts-expect-error -- scripts run before anything is installed, so they are plain JavaScript without types
 import { licencesOf } from '../../../scripts/setup/licences.mjs';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 test('the licence of every bundled package is in the text, once', async () => {
   const root = await temporaryFolder();

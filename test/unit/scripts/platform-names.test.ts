@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, test } from 'vitest';
-import { temporaryFolder } from '../../support/process/helpers.js';
+import { temporaryFolder } from '../../support/lib/helpers.js';
 
 test.each([
   ['environment', 1],

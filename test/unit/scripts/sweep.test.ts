@@ -3,8 +3,8 @@ import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, test } from 'vitest';
-import { isAlive, type ProcessIdentity, spawnDetached } from '../../../src/process/index.js';
-import { temporaryFolder } from '../../support/operation/temporary-folder.js';
+import { isAlive, type ProcessIdentity, spawnDetached } from '../../../src/lib/index.js';
+import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 /** A checkout with nothing but the scripts: no node_modules, no bundles. */
 async function bareCheckout(): Promise<{ readonly folder: string; readonly lab: string }> {

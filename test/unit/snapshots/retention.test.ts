@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { type SnapshotKind, type SnapshotManifest, superfluous } from '../../../src/snapshots/index.js';
+import type { SnapshotKind, SnapshotManifest } from '../../../src/schema/snapshots.js';
+import { superfluous } from '../../../src/snapshots/index.js';
 import { ORIGIN } from '../../support/snapshots/kept.js';
 
 const NOW = Date.parse('2026-03-15T12:30:00Z');

@@ -1,6 +1,6 @@
 import { type Decision, held, type Stage, step, together, waitFor } from '../decision.js';
 import { factsOf, list, nodeOf, type Situation } from '../situation.js';
-import { mayRestart } from './arrive.js';
+import { mayRestart } from './open-joined.js';
 import { hasFault } from './wake.js';
 
 /** Delivers changed configuration. Where the engine has to restart for it, one voter restarts at a time. */

@@ -1,9 +1,10 @@
-import type { AutopilotSettings, HoldFact } from '../../model/index.js';
+import type { AutopilotSettings } from '../../../schema/index.js';
+import type { HoldFact } from '../../model/index.js';
 import { held, type Stage, step, waitFor } from '../decision.js';
 import { isTrusted } from '../gate.js';
 import { isHookOpen, isRollout } from '../rollout.js';
 import { factsOf } from '../situation.js';
-import { isReadyToJoin } from './outsider.js';
+import { isReadyToJoin } from './non-member.js';
 
 /** The longest hold that is set, seconds; gates are over long before. */
 const LONGEST_HOLD = 3600;

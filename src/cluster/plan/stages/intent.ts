@@ -1,7 +1,7 @@
 import { type Stage, step } from '../decision.js';
+import { isLedByOther, isVersionChange } from '../downgrade.js';
 import { factsOf, type Situation } from '../situation.js';
-import { isLedByOther, isVersionChange } from '../way-back.js';
-import { isReadyToJoin } from './outsider.js';
+import { isReadyToJoin } from './non-member.js';
 
 /** Records that the new version may come to lead before it can (law 7): it can as soon as one of its nodes votes. */
 export const recordIntent: Stage = (situation) => {

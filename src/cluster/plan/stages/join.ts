@@ -1,7 +1,7 @@
 import { type Decision, type DraftStep, held, type Stage, together, waitFor } from '../decision.js';
 import { isRollout } from '../rollout.js';
 import { factsOf, list, nodeOf, type Situation } from '../situation.js';
-import { type Outsider, outsiderState } from './outsider.js';
+import { type Outsider, outsiderState } from './non-member.js';
 import { unsealOrHold } from './unseal.js';
 
 /** The step that joins one node to the present leader. */

@@ -2,8 +2,8 @@ import { compareVersions } from '../../versions.js';
 import { type Decision, held, refused, type Stage, step, waitFor } from '../decision.js';
 import { sealBehind, sealGap, sealInForce } from '../seal-change.js';
 import { factsOf, list, nodeOf, type Situation } from '../situation.js';
-import { mayRestart } from './arrive.js';
 import { moveFrom } from './leadership.js';
+import { mayRestart } from './open-joined.js';
 
 /**
  * Migrates the present members to another seal, in place and before any node joins. Standbys restart with the new seal

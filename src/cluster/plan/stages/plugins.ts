@@ -1,6 +1,6 @@
 import { PLUGIN_CURE } from '../../../schema/index.js';
 import { refused, type Stage } from '../decision.js';
-import { isReturning } from '../way-back.js';
+import { isReturning } from '../downgrade.js';
 
 /** Refuses an engine that lacks the plugin of a mount: once it leads, that mount would answer nothing. */
 export const checkPlugins: Stage = (situation) => {

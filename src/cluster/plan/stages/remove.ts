@@ -1,9 +1,9 @@
 import { type Decision, held, type Stage, step, waitedFor, waitFor } from '../decision.js';
+import { isLedByOther } from '../downgrade.js';
 import { factsOf, nodeOf, type Situation } from '../situation.js';
 import { canLoseVote } from '../tally.js';
-import { isLedByOther } from '../way-back.js';
+import { isStillborn, resetStillborn } from './failed-join.js';
 import { RECONCILE_TIME } from './promote.js';
-import { isStillborn, resetStillborn } from './stillborn.js';
 
 /**
  * Removes members that are not wanted, one at a time: the dead first, the leader last (law 3). Followers that

@@ -1,11 +1,11 @@
 import { deployCommand } from '../../../schema/index.js';
 import { votingOf } from '../../model/index.js';
 import { type Decision, held, type Stage, step } from '../decision.js';
+import { isPastReturn, leastToGoBackTo } from '../downgrade.js';
 import { findingOf } from '../gate.js';
 import { isProvenDead } from '../node-state.js';
 import { isRollout } from '../rollout.js';
 import { list, nodeOf, type Situation } from '../situation.js';
-import { isPastReturn, leastToGoBackTo } from '../way-back.js';
 
 /** Holds the plan when an operator's roll-back has become impossible: the operator did not agree to go forward. */
 export const checkWayBack: Stage = ({ facts, noWayBack, desired, observed }) => {

@@ -1,7 +1,7 @@
 import { type Decision, type DraftStep, held, type Stage, step, waitFor } from '../decision.js';
 import { nodeOf } from '../situation.js';
 import { joinStep } from './join.js';
-import { isReadyToJoin } from './outsider.js';
+import { isReadyToJoin } from './non-member.js';
 
 /** Sets the new cluster up so that operators can log in to it; empty nodes join meanwhile. */
 export const secure: Stage = (situation) => {

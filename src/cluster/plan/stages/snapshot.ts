@@ -1,6 +1,6 @@
 import { type Stage, step } from '../decision.js';
+import { isPastReturn } from '../downgrade.js';
 import { isRollout, rolloutKey } from '../rollout.js';
-import { isPastReturn } from '../way-back.js';
 
 /** Takes a verified snapshot before the first new node of a rollout joins. */
 export const takeSnapshot: Stage = (situation) => {

@@ -1,9 +1,9 @@
 import { type EngineRelease, rehearseCommand } from '../../../schema/index.js';
 import { compareVersions, judgePair, type PairVerdict } from '../../versions.js';
 import { held, refused, type Stage, step } from '../decision.js';
+import { isLedByOther, isPastReturn, isReturning } from '../downgrade.js';
 import { isRollout, rolloutKey } from '../rollout.js';
 import { nodeOf, type Situation } from '../situation.js';
-import { isLedByOther, isPastReturn, isReturning } from '../way-back.js';
 
 /** Refuses downgrades and version pairs that break; holds unknown pairs that no rollout can try (laws 7 and 10). */
 export const checkVersions: Stage = (situation) => {

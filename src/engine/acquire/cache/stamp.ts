@@ -1,6 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import * as z from 'zod';
-import { writeFileAtomically } from '../../../process/index.js';
+import { writeFileAtomically } from '../../../lib/index.js';
 import { sha256Of } from '../checksum.js';
 import { type Artefact, programSum } from '../lock/lock-file.js';
 import type { CachePlace } from './cache-dir.js';

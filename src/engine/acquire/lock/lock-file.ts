@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { writeFileAtomically } from '../../../process/index.js';
+import { writeFileAtomically } from '../../../lib/index.js';
 import { type EngineName, engineRelease, QuorateError, reasonOf } from '../../../schema/index.js';
 
 export const sha256 = z.string().regex(/^[0-9a-f]{64}$/, 'a sha256 is 64 lower-case hex digits');

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
-import { writeFileAtomically } from '../../../process/index.js';
+import { writeFileAtomically } from '../../../lib/index.js';
 import { engineRelease, QuorateError, reasonOf } from '../../../schema/index.js';
 import { pluginRelease } from '../plugins/release.js';
 import { type LockEntry, readLock, sha256, vendorArtefact } from './lock-file.js';

@@ -7,8 +7,8 @@ import type { AcquireOptions } from '../options.js';
 import { type PublishedRelease, publishedChangelog, publishedReleases } from '../published.js';
 import { openHttp } from '../sources/http.js';
 import { archiveName, releaseUrl, signedSums } from '../sources/signed-sums.js';
+import { keepReleaseData, knownReleaseData, releaseDataFile } from './cached.js';
 import { missedBy, notesIn, supportedOf, withKnownFixes } from './digest.js';
-import { keepReleaseData, knownReleaseData, releaseDataFile } from './kept.js';
 
 type Options = Pick<AcquireOptions, 'enginesDir' | 'mirror' | 'env' | 'signal'>;
 

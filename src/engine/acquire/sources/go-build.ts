@@ -2,7 +2,7 @@ import { type ChildProcess, type ChildProcessByStdio, spawn } from 'node:child_p
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { writePidFile } from '../../../process/index.js';
+import { writePidFile } from '../../../lib/index.js';
 
 /** Lines of output kept for an error message. */
 const TAIL_LINES = 12;

@@ -1,6 +1,6 @@
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
-import { endOfOutput } from '../../../process/index.js';
+import { endOfOutput } from '../../../lib/index.js';
 import { QuorateError } from '../../../schema/index.js';
 import { BUILD_PID_FILE } from '../cache/publish.js';
 import { sha256Of } from '../checksum.js';

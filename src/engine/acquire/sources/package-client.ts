@@ -1,4 +1,4 @@
-import { endOfOutput } from '../../../process/index.js';
+import { endOfOutput } from '../../../lib/index.js';
 import { QuorateError } from '../../../schema/index.js';
 import { MAKE_ROOM, SAYS_DISK_FULL, SourceUnavailable } from '../failures.js';
 import type { SourceContext } from './source.js';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { downloadUrl, uploadFile } from '../../../object-storage/index.js';
-import { BucketStore } from '../../../operation/index.js';
 import type { BakePlace, StorePlace } from '../../../schema/index.js';
+import { BucketStore } from '../../../state/index.js';
 import type { Staging } from './staging.js';
 
 /** Folder of the store; each bake has one below it, whose name begins with the time. */

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { Ec2, Ec2Image, Tags } from '../../../aws/index.js';
+import type { Ec2, Ec2Image, Tags } from '../../../cloud-clients/aws/index.js';
 import { draftOf, removeAbandonedDrafts, runSteps } from '../../../image/index.js';
 import { imageDigestOf } from '../../../schema/index.js';
 import { removeBuilders, removeBuildersOf, sweepBuilders } from './builder.js';

@@ -1,5 +1,5 @@
-import type { Ec2, Ec2Image } from '../../../aws/index.js';
 import type { SshSession } from '../../../channel/index.js';
+import type { Ec2, Ec2Image } from '../../../cloud-clients/aws/index.js';
 import { runOn } from '../../../image/index.js';
 import { type Architecture, QuorateError } from '../../../schema/index.js';
 import type { BaseAmi } from '../recipe.js';

@@ -1,6 +1,6 @@
 import { basename, join } from 'node:path';
-import type { Ec2, Ec2Image, Ec2Instance } from '../../../aws/index.js';
 import { newSshKeyPair, type SshKeyPair, type SshSession } from '../../../channel/index.js';
+import type { Ec2, Ec2Image, Ec2Instance } from '../../../cloud-clients/aws/index.js';
 import {
   type AcquiredEngine,
   architectureOf,

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Duplex } from 'node:stream';
-import { awsCodeOf, type Ec2, type Ec2Image, type Ec2Instance, type Tags } from '../../../aws/index.js';
+import { awsCodeOf, type Ec2, type Ec2Image, type Ec2Instance, type Tags } from '../../../cloud-clients/aws/index.js';
 import { QuorateError } from '../../../schema/index.js';
 import { BUILDER_TAG, builderTags, isExpired, RUN_TAG } from './tags.js';
 import { type Patience, patiently, type Time } from './time.js';

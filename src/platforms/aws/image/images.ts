@@ -1,4 +1,4 @@
-import { awsCodeOf, type Ec2, type Ec2Image } from '../../../aws/index.js';
+import { awsCodeOf, type Ec2, type Ec2Image } from '../../../cloud-clients/aws/index.js';
 import { QuorateError } from '../../../schema/index.js';
 import { CONSISTENT } from './builder.js';
 import { IMAGE_TAG } from './tags.js';

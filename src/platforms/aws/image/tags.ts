@@ -1,4 +1,4 @@
-import type { Tags } from '../../../aws/index.js';
+import type { Tags } from '../../../cloud-clients/aws/index.js';
 
 /** On images and their snapshots: the digest of the declared inputs. */
 export const IMAGE_TAG = 'quorate:image';

@@ -1,2 +1,2 @@
-export { type Needs, needsOf, type Permissions } from './permissions.js';
-export { POLICY_SIZE, type PolicyDocument } from './statement.js';
+export { needsOf } from './permissions.js';
+export { POLICY_SIZE } from './statement.js';

@@ -1,5 +1,5 @@
-import { OPEN_KEYS, SECRET_KEYS, SECRET_NAMES } from '../../../operation/index.js';
 import { type StorePlace, snapshotKind } from '../../../schema/index.js';
+import { OPEN_KEYS, SECRET_KEYS, SECRET_NAMES } from '../../../state/index.js';
 import { tagged } from './resources.js';
 import type { Stack } from './stack.js';
 import { allow, type Statement } from './statement.js';

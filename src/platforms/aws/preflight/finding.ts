@@ -1,4 +1,4 @@
-import type { Account, Ec2 } from '../../../aws/index.js';
+import type { Account, Ec2 } from '../../../cloud-clients/aws/index.js';
 import type { AccountFinding, PreflightOrder } from '../../platform.js';
 
 export type { AccountFinding, PreflightOrder };

@@ -1,4 +1,4 @@
-import { openAccount, openEc2 } from '../../../aws/index.js';
+import { openAccount, openEc2 } from '../../../cloud-clients/aws/index.js';
 import { reasonOf } from '../../../schema/index.js';
 import type { AccountCheck, AccountFinding, PreflightOrder, Sight } from './finding.js';
 import { checkNetworkQuota, checkQuota } from './quota.js';

@@ -1,4 +1,4 @@
-import type { Tags } from '../../../aws/index.js';
+import type { Tags } from '../../../cloud-clients/aws/index.js';
 import { QuorateError, USUAL_ARCHITECTURE } from '../../../schema/index.js';
 import { baseAmi, ON_EC2 } from '../image/base-ami.js';
 import { findOnEc2 } from '../image/images.js';

@@ -1,10 +1,17 @@
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
-import { awsCodeOf, type Ec2, openEc2, openTargetGroups, openTunnel, type TargetGroups } from '../../../aws/index.js';
 import { type AgentChannel, SshPool, type SshTarget, straightTo } from '../../../channel/index.js';
-import type { Faults, MachineState, TargetState } from '../../../cluster/index.js';
-import { isDenied } from '../../../operation/index.js';
-import { waitUntil } from '../../../process/index.js';
+import {
+  awsCodeOf,
+  type Ec2,
+  openEc2,
+  openTargetGroups,
+  openTunnel,
+  type TargetGroups,
+} from '../../../cloud-clients/aws/index.js';
+import type { MachineState, TargetState } from '../../../cluster/index.js';
+import { waitUntil } from '../../../lib/index.js';
+import type { Faults } from '../../../operations/drills/tools.js';
 import {
   AGENT_SOCKET,
   HOST_KEY_ON_CONSOLE,
@@ -14,11 +21,12 @@ import {
   QuorateError,
   type StatusReport,
 } from '../../../schema/index.js';
+import { isDenied } from '../../../state/index.js';
 import { silenceOf } from '../../ask-agent.js';
 import { Pins } from '../../pins.js';
 import type { SiteOwner } from '../../platform.js';
 import { type ListedMachine, type Machine, noMachine, type Site } from '../../site.js';
-import { type SeenMachine, SeenMachines } from './seen.js';
+import { type SeenMachine, SeenMachines } from './instances.js';
 
 const refuse = async (): Promise<never> => {
   throw new QuorateError(

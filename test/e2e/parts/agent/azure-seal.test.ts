@@ -8,7 +8,7 @@ import { sealPlugin } from '../../../support/agent/seal-plugins.js';
 import { testEngine } from '../../../support/engine/test-engine.js';
 import { EVERYTHING } from '../../../support/everything.js';
 import { EmulatedAzure } from '../../../support/labs/emulated-azure.js';
-import { MemoryStore } from '../../../support/operation/memory-store.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
 import { until } from '../../../support/until.js';
 
 const [FIRST, SECOND] = ['first~client.secret', 'second~client.secret'];

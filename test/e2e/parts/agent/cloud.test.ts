@@ -16,7 +16,7 @@ import { playGoogle } from '../../../support/clouds/google/google.js';
 import { PROJECT, REGION } from '../../../support/clouds/google/world.js';
 import { reachedHere } from '../../../support/clouds/here.js';
 import { hasVault, testEngine } from '../../../support/engine/test-engine.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 import { until } from '../../../support/until.js';
 
 const [azure, google] = [playAzure(), playGoogle()];

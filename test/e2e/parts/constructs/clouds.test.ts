@@ -12,7 +12,7 @@ import type { Json } from '../../../support/clouds/front.js';
 import { HAS_CLOUD_PROVIDERS, offerCloudProviders } from '../../../support/clouds/providers.js';
 import { CLOUDS } from '../../../support/clouds/stacks.js';
 import { assetsWith } from '../../../support/image/assets.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
 vi.mock('../../../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.assets }));

@@ -7,7 +7,7 @@ import { alerts } from '../../../../src/monitoring/alerts.js';
 import { alertRules } from '../../../../src/monitoring/index.js';
 import { PROMTOOL, WHERE } from '../../../support/monitoring/prometheus.js';
 import { always, FOLLOWER, inputOf, LEADER, type Metrics } from '../../../support/monitoring/series.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 /** A fault of a cluster of three nodes, and all alerts that fire after it. */
 interface Fault {

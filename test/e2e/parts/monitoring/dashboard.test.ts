@@ -6,7 +6,7 @@ import { stringify } from 'yaml';
 import * as z from 'zod';
 import { dashboard } from '../../../../src/monitoring/index.js';
 import { PROMTOOL, WHERE } from '../../../support/monitoring/prometheus.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 const place = z.object({ x: z.number(), y: z.number(), w: z.number(), h: z.number() });
 const model = z.object({

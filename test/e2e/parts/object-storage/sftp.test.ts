@@ -7,7 +7,7 @@ import { SftpBucket } from '../../../../src/object-storage/sftp/bucket.js';
 import type { RemoteFolder } from '../../../../src/schema/index.js';
 import { HAS_SSHD, Sshd } from '../../../support/channel/sshd.js';
 import { bucketContract, randomFile } from '../../../support/object-storage/bucket-contract.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 /** @param command what the server runs for the key, whatever is asked */
 async function served(command = 'internal-sftp') {

@@ -7,7 +7,7 @@ import { agentHome } from '../../../../src/agent/home.js';
 import type { SealConfiguration } from '../../../../src/schema/index.js';
 import { CONFIGURATION, IDENTITY, TEMPLATE } from '../../../support/agent/machine.js';
 import { HAS_VAULT, testEngine } from '../../../support/engine/test-engine.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 const SEALS: readonly SealConfiguration[] = [
   { type: 'awskms', region: 'eu-west-1', kms_key_id: 'alias/vault', credentials_file: '/machine/credentials' },

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { settingsOf } from '../../../../src/cluster/settings/keep.js';
+import { settingsOf } from '../../../../src/cluster/settings/reconcile.js';
 import { differencesOf, mend } from '../../../../src/cluster/settings/setting.js';
 import type { ClusterSpec } from '../../../../src/cluster/spec/cluster-spec.js';
 import type { Signer } from '../../../../src/custody/index.js';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { settingsOf } from '../../../../src/cluster/settings/keep.js';
+import { settingsOf } from '../../../../src/cluster/settings/reconcile.js';
 import { mend } from '../../../../src/cluster/settings/setting.js';
 import { membersOf } from '../../../../src/cluster/spec/cluster-spec.js';
 import { FileSigner, isBoundTo, namesOfAll, operatorIdentityFor, WorkingStore } from '../../../../src/custody/index.js';
@@ -14,7 +14,7 @@ import { CustodyEngine } from '../../../support/custody/custody-engine.js';
 import { certificateRequest } from '../../../support/custody/request.js';
 import { type StolenIssuer, stolenIssuer } from '../../../support/custody/stolen-issuer.js';
 import { HAS_VAULT } from '../../../support/engine/test-engine.js';
-import { MemoryStore } from '../../../support/operation/memory-store.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
 import { until } from '../../../support/until.js';
 
 /** The only member of a {@link CustodyEngine}. */

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { GoModuleArtefact } from '../../../../src/engine/acquire/lock/lock-file.js';
 import { acquireEngine } from '../../../../src/engine/index.js';
-import { identityOf } from '../../../../src/process/index.js';
+import { identityOf } from '../../../../src/lib/index.js';
 import { HAS_GO } from '../../../support/agent/go.js';
 import { lockedRecipe, writeRecipe } from '../../../support/engine/acquire/recipe.js';
 import { Workspace } from '../../../support/engine/acquire/workspace.js';

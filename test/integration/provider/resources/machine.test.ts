@@ -5,14 +5,14 @@ import { AgentClient } from '../../../../src/channel/index.js';
 import { FactsStore, NO_FACTS, writeSpec } from '../../../../src/cluster/index.js';
 import { SealedStore } from '../../../../src/custody/index.js';
 import { imageFolder } from '../../../../src/image/index.js';
-import { DiskStore } from '../../../../src/operation/index.js';
-import { isAlive } from '../../../../src/process/index.js';
+import { isAlive } from '../../../../src/lib/index.js';
 import { UNKNOWN } from '../../../../src/provider/protocol/index.js';
 import { machine } from '../../../../src/provider/resources/machine.js';
 import { quorateMachine } from '../../../../src/schema/resources/index.js';
+import { DiskStore } from '../../../../src/state/index.js';
 import { spec } from '../../../support/cluster/spec/example.js';
 import { CLUSTER_ID, intent, reply } from '../../../support/custody/initialization.js';
-import { checkout, DIGEST, eventually, processes } from '../../../support/machines/checkout.js';
+import { checkout, DIGEST, eventually, processes } from '../../../support/drivers/checkout.js';
 import { called } from '../../../support/provider/resources/harness.js';
 
 const CONFIG = { environment: 'lab', role: 'member', slot: 'a', zone: 'zone-1', image: DIGEST };

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
+import { nspawnBuilders } from '../../../../src/drivers/index.js';
 import { acquireEngine } from '../../../../src/engine/index.js';
 import { bakeCache, bakeMachineImage, ROOT_FILE, readImageInputs } from '../../../../src/image/index.js';
-import { nspawnBuilders } from '../../../../src/machines/index.js';
 
 /** Bakes a machine image on this host from the assets of a checkout. Returns its digest and its root file system. */
 export async function bakeHere(

@@ -1,7 +1,7 @@
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { quotedWord } from '../../../../src/process/index.js';
+import { quotedWord } from '../../../../src/lib/index.js';
 
 const cloudConfig = z.object({ bootcmd: z.array(z.array(z.string())).default([]) });
 

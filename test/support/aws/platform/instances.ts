@@ -7,12 +7,12 @@ import {
   type EC2Client,
   type Instance,
 } from '@aws-sdk/client-ec2';
-import { command } from '../../../../src/machines/nspawn/command.js';
-import { boot, cutPower, isRunning, powerOff } from '../../../../src/machines/nspawn/container.js';
-import { unplug } from '../../../../src/machines/nspawn/fabric.js';
-import { mountRoot, unmountRoot } from '../../../../src/machines/nspawn/root.js';
+import { command } from '../../../../src/drivers/nspawn/command.js';
+import { boot, cutPower, isRunning, powerOff } from '../../../../src/drivers/nspawn/container.js';
+import { unplug } from '../../../../src/drivers/nspawn/fabric.js';
+import { mountRoot, unmountRoot } from '../../../../src/drivers/nspawn/root.js';
 import { debianAmi } from '../../../../src/platforms/aws/recipe.js';
-import { firstProcessOf } from '../../machines/nspawn/inside.js';
+import { firstProcessOf } from '../../drivers/nspawn/inside.js';
 import { diskOfBuilder, keepDisk, letIn, originOf } from './builder-disks.js';
 import { Changes } from './changes.js';
 import type { CloudNetwork } from './network.js';

@@ -2,7 +2,7 @@ import { AgentClient, unixChannel } from '../../../../src/channel/index.js';
 import { bundle, type EnrolledIdentity, FileSigner } from '../../../../src/custody/index.js';
 import type { Environment } from '../../../../src/environment/index.js';
 import { AGENT_SOCKET, MACHINE_RUN } from '../../../../src/schema/index.js';
-import { firstProcessOf } from '../../machines/nspawn/inside.js';
+import { firstProcessOf } from '../../drivers/nspawn/inside.js';
 
 const DAY_MS = 24 * 3_600_000;
 const LIFE_MS = 90 * DAY_MS;

@@ -5,8 +5,8 @@ import {
   type ElasticLoadBalancingV2Client,
   type TargetGroup,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
-import { Balancer } from '../../../../src/machines/balancer/balancer.js';
-import { BALANCER_RULES } from '../../../../src/machines/balancer/options.js';
+import { Balancer } from '../../../../src/drivers/balancer/balancer.js';
+import { BALANCER_RULES } from '../../../../src/drivers/balancer/options.js';
 import type { Changes } from './changes.js';
 
 /**

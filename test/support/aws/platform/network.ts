@@ -1,12 +1,12 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
-import { command } from '../../../../src/machines/nspawn/command.js';
+import { command } from '../../../../src/drivers/nspawn/command.js';
 import {
   type Fabric,
   makeFabric,
   namespaceOf,
   namespaceOfMachine,
   removeFabric,
-} from '../../../../src/machines/nspawn/fabric.js';
+} from '../../../../src/drivers/nspawn/fabric.js';
 import { CONNECT_NAME } from './instance-connect.js';
 
 /** Address of the computer that deploys, in one of the networks that the stacks call `operators`. */

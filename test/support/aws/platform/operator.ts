@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { openEc2, openTargetGroups } from '../../../../src/aws/index.js';
 import { AgentClient } from '../../../../src/channel/index.js';
+import { openEc2, openTargetGroups } from '../../../../src/cloud-clients/aws/index.js';
+import { waitUntil } from '../../../../src/lib/index.js';
 import { Ec2Site } from '../../../../src/platforms/aws/site/site.js';
 import { Pins } from '../../../../src/platforms/pins.js';
-import { waitUntil } from '../../../../src/process/index.js';
 import { reasonOf } from '../../../../src/schema/index.js';
-import { MemoryStore } from '../../operation/memory-store.js';
+import { MemoryStore } from '../../state/memory-store.js';
 
 /**
  * Runs in the operators' network: enrols the only machine of an environment, terminates it, and prints how each step

@@ -11,7 +11,7 @@ import {
   DescribeLoadBalancersCommand,
   type ElasticLoadBalancingV2Client,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
-import { command } from '../../../../src/machines/nspawn/command.js';
+import { command } from '../../../../src/drivers/nspawn/command.js';
 import type { Changes } from './changes.js';
 import { CONNECT_INTERFACE } from './instance-connect.js';
 import type { CloudNetwork } from './network.js';

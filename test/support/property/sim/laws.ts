@@ -1,6 +1,7 @@
-import { type Desired, quorumOf, type Step } from '../../../../src/cluster/model/index.js';
+import { type Desired, quorumOf } from '../../../../src/cluster/model/index.js';
 import { judgePair } from '../../../../src/cluster/versions.js';
 import type { EngineCapabilities } from '../../../../src/engine/index.js';
+import type { Step } from '../../../../src/schema/steps/convergence.js';
 import { pairOf } from './pair.js';
 import type { World } from './world.js';
 

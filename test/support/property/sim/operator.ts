@@ -1,17 +1,18 @@
-import { type Desired, isMutating, type Step } from '../../../../src/cluster/model/index.js';
+import { type Desired, isMutating } from '../../../../src/cluster/model/index.js';
+import { STAGES } from '../../../../src/cluster/plan/decide.js';
+import type { Stage } from '../../../../src/cluster/plan/decision.js';
 import {
   beginOperation,
   decide,
   noteAfterStep,
   noteBeforeStep,
-  noteDecision,
   noteObservation,
   Repetition,
-  STAGES,
-  type Stage,
   situationOf,
 } from '../../../../src/cluster/plan/index.js';
+import { noteDecision } from '../../../../src/cluster/plan/memory.js';
 import { capabilitiesNow } from '../../../../src/cluster/spec/desired.js';
+import type { Step } from '../../../../src/schema/steps/convergence.js';
 import { inShort } from '../../cluster/shorthand.js';
 import { judgeStep, truth } from './laws.js';
 import { look } from './look.js';

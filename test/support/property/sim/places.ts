@@ -1,7 +1,7 @@
-import { lostPlace } from '../../../../src/cluster/jobs/failover/lost-place.js';
 import { aloneAfterTakeover, type Desired } from '../../../../src/cluster/model/index.js';
 import { situationOf } from '../../../../src/cluster/plan/index.js';
 import { capabilitiesNow } from '../../../../src/cluster/spec/desired.js';
+import { lostPlace } from '../../../../src/operations/failover/lost-site.js';
 import { QuorateError } from '../../../../src/schema/index.js';
 import { look } from './look.js';
 import { stopProcess } from './process.js';

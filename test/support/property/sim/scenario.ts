@@ -1,5 +1,5 @@
 import { quorumOf } from '../../../../src/cluster/model/index.js';
-import type { Stage } from '../../../../src/cluster/plan/index.js';
+import type { Stage } from '../../../../src/cluster/plan/decision.js';
 import type { EngineName } from '../../../../src/schema/index.js';
 import { type Fault, Storm, SUNNY } from './faults.js';
 import type { Outcome } from './operator.js';

@@ -1,4 +1,4 @@
-import type { Step } from '../../../../src/cluster/model/index.js';
+import type { Step } from '../../../../src/schema/steps/convergence.js';
 import { loseLeader, startProcess, stopProcess, wipe } from './process.js';
 import { removePeer } from './raft.js';
 import { found, type SimNode, type World } from './world.js';

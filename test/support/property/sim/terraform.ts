@@ -1,5 +1,6 @@
 import { type Desired, PRODUCTION_AUTOPILOT, timingFor } from '../../../../src/cluster/model/index.js';
-import { askRollback, mayStop, noteObservation, type Stage } from '../../../../src/cluster/plan/index.js';
+import type { Stage } from '../../../../src/cluster/plan/decision.js';
+import { askRollback, mayStop, noteObservation } from '../../../../src/cluster/plan/index.js';
 import { capabilitiesNow } from '../../../../src/cluster/spec/desired.js';
 import type { EngineName, EngineRelease } from '../../../../src/schema/index.js';
 import { look } from './look.js';

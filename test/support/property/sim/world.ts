@@ -1,5 +1,4 @@
 import {
-  type AutopilotSettings,
   type CustodyState,
   type HookState,
   NO_FACTS,
@@ -8,6 +7,7 @@ import {
   PRODUCTION_AUTOPILOT,
 } from '../../../../src/cluster/model/index.js';
 import type { EngineName, EngineRelease } from '../../../../src/schema/index.js';
+import type { AutopilotSettings } from '../../../../src/schema/steps/convergence.js';
 import { Random } from './random.js';
 
 /** Defects that an image can have. */

@@ -1,5 +1,5 @@
 import { Deployment } from '../../../../src/provider/deployment.js';
-import type { Resource } from '../../../../src/provider/framework/index.js';
+import type { Resource } from '../../../../src/provider/framework/handlers.js';
 import { ctyObjectOf } from '../../../../src/provider/framework/terraform-schema.js';
 import { type CallContext, decodeDynamicValue, encodeDynamicValue } from '../../../../src/provider/protocol/index.js';
 import type { ResourceSchema } from '../../../../src/schema/resources/index.js';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { App, TerraformIterator, TerraformProvider, TerraformStack, Token } from 'cdktf';
 import * as z from 'zod';
-import { resourceClass } from '../../../../src/constructs/l1/index.js';
+import { resourceClass } from '../../../../src/constructs/l1/resource-class.js';
 import { QuorateProvider } from '../../../../src/constructs/provider/index.js';
 import { toyGroup, toyThing } from './schemas.js';
 

@@ -3,7 +3,9 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSyn
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
-import { PartialFailure, type Resource, resourceDefiner, type Work } from '../../../../src/provider/framework/index.js';
+import { PartialFailure } from '../../../../src/provider/framework/failure.js';
+import type { Resource } from '../../../../src/provider/framework/handlers.js';
+import { resourceDefiner, type Work } from '../../../../src/provider/framework/index.js';
 import { isUnknown } from '../../../../src/provider/protocol/index.js';
 import { toyGroup, toyThing } from './schemas.js';
 

@@ -9,7 +9,7 @@ import { throughAgent } from '../../../../src/channel/relay.js';
 import { selfSigned } from '../../../../src/custody/index.js';
 import { EngineClient } from '../../../../src/engine/index.js';
 import { PORTS } from '../../../../src/schema/index.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 /** The machine's address; no other test listens there. */
 const ADDRESS = '127.64.207.1';

@@ -18,7 +18,7 @@ import { fakeNode } from '../../../support/agent/fake-node.js';
 import { folder } from '../../../support/agent/folder.js';
 import { CONFIGURATION, IDENTITY } from '../../../support/agent/machine.js';
 import { filesWith } from '../../../support/labs/peer-seal.js';
-import { MemoryStore } from '../../../support/operation/memory-store.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
 
 const MASTER = new MasterKey();
 const UNSEALED = { health: async () => ({ code: 429 }), sealStatus: async () => ({ sealed: false }) };

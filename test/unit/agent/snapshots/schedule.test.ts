@@ -1,10 +1,11 @@
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Node } from '../../../../src/agent/node.js';
-import type { Duty } from '../../../../src/agent/snapshots/duty.js';
 import { keepCopying } from '../../../../src/agent/snapshots/keep-copying.js';
 import { keepTaking } from '../../../../src/agent/snapshots/keep-taking.js';
-import { type SnapshotCopies, SnapshotFolder, type SnapshotManifest } from '../../../../src/snapshots/index.js';
+import type { Duty } from '../../../../src/agent/snapshots/schedule.js';
+import type { SnapshotManifest } from '../../../../src/schema/snapshots.js';
+import { type SnapshotCopies, SnapshotFolder } from '../../../../src/snapshots/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 import { CONFIGURATION } from '../../../support/agent/machine.js';
 import { archiveOf } from '../../../support/snapshots/archive.js';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Applied } from '../../../../src/cli/deploy/apply.js';
 import { tell } from '../../../../src/cli/deploy/result.js';
+import type { Applied } from '../../../../src/terraform/apply.js';
 import { blueGreen } from '../../../support/review/clusters.js';
 import { reviewSynthetic } from '../../../support/review/review.js';
 

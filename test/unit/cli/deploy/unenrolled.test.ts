@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { releaseUnfinished } from '../../../../src/cli/deploy/unenrolled.js';
-import { environmentOf } from '../../../../src/cli/project.js';
+import { environmentOf } from '../../../../src/environment/project.js';
 import { aws } from '../../../../src/platforms/aws/platform.js';
 import { Ec2Site } from '../../../../src/platforms/aws/site/site.js';
 import { Pins } from '../../../../src/platforms/pins.js';

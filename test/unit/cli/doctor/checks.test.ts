@@ -13,12 +13,12 @@ import {
 import type { Surroundings } from '../../../../src/cli/doctor/finding.js';
 import { checkTerraform } from '../../../../src/cli/doctor/terraform.js';
 import { doctorCommand } from '../../../../src/cli/doctor.js';
+import { balancerAddress } from '../../../../src/drivers/loopback.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
-import { balancerAddress } from '../../../../src/machines/index.js';
-import { encodeJson } from '../../../../src/operation/index.js';
+import { encodeJson } from '../../../../src/state/index.js';
 import { call } from '../../../support/cli/called.js';
 import { emptyProject, projectWith } from '../../../support/cli/project.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 /** A computer that has only these programs on PATH; each is the text of a shell script. */
 async function computer(

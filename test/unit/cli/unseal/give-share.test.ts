@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { AgentClient, type AgentReply, AgentUnreachable } from '../../../../src/channel/index.js';
+import type { AgentReply } from '../../../../src/channel/channel.js';
+import { AgentClient, AgentUnreachable } from '../../../../src/channel/index.js';
 import { giveShare } from '../../../../src/cli/unseal/give-share.js';
 import type { AgentStatus } from '../../../../src/schema/index.js';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type WatchEvent, watchOperations } from '../../../../src/cli/watch/follow.js';
-import { Journal, OperationLock } from '../../../../src/operation/index.js';
-import { MemoryStore } from '../../../support/operation/memory-store.js';
+import { Journal, OperationLock } from '../../../../src/state/index.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
 
 const never = new AbortController().signal;
 

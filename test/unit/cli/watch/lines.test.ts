@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { entryLine, LinesView } from '../../../../src/cli/watch/lines.js';
-import type { JournalEntry } from '../../../../src/operation/index.js';
+import type { JournalEntry } from '../../../../src/state/index.js';
 
 const ENTRY: JournalEntry = {
   schema: 1,

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { ListView } from '../../../../src/cli/watch/list.js';
-import type { JournalEntry } from '../../../../src/operation/index.js';
+import type { JournalEntry } from '../../../../src/state/index.js';
 
 let shown: string[];
 

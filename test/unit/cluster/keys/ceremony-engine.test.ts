@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { AgentClient, type AgentReply, type AgentRequest } from '../../../../src/channel/index.js';
+import type { AgentReply, AgentRequest } from '../../../../src/channel/channel.js';
+import { AgentClient } from '../../../../src/channel/index.js';
 import { ceremonyEngine } from '../../../../src/cluster/keys/ceremony.js';
 import { EngineError } from '../../../../src/engine/index.js';
 import type { EngineRelease } from '../../../../src/schema/index.js';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { takeTurn } from '../../../../src/cluster/keys/ceremony.js';
 import { WorkingStore } from '../../../../src/custody/index.js';
 import { EngineError, type GenerateRootApi } from '../../../../src/engine/index.js';
-import { MemoryStore } from '../../../support/operation/memory-store.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
 
 const NAME = 'ceremony';
 const TOKEN = 'hvr.token';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { type ClusterPlatform, NO_FACTS, NO_NODE_FACTS, type NodeFacts } from '../../../../src/cluster/index.js';
+import { type ClusterPlatform, NO_FACTS, NO_NODE_FACTS } from '../../../../src/cluster/index.js';
+import type { NodeFacts } from '../../../../src/cluster/model/facts.js';
 import { observeNodes } from '../../../../src/cluster/observe/nodes.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 import { look } from '../status/look.js';

@@ -1,12 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import {
-  isInForce,
-  NO_FACTS,
-  NO_NODE_FACTS,
-  PRODUCTION_AUTOPILOT,
-  type Step,
-} from '../../../../src/cluster/model/index.js';
+import { isInForce, NO_FACTS, NO_NODE_FACTS, PRODUCTION_AUTOPILOT } from '../../../../src/cluster/model/index.js';
 import { Repetition } from '../../../../src/cluster/plan/index.js';
+import type { Step } from '../../../../src/schema/steps/convergence.js';
 import { running } from '../builders.js';
 
 const SETTLE: Step = { type: 'settle', settings: PRODUCTION_AUTOPILOT };

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Observed, ReturnFact } from '../../../../src/cluster/model/index.js';
-import { decide, noteAfterStep, noteDecision, plan, situationOf } from '../../../../src/cluster/plan/index.js';
+import { decide, noteAfterStep, plan, situationOf } from '../../../../src/cluster/plan/index.js';
+import { noteDecision } from '../../../../src/cluster/plan/memory.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
 import { decided, desired, EMPTY, NOW, node, plus, running, withMembership, withServers } from '../builders.js';
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { deleteSpec, deployedBefore, readSpec, writeSpec } from '../../../../src/cluster/index.js';
-import { encodeJson } from '../../../../src/operation/index.js';
+import { encodeJson } from '../../../../src/state/index.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
-import { MemoryStore } from '../../../support/operation/memory-store.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
 
 describe('the stored spec', () => {
   it('is what was written, and undefined before and after', async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { demote, promote, remove, stepDown } from '../../../../src/cluster/steps/membership.js';
-import { prove } from '../../../../src/cluster/steps/prove.js';
 import { reset } from '../../../../src/cluster/steps/run-step.js';
+import { prove } from '../../../../src/cluster/steps/verify-write.js';
 import { EngineError } from '../../../../src/engine/index.js';
 import { THREE } from '../../../support/cluster/spec/example.js';
 import { context, engine } from './support/context.js';

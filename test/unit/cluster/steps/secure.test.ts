@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { keepSettings } from '../../../../src/cluster/settings/keep.js';
+import { keepSettings } from '../../../../src/cluster/settings/reconcile.js';
 import { secure } from '../../../../src/cluster/steps/secure.js';
 import { ensureKeyPair, readKeyPair } from '../../../../src/custody/index.js';
 import { EngineError } from '../../../../src/engine/index.js';

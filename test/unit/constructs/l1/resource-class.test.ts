@@ -1,7 +1,8 @@
 import { TerraformStack, Testing, Token } from 'cdktf';
 import { beforeEach, describe, expect, it } from 'vitest';
 import * as z from 'zod';
-import { QuorateCluster, QuorateMachine, resourceClass } from '../../../../src/constructs/l1/index.js';
+import { QuorateCluster, QuorateMachine } from '../../../../src/constructs/l1/index.js';
+import { resourceClass } from '../../../../src/constructs/l1/resource-class.js';
 import { computed, optional, required, resourceSchema } from '../../../../src/schema/resources/index.js';
 
 const DIGEST = `sha256:${'0'.repeat(64)}`;

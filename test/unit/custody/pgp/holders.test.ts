@@ -3,7 +3,8 @@ import fc from 'fast-check';
 import { generateKey } from 'openpgp';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { parseRecipients } from '../../../../src/custody/index.js';
-import { holdersIn, type KeyFile, nameOfKey } from '../../../../src/custody/pgp/index.js';
+import { type KeyFile, nameOfKey } from '../../../../src/custody/pgp/holders.js';
+import { holdersIn } from '../../../../src/custody/pgp/index.js';
 
 const fixture = (name: string) =>
   readFileSync(new URL(`../../../support/custody/pgp/fixtures/${name}.asc`, import.meta.url), 'utf8');

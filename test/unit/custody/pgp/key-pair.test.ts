@@ -8,7 +8,7 @@ import {
   readKeyPair,
   WorkingStore,
 } from '../../../../src/custody/index.js';
-import { MemoryStore } from '../../../support/operation/memory-store.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
 
 const MODERN = { modernPgpKeys: true };
 

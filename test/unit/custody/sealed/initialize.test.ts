@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { InitializationOutcome } from '../../../../src/custody/index.js';
+import type { InitializationOutcome } from '../../../../src/custody/sealed/initialize.js';
 import { CLUSTER_ID, reply } from '../../../support/custody/initialization.js';
 import { Crash, World } from '../../../support/custody/world.js';
 

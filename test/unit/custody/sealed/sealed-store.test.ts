@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { SealedStore } from '../../../../src/custody/index.js';
 import { CLUSTER_ID, intent, reply } from '../../../support/custody/initialization.js';
-import { FaultyStore } from '../../../support/operation/faulty-store.js';
-import { MemoryStore } from '../../../support/operation/memory-store.js';
+import { FaultyStore } from '../../../support/state/faulty-store.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
 
 async function confirmedIn(sealed: SealedStore) {
   await sealed.apply({ event: 'intend', intent });

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
-import { type InitializationEffects, type Intent, initialize, SealedStore } from '../../../../src/custody/index.js';
+import { type Intent, initialize, SealedStore } from '../../../../src/custody/index.js';
+import type { InitializationEffects } from '../../../../src/custody/sealed/initialize.js';
 import type { InitState } from '../../../../src/schema/index.js';
 import { CLUSTER_ID, intent, reply } from '../../../support/custody/initialization.js';
-import { MemoryStore } from '../../../support/operation/memory-store.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
 
 const OTHERS: Partial<Intent> = { recipients: [{ name: 'four', fingerprint: '04' }] };
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { keepSealCredentials, sealCredentials, WorkingStore } from '../../../../src/custody/index.js';
-import { MemoryStore } from '../../../support/operation/memory-store.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
 
 test('credentials are kept under their name and never replaced, because nodes would not learn of it', async () => {
   const working = new WorkingStore(new MemoryStore());

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ensureStaticSealKey, staticSealKeys, WorkingStore } from '../../../../src/custody/index.js';
-import { MemoryStore } from '../../../support/operation/memory-store.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
 
 /** The keys after a deploy with this id. */
 async function deployed(working: WorkingStore, id: string) {

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { WorkingStore } from '../../../../src/custody/index.js';
-import { DiskStore } from '../../../../src/operation/index.js';
-import { FaultyStore } from '../../../support/operation/faulty-store.js';
-import { MemoryStore } from '../../../support/operation/memory-store.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
+import { DiskStore } from '../../../../src/state/index.js';
+import { FaultyStore } from '../../../support/state/faulty-store.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 test('a check tries the store and leaves nothing in it', async () => {
   const store = new DiskStore(await temporaryFolder());

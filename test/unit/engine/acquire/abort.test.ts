@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { acquireEngine } from '../../../../src/engine/index.js';
-import { identityOf } from '../../../../src/process/index.js';
+import { identityOf } from '../../../../src/lib/index.js';
 import { writeRecipe } from '../../../support/engine/acquire/recipe.js';
 import { Workspace } from '../../../support/engine/acquire/workspace.js';
 import { until } from '../../../support/until.js';

@@ -1,7 +1,8 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { enginePlatform, parseRelease, resolveEngine } from '../../../../src/engine/index.js';
+import { resolveEngine } from '../../../../src/engine/acquire/lock/resolve.js';
+import { enginePlatform, parseRelease } from '../../../../src/engine/index.js';
 import { Workspace } from '../../../support/engine/acquire/workspace.js';
 
 const VENDOR = { source: 'vendor', file: 'vault.zip', sha256: 'c'.repeat(64) } as const;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { acquireEngine } from '../../../../src/engine/index.js';
 import { freePort } from '../../../support/aws/aws-server.js';
-import { temporaryFolder } from '../../../support/process/helpers.js';
+import { temporaryFolder } from '../../../support/lib/helpers.js';
 
 test('says why a build that labs accept is not accepted here, and what is', async () => {
   const options = { cacheDir: await temporaryFolder(), mirror: `http://127.0.0.1:${await freePort()}`, env: {} };

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { resolveEngine } from '../../../../src/engine/acquire/lock/resolve.js';
 import {
   acquireEngine,
   acquirePlugin,
@@ -9,7 +10,6 @@ import {
   lockEngine,
   lockPlugin,
   readProjectLock,
-  resolveEngine,
 } from '../../../../src/engine/index.js';
 import { Mirror } from '../../../support/engine/acquire/mirror.js';
 import { newKey, sha256 } from '../../../support/engine/acquire/release-site.js';

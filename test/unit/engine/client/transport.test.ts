@@ -5,12 +5,8 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
-import {
-  EngineClient,
-  type EngineClientOptions,
-  EngineError,
-  EngineUnreachable,
-} from '../../../../src/engine/index.js';
+import type { EngineClientOptions } from '../../../../src/engine/client/options.js';
+import { EngineClient, EngineError, EngineUnreachable } from '../../../../src/engine/index.js';
 import { Authority } from '../../../support/engine/authority.js';
 import { TlsServer } from '../../../support/engine/tls-server.js';
 

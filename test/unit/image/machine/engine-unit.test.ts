@@ -6,7 +6,7 @@ import { installedFiles } from '../../../../src/image/machine/installed-files.js
 import { MACHINE_HOME, MACHINE_PROGRAM, MACHINE_RUN } from '../../../../src/schema/index.js';
 import { assetsWith } from '../../../support/image/assets.js';
 import { MACHINE_TEMPLATES } from '../../../support/image/machine-templates.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 let units: readonly { readonly path: string; readonly content: string }[];
 beforeEach(async () => {

@@ -9,7 +9,7 @@ import {
   readImageInputs,
   readManifest,
 } from '../../../../src/image/index.js';
-import { identityOf } from '../../../../src/process/index.js';
+import { identityOf } from '../../../../src/lib/index.js';
 import { type ImagePlugin, imageDigestOf } from '../../../../src/schema/index.js';
 import { assetsWith, sha256 } from '../../../support/image/assets.js';
 

@@ -4,13 +4,13 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { signIn as toAzure } from '../../../../src/azure/sign-in.js';
-import { signIn as toGoogle } from '../../../../src/google/sign-in.js';
+import { signIn as toAzure } from '../../../../src/cloud-clients/azure/sign-in.js';
+import { signIn as toGoogle } from '../../../../src/cloud-clients/google/sign-in.js';
 import { playAzure } from '../../../support/clouds/azure/azure.js';
 import { DEPLOYER, SUBSCRIPTION, TENANT } from '../../../support/clouds/azure/world.js';
 import { playGoogle } from '../../../support/clouds/google/google.js';
 import { reachedHere } from '../../../support/clouds/here.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 async function fileWith(content: string, name = 'file'): Promise<string> {
   const file = join(await temporaryFolder(), name);

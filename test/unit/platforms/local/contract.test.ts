@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { local } from '../../../../src/platforms/local/platform.js';
-import { checkout } from '../../../support/machines/checkout.js';
+import { checkout } from '../../../support/drivers/checkout.js';
 import { platformContract } from '../../../support/platforms/contract.js';
 
 platformContract('of this computer', async () => {

@@ -7,12 +7,18 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { selfSigned } from '../../../../src/custody/x509/authority.js';
 import { type Environment, openEnvironment } from '../../../../src/environment/index.js';
-import { conditionOf, isNewlyDeleted, issue, noteDeleted, takeOn } from '../../../../src/platforms/machines/life.js';
+import {
+  conditionOf,
+  isNewlyDeleted,
+  issue,
+  noteDeleted,
+  takeOn,
+} from '../../../../src/platforms/machines/lifecycle.js';
 import { machines } from '../../../../src/platforms/machines/platform.js';
 import { Generations } from '../../../../src/platforms/machines/records.js';
 import { PORTS } from '../../../../src/schema/index.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
 import { platformContract } from '../../../support/platforms/contract.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 const image = `sha256:${'a'.repeat(64)}`;
 const declared = { environment: 'lab', zone: 'rack-1', image, settings: '', resources: null };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { PartialFailure } from '../../../../src/provider/framework/index.js';
+import { PartialFailure } from '../../../../src/provider/framework/failure.js';
 import { UNKNOWN } from '../../../../src/provider/protocol/index.js';
 import { QuorateError } from '../../../../src/schema/index.js';
 import { boxProvider, CONFIG, PRIOR } from './harness.js';

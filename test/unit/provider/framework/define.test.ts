@@ -1,6 +1,7 @@
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import * as z from 'zod';
-import { type Planned, resourceDefiner } from '../../../../src/provider/framework/index.js';
+import { resourceDefiner } from '../../../../src/provider/framework/index.js';
+import type { Planned } from '../../../../src/provider/framework/planned.js';
 import type { Unknown } from '../../../../src/provider/protocol/index.js';
 import {
   type ConfigOf,

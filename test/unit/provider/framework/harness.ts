@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { defineProvider, type Handlers, resourceDefiner } from '../../../../src/provider/framework/index.js';
+import type { Handlers } from '../../../../src/provider/framework/handlers.js';
+import { defineProvider, resourceDefiner } from '../../../../src/provider/framework/index.js';
 import {
   type CallContext,
   type CtyType,

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { image } from '../../../../src/provider/resources/image.js';
 import { quorateImage } from '../../../../src/schema/resources/index.js';
 import { assetsWith } from '../../../support/image/assets.js';
-import { temporaryFolder } from '../../../support/process/helpers.js';
+import { temporaryFolder } from '../../../support/lib/helpers.js';
 import { called } from '../../../support/provider/resources/harness.js';
 
 const DIGEST = `sha256:${'0'.repeat(64)}`;

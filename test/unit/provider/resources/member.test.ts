@@ -4,14 +4,14 @@ import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { writePause, writeSpec } from '../../../../src/cluster/index.js';
 import { SealedStore } from '../../../../src/custody/index.js';
-import { DiskStore } from '../../../../src/operation/index.js';
 import type { Site } from '../../../../src/platforms/index.js';
 import { local } from '../../../../src/platforms/local/platform.js';
 import { member } from '../../../../src/provider/resources/member.js';
 import { quorateMember } from '../../../../src/schema/resources/index.js';
+import { DiskStore } from '../../../../src/state/index.js';
 import { spec } from '../../../support/cluster/spec/example.js';
 import { CLUSTER_ID, intent, reply } from '../../../support/custody/initialization.js';
-import { DIGEST } from '../../../support/machines/checkout.js';
+import { DIGEST } from '../../../support/drivers/checkout.js';
 import { called } from '../../../support/provider/resources/harness.js';
 
 const WANTED = 'a-1a2b3c4d';

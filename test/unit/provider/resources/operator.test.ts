@@ -2,8 +2,8 @@ import { expect, test, vi } from 'vitest';
 import { operator } from '../../../../src/provider/resources/operator.js';
 import { anySite } from '../../../../src/schema/index.js';
 import { quorateOperator } from '../../../../src/schema/resources/index.js';
-import { temporaryFolder } from '../../../support/operation/temporary-folder.js';
 import { called } from '../../../support/provider/resources/harness.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 const NONE = Object.fromEntries(Object.keys(anySite.shape).map((name) => [name, null]));
 

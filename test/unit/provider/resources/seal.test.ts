@@ -4,12 +4,12 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { FactsStore, NO_FACTS, writeSpec } from '../../../../src/cluster/index.js';
 import { SealedStore } from '../../../../src/custody/index.js';
-import { DiskStore } from '../../../../src/operation/index.js';
 import { seal } from '../../../../src/provider/resources/seal.js';
 import { quorateSeal } from '../../../../src/schema/resources/index.js';
+import { DiskStore } from '../../../../src/state/index.js';
 import { spec } from '../../../support/cluster/spec/example.js';
 import { CLUSTER_ID, intent, reply } from '../../../support/custody/initialization.js';
-import { DIGEST } from '../../../support/machines/checkout.js';
+import { DIGEST } from '../../../support/drivers/checkout.js';
 import { called } from '../../../support/provider/resources/harness.js';
 
 const SERVER = {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { gapOf } from '../../../../src/rollout-report/index.js';
+import { gapOf } from '../../../../src/rollout-report/canary/sample.js';
 import { BEGIN, failedAt, sampleAt, writes } from '../builders.js';
 
 describe('the gap', () => {

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { EngineClient } from '../../../../src/engine/index.js';
+import type { Probe } from '../../../../src/rollout-report/canary/probe.js';
 import { Proofs } from '../../../../src/rollout-report/canary/proofs.js';
-import type { Probe } from '../../../../src/rollout-report/index.js';
 
 const PATIENCE_MS = 300;
 const NOBODY = {} as EngineClient;

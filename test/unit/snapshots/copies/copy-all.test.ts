@@ -1,12 +1,12 @@
 import { truncateSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
+import type { SnapshotManifest } from '../../../../src/schema/snapshots.js';
 import {
   copyAll,
   fetchCopy,
   type SnapshotCopies,
   SnapshotFolder,
-  type SnapshotManifest,
   thinOut,
   thinOutCopies,
   uncopied,

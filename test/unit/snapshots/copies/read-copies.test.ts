@@ -1,11 +1,6 @@
 import { expect, test } from 'vitest';
-import {
-  allCopies,
-  newestCopy,
-  type SnapshotCopies,
-  type SnapshotManifest,
-  type StoredCopy,
-} from '../../../../src/snapshots/index.js';
+import type { SnapshotManifest } from '../../../../src/schema/snapshots.js';
+import { allCopies, newestCopy, type SnapshotCopies, type StoredCopy } from '../../../../src/snapshots/index.js';
 
 const copyOf = (id: string): StoredCopy => ({ id, kind: 'scheduled', taken: '2030-01-01T00:00:00Z' });
 

@@ -13,7 +13,7 @@ import {
 } from '../../../../../src/channel/index.js';
 import { QuorateError, reasonOf } from '../../../../../src/schema/index.js';
 import { HAS_SSHD, Sshd } from '../../../../support/channel/sshd.js';
-import { temporaryFolder } from '../../../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../../../support/state/temporary-folder.js';
 
 /**
  * An agent that answers with the requested path; /silence gets no answer, and /held gets one after a request for

@@ -14,21 +14,21 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { nspawnBuilders } from '../../../../../src/drivers/index.js';
+import { mountsBelow } from '../../../../../src/drivers/nspawn/root.js';
 import {
   bakeMachineImage,
   type Customization,
-  debianBase,
   inspectImage,
   ROOT_FILE,
   readImageInputs,
 } from '../../../../../src/image/index.js';
+import { debianBase } from '../../../../../src/image/machine/base.js';
 import { findings } from '../../../../../src/image/machine/hygiene.js';
 import { sha256Of } from '../../../../../src/image/sha256.js';
-import { nspawnBuilders } from '../../../../../src/machines/index.js';
-import { mountsBelow } from '../../../../../src/machines/nspawn/root.js';
+import { CACHE, HAS_MACHINES } from '../../../../support/drivers/nspawn/has-machines.js';
 import { EVERYTHING } from '../../../../support/everything.js';
 import { assetsInto, sha256 } from '../../../../support/image/assets.js';
-import { CACHE, HAS_MACHINES } from '../../../../support/machines/nspawn/has-machines.js';
 
 const ENGINE = '#!/bin/sh\necho the engine\n';
 const TEMPLATES = fileURLToPath(new URL('../../../../../templates', import.meta.url));

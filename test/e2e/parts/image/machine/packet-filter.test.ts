@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { command } from '../../../../../src/drivers/nspawn/command.js';
 import { installedFiles } from '../../../../../src/image/machine/installed-files.js';
-import { command } from '../../../../../src/machines/nspawn/command.js';
 import { MACHINE_USERS, PORTS } from '../../../../../src/schema/index.js';
+import { HAS_MACHINES } from '../../../../support/drivers/nspawn/has-machines.js';
 import { assetsWith } from '../../../../support/image/assets.js';
 import { MACHINE_TEMPLATES } from '../../../../support/image/machine-templates.js';
-import { HAS_MACHINES } from '../../../../support/machines/nspawn/has-machines.js';
 
 const [MACHINE, OTHERS] = [`quorate-filter-${process.pid}`, `quorate-filter-others-${process.pid}`];
 const ADDRESS = '10.21.0.1';

@@ -1,14 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { onTestFinished, vi } from 'vitest';
-import { openEc2 } from '../../../../../src/aws/index.js';
+import { openEc2 } from '../../../../../src/cloud-clients/aws/index.js';
 import { aws } from '../../../../../src/platforms/aws/platform.js';
 import { Pins } from '../../../../../src/platforms/pins.js';
 import { nodeIdOf } from '../../../../../src/schema/index.js';
 import { withAws } from '../../../../support/aws/aws-server.js';
 import { LAUNCH } from '../../../../support/aws/launch-order.js';
+import { temporaryFolder } from '../../../../support/lib/helpers.js';
 import { PIN } from '../../../../support/platforms/aws/site/told-ec2.js';
 import { platformContract } from '../../../../support/platforms/contract.js';
-import { temporaryFolder } from '../../../../support/process/helpers.js';
 
 const server = withAws();
 const place = { type: 'ec2', region: 'eu-west-1' } as const;

@@ -3,15 +3,15 @@ import { describe, expect, test } from 'vitest';
 import { type Environment, openEnvironment } from '../../../../../src/environment/index.js';
 import { azure } from '../../../../../src/platforms/azure/platform.js';
 import { google } from '../../../../../src/platforms/google/platform.js';
-import { conditionOf, issue } from '../../../../../src/platforms/machines/life.js';
+import { conditionOf, issue } from '../../../../../src/platforms/machines/lifecycle.js';
 import { Generations } from '../../../../../src/platforms/machines/records.js';
 import { playAzure } from '../../../../support/clouds/azure/azure.js';
 import * as Azure from '../../../../support/clouds/azure/world.js';
 import { playGoogle } from '../../../../support/clouds/google/google.js';
 import * as Google from '../../../../support/clouds/google/world.js';
 import { reachedHere } from '../../../../support/clouds/here.js';
-import { temporaryFolder } from '../../../../support/operation/temporary-folder.js';
 import { platformContract } from '../../../../support/platforms/contract.js';
+import { temporaryFolder } from '../../../../support/state/temporary-folder.js';
 import type { Rig } from '../../../../support/stock/rig.js';
 
 /** These machines are only records: no agent answers, so that the cloud is asked. */

@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { cp, mkdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { bakeCache, debianBase } from '../../../../../src/image/index.js';
+import { command } from '../../../../../src/drivers/nspawn/command.js';
+import { mountRoot, unmountRoot } from '../../../../../src/drivers/nspawn/root.js';
+import { bakeCache } from '../../../../../src/image/index.js';
 import { seal } from '../../../../../src/image/machine/bake.js';
-import { command } from '../../../../../src/machines/nspawn/command.js';
-import { mountRoot, unmountRoot } from '../../../../../src/machines/nspawn/root.js';
+import { debianBase } from '../../../../../src/image/machine/base.js';
 
 /** Packages that the tests' base has, but not Debian's image for EC2. */
 const LACKING = ['nftables', 'libnftables1', 'libnftnl11', 'libjansson4'];

@@ -1,9 +1,9 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { newSshKeyPair } from '../../../../../src/channel/index.js';
-import type { Builder } from '../../../../../src/image/index.js';
+import { nspawnBuilders } from '../../../../../src/drivers/index.js';
+import type { Builder } from '../../../../../src/image/machine/builder.js';
 import { findings } from '../../../../../src/image/machine/hygiene.js';
-import { nspawnBuilders } from '../../../../../src/machines/index.js';
 import { ImageNames, refusal } from '../../../aws/image-names.js';
 import { type Answer, type Question, Trouble } from '../../../aws/trouble.js';
 import { asAmazonHasIt } from './as-amazon-has-it.js';

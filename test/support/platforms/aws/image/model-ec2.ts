@@ -1,12 +1,5 @@
-import type {
-  CopyOrder,
-  Ec2,
-  Ec2Image,
-  Ec2Instance,
-  InstanceState,
-  LaunchOrder,
-  Tags,
-} from '../../../../../src/aws/index.js';
+import type { CopyOrder, LaunchOrder } from '../../../../../src/cloud-clients/aws/ec2.js';
+import type { Ec2, Ec2Image, Ec2Instance, InstanceState, Tags } from '../../../../../src/cloud-clients/aws/index.js';
 import type { Time } from '../../../../../src/platforms/aws/image/time.js';
 import { QuorateError } from '../../../../../src/schema/index.js';
 

@@ -1,4 +1,4 @@
-import type { Account, Ec2, Ec2Image } from '../../../../../src/aws/index.js';
+import type { Account, Ec2, Ec2Image } from '../../../../../src/cloud-clients/aws/index.js';
 import type { PreflightOrder } from '../../../../../src/platforms/aws/preflight/finding.js';
 import { IMAGE, ToldEc2 } from '../site/told-ec2.js';
 

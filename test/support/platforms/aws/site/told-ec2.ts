@@ -1,4 +1,4 @@
-import type { Ec2, Ec2Instance } from '../../../../../src/aws/index.js';
+import type { Ec2, Ec2Instance } from '../../../../../src/cloud-clients/aws/index.js';
 import type { Pin } from '../../../../../src/platforms/pins.js';
 
 export const IMAGE = `sha256:${'1'.repeat(64)}`;

@@ -4,7 +4,7 @@ import type { StepContext } from '../../../../../src/cluster/steps/context.js';
 import { SealedStore, WorkingStore } from '../../../../../src/custody/index.js';
 import type { SnapshotCopies } from '../../../../../src/snapshots/index.js';
 import { spec, THREE } from '../../../../support/cluster/spec/example.js';
-import { MemoryStore } from '../../../../support/operation/memory-store.js';
+import { MemoryStore } from '../../../../support/state/memory-store.js';
 
 /** The functions of a fake engine or agent; it has no others. */
 type Answers = object;

@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { TargetGroup } from '../../../../../src/aws/index.js';
+import type { TargetGroup } from '../../../../../src/cloud-clients/aws/target-groups.js';
 import { Ec2Site } from '../../../../../src/platforms/aws/site/site.js';
 import { Pins } from '../../../../../src/platforms/pins.js';
 import { HOST_KEY_ON_CONSOLE } from '../../../../../src/schema/index.js';
-import { MemoryStore } from '../../../../support/operation/memory-store.js';
 import { HOST_KEY, ID, MACHINE, PIN, ToldEc2 } from '../../../../support/platforms/aws/site/told-ec2.js';
+import { MemoryStore } from '../../../../support/state/memory-store.js';
 
 describe('machines on EC2', () => {
   let ec2: ToldEc2;

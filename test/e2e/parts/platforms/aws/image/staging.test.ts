@@ -8,7 +8,7 @@ import { SshSession } from '../../../../../../src/channel/index.js';
 import { StagedFiles } from '../../../../../../src/platforms/aws/image/staging.js';
 import { HAS_SSHD, Sshd } from '../../../../../support/channel/sshd.js';
 import { sha256 } from '../../../../../support/image/assets.js';
-import { temporaryFolder } from '../../../../../support/operation/temporary-folder.js';
+import { temporaryFolder } from '../../../../../support/state/temporary-folder.js';
 
 const SECRET = 'X-Amz-Signature=5ec2e7';
 const LARGE = randomBytes(750_000).toString('hex');

@@ -1,0 +1,52 @@
+import { writeFileSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+import { waitUntil } from '../../lib/index.js';
+import type { IdentityDocument } from '../../schema/index.js';
+import type { Node } from '../node.js';
+import { ANNOUNCEMENT_MS, ASIDE_FILE } from './keepalived.js';
+
+/** keepalived needs milliseconds. One that hangs must not keep a node from leaving. */
+const RELEASE_MS = 5_000;
+
+type Holder = Pick<Node, 'identity' | 'memory' | 'log'>;
+
+/** Whether the cluster's virtual IP address is on this machine now; undefined where there is none. */
+export function holdsVirtualIp({ virtual_ip: virtualIp }: IdentityDocument): boolean | undefined {
+  if (!virtualIp) return undefined;
+  return Object.values(networkInterfaces()).some((card) =>
+    card?.some(({ cidr }) => cidr === `${virtualIp.address}/32`),
+  );
+}
+
+/**
+ * Tells keepalived whether the node takes traffic. If it does not, returns when the address has left. `/ready` says the
+ * same, but seconds later: too late for an engine that is about to stop.
+ */
+export async function followAdmission(node: Holder): Promise<void> {
+  const { admitted, follows } = node.memory.get();
+  await setAside(node, !admitted || follows);
+}
+
+/** Does work that interrupts the engine, after the address has moved to another node. */
+export async function whileAside<T>(node: Holder, work: () => Promise<T>): Promise<T> {
+  await setAside(node, true);
+  try {
+    return await work();
+  } finally {
+    await followAdmission(node);
+  }
+}
+
+async function setAside({ identity, log }: Holder, isAside: boolean): Promise<void> {
+  if (!identity.virtual_ip) return;
+  const held = holdsVirtualIp(identity);
+  writeFileSync(ASIDE_FILE, isAside ? '1\n' : '0\n');
+  if (!isAside || !held) return;
+  const isGone = async () => (holdsVirtualIp(identity) ? undefined : true);
+  if (!(await waitUntil(isGone, { deadlineMs: RELEASE_MS, intervalMs: 20 }))) {
+    log.warn({ address: identity.virtual_ip.address }, 'keepalived did not give the virtual IP address up');
+  }
+  // The next node takes it within one announcement. Until then clients still come here, and are served.
+  await delay(2 * ANNOUNCEMENT_MS);
+}

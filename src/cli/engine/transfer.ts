@@ -1,0 +1,117 @@
+import { resolve } from 'node:path';
+import { Command, InvalidArgumentError, Option } from 'commander';
+import {
+  type AcquireEvent,
+  type AcquireOptions,
+  describeProgress,
+  listEngines,
+  parseRelease,
+  platformFor,
+} from '../../engine/index.js';
+import { bakeCache, exportCaches, importCaches } from '../../image/index.js';
+import { interruptible, processShell, type Shell } from '../../lib/index.js';
+import {
+  type Architecture,
+  architecture as architectures,
+  type EngineRelease,
+  QuorateError,
+} from '../../schema/index.js';
+import { EXIT, ending, withExitCodes } from '../exit.js';
+
+/** Folders and output of `quorate engine`. All have defaults; tests pass their own. */
+export interface EngineCommandContext
+  extends Pick<AcquireOptions, 'enginesDir' | 'projectDir' | 'cacheDir' | 'mirror' | 'env'>,
+    Partial<Pick<Shell, 'print' | 'note'>> {}
+
+/** The option with which a command works for other machines than this computer. */
+export function architectureOption(): Option {
+  return new Option('--architecture <name>', "of the machines; this computer's by default").choices(
+    architectures.options,
+  );
+}
+
+/** What {@link architectureOption} gives. */
+export interface ForMachines {
+  readonly architecture?: Architecture;
+}
+
+interface ExportOptions extends ForMachines {
+  readonly out: string;
+  readonly machines: boolean;
+  readonly hosts?: boolean;
+}
+
+/** `quorate engine export`: one file with all that a computer without a network needs to make images. */
+export function exportCommand({
+  print = processShell.print,
+  note = processShell.note,
+  ...places
+}: EngineCommandContext): Command {
+  const command = new Command('export')
+    .description(
+      'write engines, locked plugins, and what machine images are baked from, into one file for a computer without a network',
+    )
+    .argument('[releases...]', 'for example openbao@2.7.2; all that are in the cache when none is named')
+    .requiredOption('--out <file>', 'file to write')
+    .option('--no-machines', 'leave out what only machine images need: Debian base, Node runtime and packages')
+    .addOption(new Option('--hosts', 'also write the Debian bases of Platform.hosts').conflicts('machines'))
+    .addOption(architectureOption())
+    .action((texts: readonly string[], { out, machines, hosts = false, architecture }: ExportOptions) =>
+      ending({ note }, EXIT.failed, async () => {
+        const releases =
+          texts.length > 0 ? texts.map(parseRelease) : await cachedHere(places, platformFor(architecture));
+        const onProgress = (event: AcquireEvent) => note(describeProgress(event));
+        const { names, sha256 } = await interruptible((signal) =>
+          exportCaches(resolve(out), releases, {
+            ...places,
+            cache: bakeCache(places.env),
+            machines,
+            hosts,
+            architecture,
+            signal,
+            onProgress,
+          }),
+        );
+        for (const name of names) note(`exported ${name}`);
+        print(`quorate engine import ${out} --checksum ${sha256}`);
+        return EXIT.done;
+      }),
+    );
+  return withExitCodes(command, {
+    0: 'written; the command that imports it is printed',
+    1: 'nothing was written',
+  });
+}
+
+/** `quorate engine import`: takes such a file into the caches of this computer. */
+export function importCommand({ note = processShell.note, ...places }: EngineCommandContext): Command {
+  const command = new Command('import')
+    .description('import what `quorate engine export` wrote on another computer')
+    .argument('<file>', 'the file')
+    .option('--checksum <sum>', 'sha256 of the file, as export printed it', checksum)
+    .action((file: string, options: { checksum?: string }) =>
+      ending({ note }, EXIT.failed, async () => {
+        const names = await interruptible((signal) =>
+          importCaches(resolve(file), options.checksum ?? null, { ...places, cache: bakeCache(places.env), signal }),
+        );
+        for (const name of names) note(`taken in: ${name}`);
+        return EXIT.done;
+      }),
+    );
+  return withExitCodes(command, { 0: 'all of it is in the cache', 1: 'it was refused; the message names the part' });
+}
+
+async function cachedHere(places: EngineCommandContext, platform: string): Promise<readonly EngineRelease[]> {
+  const cached = (await listEngines(places)).filter((engine) => engine.cached !== null && engine.platform === platform);
+  if (cached.length > 0) return cached.map(({ name, version }) => parseRelease(`${name}@${version}`));
+  throw new QuorateError(
+    'QRT-ENGINE-UNKNOWN',
+    'no engine is in the cache of this computer',
+    'Name the releases that the other computer needs, for example openbao@2.7.2.',
+  );
+}
+
+function checksum(text: string): string {
+  if (/^[0-9a-f]{64}$/.test(text)) return text;
+  throw new InvalidArgumentError('A sha256 has 64 lower-case hex digits.');
+}

@@ -1,0 +1,1 @@
+export { LinesView } from './deploy/views.js';

@@ -1,0 +1,197 @@
+import type { EngineClient } from '../../engine/index.js';
+import { waitUntil } from '../../lib/index.js';
+import { QuorateError, REMOVED_CODE, reasonOf } from '../../schema/index.js';
+
+import { FactsStore } from '../facts-store.js';
+import { NO_FACTS, NO_NODE_FACTS, type OperationFacts } from '../model/index.js';
+import { noteObservation, type Situation, situationOf } from '../plan/index.js';
+import { capabilitiesNow, desiredOf } from '../spec/desired.js';
+import type { JobContext } from '../steps/context.js';
+import { activeAddress, type StepContext } from '../steps/context.js';
+import { observe } from './observe.js';
+
+/** Elections take two to five seconds, and the next leader may call its standbys unhealthy for up to eight. */
+const SETTLING_MS = 6_000;
+const WEIGHING_MS = 10_000;
+
+/** Observes the cluster once, as planning does. Changes nothing, not even the saved facts. */
+export async function situationNow({ access, spec }: JobContext): Promise<Situation> {
+  const { observed } = await observe(access, spec, await new FactsStore(access.store).read());
+  const now = Date.now();
+  const facts = noteObservation(observed, now);
+  return situationOf(desiredOf(spec), { ...observed, facts }, capabilitiesNow(spec, observed), now);
+}
+
+/**
+ * Like {@link situationNow}, for a command that is about to begin: while leadership moves, or an engine is too busy to
+ * answer, it observes again for a few seconds. There may still be no leader then: the caller has to check.
+ */
+export function situationOnceLed(context: JobContext): Promise<Situation> {
+  return situationOnce(context, SETTLING_MS, isLed);
+}
+
+/**
+ * The same for a command that counts the voters: they count as lost only if they run and still do not serve after ten
+ * seconds.
+ *
+ * @param node from which the command takes a vote: it is not waited for if its agent is silent
+ */
+export function situationOnceWeighed(context: JobContext, node?: string): Promise<Situation> {
+  return situationOnce(context, WEIGHING_MS, (seen) => isLed(seen) && isWeighed(seen, node));
+}
+
+async function situationOnce(
+  context: JobContext,
+  deadlineMs: number,
+  isSettled: (seen: Situation) => boolean,
+): Promise<Situation> {
+  let seen = await situationNow(context);
+  const settled = async () => {
+    if (isSettled(seen)) return true;
+    seen = await situationNow(context);
+    return undefined;
+  };
+  await waitUntil(settled, { deadlineMs, intervalMs: 300, signal: context.signal });
+  return seen;
+}
+
+function isLed({ observed: { cluster, nodes } }: Situation): boolean {
+  return cluster?.membership != null || !nodes.some(({ report }) => report?.hasData === true);
+}
+
+/**
+ * Whether all voters serve, or are known not to. For some seconds after an election autopilot calls sound ones
+ * unhealthy: a command that believed it would take the vote of a live voter.
+ */
+export function isWeighed({ observed, voters, live }: Situation, node?: string): boolean {
+  const silent = observed.nodes.filter(({ id }) => voters.includes(id) && !live.has(id));
+  return !silent.some(
+    ({ id, machine, report }) =>
+      machine === 'running' && (report === null ? id !== node : report.process === 'running' && report.sealed !== true),
+  );
+}
+
+/** Changes the saved facts. */
+export async function remember(
+  { access }: JobContext,
+  change: (facts: OperationFacts) => OperationFacts,
+): Promise<void> {
+  const memory = new FactsStore(access.store);
+  await memory.write(change(await memory.read()));
+}
+
+const INTERVAL_MS = 100;
+
+/** A state of the cluster that is waited for. */
+interface Awaited<T> {
+  /** Names the state in the error when the wait fails: "was expected to …". */
+  readonly what: string;
+  readonly deadlineMs: number;
+  /** The result, or undefined while it is not there. */
+  readonly seen: (situation: Situation) => T | undefined | Promise<T | undefined>;
+  /** Describes the last observation in that error. */
+  readonly last: (situation: Situation) => string;
+}
+
+/** @throws QuorateError `QRT-NOT-REACHED` with the last state seen. */
+export async function awaitSituation<T>(context: JobContext, { what, deadlineMs, seen, last }: Awaited<T>): Promise<T> {
+  let lastSeen = 'nothing';
+  const look = async () => {
+    const situation = await situationNow(context);
+    lastSeen = last(situation);
+    return await seen(situation);
+  };
+  const found = await waitUntil(look, { deadlineMs, intervalMs: INTERVAL_MS, signal: context.signal });
+  if (found !== undefined) return found;
+  const { environment } = context.spec;
+  throw new QuorateError(
+    'QRT-NOT-REACHED',
+    `the cluster was expected to ${what} within ${deadlineMs / 1000} s; last seen: ${lastSeen}`,
+    `\`quorate status ${environment}\` shows what is missing; the same command can be run again.`,
+  );
+}
+
+/** The leader, and how many voters serve, in a few words. */
+export function whoServes({ leader, live, voters }: Situation): string {
+  const serving = voters.filter((id) => live.has(id));
+  return `${leader === null ? 'no leader' : `${leader} leads`}, ${serving.length} of ${voters.length} voters live`;
+}
+
+const ACTIVE_MS = 60_000;
+
+/**
+ * Waits until a node without other members leads.
+ *
+ * @param why for the error: the purpose, and the command that can be run again
+ * @throws QuorateError `QRT-NOT-REACHED`
+ */
+export async function awaitActive(
+  { access, signal }: Pick<StepContext, 'access' | 'signal'>,
+  node: string,
+  engine: EngineClient,
+  why: { readonly purpose: string; readonly command: string },
+): Promise<void> {
+  let last = 'no answer';
+  const active = async () => {
+    try {
+      const { code } = await engine.health({ deadlineMs: 1_000, signal });
+      last = `health ${code}`;
+      if (code === REMOVED_CODE) return false;
+      return code === 200 ? true : undefined;
+    } catch (error) {
+      last = reasonOf(error);
+      return undefined;
+    }
+  };
+  if (await waitUntil(active, { deadlineMs: ACTIVE_MS, intervalMs: 100, signal })) return;
+  const agent = await access.platform.agent(node).catch(() => null);
+  const said = (await agent?.status().catch(() => null))?.engine.last_error ?? null;
+  throw new QuorateError(
+    'QRT-NOT-REACHED',
+    `${node} was expected to lead alone within ${ACTIVE_MS / 1000} s, ${why.purpose}; last seen: ${last}${said === null ? '' : `; its engine says: ${said}`}`,
+    said?.includes('audit')
+      ? 'An engine that can open none of its audit devices does not lead. Enable one on the original that can be opened everywhere (`vault audit enable -path=everywhere file file_path=stdout`) and take another snapshot.'
+      : `Read logs/engine.log of its machine, and check that it reaches its seal. Then run the ${why.command} again: it continues here.`,
+  );
+}
+
+/** Time for an election, or for an engine that reads its certificates again on a busy machine. */
+const LEADER_MS = 20_000;
+
+/** Address of the active node, for a command that is about to begin. @throws QuorateError `QRT-NO-LEADER` */
+export async function leaderAddress(context: Pick<StepContext, 'access' | 'spec' | 'signal'>): Promise<string> {
+  const look = () => activeAddress(context).catch(() => undefined);
+  // Without a running machine there is nothing to wait for.
+  const isRunning = (await context.access.platform.machines()).some(({ state }) => state === 'running');
+  const found =
+    isRunning && (await waitUntil(look, { deadlineMs: LEADER_MS, intervalMs: 300, signal: context.signal }));
+  return found || (await activeAddress(context));
+}
+
+/** Whether a node is fully back: it is live and admitted, and votes unless it is a follower. */
+export function isBack({ observed, voters, following, live }: Situation, id: string): boolean {
+  const report = observed.nodes.find((node) => node.id === id)?.report;
+  return report?.admitted === true && (voters.includes(id) || following.includes(id)) && live.has(id);
+}
+
+/**
+ * Deletes the facts about a lost cluster, which would only mislead. The ids of its nodes are kept, so that their
+ * absence can be read twice and Terraform may then destroy their machines.
+ *
+ * @param given nodes that are given up for good: none of them may ever be started again with its data
+ */
+export async function forgetTheLost(
+  { access, lock }: Pick<StepContext, 'access' | 'lock'>,
+  given: readonly string[] = [],
+): Promise<void> {
+  const memory = new FactsStore(access.store, () => lock.assertHeld());
+  const { nodes, lastServers, declaredLost, secondLeads, stale } = await memory.read();
+  const ids = [...Object.keys(nodes), ...lastServers.map(({ id }) => id)];
+  await memory.write({
+    ...NO_FACTS,
+    secondLeads,
+    stale,
+    nodes: Object.fromEntries(ids.map((id) => [id, NO_NODE_FACTS])),
+    declaredLost: [...new Set([...declaredLost, ...given])],
+  });
+}

@@ -1,0 +1,37 @@
+import { compareVersions } from '../../versions.js';
+import { type Stage, step } from '../decision.js';
+import { isReturning } from '../downgrade.js';
+import { moveFrom } from './leadership.js';
+import { mayRestart } from './open-joined.js';
+
+/** Restores the snapshot of the older version once no node of the newer version is left. */
+export const putSnapshotBack: Stage = (situation) => {
+  const { facts, rollingBack, retirees } = situation;
+  const { returnTo } = facts;
+  if (returnTo === null || returnTo.done || rollingBack || retirees.length > 0 || !isReturning(situation)) return null;
+  return step(
+    'confirm',
+    { type: 'restore', snapshot: returnTo.snapshot },
+    `${returnTo.by} goes back to ${returnTo.version}: what the newer version wrote is lost, and nothing of it is left in the store`,
+  );
+};
+
+/**
+ * Makes the leader forget that a newer version has led. An engine reads the version history only when it begins to
+ * lead, so that leadership has to move after the restore; a single node restarts instead. Otherwise a deploy of another
+ * image of the older version would be taken for a downgrade.
+ */
+export const forgetNewerVersion: Stage = (situation) => {
+  const { facts, leader, voters, live, desired, observed } = situation;
+  if (facts.returnTo?.done !== true || leader === null) return null;
+  const history = observed.cluster?.membership?.versionHistory ?? [];
+  const newer = history.find((version) => compareVersions(version, desired.engine.version) > 0);
+  if (newer === undefined || !isReturning(situation)) return null;
+  const reason = `${leader} still remembers that ${newer} has led`;
+  if (voters.length === 1) {
+    if (!mayRestart(situation, leader)) return null;
+    return step('restart', { type: 'restart', node: leader }, `${reason}; after a restart it reads the restored data`);
+  }
+  if (!voters.some((id) => id !== leader && live.has(id))) return null;
+  return moveFrom(situation, leader, `${reason}; the next leader reads what was restored`);
+};

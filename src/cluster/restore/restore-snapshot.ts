@@ -1,0 +1,172 @@
+import { type EngineClient, EngineError, EngineUnreachable, engineCapabilities, HUNG_MS } from '../../engine/index.js';
+import { waitUntil } from '../../lib/index.js';
+import type { SnapshotManifest } from '../../schema/index.js';
+import { deployCommand, QuorateError } from '../../schema/index.js';
+import { situationNow, situationOnceWeighed } from '../observe/current-situation.js';
+import { assertLed } from '../observe/preconditions.js';
+import { list, type Situation } from '../plan/situation.js';
+import { desiredOf } from '../spec/desired.js';
+import { addressOf, type StepContext } from '../steps/context.js';
+import { correctSettings } from '../steps/keep-settings.js';
+import { writeRoles } from '../steps/secure.js';
+import { unseal } from '../steps/unseal.js';
+import { awaitFollowing, awaitServing, proveEveryVoter } from './await-serving.js';
+import type { FittingSnapshot } from './choose-snapshot.js';
+import { giveKeyOfSnapshot } from './peer-keys.js';
+import { sendAhead, upload } from './upload.js';
+
+/**
+ * Restores a verified snapshot of this cluster. Waits until every voter that was live serves again, which a write
+ * through each of them proves, and is healthy for its leader. Takes no safety snapshot: the caller has one.
+ *
+ * @returns milliseconds from the request until every voter was proven
+ * @throws QuorateError `QRT-SNAPSHOT-OTHER-SEAL` when the engine cannot open the snapshot; nothing was changed then.
+ * `QRT-UNSEAL-NEEDED` when people have to unseal nodes, with the snapshot's shares or the present ones.
+ */
+export async function restoreSnapshot(work: StepContext, { manifest, former }: FittingSnapshot): Promise<number> {
+  const before = await situationOnceWeighed(work);
+  const live = before.voters.filter((voter) => before.live.has(voter));
+  const open = openVoters(before);
+  const begun = performance.now();
+  const isSealedByThem = former !== null && manifest.seal.type === 'shamir';
+  assertLed(before);
+  const isMixed = await giveKeyOfSnapshot(work, manifest, { live });
+  // Restarts for the key of a peer seal have moved leadership.
+  const leader = assertLed(manifest.seal.type === 'peers' ? await situationOnceWeighed(work) : before);
+  await putBack(work, leader, manifest, { force: isSealedByThem || isMixed });
+  if (isSealedByThem) await closeForThem(work, open);
+  if (former !== null) await work.access.sealed.apply({ event: 'back-in-force', generation: former.generation });
+  if (isSealedByThem) await openWithThem(work, open, manifest);
+  await awaitFollowing(work, live);
+  if (!isSealedByThem) await refreshStandbys(work, live, open);
+  await renewLogins(work);
+  // Members that are newer than the snapshot need roles to renew their certificates, which the snapshot does not have.
+  await correctSettings(work);
+  await proveEveryVoter(work, live);
+  const recovered = performance.now() - begun;
+  await awaitServing(work, live);
+  return recovered;
+}
+
+/** Voters that have data in memory, whether or not the leader finds them healthy: it learns of that only seconds later. */
+function openVoters({ observed, voters }: Situation): string[] {
+  return observed.nodes.filter(({ id, report }) => voters.includes(id) && report?.sealed === false).map(({ id }) => id);
+}
+
+/**
+ * Restarts every engine after a restore that needs earlier shares. An engine would go on with the key from the shares
+ * that unsealed it, although the storage now needs others: neither could open what it writes from then on.
+ */
+async function closeForThem({ access: { platform } }: StepContext, nodes: readonly string[]): Promise<void> {
+  for (const node of nodes) await (await platform.agent(node)).restart();
+}
+
+async function openWithThem(work: StepContext, nodes: readonly string[], { id }: SnapshotManifest): Promise<void> {
+  const { environment, unattendedUnseal } = desiredOf(work.spec);
+  if (!unattendedUnseal) {
+    throw new QuorateError(
+      'QRT-UNSEAL-NEEDED',
+      `snapshot ${id} is restored, and every node is sealed: it needs the shares that people held when it was taken`,
+      `Let each holder of those shares run: quorate unseal ${environment}; then ${deployCommand(environment)}.`,
+    );
+  }
+  for (const node of nodes) await unseal(work, node);
+}
+
+/**
+ * Writes the certificate roles again, because the restored ones are those of the snapshot. This also helps where
+ * somebody logged in while the storage was being replaced: Vault 1.19 then remembers that there is no role.
+ */
+async function renewLogins(work: StepContext): Promise<void> {
+  const leader = assertLed(await situationNow(work));
+  await writeRoles(work, await work.access.logins.as('configure', await addressOf(work, leader)));
+}
+
+/** The engine waits five seconds before it begins to restore, and large stores take their time. */
+const RESTORED_MS = 10 * 60_000;
+const LOOK_MS = 1_000;
+
+/**
+ * Uploads the snapshot to the active node, and returns once it has replaced the storage.
+ *
+ * @param force set when the shares in force cannot open the snapshot, but the shares that can are known
+ * @param hungMs the engine is restarted after it was silent for this long
+ */
+export async function putBack(
+  context: StepContext,
+  leader: string,
+  manifest: SnapshotManifest,
+  { force, hungMs = HUNG_MS }: { readonly force: boolean; readonly hungMs?: number },
+): Promise<void> {
+  const { access, signal } = context;
+  // Before the login: the end of the restore shows in a token that is unknown then, so it must not expire on the way.
+  const agent = await sendAhead(context, leader, manifest);
+  const engine = await access.logins.as('restore', await addressOf(context, leader));
+  await upload(context, manifest, { engine, agent, force, hungMs });
+  let heard = performance.now();
+  const done = async () => {
+    const answer = await isForgotten(engine, signal);
+    if (answer !== 'silent') heard = performance.now();
+    else if (performance.now() - heard > hungMs) throw await wokenUp(context, leader, hungMs);
+    return answer === 'forgotten' ? true : undefined;
+  };
+  const found = await waitUntil(done, { deadlineMs: RESTORED_MS, intervalMs: 100, signal });
+  access.logins.forget();
+  if (found) return;
+  throw new QuorateError(
+    'QRT-NOT-REACHED',
+    `the engine accepted the snapshot, but still serves the old data after ${RESTORED_MS / 60_000} min`,
+    'Read logs/engine.log of the leader; the restore can be run again.',
+  );
+}
+
+/** Looks up a token that is newer than the snapshot: the engine refuses it once the storage has been replaced. */
+async function isForgotten(engine: EngineClient, signal: AbortSignal): Promise<'forgotten' | 'known' | 'silent'> {
+  try {
+    await engine.token.lookupSelf({ deadlineMs: LOOK_MS, signal });
+    return 'known';
+  } catch (error) {
+    if (error instanceof EngineError) return error.status === 403 ? 'forgotten' : 'known';
+    if (error instanceof EngineUnreachable) return 'silent';
+    throw error;
+  }
+}
+
+/** Restarts an engine that has locked itself up, as it can when it gives up leadership to load the snapshot. */
+async function wokenUp({ access }: StepContext, leader: string, silentMs: number): Promise<QuorateError> {
+  await (await access.platform.agent(leader)).restart();
+  return new QuorateError(
+    'QRT-NOT-REACHED',
+    `${leader} accepted the snapshot and then did not answer for ${silentMs / 1000} s: its engine was started again`,
+    'Run the restore again; the safety snapshot of this one is kept.',
+  );
+}
+
+/**
+ * Restarts standbys that still have the data from before the restore in memory: one at a time, so that the cluster goes
+ * on serving, or all at once if only people can unseal them.
+ *
+ * @throws QuorateError `QRT-UNSEAL-NEEDED` when people have to unseal them
+ */
+async function refreshStandbys(work: StepContext, live: readonly string[], open: readonly string[]): Promise<void> {
+  if (!engineCapabilities(work.spec.engine).restartStandbysAfterRestore) return;
+  const leader = await awaitServing(work, live);
+  const { environment, seal, unattendedUnseal } = desiredOf(work.spec);
+  const standbys = open.filter((id) => id !== leader);
+  const isWithPeople = seal === 'shamir' && !unattendedUnseal;
+  for (const standby of standbys) {
+    await (await work.access.platform.agent(standby)).restart();
+    if (isWithPeople) continue;
+    if (seal === 'shamir') await unseal(work, standby);
+    await awaitServing(work, live);
+  }
+  if (isWithPeople && standbys.length > 0) throw peopleNeeded(environment, standbys);
+}
+
+function peopleNeeded(environment: string, standbys: readonly string[]): QuorateError {
+  return new QuorateError(
+    'QRT-UNSEAL-NEEDED',
+    `the snapshot is restored; ${list(standbys)} had old data in memory and were restarted, and people hold their shares`,
+    `Let each share holder run: quorate unseal ${environment}; then ${deployCommand(environment)}.`,
+  );
+}

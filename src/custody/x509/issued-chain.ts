@@ -1,0 +1,148 @@
+import type { webcrypto } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
+import { textOf } from '../../lib/index.js';
+import { QuorateError, reasonOf } from '../../schema/index.js';
+import type { AuthorityKind, SigningAuthority } from './keys.js';
+import { ECDSA, loadX509 } from './keys.js';
+import { LIFETIME } from './validity.js';
+
+/** Extended key usages that nodes need: server and client. An external CA that limits usages has to allow both. */
+const NODE_USAGES = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];
+
+/** What an external CA returned for a request. */
+export interface VouchedFor {
+  /** The certificate for the request's key and the certificates above it, in any order. PEM. */
+  readonly certificates: string;
+  /** Roots that clients already trust. PEM. */
+  readonly roots: string;
+}
+
+/** Has an external CA certify the key of a request (PKCS #10, PEM) as a CA. */
+export type Vouch = (request: string) => Promise<VouchedFor>;
+
+/** A CA that an external one certified: its certificate, the intermediates above it, and the root. PEM. */
+export interface VouchedAuthority {
+  readonly certificate: string;
+  readonly chain: string;
+  readonly anchor: string;
+}
+
+/** Returns certificates as PEM text, from PEM or from a single one in DER. */
+export function certificatesOf(bytes: Uint8Array): string {
+  // These are the first bytes of a certificate in DER. PEM is text and begins otherwise.
+  const isDer = bytes[0] === 0x30 && bytes[1] === 0x82;
+  return isDer ? pem(new X509Certificate(bytes)) : textOf(bytes);
+}
+
+/** Requests a certificate for the server CA, and accepts it only if nodes and clients can use it. */
+export async function vouched(
+  kind: AuthorityKind,
+  environment: string,
+  { keys, crypto }: Pick<SigningAuthority, 'keys' | 'crypto'>,
+  vouch: Vouch,
+  now: number,
+): Promise<VouchedAuthority> {
+  const name = `Quorate ${environment} ${kind} authority`;
+  const request = await requestOf(name, { keys, crypto });
+  const refuse = (reason: string, cause?: unknown) => refused(environment, reason, cause);
+  const { certificates, roots } = await vouch(request).catch((error: unknown) => {
+    throw error instanceof QuorateError ? error : refuse(reasonOf(error), error);
+  });
+  const [given, trusted] = [certificatesIn(certificates), certificatesIn(roots)];
+  const own = await publicKeyIn(request);
+  const certificate = given.find(({ publicKey }) => publicKey.export({ type: 'spki', format: 'der' }).equals(own));
+  if (certificate === undefined) throw refuse('it returned no certificate for the key of the request');
+  const path = pathToRoot(certificate, given, trusted);
+  if (path === undefined) throw refuse(`'${certificate.subject}' does not chain to any of the named roots`);
+  const [, ...above] = path;
+  const anchor = above.pop();
+  if (anchor === undefined) throw refuse('the certificate is a root itself');
+  if (!certificate.ca || (await roomBelow(path.map(String))) < 0) throw refuse('it may not sign certificates of nodes');
+  if ([certificate, ...above].some(({ keyUsage }) => keyUsage && !NODE_USAGES.every((one) => keyUsage.includes(one)))) {
+    throw refuse('its extended key usages lack server or client authentication');
+  }
+  const left = Math.min(...path.map(({ validTo }) => Date.parse(validTo))) - now;
+  if (left < LIFETIME.server) {
+    throw refuse(`it expires on ${certificate.validTo}, sooner than a certificate of a node would`);
+  }
+  return { certificate: pem(certificate), chain: above.map(pem).join(''), anchor: pem(anchor) };
+}
+
+/** The certificate and those above it, up to one of the roots; undefined when none of them is above it. */
+export function pathToRoot(
+  certificate: X509Certificate,
+  given: readonly X509Certificate[],
+  roots: readonly X509Certificate[],
+): X509Certificate[] | undefined {
+  const path = [certificate];
+  for (let last = certificate; !isRoot(last, roots); ) {
+    const issuer = [...roots, ...given].find(
+      (one) => one !== last && last.checkIssued(one) && last.verify(one.publicKey),
+    );
+    if (issuer === undefined || path.includes(issuer)) return undefined;
+    path.push(issuer);
+    last = issuer;
+  }
+  return path;
+}
+
+/**
+ * How many levels of CAs are allowed between the first certificate of this path and end certificates. The path leads up
+ * to a root (PEM), and each certificate in it may set a limit.
+ */
+export async function roomBelow(path: readonly string[]): Promise<number> {
+  const x509 = await loadX509();
+  const rooms = path.map((one, above) => {
+    const constraints = new x509.X509Certificate(one).getExtension(x509.BasicConstraintsExtension);
+    return (constraints?.pathLength ?? Number.POSITIVE_INFINITY) - above;
+  });
+  return Math.min(...rooms);
+}
+
+async function requestOf(
+  name: string,
+  { keys, crypto }: { keys: SigningAuthority['keys']; crypto: webcrypto.Crypto | undefined },
+): Promise<string> {
+  const x509 = await loadX509();
+  const request = await x509.Pkcs10CertificateRequestGenerator.create(
+    {
+      name: [{ CN: [name] }],
+      keys,
+      signingAlgorithm: ECDSA,
+      extensions: [
+        new x509.BasicConstraintsExtension(true, 1, true),
+        new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+      ],
+    },
+    crypto,
+  );
+  return `${request.toString('pem')}\n`;
+}
+
+async function publicKeyIn(request: string): Promise<Buffer> {
+  const x509 = await loadX509();
+  return Buffer.from(new x509.Pkcs10CertificateRequest(request).publicKey.rawData);
+}
+
+function isRoot(one: X509Certificate, roots: readonly X509Certificate[]): boolean {
+  return roots.some(({ raw }) => raw.equals(one.raw));
+}
+
+export function certificatesIn(text: string): X509Certificate[] {
+  return (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(
+    (one) => new X509Certificate(one),
+  );
+}
+
+export function pem(certificate: X509Certificate): string {
+  return `${certificate.toString().trim()}\n`;
+}
+
+function refused(environment: string, reason: string, cause: unknown): QuorateError {
+  return new QuorateError(
+    'QRT-AUTHORITY',
+    `the named authority did not certify the authority of ${environment}: ${reason}`,
+    'Return a CA certificate for this key (basicConstraints CA:true, pathlen 1 for renewals by the engine), followed by its chain to a named root. It has to be valid for at least 90 days. If it names key usages, they have to include servers and clients. Nothing was made.',
+    { cause },
+  );
+}

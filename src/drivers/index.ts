@@ -1,0 +1,11 @@
+export { BalancerClient, type BalancerStatus, findBalancer, freeBalancerAddress, startBalancer, stopBalancer } from './balancer/index.js';
+export type { MachineDriver } from './driver.js';
+export { HostedMachine, type NodeOnHost, nodesOnHost } from './hosted/machine.js';
+export { assertHostFit, lackedByHost } from './hosted/requirements.js';
+export { HostShell } from './hosted/shell.js';
+export { LocalDriver } from './local-driver.js';
+export { type MachineRecord, type MachineSpec, newMachineId } from './machine-record.js';
+export { nspawnBuilders } from './nspawn/builders.js';
+export { assertMachinesPossible, lackedForMachines } from './nspawn/requirements.js';
+export { markMachine } from './process/record-files.js';
+export { unrecordedMachines } from './process/reservation.js';

@@ -1,0 +1,91 @@
+import { dirname } from 'node:path';
+import {
+  type ClusterAccess,
+  type ClusterSpec,
+  FactsStore,
+  keysState,
+  Logins,
+  type Look,
+  type OperationFacts,
+  observe,
+  readSpec,
+  SettingsCheck,
+  type SettingsScope,
+} from '../cluster/index.js';
+import { bundle, operatorIdentityFor, type RoleName, SealedStore } from '../custody/index.js';
+import { slownessOf } from '../schema/index.js';
+import { clusterPlatform } from './cluster-platform.js';
+import { dialOf } from './endpoint.js';
+import type { Environment } from './environment.js';
+import { hookRunner } from './hook.js';
+
+/** A cluster's name, and the settings that say how long to wait for its engines. */
+type Named = Pick<ClusterSpec, 'name'> & Partial<Pick<ClusterSpec, 'settings'>>;
+
+/** Opens what is needed to work on the environment's cluster. Close its logins after use. */
+export function clusterAccess(environment: Environment, { name, settings }: Named): ClusterAccess {
+  const { store, working, signer, snapshots } = environment;
+  const sealed = new SealedStore(store, name);
+  return {
+    store,
+    working,
+    signer,
+    platform: clusterPlatform(environment),
+    runHook: hookRunner(dirname(environment.paths.root)),
+    sealed,
+    reader: 'operator',
+    keys: () => keysState(sealed, working),
+    snapshots,
+    logins: new Logins(
+      async (role) => {
+        const identity = await operatorIdentityFor(role as RoleName, working, signer);
+        return { ...identity, serverCa: bundle((await signer.authorities()).server) };
+      },
+      (address) => dialOf(environment, address),
+      settings && slownessOf(settings),
+    ),
+  };
+}
+
+/** Runs `use` with access to the cluster and closes every connection afterwards. */
+export async function withCluster<T>(
+  environment: Environment,
+  cluster: Named,
+  use: (access: ClusterAccess) => Promise<T>,
+): Promise<T> {
+  const access = clusterAccess(environment, cluster);
+  try {
+    return await use(access);
+  } finally {
+    await access.logins.close();
+  }
+}
+
+/** Observes the last deployed cluster once, without changing anything; undefined before the first deploy. */
+export async function lookAtCluster(
+  environment: Environment,
+): Promise<{ readonly spec: ClusterSpec; readonly look: Look } | undefined> {
+  return await looked(environment, (access, spec, facts) => observe(access, spec, facts));
+}
+
+/** Like {@link lookAtCluster}, but also checks the engine's settings: it logs in as `configure`, and takes longer. */
+export async function lookClosely(
+  environment: Environment,
+  scope?: SettingsScope,
+): Promise<{ readonly spec: ClusterSpec; readonly look: Look } | undefined> {
+  return await looked(environment, async (access, spec, facts) => {
+    const look = await observe(access, spec, facts);
+    const differences = await new SettingsCheck(access, spec, 'configure', scope).differences(look);
+    return { ...look, observed: { ...look.observed, differences } };
+  });
+}
+
+async function looked(
+  environment: Environment,
+  look: (access: ClusterAccess, spec: ClusterSpec, facts: OperationFacts) => Promise<Look>,
+): Promise<{ readonly spec: ClusterSpec; readonly look: Look } | undefined> {
+  const spec = await readSpec(environment.store);
+  if (!spec) return undefined;
+  const facts = await new FactsStore(environment.store).read();
+  return { spec, look: await withCluster(environment, spec, (access) => look(access, spec, facts)) };
+}

@@ -1,0 +1,136 @@
+import { lookup } from 'node:dns/promises';
+import { isIP } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { straightTo } from '../channel/index.js';
+import { type ClusterAccess, type ClusterSpec, type Look, virtualIpOf } from '../cluster/index.js';
+import { namesCertificate } from '../custody/index.js';
+import type { Dial } from '../engine/index.js';
+import { waitUntil } from '../lib/index.js';
+import { PORTS, QuorateError, reasonOf, slownessOf } from '../schema/index.js';
+import type { Environment } from './environment.js';
+
+/** Where clients on this computer reach the cluster. */
+export interface Entry {
+  readonly host: string;
+  readonly port: number;
+  /** Name to verify the certificate with, where the certificate does not contain `host`. */
+  readonly servername?: string;
+  /** Certificates (PEM) that only the load balancer's clients see, and that are trusted for themselves. */
+  readonly pinned?: string;
+  /** `node`: one of the nodes, because the load balancer cannot be reached from here, or there is none. */
+  readonly by: 'balancer' | 'node';
+}
+
+/**
+ * The load balancer if this computer can reach it: by its private name inside the network, or by Amazon's public name
+ * from a network with a route to it. Otherwise a node.
+ */
+export async function entryOf(environment: Reached, spec: EntrySpec): Promise<Entry> {
+  const entry = await doorOf(environment, spec);
+  if (entry.by === 'node' || spec.names_certificate === null) return entry;
+  // An authority of others certifies more than this cluster, so the certificate itself is trusted.
+  const known = await namesCertificate(environment.working);
+  const pinned = known && `${known.certificate}${known.former ?? ''}`;
+  return { ...entry, servername: spec.names?.[0] ?? entry.host, ...(pinned && { pinned }) };
+}
+
+type Reached = Pick<Environment, 'site' | 'working'>;
+type EntrySpec = Pick<ClusterSpec, 'balancer_address' | 'port' | 'members' | 'names' | 'names_certificate'>;
+
+async function doorOf(
+  environment: Reached,
+  { balancer_address: name, port: wanted, members }: EntrySpec,
+): Promise<Entry> {
+  const [node] = Object.values(members);
+  if (node === undefined) throw new Error('the cluster was deployed without members');
+  const site = await environment.site();
+  const direct = { host: node.address, port: PORTS.api, by: 'node' } as const;
+  if (name === null || site.dialEngine !== null) return direct;
+  const port = wanted ?? PORTS.api;
+  if (isIP(name) !== 0 || (await addressesOf(name)).length > 0) return { host: name, port, by: 'balancer' };
+  const address = (await site.balancer())?.address;
+  return address && address !== name ? { host: address, port, servername: name, by: 'balancer' } : direct;
+}
+
+/**
+ * Like {@link entryOf}, with the first name of the stack's own that leads to the load balancer. A name that still leads
+ * elsewhere, for example to the cluster that this one is to replace, is left out.
+ */
+export async function namedEntryOf(environment: Reached, spec: EntrySpec): Promise<Entry> {
+  const entry = await entryOf(environment, spec);
+  const names = spec.names ?? [];
+  if (entry.by === 'node' || names.length === 0) return entry;
+  const own = await addressesOf(entry.host);
+  for (const host of names) {
+    const leadsHere = (await addressesOf(host)).some((address) => own.includes(address));
+    if (leadsHere) return { host, port: entry.port, by: 'balancer' };
+  }
+  return entry;
+}
+
+/** Where a name leads from here; empty when nobody here knows it. */
+async function addressesOf(name: string): Promise<readonly string[]> {
+  const found = await lookup(name, { all: true }).catch(() => []);
+  return found.map(({ address }) => address);
+}
+
+/** keepalived takes an address a few seconds after its node is ready. */
+const TAKEN_MS = 30_000;
+
+/**
+ * Waits until a node holds the cluster's virtual IP address, if it has one.
+ *
+ * @throws QuorateError `QRT-VIRTUAL-IP-FREE` when none takes it: clients would not reach this cluster
+ */
+export async function untilVirtualIpIsHeld(
+  { platform }: Pick<ClusterAccess, 'platform'>,
+  spec: ClusterSpec,
+  look: Look,
+  { signal, progress }: { readonly signal: AbortSignal; readonly progress: (line: string) => void },
+): Promise<void> {
+  const { virtual_ip: entry } = virtualIpOf(spec, look);
+  const ready = look.nodes.filter(({ status }) => status?.admitted);
+  if (entry === undefined || entry.holders.length > 0 || ready.length === 0) return;
+  progress(`wait until a node holds ${entry.address}`);
+  const holds = async ({ machine }: Look['nodes'][number]) =>
+    (await (await platform.agent(machine.id)).status({ engine: false, signal })).holds_virtual_ip;
+  const isHeld = async () =>
+    (await Promise.all(ready.map((node) => holds(node).catch(() => false)))).includes(true) || undefined;
+  const deadlineMs = TAKEN_MS * slownessOf(spec.settings);
+  if (await waitUntil(isHeld, { deadlineMs, intervalMs: 250, signal })) return;
+  throw new QuorateError(
+    'QRT-VIRTUAL-IP-FREE',
+    `no node of ${spec.environment} has taken ${entry.address} within ${deadlineMs / 1_000} s, so clients do not reach this cluster there`,
+    'Check that no other cluster or machine has this address or announces it with VRRP, then deploy again.',
+  );
+}
+
+/** How to connect to the engine on this address without a direct network route; undefined: only directly. */
+export async function dialOf(environment: Pick<Environment, 'site'>, address: string): Promise<Dial | undefined> {
+  const { dialEngine } = await environment.site();
+  return dialEngine ? () => dialEngine(address) : undefined;
+}
+
+/**
+ * Opens a connection to the cluster, by the load balancer or to the first node that accepts. TLS is left to the caller.
+ *
+ * @throws QuorateError `QRT-UNREACHABLE` when nothing accepts the connection
+ */
+export async function connectToCluster(environment: Environment, { host, port, by }: Entry): Promise<Duplex> {
+  const site = await environment.site();
+  const members = by === 'balancer' ? [] : (await site.machines()).filter(({ role }) => role === 'member');
+  const ways = by === 'balancer' ? [host] : members.map(({ address }) => address);
+  let reason = 'it has no machines';
+  for (const address of ways) {
+    try {
+      return await (site.dialEngine?.(address) ?? straightTo(address, port));
+    } catch (error) {
+      reason = reasonOf(error);
+    }
+  }
+  throw new QuorateError(
+    'QRT-UNREACHABLE',
+    `nothing of ${environment.name} can be reached from here: ${reason}`,
+    `\`quorate status ${environment.name}\` says what is wrong.`,
+  );
+}

@@ -1,0 +1,54 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { openSigningKeys } from '../cloud-clients/aws/index.js';
+import { storageToken } from '../cloud-clients/azure/index.js';
+import { googleToken } from '../cloud-clients/google/index.js';
+import { FileSigner, KmsSigner, movedError, type Signer, type WorkingStore } from '../custody/index.js';
+import type { StorePlace } from '../schema/index.js';
+import { BucketStore, DiskStore, type EnvironmentStore, SecretsStore, SplitStore } from '../state/index.js';
+import { vouchBy } from './external-ca.js';
+import type { EnvironmentPaths } from './paths.js';
+import { assertOwnPlace, placesOf } from './store-locations.js';
+
+/** Access tokens of whoever runs the command, by the service of the storage. */
+export const STORAGE_TOKENS = { azure: storageToken, google: googleToken };
+
+/** The mark that `quorate store move` leaves in the old store. */
+export const MOVED = 'working/moved';
+
+/**
+ * Opens the store that the environment's operators share: at the place that `context.quorate.stores` of the project's
+ * `cdktf.json` names, else in the environment's folder.
+ *
+ * @throws QuorateError `QRT-STORE-PLACE` when that part of the file is invalid or gives another environment the same
+ *   place, `QRT-STORE-MOVED` when the store was
+ *   moved out of the folder and the file does not name its new place.
+ */
+export function storeOf(projectDir: string, name: string, paths: EnvironmentPaths): EnvironmentStore {
+  const { stores } = placesOf(projectDir);
+  assertOwnPlace(stores, name);
+  const place = stores[name];
+  if (place === undefined && existsSync(join(paths.home, MOVED))) throw movedError(paths.home);
+  return openStore(place, paths);
+}
+
+/** Opens the store at a place; without a place, in the environment's folder. */
+export function openStore(place: StorePlace | undefined, paths: EnvironmentPaths): EnvironmentStore {
+  if (place === undefined) return new DiskStore(paths.home);
+  const { region, kms_key_id: kmsKeyId, secrets_prefix: prefix } = place;
+  const bucket = new BucketStore(place, place.service && STORAGE_TOKENS[place.service]);
+  return prefix === null ? bucket : new SplitStore(new SecretsStore({ region, kmsKeyId }, prefix), bucket);
+}
+
+/**
+ * Who signs for an environment: the KMS keys that `cdktf.json` names, else keys of the working store. If
+ * `context.quorate.authorities` names an authority of the customer's own, that one certifies them.
+ */
+export function signerOf(projectDir: string, name: string, working: WorkingStore): Signer {
+  const { stores, authorities } = placesOf(projectDir);
+  const [place, above] = [stores[name], authorities[name]];
+  const vouch = above && vouchBy(projectDir, name, above);
+  if (!place?.signing_keys) return new FileSigner(working, name, Date.now, vouch);
+  const { region, signing_keys: names } = place;
+  return new KmsSigner(working, name, () => openSigningKeys({ region }), names, Date.now, vouch);
+}

@@ -1,0 +1,139 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { realpath, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { writeFileAtomically } from '../lib/index.js';
+import {
+  authorityPlace,
+  environmentName,
+  QuorateError,
+  reasonOf,
+  type StorePlace,
+  storePlace,
+} from '../schema/index.js';
+
+const PROJECT_FILE = 'cdktf.json';
+/** Some editors write it at the beginning of a file, where JSON does not allow it. */
+const BYTE_ORDER_MARK = '\uFEFF';
+
+const EXAMPLE = {
+  bucket: 'acme-quorate',
+  region: 'eu-west-1',
+  prefix: ownPrefix('prod'),
+  secrets_prefix: ownPrefix('prod'),
+};
+
+const project = z.looseObject({
+  context: z
+    .looseObject({
+      quorate: z
+        .strictObject({
+          stores: z.record(z.string(), storePlace).default({}),
+          authorities: z.record(z.string(), authorityPlace).default({}),
+          /** By the id of a stack: the name that its environment was created with. */
+          renamed: z.record(environmentName, environmentName).default({}),
+        })
+        .optional(),
+    })
+    .optional(),
+});
+
+type Places = NonNullable<NonNullable<z.infer<typeof project>['context']>['quorate']>;
+
+const NOTHING: Places = { stores: {}, authorities: {}, renamed: {} };
+
+/**
+ * The places of the stores and authorities of a project's environments, from `context.quorate` of its `cdktf.json`.
+ * That file is committed, so that every checkout uses the same places.
+ *
+ * @throws QuorateError `QRT-STORE-PLACE` when this part of the file is invalid.
+ */
+export function placesOf(projectDir: string): Places {
+  const file = join(projectDir, PROJECT_FILE);
+  if (!existsSync(file)) return NOTHING;
+  const found = understood(file, () => project.parse(JSON.parse(textOf(file).body))).context?.quorate;
+  return found ?? NOTHING;
+}
+
+/**
+ * Refuses two environments whose entries name the same place: they would share lock and keys, and the end of one would
+ * delete those of the other.
+ *
+ * @throws QuorateError `QRT-STORE-PLACE` naming both
+ */
+export function assertOwnPlace(stores: Places['stores'], name: string): void {
+  const own = stores[name];
+  if (own === undefined) return;
+  const [other] = Object.entries(stores).find(([each, place]) => each !== name && isSamePlace(place, own)) ?? [];
+  if (other === undefined) return;
+  throw new QuorateError(
+    'QRT-STORE-PLACE',
+    `${name} and ${other} have the same place for their stores in ${PROJECT_FILE}: they would share lock and keys`,
+    `Nothing was changed. Give the one that was not deployed yet a \`prefix\` and a \`secrets_prefix\` of its own, for example "${ownPrefix(name)}".`,
+  );
+}
+
+/** Where the store of an environment is in a place that others use as well. */
+export function ownPrefix(name: string): string {
+  return `quorate/${name}/`;
+}
+
+function isSamePlace(one: StorePlace, other: StorePlace): boolean {
+  const objects = ({ endpoint, bucket, prefix }: StorePlace) => ({ endpoint, bucket, prefix });
+  const secrets = ({ region, secrets_prefix: prefix }: StorePlace) => ({ region, prefix });
+  if (isDeepStrictEqual(objects(one), objects(other))) return true;
+  return one.secrets_prefix !== null && isDeepStrictEqual(secrets(one), secrets(other));
+}
+
+/** Writes the place of an environment's store to `cdktf.json`. */
+export async function writeStorePlace(projectDir: string, name: string, place: StorePlace): Promise<void> {
+  await change(projectDir, ({ stores }) => ({ stores: { ...(stores as Members), [name]: withoutDefaults(place) } }));
+}
+
+/** Writes to `cdktf.json` which stacks operate an environment that was created under another name. */
+export async function writeRenamed(projectDir: string, renamed: Places['renamed']): Promise<void> {
+  await change(projectDir, () => ({ renamed: Object.keys(renamed).length > 0 ? renamed : undefined }));
+}
+
+/** Changes members of `context.quorate`, and keeps the file's indentation and line ends. */
+async function change(projectDir: string, changed: (quorate: Members) => Members): Promise<void> {
+  placesOf(projectDir);
+  const named = join(projectDir, PROJECT_FILE);
+  const file = existsSync(named) ? await realpath(named) : named;
+  const { mark, body } = existsSync(file) ? textOf(file) : { mark: '', body: '{}\n' };
+  const content = JSON.parse(body) as Members;
+  const context = (content['context'] ?? {}) as Members;
+  const quorate = (context['quorate'] ?? {}) as Members;
+  const next = { ...content, context: { ...context, quorate: { ...quorate, ...changed(quorate) } } };
+  const indentation = /\n([ \t]+)"/.exec(body)?.[1] ?? '  ';
+  const text = `${JSON.stringify(next, null, indentation)}${body.endsWith('\n') ? '\n' : ''}`;
+  const permissions = existsSync(file) ? (await stat(file)).mode & 0o777 : 0o644;
+  const lines = body.includes('\r\n') ? text.replaceAll('\n', '\r\n') : text;
+  await writeFileAtomically(file, `${mark}${lines}`, { mode: permissions });
+}
+
+type Members = Readonly<Record<string, unknown>>;
+
+function withoutDefaults(place: StorePlace): Members {
+  return Object.fromEntries(Object.entries(place).filter(([, value]) => value !== null && value !== ''));
+}
+
+function textOf(file: string): { readonly mark: string; readonly body: string } {
+  const text = readFileSync(file, 'utf8');
+  const mark = text.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : '';
+  return { mark, body: text.slice(mark.length) };
+}
+
+function understood<T>(file: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw new QuorateError(
+      'QRT-STORE-PLACE',
+      `${file} does not say where stores and authorities are: ${error instanceof z.ZodError ? z.prettifyError(error) : reasonOf(error)}`,
+      `Expected for example ${JSON.stringify({ context: { quorate: { stores: { prod: EXAMPLE } } } })}, in UTF-8.`,
+      { cause: error },
+    );
+  }
+}

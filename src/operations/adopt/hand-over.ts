@@ -1,0 +1,141 @@
+import {
+  converge,
+  type JobContext,
+  membersOf,
+  SNAPSHOT_MS,
+  setUp,
+  situationNow,
+  untilWhole,
+} from '../../cluster/index.js';
+import { waitUntil } from '../../lib/index.js';
+import type { SnapshotManifest } from '../../schema/index.js';
+import { QuorateError } from '../../schema/index.js';
+import { who } from '../../state/index.js';
+import type { Job, JobStep, Preparation } from '../job/job.js';
+import { letOthersJoin } from '../job/join-remaining.js';
+import type { Adopted } from './from-snapshot.js';
+import { remember, restoreSettings } from './join.js';
+import { hasAdopted, keepKeys } from './keys.js';
+import { joiningOf } from './leave.js';
+import { giveVotes, type Joint, takeOut, votesLast, type Work } from './members.js';
+import { type JointCluster, type JointView, votesAfter } from './mixed-cluster.js';
+
+/** The result of taking a running cluster over. */
+export interface HandedOver extends Adopted {
+  /** The former members, whose machines their owner can stop now. */
+  readonly stop: readonly { readonly id: string; readonly address: string }[];
+}
+
+/**
+ * Takes over the cluster that the machines of this environment have joined: its other members leave one by one, its
+ * leader last, so that leadership moves once. From then on the stack says how the cluster is. A later run continues an
+ * interrupted one.
+ *
+ * @throws QuorateError `QRT-ADOPT` when the machines are not all healthy voters; nothing was changed then
+ */
+export function handOverJob(cluster: JointCluster): Preparation<HandedOver> {
+  return async (context): Promise<Job<HandedOver>> => {
+    const began = performance.now();
+    const conclude = async (work: Work, stop: HandedOver['stop'] = []): Promise<HandedOver> => {
+      const { observed, leader, voters } = await situationNow(work);
+      const took_ms = Math.round(performance.now() - began);
+      return { cluster_id: observed.cluster?.clusterId ?? '', leader, voters, took_ms, stop };
+    };
+    const isOurs = (await hasAdopted(context)) && (await joiningOf(context).catch(() => null)) === null;
+    if (isOurs) return { steps: [letOthersJoin], conclude };
+    const joining = await joiningOf(context);
+    const joint: Joint = { cluster, joining };
+    const nodes = membersOf(context.spec).map(({ machine_id }) => machine_id);
+    const view = await onceReady(context, joint, nodes, { voting: !votesLast(context) });
+    const others = view.members.map(({ id }) => id).filter((id) => !nodes.includes(id));
+    const ordered = others.toSorted((a, b) => Number(a === view.leader) - Number(b === view.leader));
+    let manifest: SnapshotManifest | undefined;
+    const steps: JobStep[] = [
+      {
+        step: { type: 'take-foreign-snapshot', cluster: joining.clusterId },
+        reason: 'it is the way back, and shows which shares are valid',
+        run: async (work) => {
+          manifest = await untilWhole(work, () => taken(work, joint));
+        },
+      },
+      ...(votesLast(context) ? [voting(joint, view, nodes)] : []),
+      ...ordered.map(
+        (node, index): JobStep => ({
+          step: { type: node === view.leader ? 'remove-leader' : 'remove', node },
+          reason: votesAfter(view, { joined: nodes, left: ordered.slice(0, index + 1) }),
+          run: async (work) => {
+            await onceReady(work, joint, nodes, { voting: true });
+            await takeOut(work, joint, node);
+          },
+        }),
+      ),
+      {
+        step: { type: 'set-up-logins', environment: context.spec.environment },
+        reason:
+          'no other member is left: audit comes first, then policies and logins; the shares stay with their holders',
+        run: async (work) => {
+          const { engine, leader } = await cluster.look(work, joining);
+          await setUp(work, engine);
+          await restoreSettings(work, joint);
+          const { n: shares, t: threshold } = await engine.sealStatus();
+          const generation = manifest?.shares ?? null;
+          await keepKeys(work, leader, { shares, threshold, generation, messages: joining.messages });
+          await remember(work, null);
+        },
+      },
+      {
+        step: { type: 'check-as-deploy', environment: context.spec.environment },
+        reason: 'from now on the stack defines this cluster',
+        run: async (work) => void (await converge(work)),
+      },
+    ];
+    return { steps, conclude: (work) => conclude(work, joining.members) };
+  };
+}
+
+function voting(joint: Joint, view: JointView, nodes: readonly string[]): JobStep {
+  return {
+    step: { type: 'let-vote', nodes },
+    reason: `so far they only followed: ${votesAfter(view, { joined: nodes })}`,
+    run: (work) => giveVotes(work, joint, nodes),
+  };
+}
+
+/** A leader that has just begun does not know yet who is healthy. */
+const JUDGED_MS = 15_000;
+
+/** The cluster, once all of these nodes are healthy, and voters: only then can it do without another member. */
+async function onceReady(
+  context: JobContext,
+  { cluster, joining }: Joint,
+  nodes: readonly string[],
+  { voting }: { readonly voting: boolean },
+): Promise<JointView> {
+  let missing = nodes;
+  const ready = async () => {
+    const view = await cluster.look(context, joining);
+    const able = view.members.filter(({ voter, healthy }) => (voter || !voting) && healthy === true);
+    missing = nodes.filter((node) => !able.some(({ id }) => id === node));
+    return missing.length === 0 ? view : undefined;
+  };
+  const seen = await waitUntil(ready, { deadlineMs: JUDGED_MS, intervalMs: 500, signal: context.signal });
+  if (seen !== undefined) return seen;
+  throw new QuorateError(
+    'QRT-ADOPT',
+    `${missing.join(', ')} ${missing.length === 1 ? 'is no healthy' : 'are no healthy'} ${voting ? 'voter' : 'member'}${missing.length === 1 ? '' : 's'} of the cluster`,
+    'Run `quorate adopt ENV --join URL` again: it continues where it stopped. No other member was removed.',
+  );
+}
+
+async function taken(work: Work, { cluster, joining }: Joint): Promise<SnapshotManifest> {
+  const { engine } = await cluster.look(work, joining);
+  const archive = await engine.raft.snapshot({ deadlineMs: SNAPSHOT_MS, signal: work.signal });
+  return await work.access.snapshots.keep(archive, {
+    cluster_id: joining.clusterId,
+    engine: work.spec.engine,
+    seal: { type: 'shamir', key: `shares of ${joining.clusterId}` },
+    taken_by: who(),
+    kind: 'manual',
+    reason: 'before it was taken over',
+  });
+}

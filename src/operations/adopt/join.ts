@@ -1,0 +1,156 @@
+import { FactsStore, type JobContext, type JoiningFact, membersOf } from '../../cluster/index.js';
+import { QuorateError } from '../../schema/index.js';
+import { who } from '../../state/index.js';
+import type { Job, JobStep, Preparation } from '../job/job.js';
+import { assertFits, identify, opensAnywhere } from './compatibility.js';
+import { assertWaits } from './from-snapshot.js';
+import { messagesOf } from './keys.js';
+import { bringIn, giveVotes, type Joint, votesLast, type Work } from './members.js';
+import { type JointCluster, type JointView, votesAfter } from './mixed-cluster.js';
+
+/** A cluster that has members on both sides, after `--join` or `--leave`. */
+export interface JointReport {
+  readonly cluster_id: string;
+  readonly leader: string;
+  readonly voters: readonly string[];
+  /** How many voters there are, and how many of them may fail. */
+  readonly votes: string;
+}
+
+/**
+ * Has the empty machines of this environment join a running cluster that Quorate did not create. They join one after the
+ * other, without a vote until all are proven; on OpenBao until they take the cluster over. The cluster serves on, and
+ * keeps its leader and its members.
+ *
+ * @param from API address of one of its servers, and the authority of its certificate (PEM)
+ * @param ask asks a person for as many shares as the threshold says, unless it has an auto-seal; they stay in the memory of
+ * this process
+ * @throws QuorateError `QRT-ADOPT` when they cannot join; nothing was changed then
+ */
+export function joinOutsideJob(
+  cluster: JointCluster,
+  from: Pick<JoiningFact, 'address' | 'ca'>,
+  ask: (threshold: number) => Promise<readonly string[]>,
+): Preparation<JointReport> {
+  return async (context): Promise<Job<JointReport>> => {
+    const { access, spec } = context;
+    const known = (await new FactsStore(access.store).read()).joining;
+    if (known === null) await assertWaits(context);
+    const clusterId = await identify(cluster.server(from.address, from.ca));
+    if (known !== null && known.clusterId !== clusterId) throw another(known, clusterId);
+    const view = await cluster.look(context, { ...from, clusterId });
+    if (known === null) await assertFits(context, view);
+    const joining = { ...(known ?? (await factOf(view, clusterId))), ...from };
+    const nodes = membersOf(spec).map(({ machine_id }) => machine_id);
+    const left = await notArrived(context, view, nodes);
+    const { t: threshold, type } = await view.engine.sealStatus();
+    // Machines with an auto-seal unseal by themselves, and people keep their recovery shares.
+    let shares: readonly string[] | undefined = type === 'shamir' ? undefined : [];
+    const given = async (work: Work) => {
+      if (shares !== undefined) return shares;
+      shares = await ask(threshold);
+      const messages = await messagesOf(work, shares);
+      await remember(work, { ...joining, messages });
+      return shares;
+    };
+    const joint: Joint = { cluster, joining };
+    const steps: JobStep[] = [
+      ...(known === null ? [recording(joining)] : []),
+      ...(opensAnywhere(await view.engine.audit.list()) ? [] : [addingAudit(joint)]),
+      ...left.map(
+        (node): JobStep => ({
+          step: { type: 'join-foreign-cluster', node, cluster: clusterId },
+          reason: `it has no vote before all are proven: ${votesAfter(view, {})} until then`,
+          run: async (work) => await bringIn(work, joint, node, await given(work)),
+        }),
+      ),
+      {
+        step: { type: 'let-take-traffic', nodes: left, vote: !votesLast(context) },
+        reason: votesLast(context)
+          ? `all are in sync and took a write; they vote once they take the cluster over: ${votesAfter(view, {})} until then`
+          : `all are in sync and took a write: ${votesAfter(view, { joined: left })}`,
+        run: async (work) => {
+          if (!votesLast(work)) await giveVotes(work, joint, left);
+          for (const node of left) await (await access.platform.agent(node)).setAdmitted(true);
+        },
+      },
+    ];
+    return { steps: left.length === 0 ? [] : steps, conclude: async (work) => await reportOf(work, joint) };
+  };
+}
+
+/** Who leads and who votes now. */
+export async function reportOf(context: JobContext, { cluster, joining }: Joint): Promise<JointReport> {
+  const view = await cluster.look(context, joining);
+  return {
+    cluster_id: joining.clusterId,
+    leader: view.leader,
+    voters: view.members.filter(({ voter }) => voter).map(({ id }) => id),
+    votes: votesAfter(view, {}),
+  };
+}
+
+/** Records which cluster the machines join; null once they do not any more. */
+export async function remember({ access, lock }: Work, joining: JoiningFact | null): Promise<void> {
+  const memory = new FactsStore(access.store, () => lock.assertHeld());
+  await memory.write({ ...(await memory.read()), joining });
+}
+
+async function factOf({ engine, members }: JointView, clusterId: string): Promise<Omit<JoiningFact, 'address' | 'ca'>> {
+  const { server_stabilization_time } = await engine.autopilot.configuration();
+  return {
+    clusterId,
+    by: who(),
+    since: new Date().toISOString(),
+    members: members.map(({ id, address }) => ({ id, address })),
+    stabilization: server_stabilization_time,
+    messages: [],
+  };
+}
+
+/** The nodes that have no vote, where they get one before the takeover, or no traffic yet. */
+async function notArrived(context: JobContext, view: JointView, nodes: readonly string[]): Promise<string[]> {
+  const { access } = context;
+  const arrived = view.members.filter(({ voter }) => voter || votesLast(context)).map(({ id }) => id);
+  const admitted = await Promise.all(
+    nodes.map(async (node) => (await (await access.platform.agent(node)).status()).admitted),
+  );
+  return nodes.filter((node, index) => !arrived.includes(node) || admitted[index] !== true);
+}
+
+function recording(joining: JoiningFact): JobStep {
+  return {
+    step: { type: 'record-foreign-cluster', cluster: joining.clusterId },
+    reason: 'from now on no deploy initializes or destroys these machines',
+    run: (work) => remember(work, joining),
+  };
+}
+
+/** Path of the audit device that works on every machine. */
+const BRIDGE = 'quorate-joining';
+
+function addingAudit({ cluster, joining }: Joint): JobStep {
+  return {
+    step: { type: 'add-audit-device', device: BRIDGE },
+    reason: 'it writes to the log of the engine: an engine that can open none of its audit devices refuses to lead',
+    run: async (work) => {
+      const { engine } = await cluster.look(work, joining);
+      await engine.audit.enable(BRIDGE, { type: 'file', options: { file_path: 'stdout' } });
+    },
+  };
+}
+
+/** Removes what {@link joinOutsideJob} has set on the foreign cluster itself. */
+export async function restoreSettings(work: Work, { cluster, joining }: Joint): Promise<void> {
+  const { engine } = await cluster.look(work, joining);
+  await engine.autopilot.configure({ server_stabilization_time: joining.stabilization });
+  if ((await engine.audit.list())[`${BRIDGE}/`]) await engine.audit.disable(BRIDGE);
+}
+
+function another({ clusterId, address }: JoiningFact, received: string): QuorateError {
+  return new QuorateError(
+    'QRT-ADOPT',
+    `the machines join cluster ${clusterId} (${address}), and this is ${received}`,
+    'Take them out of that one first: quorate adopt ENV --leave. Nothing was changed.',
+  );
+}

@@ -1,0 +1,105 @@
+import { FactsStore, type JobContext, type JoiningFact, membersOf } from '../../cluster/index.js';
+import { waitUntil } from '../../lib/index.js';
+import { QuorateError } from '../../schema/index.js';
+import type { Job, JobStep, Preparation } from '../job/job.js';
+import { type JointReport, remember, reportOf, restoreSettings } from './join.js';
+import { type Joint, takeOut, votesLast, type Work } from './members.js';
+import { type JointCluster, votesAfter } from './mixed-cluster.js';
+
+/**
+ * Autopilot of an engine that nobody tuned looks every 2 s and acts every 10 s. A member that is removed just after it
+ * got its vote can come back with it, and must not be wiped before that is ruled out.
+ */
+const RECONCILED_MS = 12_000;
+
+/**
+ * Takes the machines out of the foreign cluster again, and wipes them. The cluster serves on with its own members; what
+ * its clients wrote meanwhile is there, too. Can be repeated.
+ *
+ * @throws QuorateError `QRT-ADOPT` when they join none, or when the cluster would lose its last own member
+ */
+export function leaveOutsideJob(cluster: JointCluster): Preparation<JointReport> {
+  return async (context): Promise<Job<JointReport>> => {
+    const joining = await joiningOf(context);
+    const joint: Joint = { cluster, joining };
+    const view = await cluster.look(context, joining);
+    const nodes = membersOf(context.spec).map(({ machine_id }) => machine_id);
+    const others = view.members.filter(({ id, voter, healthy }) => !nodes.includes(id) && voter && healthy !== false);
+    if (others.length === 0) throw alone(joining);
+    if (votesLast(context) && nodes.includes(view.leader)) throw leads(joining, view.leader);
+    const inside = nodes.filter((node) => view.members.some(({ id }) => id === node));
+    const ordered = inside.toSorted((a, b) => Number(a === view.leader) - Number(b === view.leader));
+    return {
+      steps: [
+        ...ordered.map((node, index) => ({
+          step: { type: 'leave-foreign-cluster', node, cluster: joining.clusterId } as const,
+          reason: votesAfter(view, { left: ordered.slice(0, index + 1) }),
+          run: (work: Work) => takeOut(work, joint, node),
+        })),
+        {
+          step: { type: 'wipe', nodes },
+          reason: 'once autopilot cannot add them again; then they wait for a cluster as before',
+          run: async (work) => {
+            await staysWithout(work, joint, nodes);
+            for (const node of nodes) await (await work.access.platform.agent(node)).wipe();
+          },
+        },
+        {
+          step: { type: 'set-back-cluster' },
+          reason: 'its own stabilization time applies again, and the audit device for our machines goes',
+          run: async (work) => {
+            await restoreSettings(work, joint);
+            await remember(work, null);
+          },
+        },
+      ] satisfies JobStep[],
+      conclude: async (work) => await reportOf(work, joint),
+    };
+  };
+}
+
+/** The cluster that the machines join. @throws QuorateError `QRT-ADOPT` when there is none */
+export async function joiningOf({ access, spec }: JobContext): Promise<JoiningFact> {
+  const { joining } = await new FactsStore(access.store).read();
+  if (joining !== null) return joining;
+  throw new QuorateError(
+    'QRT-ADOPT',
+    `the machines of ${spec.environment} have not joined an outside cluster`,
+    `Have them join one: quorate adopt ${spec.environment} --join https://vault.example.com:8200. Nothing was changed.`,
+  );
+}
+
+async function staysWithout(work: Work, joint: Joint, nodes: readonly string[]): Promise<void> {
+  let since = performance.now();
+  const ruledOut = async () => {
+    const { members } = await joint.cluster.look(work, joint.joining);
+    const back = members.filter(({ id }) => nodes.includes(id));
+    for (const { id } of back) await takeOut(work, joint, id);
+    if (back.length > 0) since = performance.now();
+    return performance.now() - since > RECONCILED_MS ? true : undefined;
+  };
+  const options = { deadlineMs: 10 * RECONCILED_MS, intervalMs: 1_000, signal: work.signal };
+  if (await waitUntil(ruledOut, options)) return;
+  throw new QuorateError(
+    'QRT-REMOVAL-UNCONFIRMED',
+    `autopilot keeps adding ${nodes.join(', ')} again`,
+    'Run the same command again; none of them was wiped.',
+  );
+}
+
+function alone({ members, clusterId }: JoiningFact): QuorateError {
+  return new QuorateError(
+    'QRT-ADOPT',
+    `cluster ${clusterId} has no healthy member left but these machines: ${members.map(({ id }) => id).join(', ')} left it or are down`,
+    'Finish the adoption: quorate adopt ENV --take-over. Nothing was changed.',
+  );
+}
+
+/** OpenBao takes its audit devices from the leader's configuration, and may be unable to open those of ours elsewhere. */
+function leads({ clusterId }: JoiningFact, leader: string): QuorateError {
+  return new QuorateError(
+    'QRT-ADOPT',
+    `${leader} leads cluster ${clusterId} already, with the audit devices of these machines, which other servers may be unable to open`,
+    'Finish the adoption: quorate adopt ENV --take-over. Nothing was changed.',
+  );
+}

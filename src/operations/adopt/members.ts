@@ -1,0 +1,182 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { addressOf, type JoiningFact, STEP_DOWN_SLEEP } from '../../cluster/index.js';
+import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine/index.js';
+import { waitUntil } from '../../lib/index.js';
+import { QuorateError, reasonOf } from '../../schema/index.js';
+import type { JobStep } from '../job/job.js';
+import type { JointCluster, JointView } from './mixed-cluster.js';
+
+export type Work = Parameters<JobStep['run']>[0];
+
+/** A foreign cluster under way into this environment, and how to reach its leader. */
+export interface Joint {
+  readonly cluster: JointCluster;
+  readonly joining: JoiningFact;
+}
+
+/**
+ * Whether the machines follow without a vote until they take the cluster over, so that none of them leads before. Where
+ * the engine has no non-voters, they vote once all are proven.
+ */
+export function votesLast({ spec }: Pick<Work, 'spec'>): boolean {
+  return engineCapabilities(spec.engine).nonVoters;
+}
+
+/**
+ * Autopilot ignores a stabilization time for which it has not run itself yet. It begins some seconds after its leader
+ * does, so that the time is shorter than the leader has led by this much.
+ */
+const HOLD_MARGIN_S = 10;
+/** How long the leader has to have led before a machine joins, so that it can be held back for a while. */
+const LEAST_LEADING_MS = 40_000;
+const LONGEST_HOLD_S = 3_600;
+const ELECTION_MS = 30_000;
+/** Time for the first log of an engine that an interrupted run left loading. */
+const LOADING_MS = 10_000;
+/** A large store takes minutes to arrive. */
+const ARRIVAL_MS = 15 * 60_000;
+/** Autopilot gives votes at most this late: the stabilization time and two rounds of engines that nobody tuned. */
+const VOTES_MS = 3 * 60_000;
+/** Entries that a node may be behind, or this part of the log. */
+const SLACK = { entries: 100, share: 0.01 };
+/** A former leader stays for so long, because clients that it redirected repeat their requests there. */
+const REDIRECTED_MS = 5_000;
+
+/**
+ * Joins one machine, which gets no vote yet, and proves it: unsealed, in sync, and a write through it succeeds. Goes on
+ * where an interrupted run stopped.
+ */
+export async function bringIn(work: Work, joint: Joint, node: string, shares: readonly string[]): Promise<void> {
+  const non_voter = votesLast(work);
+  const view = non_voter ? await joint.cluster.look(work, joint.joining) : await held(work, joint);
+  const agent = await work.access.platform.agent(node);
+  const isMember = view.members.some(({ id }) => id === node);
+  if (!isMember) {
+    if ((await agent.status()).engine.has_data) {
+      // Its engine may have become a member since, while it ended what an interrupted run had asked of it.
+      await agent.wipe();
+      await view.engine.raft.removePeer(node);
+    }
+    const { address } = view.engine;
+    await agent.join({
+      leader: { id: view.leader, address: new URL(address).hostname },
+      non_voter,
+      ...(view.ca !== null && { outside: { api_addr: address, ca: view.ca } }),
+    });
+  }
+  if (shares.length > 0) await unseal(work, node, shares, isMember ? LOADING_MS : 0);
+  await agent.open();
+  await unseal(work, node, shares, 0);
+  await prove(work, joint, node);
+}
+
+/** Has autopilot hold back the votes of joiners, for as long as it can. */
+async function held(work: Work, joint: Joint): Promise<JointView> {
+  const view = await ledFor(work, joint, LEAST_LEADING_MS);
+  const seconds = Math.min(LONGEST_HOLD_S, Math.floor(view.ledFor / 1000) - HOLD_MARGIN_S);
+  await view.engine.autopilot.configure({ server_stabilization_time: `${seconds}s` });
+  return view;
+}
+
+/** Gives the shares to a node that does not unseal by itself within this time. */
+async function unseal({ access, signal }: Work, node: string, shares: readonly string[], deadlineMs: number) {
+  const agent = await access.platform.agent(node);
+  const isOpen = async () => ((await agent.status()).engine.sealed === false ? true : undefined);
+  if (await waitUntil(isOpen, { deadlineMs, intervalMs: 200, signal })) return;
+  for (const key of shares) await agent.unseal({ key });
+  if (await waitUntil(isOpen, { deadlineMs: ARRIVAL_MS, intervalMs: 200, signal })) return;
+  throw notReached(`${node} could not unseal: its data did not arrive within ${ARRIVAL_MS / 60_000} min`);
+}
+
+/** Waits until the node is in sync and a write through it succeeds: a token that is revoked again at once. */
+async function prove(work: Work, joint: Joint, node: string): Promise<void> {
+  const { access, signal } = work;
+  const agent = await access.platform.agent(node);
+  const own = await access.logins.connect('operator', await addressOf(work, node));
+  let last = 'it was not asked';
+  const proof = async () => {
+    const { appliedIndex } = await joint.cluster.look(work, joint.joining);
+    const behind = appliedIndex - ((await agent.status()).engine.applied_index ?? 0);
+    last = `it is ${behind} entries behind the leader`;
+    if (behind > Math.max(SLACK.entries, SLACK.share * appliedIndex)) return undefined;
+    try {
+      const made = await own.withToken(joint.cluster.token).token.create({ policies: ['default'], ttl: '1m' });
+      await own.withToken(made.client_token).token.revokeSelf();
+      return true;
+    } catch (error) {
+      if (!(error instanceof EngineError || error instanceof EngineUnreachable)) throw error;
+      last = reasonOf(error);
+      return undefined;
+    }
+  };
+  if (await waitUntil(proof, { deadlineMs: ARRIVAL_MS, intervalMs: 300, signal })) return;
+  throw notReached(`${node} was expected to follow the leader and to take a write; last seen: ${last}`);
+}
+
+/** Lets autopilot give all of these nodes their votes, with the cluster's own settings, and waits for it. */
+export async function giveVotes(work: Work, joint: Joint, nodes: readonly string[]): Promise<void> {
+  const { engine, members } = await joint.cluster.look(work, joint.joining);
+  if (!votesLast(work)) {
+    await engine.autopilot.configure({ server_stabilization_time: joint.joining.stabilization });
+    return await awaitVotes(work, joint, nodes);
+  }
+  // One after the other: OpenBao can lose one of two promotions that are under way at the same time.
+  for (const node of nodes) {
+    if (!members.some(({ id, voter }) => id === node && voter)) await engine.raft.promote(node);
+    await awaitVotes(work, joint, [node]);
+  }
+}
+
+async function awaitVotes(work: Work, joint: Joint, nodes: readonly string[]): Promise<void> {
+  const voting = async () => {
+    const { members } = await joint.cluster.look(work, joint.joining);
+    const voters = members.filter(({ voter, healthy }) => voter && healthy === true).map(({ id }) => id);
+    return nodes.every((node) => voters.includes(node)) ? true : undefined;
+  };
+  if (await waitUntil(voting, { deadlineMs: VOTES_MS, intervalMs: 500, signal: work.signal })) return;
+  throw notReached(`autopilot did not make ${nodes.join(', ')} voters within ${VOTES_MS / 60_000} min`);
+}
+
+/**
+ * Takes a member out of the Raft configuration. One that leads gives up leadership first, and stays for a moment: it
+ * forwards the requests of clients that it had redirected. Does nothing when it is not a member.
+ */
+export async function takeOut(work: Work, joint: Joint, node: string): Promise<void> {
+  const look = () => joint.cluster.look(work, joint.joining);
+  let view = await look();
+  if (view.leader === node) {
+    view = await ledFor(work, joint, STEP_DOWN_SLEEP);
+    if (view.leader === node) await view.engine.stepDown();
+    const next = async () => {
+      const seen = await look();
+      return seen.leader === node ? undefined : seen;
+    };
+    const moved = await waitUntil(next, { deadlineMs: ELECTION_MS, intervalMs: 200, signal: work.signal });
+    if (moved === undefined) throw notReached(`${node} did not give up leadership`);
+    view = moved;
+    await delay(REDIRECTED_MS, undefined, { signal: work.signal });
+  }
+  await view.engine.raft.removePeer(node);
+  const gone = async () => ((await look()).members.some(({ id }) => id === node) ? undefined : true);
+  if (await waitUntil(gone, { deadlineMs: ELECTION_MS, intervalMs: 300, signal: work.signal })) return;
+  throw notReached(`${node} did not leave the raft configuration`);
+}
+
+/** The cluster once its leader has led for this long: a hold needs it, and leadership must not move twice in a row. */
+async function ledFor(work: Work, joint: Joint, leastMs: number): Promise<JointView> {
+  const steady = async () => {
+    const view = await joint.cluster.look(work, joint.joining);
+    return view.ledFor > leastMs ? view : undefined;
+  };
+  const seen = await waitUntil(steady, { deadlineMs: 3 * leastMs, intervalMs: 500, signal: work.signal });
+  if (seen !== undefined) return seen;
+  throw notReached(`no leader lasted for ${leastMs / 1000} s: leadership keeps moving`);
+}
+
+function notReached(what: string): QuorateError {
+  return new QuorateError(
+    'QRT-NOT-REACHED',
+    what,
+    'Look at the logs of both sides, and whether each reaches the other on ports 8200 and 8201; then run the same command again. `quorate adopt ENV --leave` takes the machines out again.',
+  );
+}

@@ -1,0 +1,152 @@
+import { type JobContext, type JoiningFact, quorumOf, toleranceOf } from '../../cluster/index.js';
+import { EngineClient, EngineError, EngineUnreachable, type Health } from '../../engine/index.js';
+import { waitUntil } from '../../lib/index.js';
+import { QuorateError } from '../../schema/index.js';
+
+/** Time for an election. Engines that nobody tuned take up to ten seconds to notice that their leader is gone. */
+const LEADER_MS = 40_000;
+const ANSWER_MS = 2_000;
+
+/** Where a foreign cluster is, and which one it is. */
+type Whereabouts = Pick<JoiningFact, 'address' | 'ca' | 'clusterId'>;
+
+/** One member, as the leader sees it. */
+interface JointMember {
+  readonly id: string;
+  /** Host and cluster port. */
+  readonly address: string;
+  readonly voter: boolean;
+  /** Null while autopilot has not judged it. */
+  readonly healthy: boolean | null;
+}
+
+/** A cluster whose members are on both sides, as the one node that leads it reports it. */
+export interface JointView {
+  /** Node id of the leader. */
+  readonly leader: string;
+  /** For how long it has led, milliseconds, by its own clock. */
+  readonly ledFor: number;
+  readonly appliedIndex: number;
+  readonly members: readonly JointMember[];
+  /** The leader's client, with the person's token. */
+  readonly engine: EngineClient;
+  /** The authority of the leader's certificate; null when it is one of our machines. */
+  readonly ca: string | null;
+}
+
+/**
+ * Finds and asks the leader of a cluster that has members outside of this environment. Its leader may be any of them:
+ * ours are known by the platform and have certificates of our authority, the others are only known to their cluster.
+ */
+export class JointCluster {
+  readonly #outside = new Map<string, EngineClient>();
+
+  /** @param token a root token of that cluster; it stays in the memory of this process */
+  constructor(readonly token: string) {}
+
+  /** A server that is not ours, with the person's token. */
+  server(address: string, ca: string): EngineClient {
+    const known = this.#outside.get(address);
+    if (known !== undefined) return known;
+    const opened = new EngineClient({ address, tls: { ca }, token: () => this.token });
+    this.#outside.set(address, opened);
+    return opened;
+  }
+
+  /** Closes the connections to servers that are not ours. */
+  async close(): Promise<void> {
+    await Promise.all([...this.#outside.values()].map((client) => client.close()));
+    this.#outside.clear();
+  }
+
+  /** @throws QuorateError `QRT-NO-LEADER` when no member of this cluster leads it */
+  async look(context: JobContext, where: Whereabouts): Promise<JointView> {
+    const look = () => this.#find(context, where);
+    const found = await waitUntil(look, { deadlineMs: LEADER_MS, intervalMs: 300, signal: context.signal });
+    if (found !== undefined) return found;
+    throw new QuorateError(
+      'QRT-NO-LEADER',
+      `no member of cluster ${where.clusterId} leads it, as far as ${where.address} and the machines of ${context.spec.environment} know`,
+      'Bring back a majority of its members, then run the same command again.',
+    );
+  }
+
+  async #find({ access }: JobContext, { address, ca, clusterId }: Whereabouts): Promise<JointView | undefined> {
+    const machines = (await access.platform.machines()).filter(({ state }) => state === 'running');
+    const ours = new Map<string, EngineClient>(
+      await Promise.all(
+        machines.map(async (machine) => {
+          const client = await access.logins.connect('operator', machine.address);
+          return [machine.address, client.withToken(this.token)] as const;
+        }),
+      ),
+    );
+    const told = await Promise.all(
+      [this.server(address, ca), ...ours.values()].map((client) =>
+        client.leader({ deadlineMs: ANSWER_MS }).then(
+          ({ leader_address }) => leader_address,
+          () => '',
+        ),
+      ),
+    );
+    for (const leader of new Set(told.filter((one) => one !== ''))) {
+      const own = URL.canParse(leader) ? ours.get(new URL(leader).hostname) : undefined;
+      const engine = own ?? this.server(leader, ca);
+      const health = await engine.health({ deadlineMs: ANSWER_MS }).catch(() => null);
+      if (health?.code !== 200 || health.body?.cluster_id !== clusterId) continue;
+      return await viewOf(engine, health, own === undefined ? ca : null).catch(unlessPassing);
+    }
+    return undefined;
+  }
+}
+
+/** A leader that is about to change fails to answer; one that refuses the token goes on doing so. */
+function unlessPassing(error: unknown): undefined {
+  if (error instanceof EngineUnreachable) return undefined;
+  if (!(error instanceof EngineError)) throw error;
+  if (error.status === 403) throw tokenRefused(error);
+  return undefined;
+}
+
+/** The error for a token that this cluster does not know, or that may not do what is needed. */
+export function tokenRefused(cause: unknown): QuorateError {
+  return new QuorateError(
+    'QRT-ADOPT',
+    'the cluster refuses the token in VAULT_TOKEN',
+    'Give a root token of that cluster: docs/guides/adopt.md says how to make one. Nothing was changed.',
+    { cause },
+  );
+}
+
+async function viewOf(engine: EngineClient, { body }: Health, ca: string | null): Promise<JointView | undefined> {
+  const [servers, autopilot, { active_time, raft_applied_index }] = await Promise.all([
+    engine.raft.configuration(),
+    engine.autopilot.state().catch(() => null),
+    engine.leader(),
+  ]);
+  const leader = servers.find((server) => server.leader)?.node_id;
+  if (leader === undefined || active_time === undefined) return undefined;
+  return {
+    leader,
+    ledFor: Math.max(0, (body?.server_time_utc ?? 0) * 1000 - Date.parse(active_time)),
+    appliedIndex: raft_applied_index ?? 0,
+    members: servers.map(({ node_id, address, voter }) => ({
+      id: node_id,
+      address,
+      voter,
+      healthy: autopilot?.servers[node_id]?.healthy ?? null,
+    })),
+    engine,
+    ca,
+  };
+}
+
+/** Voters, and how many of them may fail, once these nodes vote and those do not: "5 voters, 2 may fail". */
+export function votesAfter(
+  { members }: Pick<JointView, 'members'>,
+  { joined = [], left = [] }: { readonly joined?: readonly string[]; readonly left?: readonly string[] },
+): string {
+  const now = members.filter(({ voter }) => voter).map(({ id }) => id);
+  const voters = new Set([...now, ...joined].filter((id) => !left.includes(id))).size;
+  return `${voters} ${voters === 1 ? 'voter' : 'voters'}, of which ${toleranceOf(voters, voters)} may fail (quorum ${quorumOf(voters)})`;
+}

@@ -1,0 +1,105 @@
+import { createReadStream } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
+import { basename } from 'node:path';
+import { type ClusterSpec, type PeerSealOrigin, peerStanzaOf, runtimeConfigurationOf } from '../../cluster/index.js';
+import { textOf } from '../../lib/index.js';
+import {
+  isOwnTransit,
+  peerSealState,
+  QuorateError,
+  type SnapshotManifest,
+  snapshotManifest,
+} from '../../schema/index.js';
+import {
+  generationsIn,
+  peerFingerprintIn,
+  type SnapshotFacts,
+  sha256Of,
+  verifyArchive,
+} from '../../snapshots/index.js';
+import { canShare, toShamir } from './keys.js';
+
+/** A verified snapshot file with a seal that the machines can use. */
+export interface SnapshotFile extends SnapshotFacts {
+  readonly path: string;
+  readonly sha256: string;
+  readonly seal: NonNullable<SnapshotFacts['seal']>;
+  /** Null unless a peer seal sealed it. */
+  readonly peers: PeerSealOrigin | null;
+  /** The manifest next to the file, if Quorate took the snapshot and the manifest was kept. */
+  readonly manifest: SnapshotManifest | null;
+}
+
+/**
+ * Verifies a snapshot file, and checks that machines of this stack can use its seal.
+ *
+ * @throws QuorateError `QRT-ADOPT` or `QRT-SNAPSHOT-BROKEN`
+ */
+export async function readSnapshotFile(path: string, spec: ClusterSpec): Promise<SnapshotFile> {
+  if (!(await stat(path).catch(() => null))?.isFile()) {
+    throw new QuorateError(
+      'QRT-ADOPT',
+      `there is no file ${path}`,
+      'Specify a .snap file from `quorate snapshot pull`, from the snapshot storage, or from `vault operator raft snapshot save vault.snap`.',
+    );
+  }
+  const { seal, ...facts } = await verifyArchive(createReadStream(path));
+  const peers = seal && (await peerSealIn(path, seal.type));
+  if (peers) assertPeerSeal(path, peers, spec);
+  if (!seal || !(peers || opens(spec, seal.type))) throw otherSeal(path, seal?.type);
+  const sha256 = await sha256Of(path);
+  return { ...facts, seal, path, sha256, peers, manifest: await manifestOf(path, sha256) };
+}
+
+async function peerSealIn(path: string, type: string): Promise<PeerSealOrigin | null> {
+  const stanza = peerSealState.shape.stanza.safeParse(type).data;
+  const fingerprint = stanza && (await peerFingerprintIn(path));
+  return stanza && fingerprint ? { stanza, fingerprint, ...(await generationsIn(path, fingerprint)) } : null;
+}
+
+/** Whether the stack's seal can have the key of such a snapshot. The engine tries the key before it restores. */
+function opens(spec: ClusterSpec, type: string): boolean {
+  const { seal } = runtimeConfigurationOf(spec);
+  if (type === 'shamir' || canShare(type, seal.type)) return true;
+  // The key of a lab's own transit server was lost with that server.
+  return type === seal.type && (type === 'static' || (type === 'transit' && !isOwnTransit(seal)));
+}
+
+function assertPeerSeal(path: string, { stanza }: PeerSealOrigin, { seal, engine }: ClusterSpec): void {
+  if (seal.type !== 'peers') {
+    throw new QuorateError(
+      'QRT-ADOPT',
+      `${basename(path)} is sealed by the peer seal, but the stack specifies ${seal.type}`,
+      'Deploy the stack with Seal.peers(), then run the same command again. Nothing was changed.',
+    );
+  }
+  if (stanza === 'static' && peerStanzaOf(engine) !== 'static') {
+    throw new QuorateError(
+      'QRT-ADOPT',
+      `${basename(path)} was written by OpenBao 2.4 or later, and ${engine.name} ${engine.version} cannot open it`,
+      'Deploy the stack with the engine that the cluster ran, then run the same command again. Nothing was changed.',
+    );
+  }
+}
+
+function otherSeal(path: string, type: string | undefined): QuorateError {
+  const same =
+    type === 'static' || type === 'transit'
+      ? 'If you have its key, specify the same seal in the stack (docs/guides/restore.md, "What you must keep"). If the cluster still runs: '
+      : '';
+  return new QuorateError(
+    'QRT-ADOPT',
+    `${basename(path)} comes from a cluster that is sealed by ${type ?? 'an unknown seal'}. These machines cannot use its seal key`,
+    `${same}${toShamir(type ?? '')} Then take another snapshot. Nothing was changed.`,
+  );
+}
+
+async function manifestOf(path: string, sha256: string): Promise<SnapshotManifest | null> {
+  if (!path.endsWith('.snap')) return null;
+  try {
+    const manifest = snapshotManifest.parse(JSON.parse(textOf(await readFile(path.replace(/\.snap$/, '.json')))));
+    return manifest.sha256 === sha256 ? manifest : null;
+  } catch {
+    return null;
+  }
+}

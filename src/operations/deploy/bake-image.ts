@@ -1,0 +1,110 @@
+import { join, resolve } from 'node:path';
+import {
+  type AcquireEvent,
+  acquireEngine,
+  acquirePlugin,
+  describeProgress,
+  engineFile,
+  releaseOfFile,
+} from '../../engine/index.js';
+import { environmentPaths, placesOf } from '../../environment/index.js';
+import { type AcquiredEngine, architectureOf, assertBuiltFor, readImageInputs } from '../../image/index.js';
+import { type DeclaredImage, imagesOf, type ReadyImage } from '../../platforms/index.js';
+import {
+  type Architecture,
+  type ImageInputs,
+  imageDigestOf,
+  QuorateError,
+  USUAL_ARCHITECTURE,
+} from '../../schema/index.js';
+
+/** What the caller provides for baking an image. */
+export interface ImageWork {
+  /** Folder of the project. */
+  readonly projectDir: string;
+  /** Folder of the built assets. */
+  readonly assets: string;
+  readonly signal: AbortSignal;
+  readonly progress: (line: string) => void;
+}
+
+/** The attributes of an image that determine its digest. */
+type Contents = Pick<
+  DeclaredImage,
+  'form' | 'engine' | 'architecture' | 'base' | 'base_image_id' | 'packages' | 'provision' | 'plugins'
+>;
+
+/** The inputs of a declared image, with those of the assets in this folder and of the project's lock. */
+export async function imageInputsOf(declared: Contents, assets: string, projectDir?: string): Promise<ImageInputs> {
+  const { form, engine, base, base_image_id, packages, provision, plugins } = declared;
+  const architecture = declared.architecture ?? USUAL_ARCHITECTURE;
+  const recipe = (await imagesOf(form)).recipe(base_image_id, architecture);
+  const custom = { base, recipe, packages, provision, plugins };
+  return readImageInputs(assets, form, { ...engine, architecture }, custom, projectDir);
+}
+
+/**
+ * Bakes the declared image, unless an intact image of the same inputs exists.
+ *
+ * @throws QuorateError `QRT-IMAGE-INPUTS` when the inputs on this computer do not give the planned digest.
+ */
+export async function bakeImage(declared: DeclaredImage, work: ImageWork): Promise<ReadyImage> {
+  const { digest, form, environment } = declared;
+  const inputs = await imageInputsOf(declared, work.assets, work.projectDir);
+  const found = imageDigestOf(inputs);
+  if (found !== digest) throw otherInputs(digest, found);
+  return await (await imagesOf(form)).bake(declared, {
+    ...work,
+    images: environmentPaths(work.projectDir, '').images,
+    inputs,
+    store: environment === null ? undefined : placesOf(work.projectDir).stores[environment],
+    acquire: () => acquire(declared, architectureOf(inputs), work),
+    progress: (line) => work.progress(`image: ${line}`),
+  });
+}
+
+async function acquire(
+  { form, engine, plugins }: DeclaredImage,
+  architecture: Architecture,
+  work: ImageWork,
+): Promise<AcquiredEngine> {
+  const found = await acquireBinary(engine, architecture, work);
+  const checked = await Promise.all(
+    (plugins ?? []).map(async (plugin) => {
+      const { file, sha256 } = plugin;
+      const release = releaseOfFile(file);
+      const given = release
+        ? await acquirePlugin(release, optionsOf(architecture, work))
+        : resolve(work.projectDir, file);
+      const { path } = await engineFile({ path: given, sha256 });
+      return { ...plugin, file: path };
+    }),
+  );
+  // Processes run whatever this computer can run.
+  const programs = form === 'process' ? [] : [found.path, ...checked.map(({ file }) => file)];
+  for (const program of programs) await assertBuiltFor(program, architecture);
+  return { ...found, plugins: checked };
+}
+
+function acquireBinary(
+  engine: DeclaredImage['engine'],
+  architecture: Architecture,
+  work: ImageWork,
+): Promise<AcquiredEngine> {
+  const { policy, file, sha256, ...release } = engine;
+  if (policy === 'file') return engineFile({ path: resolve(work.projectDir, file ?? ''), sha256: sha256 ?? '' });
+  return acquireEngine(release, { ...optionsOf(architecture, work), policy });
+}
+
+function optionsOf(architecture: Architecture, { projectDir, assets, signal, progress }: ImageWork) {
+  const onProgress = (event: AcquireEvent) => progress(describeProgress(event));
+  return { enginesDir: join(assets, 'engines'), projectDir, architecture, signal, onProgress };
+}
+
+function otherInputs(planned: string, found: string): QuorateError {
+  return new QuorateError(
+    'QRT-IMAGE-INPUTS',
+    `the image was planned as ${planned}, and the provider's own inputs make ${found}`,
+    'The plan was made from another checkout or before a change: plan again.',
+  );
+}

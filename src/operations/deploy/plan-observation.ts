@@ -1,0 +1,171 @@
+import {
+  type ClusterSpec,
+  type ClusterView,
+  FactsStore,
+  type Logins,
+  type Look,
+  leaderOf,
+  observe,
+  readSpec,
+  registeredPlugins,
+  SettingsCheck,
+  specialPlugins,
+} from '../../cluster/index.js';
+import { KnownAuthorities, WorkingStore } from '../../custody/index.js';
+import { EngineError, EngineUnreachable, executableAudit } from '../../engine/index.js';
+import type { Environment } from '../../environment/index.js';
+import {
+  clusterPlatform,
+  knownOperatorKey,
+  lookClosely,
+  observerLogins,
+  type PlanningAccess,
+  readPlanningAccess,
+} from '../../environment/index.js';
+import { isElsewhere } from '../../platforms/index.js';
+import { isDenied } from '../../state/index.js';
+import { statusFromOutside } from './status-without-agent.js';
+
+/** What a plan sees of a cluster. */
+export interface PlanningLook {
+  readonly spec: ClusterSpec;
+  /** Null when there is no valid observer's login, and the current user may not read the keys of deploys. */
+  readonly look: Look | null;
+  /** `deployer`: there was no valid observer's login, so the login of deploys was used. */
+  readonly as: 'observer' | 'deployer';
+  /** What some engines cannot serve; null when it could not be read. */
+  readonly special: Special | null;
+}
+
+/** What of a cluster some engines cannot serve. */
+interface Special {
+  /** Plugins in use that some engines or images lack. */
+  readonly plugins: readonly string[];
+  /** Audit devices with an executable mode. */
+  readonly executableAudit: readonly string[];
+}
+
+/**
+ * Observes the last deployed cluster and its settings for a plan, with the observer's login that the last operation
+ * wrote. That login cannot change anything; the login of deploys is only used without a valid one. Undefined before the
+ * first deploy.
+ */
+export async function lookToPlan(environment: Environment): Promise<PlanningLook | undefined> {
+  const { store } = environment;
+  const spec = await readSpec(store);
+  if (!spec) return undefined;
+  const access = await readPlanningAccess(store);
+  if (access && access.cluster === spec.name && Date.parse(access.observer.not_after) > Date.now()) {
+    const look = await lookAsObserver(environment, spec, access);
+    if (look) return { spec, ...look, as: 'observer' };
+  }
+  try {
+    return {
+      spec,
+      look: (await lookClosely({ ...environment, working: new UnsavedLogins(store) }))?.look ?? null,
+      as: 'deployer',
+      special: null,
+    };
+  } catch (error) {
+    if (isDenied(error)) return { spec, look: null, as: 'deployer', special: null };
+    throw error;
+  }
+}
+
+/** A login that is renewed for a plan is not kept: plans write nothing. */
+class UnsavedLogins extends WorkingStore {
+  override async write(): Promise<void> {}
+}
+
+/** Undefined when the engine rejects the observer's login. */
+async function lookAsObserver(
+  environment: Environment,
+  spec: ClusterSpec,
+  access: PlanningAccess,
+): Promise<Pick<PlanningLook, 'look' | 'special'> | undefined> {
+  const { store } = environment;
+  const view = await viewToPlan(environment, spec, access, { elsewhere: await isElsewhere(environment) });
+  const { logins } = view;
+  try {
+    const look = await observe(view, spec, await new FactsStore(store).read());
+    const leader = leaderOf(look);
+    if (leader && access.keys.secured && !(await isLetIn(logins, leader.machine.address))) return undefined;
+    const signer = new KnownAuthorities(access.authorities, access.issuers);
+    const differences = await new SettingsCheck({ store, signer, logins }, spec, 'observer').differences(look);
+    const special = leader ? await specialAt(logins, leader.machine.address, spec) : null;
+    return { look: { ...look, observed: { ...look.observed, differences } }, special };
+  } finally {
+    await logins.close();
+  }
+}
+
+/** How a plan observes the cluster. Close its logins after use. @param site `elsewhere`: no agents are asked */
+export async function viewToPlan(
+  environment: Environment,
+  spec: ClusterSpec,
+  access: PlanningAccess,
+  site: { readonly elsewhere: boolean },
+): Promise<ClusterView> {
+  const logins = observerLogins(environment, access);
+  const platform = site.elsewhere
+    ? await platformFromOutside(environment, spec, logins)
+    : // Agents on this computer can be asked directly.
+      clusterPlatform(environment);
+  return { platform, store: environment.store, logins, reader: 'observer', keys: async () => access.keys };
+}
+
+/** Null while the engine does not answer, or when the observer of an earlier release may not read all of it. */
+async function specialAt(logins: Logins, address: string, spec: ClusterSpec): Promise<Special | null> {
+  try {
+    const engine = await logins.as('observer', address);
+    const [plugins, audit] = await Promise.all([specialPlugins(engine), executableAudit(engine)]);
+    const registered = spec.image_plugins ? await registeredPlugins(engine) : [];
+    return { plugins: [...plugins, ...registered], executableAudit: audit };
+  } catch (error) {
+    if (error instanceof EngineError || error instanceof EngineUnreachable) return null;
+    throw error;
+  }
+}
+
+async function isLetIn(logins: Logins, address: string): Promise<boolean> {
+  return await logins.as('observer', address).then(
+    () => true,
+    (error: unknown) => !(error instanceof EngineError && [400, 403].includes(error.status)),
+  );
+}
+
+/** Agents on other computers only answer to the operator's key, which plans do not read: the engines are asked. */
+async function platformFromOutside(
+  environment: Environment,
+  spec: ClusterSpec,
+  logins: Logins,
+): Promise<ClusterView['platform']> {
+  const platform = clusterPlatform(environment);
+  const [machines, targets] = await Promise.all([platform.machines(), platform.targets()]);
+  const facts = await new FactsStore(environment.store).read();
+  const agent = async (id: string) => {
+    const machine = machines.find((one) => one.id === id);
+    if (!machine) throw new Error(`there is no machine ${id}`);
+    const engine = await logins.connect('observer', machine.address);
+    return {
+      status: () => statusFromOutside(machine, spec, engine, targets?.get(id), facts),
+      initialization: async () => ({ state: 'none' }) as const,
+    };
+  };
+  return { machines: async () => machines, targets: async () => targets, agent };
+}
+
+/**
+ * Public half of the operators' key, for a plan; undefined when no operation wrote it for plans and the current user
+ * may not read the keys of deploys.
+ */
+export async function operatorKeyToPlan(environment: Environment): Promise<string | undefined> {
+  const access = await readPlanningAccess(environment.store);
+  if (access?.operator_key) return access.operator_key;
+  try {
+    return (await knownOperatorKey(environment.working)) ?? undefined;
+  } catch (error) {
+    if (isDenied(error)) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,67 @@
+// What a deploy may not change about a cluster that exists.
+import { readSpec } from '../../cluster/index.js';
+import { SealedStore } from '../../custody/index.js';
+import type { Environment } from '../../environment/index.js';
+import { readPlanningAccess } from '../../environment/index.js';
+import { isElsewhere, PLATFORMS, type Place, readPlatform } from '../../platforms/index.js';
+import { QuorateError } from '../../schema/index.js';
+
+/**
+ * Refuses a new name for an existing cluster: its keys would not be found under that name.
+ *
+ * @throws QuorateError `QRT-RENAMED`
+ */
+export async function assertSameName({ store, name: environment }: Environment, name: string): Promise<void> {
+  const spec = await readSpec(store);
+  if (!spec || spec.name === name) return;
+  const known = (await readPlanningAccess(store))?.keys.custody.state;
+  const state = known ?? (await new SealedStore(store, spec.name).read())?.state;
+  if (state === undefined || state === 'none' || state === 'archived') return;
+  throw new QuorateError(
+    'QRT-RENAMED',
+    `the cluster of ${environment} is called "${spec.name}", and the stack calls it "${name}"`,
+    `Its keys and certificates bear its name: give the construct the id "${spec.name}" again. Another cluster belongs into another stack.`,
+  );
+}
+
+/**
+ * Refuses another platform or region for an environment that has machines: they would no longer be found, and so seem
+ * to be gone (law 9).
+ *
+ * @param wanted null for the local host
+ * @throws QuorateError `QRT-SITE-CHANGED`
+ */
+export async function assertSamePlatform(environment: Environment, wanted: Located | null): Promise<void> {
+  const { name, store } = environment;
+  const present: Located = (await readPlatform(store, PLATFORMS)).place;
+  const isSame = wanted
+    ? present.type === wanted.type && (wanted.region === undefined || present.region === wanted.region)
+    : !(await isElsewhere(environment));
+  if (isSame) return;
+  // A region that was mistyped in the first deploy cannot be asked for machines.
+  const machines = async () => await (await environment.site()).machines().catch(() => []);
+  if (!(await readSpec(store)) && (await machines()).length === 0) return;
+  throw new QuorateError(
+    'QRT-SITE-CHANGED',
+    `${name} runs on the platform ${describe(present)}, and its stack specifies ${describe(wanted ?? { type: 'local' })}`,
+    'Nothing was changed. Change the stack back. To move a cluster, deploy another environment there and restore a snapshot into it.',
+  );
+}
+
+/**
+ * Records that the environment's machines are on the local host, also if it ran elsewhere before it was destroyed.
+ *
+ * @throws QuorateError `QRT-SITE-CHANGED`
+ */
+export async function useLocalHost(environment: Environment): Promise<void> {
+  await assertSamePlatform(environment, null);
+  await environment.moveSite(null);
+}
+
+interface Located extends Place {
+  readonly region?: string;
+}
+
+function describe({ type, region }: Located): string {
+  return region === undefined ? type : `${type} in ${region}`;
+}

@@ -1,0 +1,45 @@
+import * as z from 'zod';
+import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+
+const FOLDER = 'drills/restore';
+
+/** What a restore drill found. Only drills that found everything are kept. */
+export const restoreDrill = z.object({
+  /** End of the drill, ISO 8601. */
+  when: z.string(),
+  snapshot: z.string(),
+  cluster_id: z.string(),
+  /** Index of the snapshot's last log entry, and the last index that the copy applied. */
+  index: z.number().int(),
+  applied_index: z.number().int(),
+  /** Paths of the copy's secrets engines and authentication methods, and how many policies it had. */
+  mounts: z.array(z.string()),
+  policies: z.number().int(),
+  /** Network interfaces behind the fence, and the number of addresses that could not be reached from there. */
+  fence: z.object({ interfaces: z.array(z.string()), refused: z.number().int() }),
+  /** Milliseconds that it took to initialize the copy, to restore the snapshot, to check it and to remove the copy. */
+  phases: z.object({ founded: z.number(), restored: z.number(), checked: z.number(), removed: z.number() }),
+});
+export type RestoreDrill = z.infer<typeof restoreDrill>;
+
+/** Keeps the result of a drill for good. */
+export async function keepDrill(store: EnvironmentStore, drill: RestoreDrill): Promise<void> {
+  await store.put(`${FOLDER}/${drill.when.replace(/[:.]/g, '-')}`, encodeJson(drill), { absent: true });
+}
+
+/** All drills that found everything, oldest first. */
+export async function allDrills(store: EnvironmentStore): Promise<readonly RestoreDrill[]> {
+  const drills: RestoreDrill[] = [];
+  for (const key of (await store.list(`${FOLDER}/`)).toSorted()) {
+    const value = await store.get(key);
+    if (value) drills.push(decodeJson(restoreDrill, value.body, key));
+  }
+  return drills;
+}
+
+/** The last drill that found everything, or null. */
+export async function lastDrill(store: EnvironmentStore): Promise<RestoreDrill | null> {
+  const newest = (await store.list(`${FOLDER}/`)).toSorted().at(-1);
+  const value = newest === undefined ? undefined : await store.get(newest);
+  return value === undefined || newest === undefined ? null : decodeJson(restoreDrill, value.body, newest);
+}

@@ -1,0 +1,200 @@
+import { randomUUID } from 'node:crypto';
+import * as z from 'zod';
+import {
+  addressOf,
+  assertLed,
+  assertSecretsSaved,
+  confirmedKeys,
+  generationOf,
+  type JobContext,
+  keptSnapshots,
+  situationNow,
+  snapshot,
+} from '../../cluster/index.js';
+import type { EngineClient } from '../../engine/index.js';
+import type { Environment } from '../../environment/index.js';
+import type { FencedCopy } from '../../sandbox/index.js';
+import { type CopyOrder, ownShares, restoredCopy } from '../../sandbox/index.js';
+import { CERTIFICATE_MOUNT, QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import { isOrdinary } from '../../snapshots/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+import type { Job, JobStep, Preparation } from '../job/job.js';
+import { unreadableIn } from './readable-secrets.js';
+import { keepDrill, type RestoreDrill } from './restore-record.js';
+
+type Work = Parameters<Job<RestoreDrill>['steps'][number]['run']>[0];
+
+/**
+ * Restores the newest snapshot into a single engine that can only reach the seal, checks that everything is there, and
+ * removes the engine. The cluster is not changed, except that the first drill writes a canary to it.
+ *
+ * @throws QuorateError `QRT-FENCE` when no fence is possible, `QRT-DRILL` when something is missing in the copy
+ */
+export function restoreDrillJob(environment: Environment): Preparation<RestoreDrill> {
+  return async ({ access, spec }): Promise<Job<RestoreDrill>> => {
+    const { store } = environment;
+    const entry = await confirmedKeys(access, spec);
+    let canary = await plantedCanary(store, entry.cluster_id);
+    const { kept } = await keptSnapshots(access);
+    let manifest = kept
+      .map((one) => one.manifest)
+      .filter(isOrdinary)
+      .find(({ cluster_id, seal }) => cluster_id === entry.cluster_id && seal.type === entry.seal);
+    const isOld = manifest === undefined || canary === null || Date.parse(manifest.taken) < Date.parse(canary.planted);
+    // Get the shares first: a drill that cannot unseal must not begin. An older snapshot needs the shares of that time.
+    const generation = isOld ? entry.generation : ((manifest && generationOf(entry, manifest)) ?? entry.generation);
+    const shares = spec.seal.type === 'shamir' ? await ownShares(access, generation) : [];
+    let drill: RestoreDrill | undefined;
+    const planting: JobStep = {
+      step: { type: 'plant-canary' },
+      reason: 'the drill looks for this marker after the restore; it is a policy that allows nothing',
+      run: async (work) => {
+        const leader = await engineOfLeader(work, 'configure');
+        await work.lock.assertHeld();
+        canary = await plantCanary(store, leader, entry.cluster_id);
+      },
+    };
+    const taking: JobStep = {
+      step: { type: 'take-snapshot', verify: false },
+      reason: 'no stored snapshot has the canary yet',
+      run: async (work) => {
+        manifest = await snapshot(work, 'manual', 'for a restore drill');
+      },
+    };
+    const drilling: JobStep = {
+      step: { type: 'restore-fenced', snapshot: isOld ? null : (manifest?.id ?? null) },
+      reason: 'the copy has to serve all of its data; it reaches nothing but the seal',
+      run: async (work) => {
+        if (!manifest || !canary) throw new Error('a snapshot with the canary is there once the steps before have run');
+        // The snapshot may be older than what the cluster is about to lose.
+        await assertSecretsSaved(work);
+        drill = await exercise(work, environment, canary, { manifest, shares });
+        await keepDrill(store, drill);
+      },
+    };
+    return {
+      steps: [...(canary === null ? [planting] : []), ...(isOld ? [taking] : []), drilling],
+      conclude: async () => {
+        if (drill) return drill;
+        throw new Error('the drill has a result once its step has run');
+      },
+    };
+  };
+}
+
+async function exercise(
+  work: Work,
+  environment: Environment,
+  canary: PlantedCanary,
+  order: CopyOrder,
+): Promise<RestoreDrill> {
+  const lap = stopwatch();
+  const phases = { founded: 0, restored: 0, checked: 0, removed: 0 };
+  const copy = await restoredCopy(work, environment, order, () => {
+    phases.founded = lap();
+  });
+  let found: Omit<RestoreDrill, 'when' | 'phases'>;
+  try {
+    phases.restored = lap();
+    found = await check(copy, order.manifest, canary);
+    phases.checked = lap();
+  } finally {
+    await copy.close();
+  }
+  phases.removed = lap();
+  return { ...found, when: new Date().toISOString(), phases };
+}
+
+async function check(
+  copy: FencedCopy,
+  manifest: SnapshotManifest,
+  canary: PlantedCanary,
+): Promise<Omit<RestoreDrill, 'when' | 'phases'>> {
+  const { mounts, cluster_id, applied_index } = await copy.as('operator', async (engine) => ({
+    mounts: [...Object.keys(await engine.mounts.list()), ...Object.keys(await engine.auth.list()).map(authPath)],
+    cluster_id: (await engine.sealStatus()).cluster_id ?? 'none',
+    applied_index: (await engine.leader()).raft_applied_index ?? 0,
+  }));
+  const { policies, held } = await copy.as('configure', async (engine) => ({
+    policies: await engine.policies.list(),
+    held: await holdsCanary(engine, canary),
+  }));
+  const unreadable = await copy.asReader(unreadableIn);
+  expectFound(unreadable.length === 0, 'a secret of every key-value engine', `none from ${unreadable.join(', ')}`);
+  expectFound(cluster_id === manifest.cluster_id, `cluster ${manifest.cluster_id}`, `cluster ${cluster_id}`);
+  expectFound(applied_index >= manifest.index, `entries up to ${manifest.index}`, `up to ${applied_index}`);
+  expectFound(held, 'the canary that was planted before the snapshot', 'none, or another');
+  expectFound(mounts.includes(authPath(`${CERTIFICATE_MOUNT}/`)), 'our own logins', mounts.join(', '));
+  return {
+    snapshot: manifest.id,
+    cluster_id,
+    index: manifest.index,
+    applied_index,
+    mounts: mounts.toSorted(),
+    policies: policies.length,
+    fence: { interfaces: [...copy.proof.interfaces], refused: copy.proof.refused },
+  };
+}
+
+function authPath(path: string): string {
+  return `auth/${path}`;
+}
+
+function expectFound(found: boolean, expected: string, received: string): void {
+  if (found) return;
+  throw new QuorateError(
+    'QRT-DRILL',
+    `the restored copy is incomplete: expected ${expected}, received ${received}`,
+    'Take another snapshot and run the drill again; until then do not rely on this one. Nothing of the cluster was touched.',
+  );
+}
+
+/** Milliseconds since the last call. */
+function stopwatch(): () => number {
+  let last = performance.now();
+  return () => {
+    const now = performance.now();
+    const lap = Math.round(now - last);
+    last = now;
+    return lap;
+  };
+}
+
+/** A client of the node that leads now, logged in with this role. @throws QuorateError `QRT-NO-LEADER` */
+async function engineOfLeader(context: JobContext, role: 'configure'): Promise<EngineClient> {
+  const leader = assertLed(await situationNow(context));
+  return await context.access.logins.as(role, await addressOf(context, leader));
+}
+
+const KEY = 'drills/canary';
+/** The canary is a policy that allows nothing: so no mount of the user's is touched. */
+const POLICY = 'quorate-canary';
+
+const stored = z.object({
+  cluster_id: z.string(),
+  value: z.string(),
+  /** ISO 8601. */
+  planted: z.string(),
+});
+type PlantedCanary = z.infer<typeof stored>;
+
+/** The canary that every later snapshot of this cluster must contain; null before the first drill. */
+async function plantedCanary(store: EnvironmentStore, clusterId: string): Promise<PlantedCanary | null> {
+  const value = await store.get(KEY);
+  const canary = value && decodeJson(stored, value.body, KEY);
+  return canary?.cluster_id === clusterId ? canary : null;
+}
+
+/** Writes a random value into a policy of the cluster. */
+async function plantCanary(store: EnvironmentStore, engine: EngineClient, clusterId: string): Promise<PlantedCanary> {
+  const value = randomUUID();
+  await engine.policies.put(POLICY, `# ${value}\npath "${POLICY}" { capabilities = ["deny"] }\n`);
+  const canary = { cluster_id: clusterId, value, planted: new Date().toISOString() };
+  await store.put(KEY, encodeJson(canary));
+  return canary;
+}
+
+/** Whether this copy holds the canary. */
+async function holdsCanary(engine: EngineClient, { value }: PlantedCanary): Promise<boolean> {
+  return (await engine.policies.get(POLICY))?.includes(value) === true;
+}

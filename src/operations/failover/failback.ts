@@ -1,0 +1,104 @@
+import {
+  assertLed,
+  assertOneVersion,
+  converge,
+  isTakingOver,
+  list,
+  remember,
+  type Situation,
+  situationNow,
+  situationOnceLed,
+} from '../../cluster/index.js';
+import { deployCommand, isInSecondPlace, QuorateError } from '../../schema/index.js';
+import type { Job, JobStep, Preparation } from '../job/job.js';
+
+/** A cluster that its first place leads again. */
+export interface MovedBack {
+  readonly leader: string;
+  readonly voters: readonly string[];
+  readonly followers: readonly string[];
+}
+
+/**
+ * Gives votes and leadership back to the first place, by one planned move that loses nothing.
+ *
+ * @throws QuorateError `QRT-NOT-FAILED-OVER`, `QRT-NO-LEADER`, `QRT-NODE-UNREACHABLE` while a node of the first place
+ * does not answer, `QRT-NODE-COUNT` when the stack has fewer nodes there than vote now
+ */
+export const backJob: Preparation<MovedBack> = async (context, brokenOff): Promise<Job<MovedBack>> => {
+  const situation = await situationOnceLed(context);
+  const { facts, following, voters } = situation;
+  const isBegun = !facts.secondLeads && (brokenOff.length > 0 || following.some((id) => voters.includes(id)));
+  if (!isBegun) assertMayMove(situation);
+  return {
+    steps: isBegun ? [MOVE] : [FOLLOW, TURN, MOVE],
+    conclude: async (work) => {
+      const after = await situationNow(work);
+      return { leader: assertLed(after), voters: after.voters, followers: after.following };
+    },
+  };
+};
+
+const FOLLOW: JobStep = {
+  step: { type: 'let-first-place-follow' },
+  reason: 'its nodes are wiped if they have data from before the failover, join empty, and prove themselves',
+  run: async (work) => void (await converge(work)),
+};
+
+const TURN: JobStep = {
+  step: { type: 'note-first-place' },
+  reason: 'from here on a deploy finishes the move, too',
+  run: async (work) => {
+    const situation = await situationNow(work);
+    assertAnswer(situation, (id) => situation.live.has(id));
+    await remember(work, (facts) => ({ ...facts, secondLeads: false }));
+  },
+};
+
+const MOVE: JobStep = {
+  step: { type: 'move-to-first-place' },
+  reason: 'its nodes get traffic and votes, the others lose theirs, and leadership moves once',
+  run: async (work) => void (await converge(work)),
+};
+
+function assertMayMove(situation: Situation): void {
+  const { facts, desired, observed, returned, voters } = situation;
+  const { environment } = desired;
+  if (!facts.secondLeads || isTakingOver(facts)) {
+    throw new QuorateError(
+      'QRT-NOT-FAILED-OVER',
+      `the followers of ${environment} have not taken its cluster over`,
+      isTakingOver(facts)
+        ? `Finish that first: quorate failover ${environment} --to-followers. Nothing was changed.`
+        : 'There is nothing to move back. Nothing was changed.',
+    );
+  }
+  assertLed(situation);
+  assertOneVersion(situation);
+  const first = firstPlace(situation);
+  if (first.length < Math.min(voters.length, 3)) {
+    throw new QuorateError(
+      'QRT-NODE-COUNT',
+      `the stack of ${environment} has ${first.length} nodes in the first place, and ${voters.length} vote now`,
+      `Set \`nodes\` and run ${deployCommand(environment)}. Nothing was changed.`,
+    );
+  }
+  assertAnswer(
+    situation,
+    (id) => returned.includes(id) || observed.nodes.some((node) => node.id === id && node.report),
+  );
+}
+
+function firstPlace({ desired }: Situation): readonly string[] {
+  return desired.nodes.map(({ id }) => id).filter((id) => !isInSecondPlace(id));
+}
+
+function assertAnswer(situation: Situation, isThere: (id: string) => boolean): void {
+  const away = firstPlace(situation).filter((id) => !isThere(id));
+  if (away.length === 0) return;
+  throw new QuorateError(
+    'QRT-NODE-UNREACHABLE',
+    `the first place is not back: no answer from ${list(away)}`,
+    `Run ${deployCommand(situation.desired.environment)}, which starts or replaces machines, then this command again. The second place goes on leading.`,
+  );
+}

@@ -1,0 +1,53 @@
+import {
+  addressOf,
+  awaitActive,
+  ceremonyEngine,
+  revokeForGood,
+  type StepContext,
+  setUp,
+  takeTurn,
+} from '../../cluster/index.js';
+import { QuorateError } from '../../schema/index.js';
+
+const ATTEMPT = 'takeover/attempt';
+
+/**
+ * Lets the operators of this environment log in to a cluster that was restored from another environment: so far it
+ * knows only the operators there. A quorum of shares unseals the node if it is sealed, and makes a root token for this,
+ * which is revoked at once.
+ *
+ * @param shares the shares that are at hand, which may be too few
+ * @param command the command that goes on here when it is run again
+ * @throws QuorateError `QRT-SHARE-NEEDED` when more share holders have to run the same command
+ */
+export async function takeOver(
+  work: StepContext,
+  node: string,
+  shares: readonly string[],
+  command: 'failover' | 'adopt',
+): Promise<void> {
+  const { access } = work;
+  const agent = await access.platform.agent(node);
+  for (const one of (await agent.status()).engine.sealed === true ? shares : []) await agent.unseal({ key: one });
+  const address = await addressOf(work, node);
+  const engine = await access.logins.connect('operator', address);
+  const { engine: seen } = await agent.status();
+  if (seen.sealed === true && (seen.unseal_progress ?? 0) > 0)
+    throw moreShares(seen.unseal_progress ?? 0, 'to unseal it');
+  await awaitActive(work, node, engine, { purpose: 'with what was restored', command });
+  const { engine: ceremonies } = await ceremonyEngine(work, node);
+  const { given, token } = await takeTurn(ceremonies.generateRoot(), access.working, ATTEMPT, shares, work.progress);
+  if (token === null) throw moreShares(given, 'for its new logins');
+  const root = engine.withToken(token);
+  await setUp(work, root);
+  await access.logins.as('operator', address);
+  await revokeForGood(root);
+}
+
+function moreShares(given: number, why: string): QuorateError {
+  return new QuorateError(
+    'QRT-SHARE-NEEDED',
+    `${given} ${given === 1 ? 'share was' : 'shares were'} given ${why}, more are needed`,
+    'The next share holder runs the same command.',
+  );
+}

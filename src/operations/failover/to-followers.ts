@@ -1,0 +1,222 @@
+import type { Situation } from '../../cluster/index.js';
+import {
+  addressOf,
+  aloneAfterTakeover,
+  awaitActive,
+  configure,
+  FactsStore,
+  isTakingOver,
+  type JobContext,
+  listAs,
+  type OperationFacts,
+  observeNodes,
+  proveEveryVoter,
+  type StepContext,
+  situationNow,
+  type TakeoverFact,
+} from '../../cluster/index.js';
+import { waitUntil } from '../../lib/index.js';
+import {
+  type AgentStatus,
+  isStep,
+  QuorateError,
+  RAFT_KEYS_PATH,
+  reasonOf,
+  type StepRecord,
+} from '../../schema/index.js';
+import { who } from '../../state/index.js';
+import { type Job, type JobStep, type Preparation, runJob } from '../job/job.js';
+import { letOthersJoin } from '../job/join-remaining.js';
+import { awaitUnsealed } from '../recover/single-node.js';
+import { abandon, isSurvivorLost } from './abandon.js';
+import { HEARD_MS, hearingALeader, type LostPlace, lossInWords, lostPlace } from './lost-site.js';
+
+/** What a failover to the followers did. */
+export interface TakenOver {
+  /** The follower whose data the cluster goes on with. */
+  readonly node: string;
+  readonly cluster_id: string | null;
+  readonly leader: string | null;
+  readonly voters: readonly string[];
+  /** Nodes that still have data from before the failover. A deploy wipes them when they are back. */
+  readonly stale: readonly string[];
+  /** Entries of the log that the lost leader was heard to have, and the follower had not. There may be more. */
+  readonly lost_entries_at_least: number;
+  /** Writes that were acknowledged after this time (ISO 8601) may be lost; null when it is not known. */
+  readonly complete_at: string | null;
+  /** The same in words, with what to look for. */
+  readonly loss: string;
+  /** Milliseconds from the first step until the follower took traffic; null when an interrupted run had got that far. */
+  readonly serving_ms: number | null;
+}
+
+/** A failover that is about to begin, or one that an earlier run has begun. */
+type Course =
+  | { readonly begun: TakeoverFact; readonly situation: Situation }
+  | { readonly begun: null; readonly place: LostPlace };
+
+async function courseOf(context: JobContext, lost: readonly string[], brokenOff: readonly StepRecord[]) {
+  const situation = await situationNow(context);
+  const { facts } = situation;
+  const isEnding = brokenOff.some((step) => isStep(step, { type: 'lead-alone', node: facts.takeover?.node ?? '' }));
+  if (facts.takeover && (isTakingOver(facts) || (isEnding && facts.takeover.state === 'done')))
+    return { begun: facts.takeover, situation } satisfies Course;
+  return { begun: null, place: lostPlace(situation, await statusesOf(context, situation), lost) } satisfies Course;
+}
+
+/** The followers' word on a leader counts only a few seconds after it fell silent. */
+async function statusesOf({ access, spec, signal }: JobContext, { leader, facts }: Situation) {
+  let statuses = new Map<string, AgentStatus>();
+  const isQuiet = async () => {
+    const nodes = await observeNodes(access.platform, spec, facts);
+    const heard = nodes.filter(({ machine }) => !facts.stale.includes(machine.id));
+    statuses = new Map(heard.flatMap(({ machine, status }) => (status ? [[machine.id, status] as const] : [])));
+    return leader !== null || hearingALeader(statuses).length === 0 || undefined;
+  };
+  await waitUntil(isQuiet, { deadlineMs: HEARD_MS + 1_000, intervalMs: 300, signal });
+  return statuses;
+}
+
+/** What a failover would lose, in words; null when an earlier run has begun it. @throws as {@link lostPlace} */
+export async function followersLoss(
+  context: JobContext,
+  lost: readonly string[],
+  brokenOff: readonly StepRecord[],
+): Promise<string | null> {
+  const course = await courseOf(context, lost, brokenOff);
+  return course.begun ? null : lossInWords(course.place);
+}
+
+/**
+ * Makes the follower with the newest log the cluster, and the other followers its voters. A later run goes on where an
+ * interrupted one stopped, with the same follower unless that is lost, too.
+ *
+ * @param lost nodes that do not run any more, as the operator says (law 9)
+ * @throws QuorateError as {@link lostPlace}, and `QRT-SEAL-DOWN`, before anything is changed; `QRT-UNSEAL-NEEDED` when
+ * people have to unseal the follower
+ */
+export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> {
+  return async (context, brokenOff): Promise<Job<TakenOver>> => {
+    const course = await courseOf(context, lost, brokenOff);
+    if (course.begun && course.begun.state !== 'done' && isSurvivorLost(course.situation, course.begun, lost)) {
+      const steps = [abandon(course.situation.facts, course.begun)];
+      return { steps, conclude: (work) => runJob(work, toFollowersJob(lost)) };
+    }
+    const takeover = course.begun ?? course.place;
+    const { node, number, loss } = takeover;
+    const state = course.begun?.state ?? 'chosen';
+    const began = performance.now();
+    let serving: number | null = null;
+    const serve: JobStep = {
+      step: { type: 'lead-alone', node },
+      reason: 'it restarts with a new key for the cluster port, which refuses the former members, and takes traffic',
+      run: async (work) => {
+        await leadAlone(work, node);
+        serving = Math.round(performance.now() - began);
+      },
+    };
+    return {
+      steps: [
+        ...(course.begun ? [] : [announce(course.place)]),
+        ...(state === 'chosen' ? [goApart(node, number)] : []),
+        ...(state === 'done' ? [] : [serve]),
+        letOthersJoin,
+      ],
+      conclude: async (work) => {
+        const { leader, voters, facts, observed } = await situationNow(work);
+        return {
+          node,
+          cluster_id: observed.cluster?.clusterId ?? null,
+          leader,
+          voters,
+          stale: facts.stale,
+          lost_entries_at_least: loss.entries,
+          complete_at: loss.completeAt,
+          loss: lossInWords(takeover),
+          serving_ms: serving,
+        };
+      },
+    };
+  };
+}
+
+function announce({ stale, ...takeover }: LostPlace): JobStep {
+  return {
+    step: { type: 'note-survivor', node: takeover.node },
+    reason: 'it is the follower with the newest log, and an interrupted failover has to go on with the same one',
+    run: async (work) => {
+      await assertSealAnswers(work, takeover.node);
+      await change(work, (facts) => ({
+        ...facts,
+        secondLeads: !facts.secondLeads,
+        stale: [...new Set([...facts.stale, ...stale])],
+        takeover: { ...takeover, by: who(), since: new Date().toISOString(), state: 'chosen' },
+      }));
+    },
+  };
+}
+
+/** Of all seals only Quorate's own transit server can be asked from here. */
+async function assertSealAnswers({ access, spec }: StepContext, node: string): Promise<void> {
+  if (spec.seal.type !== 'transit') return;
+  await access.platform.sealToken(node).catch((cause: unknown) => {
+    throw new QuorateError(
+      'QRT-SEAL-DOWN',
+      `${node} has to restart, and would stay sealed: the seal server does not answer (${reasonOf(cause)})`,
+      'Bring the seal server back, then run the command again. Nothing was changed.',
+      { cause },
+    );
+  });
+}
+
+/**
+ * A former leader that reached this node would replace its log: Raft takes entries from anybody who has the cluster's
+ * key and a higher term. So the node leads without a cluster port until that key is deleted.
+ */
+function goApart(node: string, number: number): JobStep {
+  return {
+    step: { type: 'go-on-alone', node },
+    reason: 'it forgets all other members, and their agents stop every engine that still has the old data',
+    run: async (work) => {
+      const agent = await work.access.platform.agent(node);
+      const { recovery, engine } = await agent.status();
+      // Another restart of a sealed node would lose the shares that were given since.
+      if (recovery !== 'apart' || engine.sealed !== true) {
+        await configure(work, node);
+        await agent.recover('apart', number);
+      }
+      const leader = await work.access.logins.as('operator', await awaitLeading(work, node));
+      // The list of non-voters is part of the data: autopilot would take the vote from this node once others have one.
+      await listAs(leader, node, 'voter');
+      await leader.remove(RAFT_KEYS_PATH);
+      await change(work, (facts) => ({ ...facts, takeover: facts.takeover && { ...facts.takeover, state: 'apart' } }));
+    },
+  };
+}
+
+/** An engine that finds no key for its cluster port makes a new one. */
+async function leadAlone(work: StepContext, node: string): Promise<void> {
+  const agent = await work.access.platform.agent(node);
+  const { recovery, engine } = await agent.status();
+  if (recovery === 'apart' || engine.process !== 'running') await agent.recover('off');
+  await awaitLeading(work, node);
+  await proveEveryVoter(work, [node]);
+  await agent.setAdmitted(true);
+  await change(work, (facts) => aloneAfterTakeover(facts, node));
+}
+
+/** @returns its address */
+async function awaitLeading(work: StepContext, node: string): Promise<string> {
+  const { logins } = work.access;
+  await awaitUnsealed(work, node);
+  logins.forget();
+  const address = await addressOf(work, node);
+  const why = { purpose: 'with the log that it has', command: 'failover' };
+  await awaitActive(work, node, await logins.connect('operator', address), why);
+  return address;
+}
+
+async function change({ access, lock }: StepContext, to: (facts: OperationFacts) => OperationFacts): Promise<void> {
+  const memory = new FactsStore(access.store, () => lock.assertHeld());
+  await memory.write(to(await memory.read()));
+}

@@ -1,0 +1,230 @@
+import {
+  adoptPeerSeal,
+  type ClusterSpec,
+  FactsStore,
+  formerShares,
+  type JobContext,
+  recordedWith,
+  runtimeConfigurationOf,
+  type Situation,
+  sharesAtHand,
+  situationNow,
+  snapshot,
+} from '../../cluster/index.js';
+import { adoptKeyPair, readKeyPair, SealedStore } from '../../custody/index.js';
+import type { Environment } from '../../environment/index.js';
+import { withCluster } from '../../environment/index.js';
+import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import { assertFits, sealKeyOf } from '../../snapshots/index.js';
+import type { Job, JobStep, Preparation } from '../job/job.js';
+import { letOthersJoin } from '../job/join-remaining.js';
+import { operate } from '../job/operate.js';
+import { lostCluster } from '../restore/lost-cluster.js';
+import { discardThrowaway, throwawayOn } from '../restore/throwaway.js';
+import { restoreAlone } from '../restore/total-loss.js';
+import { bringNewest, newestOf } from './newest-snapshot.js';
+import { type Origin, type OriginOptions, originOf } from './origin.js';
+import { takeOver } from './take-over.js';
+
+/** What a failover did. */
+export interface FailedOver {
+  readonly from: string;
+  readonly to: string;
+  readonly snapshot: string;
+  readonly cluster_id: string;
+  readonly leader: string | null;
+  readonly voters: readonly string[];
+  /** Writes of at most this many seconds before the failover are lost: the snapshot does not contain them. */
+  readonly rpo_seconds: number;
+  /** Milliseconds from the start of this command until every voter was verified. */
+  readonly rto_ms: number;
+}
+
+type Work = Parameters<JobStep['run']>[0];
+
+/**
+ * Moves the cluster of one environment to the waiting machines of another: restores its newest snapshot into one of
+ * them, brings its keys, sets up the logins of the new environment's operators, and lets the other nodes join. A later
+ * run continues an interrupted one.
+ *
+ * @param share the share that a person entered; null where the lab's own key opens the shares
+ * @throws QuorateError `QRT-FAILOVER-TARGET`, `QRT-FAILOVER-ALIVE`, `QRT-NODE-UNREACHABLE`, `QRT-NO-SNAPSHOT`, and the
+ * errors for a snapshot that does not fit; all before anything is changed.
+ */
+export function failoverJob(
+  from: Environment,
+  fromSpec: ClusterSpec,
+  to: Environment,
+  share: string | null,
+  options: OriginOptions,
+): Preparation<FailedOver> {
+  return async (context): Promise<Job<FailedOver>> => {
+    const { spec, signal } = context;
+    assertWaits(spec, from.name);
+    const origin = await originOf(from, fromSpec, options, signal);
+    const own = await new SealedStore(to.store, spec.name).read();
+    const isAdopted = own?.state === 'confirmed' && own.cluster_id === origin.keys.cluster_id;
+    if (own?.state === 'confirmed' && !isAdopted) throw hasCluster(to.name, own.cluster_id);
+    const known = await newestOf(origin);
+    if (known === null && origin.leader === null) throw noSnapshot(from.name);
+    if (known !== null) {
+      // A cluster that still serves gives a new snapshot, with the seal that it has now.
+      const present = sealKeyOf(runtimeConfigurationOf(fromSpec).seal, known.cluster_id);
+      assertOpens(origin.leader === null ? known : { ...known, seal: present }, spec, origin);
+    }
+    const before = await situationNow(context);
+    const [founder = ''] = before.wanted;
+    const isThere = isAdopted && (await hasArrived(context, before, founder));
+    const loss: Loss = { snapshot: known, until: Date.now() };
+    const began = performance.now();
+    const steps: JobStep[] = [];
+    if (origin.leader !== null) {
+      steps.push({
+        step: { type: 'take-last-snapshot', environment: from.name },
+        reason: `${origin.leader} still leads; what is written after it is lost`,
+        run: async (work) => assertOpens(await lastSnapshot(origin, work), spec, origin),
+      });
+    }
+    if (!isThere) steps.push(...moveSteps(origin, to, founder, loss));
+    steps.push(
+      {
+        step: { type: 'give-operators-logins', environment: to.name },
+        reason: `the cluster knows only the operators of ${from.name}; a quorum of shares adds those of ${to.name}`,
+        run: async (work) => {
+          await noteMoved(origin, to, work);
+          if ((await situationNow(work)).observed.cluster?.membership != null) return;
+          await takeOver(work, founder, await sharesAtHand(work.access, share), 'failover');
+        },
+      },
+      letOthersJoin,
+    );
+    return {
+      steps,
+      conclude: async (work) => {
+        const { leader, voters } = await situationNow(work);
+        return {
+          from: from.name,
+          to: to.name,
+          snapshot: loss.snapshot?.id ?? '',
+          cluster_id: origin.keys.cluster_id,
+          leader,
+          voters,
+          rpo_seconds: Math.max(0, Math.round((loss.until - Date.parse(loss.snapshot?.taken ?? '')) / 1000)),
+          rto_ms: Math.round(performance.now() - began),
+        };
+      },
+    };
+  };
+}
+
+/** The writes that a failover loses: those after the snapshot, until the old cluster stopped (epoch milliseconds). */
+interface Loss {
+  snapshot: SnapshotManifest | null;
+  until: number;
+}
+
+/** Stops the old cluster and restores its newest snapshot into the founder. The steps record in `loss` what they find. */
+function moveSteps(origin: Origin, to: Environment, founder: string, loss: Loss): JobStep[] {
+  return [
+    {
+      step: { type: 'stop-rest', environment: origin.environment.name },
+      reason: "two clusters with the same data must never run: each would revoke the other's leases",
+      run: async (work) => {
+        await stopAll(origin, work);
+        loss.until = Date.now();
+      },
+    },
+    {
+      step: { type: 'bring-keys', environment: to.name },
+      reason: 'the shares stay encrypted to their holders; the snapshot is verified where it arrives',
+      run: async (work) => {
+        const { spec } = work;
+        loss.snapshot = await bringNewest(origin, to);
+        assertOpens(loss.snapshot, spec, origin);
+        await adoptPeerSeal(work, origin.environment);
+        await bringKeys(origin, to, spec);
+      },
+    },
+    {
+      step: { type: 'restore-into', snapshot: null, node: founder },
+      reason: 'only one node gets the snapshot: several restored nodes would each treat the others as removed',
+      run: (work) => restoreInto(work, origin, loss.snapshot),
+    },
+  ];
+}
+
+/** Whether the founder already holds the restored cluster, and not a throwaway one that a restore is to replace. */
+async function hasArrived(context: JobContext, { observed }: Situation, founder: string): Promise<boolean> {
+  const { report } = observed.nodes.find(({ id }) => id === founder) ?? { report: null };
+  return report?.hasData === true && (await throwawayOn(context, founder)) === null;
+}
+
+async function restoreInto(work: Work, { keys }: Origin, manifest: SnapshotManifest | null): Promise<void> {
+  const gone = await lostCluster(work, await situationNow(work), []);
+  if (gone === null || manifest === null) throw new Error('waiting machines are empty and have keys by now');
+  for (const [node, operation] of gone.leftovers) await discardThrowaway(work, node, operation);
+  await restoreAlone(work, gone.founder, manifest, recordedWith({ manifest, former: formerShares(keys, manifest) }));
+}
+
+async function lastSnapshot({ environment, spec }: Origin, { signal, progress }: Work): Promise<SnapshotManifest> {
+  return await operate(environment, 'failover', signal, async ({ lock, signal: ending }) =>
+    withCluster(environment, spec, (access) =>
+      snapshot({ access, spec, lock, signal: ending, progress }, 'manual', 'the last one before a failover'),
+    ),
+  );
+}
+
+/** Halts the old engines, so that none starts again by itself, and allows their machines to be destroyed. */
+async function stopAll({ environment, reached }: Origin, { signal }: Work): Promise<void> {
+  await operate(environment, 'failover', signal, async ({ lock }) => {
+    for (const id of reached) await (await environment.agent(id)).recover('halted');
+    const memory = new FactsStore(environment.store, () => lock.assertHeld());
+    await memory.write({ ...(await memory.read()), dissolved: true });
+  });
+}
+
+/** Records where the cluster has moved: the old environment never serves again, even if it is deployed by mistake. */
+async function noteMoved({ environment }: Origin, to: Environment, { signal }: Work): Promise<void> {
+  await operate(environment, 'failover', signal, async ({ lock }) => {
+    const memory = new FactsStore(environment.store, () => lock.assertHeld());
+    await memory.write({ ...(await memory.read()), movedTo: to.name });
+  });
+}
+
+async function bringKeys({ environment, keys }: Origin, to: Environment, { name, custody }: ClusterSpec) {
+  const pair = custody.type === 'lab' ? await readKeyPair(environment.working, 'lab') : undefined;
+  if (pair) await adoptKeyPair(to.working, 'lab', pair);
+  await new SealedStore(to.store, name).apply({ event: 'adopt', entry: keys });
+}
+
+function assertOpens(manifest: SnapshotManifest, spec: ClusterSpec, { keys }: Origin): void {
+  const { cluster_id } = manifest;
+  const seal = sealKeyOf(runtimeConfigurationOf(spec).seal, cluster_id);
+  assertFits(manifest, { cluster_id, engine: spec.engine, seal });
+  formerShares(keys, manifest);
+}
+
+function assertWaits({ environment, standby_of }: ClusterSpec, from: string): void {
+  if (standby_of === from) return;
+  throw new QuorateError(
+    'QRT-FAILOVER-TARGET',
+    `${environment} does not wait for the cluster of ${from}: its stack says ${standby_of === null ? 'that it has one of its own' : `standbyOf: '${standby_of}'`}`,
+    `Name an environment whose stack has standbyOf: '${from}'. Nothing was changed.`,
+  );
+}
+
+function hasCluster(name: string, id: string): QuorateError {
+  return new QuorateError(
+    'QRT-FAILOVER-TARGET',
+    `${name} has a cluster of its own, ${id}, which a failover would destroy`,
+    'If nobody needs it, destroy it, deploy new machines, then fail over. Nothing was changed.',
+  );
+}
+
+function noSnapshot(name: string): QuorateError {
+  return new QuorateError(
+    'QRT-NO-SNAPSHOT',
+    `no snapshot of ${name} can be found, and it has no leader that could take one`,
+    'Look where its snapshots are shipped to: `quorate snapshot copies`. Nothing was changed.',
+  );
+}

@@ -1,0 +1,67 @@
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import * as z from 'zod';
+import type { Environment } from '../../environment/index.js';
+import { QuorateError } from '../../schema/index.js';
+
+const DOCUMENT = 'last-deploy';
+const LOCK_FILE = '.terraform.lock.hcl';
+/** Secrets Manager takes 64 KiB. */
+const MOST_BYTES = 48 * 1024;
+
+const kept = z.object({
+  schema: z.literal(1),
+  /** When the deploy ended (ISO 8601). */
+  when: z.string(),
+  /** Base64 of gzip: the files that Terraform ran with, by name. */
+  files: z.string(),
+});
+const files = z.record(z.string(), z.string());
+
+/** The configuration that the last deploy applied. */
+export interface LastDeploy {
+  readonly when: string;
+  /** Texts by name; Terraform's lock file is one of them. */
+  readonly files: Readonly<Record<string, string>>;
+}
+
+/**
+ * Keeps the configuration that Terraform has just applied, so that lost machines can be replaced later without the
+ * project. It is kept with the keys, because a configuration of the user's may hold a secret.
+ *
+ * @param folder that Terraform ran in
+ * @returns false for a configuration that is too large to keep; an earlier one is deleted then
+ */
+export async function keepLastDeploy({ working }: Environment, folder: string): Promise<boolean> {
+  const names = readdirSync(folder).filter((name) => name === LOCK_FILE || /\.tf(\.json)?$/.test(name));
+  const texts = Object.fromEntries(names.map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
+  const packed = gzipSync(JSON.stringify(texts)).toString('base64');
+  if (packed.length > MOST_BYTES) {
+    await working.delete(DOCUMENT);
+    return false;
+  }
+  const document: z.infer<typeof kept> = { schema: 1, when: new Date().toISOString(), files: packed };
+  await working.write(DOCUMENT, document);
+  return true;
+}
+
+/** @throws QuorateError `QRT-HEAL-NOTHING-KEPT` when no deploy has left its configuration */
+export async function readLastDeploy({ working, name }: Environment): Promise<LastDeploy> {
+  const document = await working.read(DOCUMENT, kept);
+  if (document === undefined) {
+    throw new QuorateError(
+      'QRT-HEAL-NOTHING-KEPT',
+      `no deploy of ${name} has left its configuration here`,
+      'Deploy once with this version of Quorate. A configuration of more than 48 KiB (compressed) is not kept: its machines are replaced by a deploy.',
+    );
+  }
+  const text = gunzipSync(Buffer.from(document.files, 'base64')).toString('utf8');
+  return { when: document.when, files: files.parse(JSON.parse(text)) };
+}
+
+/** Writes the configuration into a folder for Terraform to run in. */
+export function layOut({ files: texts }: LastDeploy, folder: string): void {
+  if (!existsSync(folder)) mkdirSync(folder, { recursive: true, mode: 0o700 });
+  for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text, { mode: 0o600 });
+}

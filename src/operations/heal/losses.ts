@@ -1,0 +1,110 @@
+import * as z from 'zod';
+import { type ClusterSpec, type Look, lostSlots, quorumOf, votingOf } from '../../cluster/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+
+const KEY = 'heal';
+const HOUR_MS = 3_600_000;
+
+const memory = z.object({
+  schema: z.literal(1),
+  /** When each lost machine was first seen lost, by its id. */
+  lost: z.record(z.string(), z.iso.datetime()),
+  /** When machines were replaced, in the last hour. */
+  replaced: z.array(z.iso.datetime()),
+  /** Slots whose machines began to be replaced, while that has not succeeded. */
+  begun: z.array(z.string()).optional(),
+});
+type Memory = z.infer<typeof memory>;
+
+const NOTHING: Memory = { schema: 1, lost: {}, replaced: [] };
+
+/** What is remembered from one look to the next, also when another computer takes the next one. */
+export async function readLosses(store: EnvironmentStore): Promise<Memory> {
+  const value = await store.get(KEY);
+  return value ? decodeJson(memory, value.body, KEY) : NOTHING;
+}
+
+export async function writeLosses(store: EnvironmentStore, losses: Memory): Promise<void> {
+  await store.put(KEY, encodeJson(losses));
+}
+
+/** When machines may be replaced without anybody. */
+export interface HealingRules {
+  /** How long a machine has to be lost, milliseconds: one that restarts is back sooner. */
+  readonly patienceMs: number;
+  /** Most machines that are replaced in an hour. */
+  readonly mostPerHour: number;
+  /** Minutes of the day (UTC) in which a cluster is changed that could bear another loss; null: at any time. */
+  readonly window: { readonly from: number; readonly to: number } | null;
+}
+
+/** What to do about the machines that are lost now. */
+export type HealingDecision =
+  | { readonly kind: 'nothing' }
+  | { readonly kind: 'wait' | 'refuse'; readonly reason: string }
+  | { readonly kind: 'replace'; readonly slots: readonly string[] };
+
+/**
+ * Decides from one look whether lost machines are replaced now. Only machines that their platform reports as stopped or
+ * gone are lost; one that does not answer is not (law 9).
+ */
+export function decideHealing(
+  { spec, look }: { readonly spec: ClusterSpec; readonly look: Look },
+  before: Memory,
+  rules: HealingRules,
+  now: number,
+): { readonly decision: HealingDecision; readonly losses: Memory } {
+  const slots = lostSlots(spec, look);
+  const machines = slots.map((slot) => spec.members[slot]?.machine_id ?? slot);
+  const at = new Date(now).toISOString();
+  const present = Object.fromEntries(machines.map((id) => [id, before.lost[id] ?? at]));
+  // Until a replacement has succeeded, the loss that it is for is not over.
+  const { begun = [] } = before;
+  const lost = begun.length === 0 ? present : { ...before.lost, ...present };
+  const replaced = before.replaced.filter((when) => now - Date.parse(when) < HOUR_MS);
+  const decide = (): HealingDecision => {
+    if (slots.length === 0) return begun.length === 0 ? { kind: 'nothing' } : { kind: 'replace', slots: begun };
+    const { facts } = look.observed;
+    const [all, down] = [votingOf(Object.keys(spec.members), facts).length, votingOf(slots, facts).length];
+    const spare = all - down - quorumOf(all);
+    if (spare < 0) {
+      const reason = `${down} of ${all} machines are lost: no quorum is left, and a person has to decide`;
+      return { kind: 'refuse', reason };
+    }
+    const newest = Math.max(...Object.values(present).map((when) => Date.parse(when)));
+    const left = newest + rules.patienceMs - now;
+    if (left > 0)
+      return { kind: 'wait', reason: `${slots.join(', ')} lost; waiting ${seconds(left)} for it to come back` };
+    if (replaced.length + slots.length > rules.mostPerHour) {
+      const reason = `${replaced.length} machines were replaced within an hour, and the limit is ${rules.mostPerHour}: find out why they are lost`;
+      return { kind: 'refuse', reason };
+    }
+    if (spare > 0 && rules.window !== null && !isWithin(rules.window, now)) {
+      return {
+        kind: 'wait',
+        reason: `${slots.join(', ')} lost; the cluster can survive another loss, so it waits for the window`,
+      };
+    }
+    return { kind: 'replace', slots: [...new Set([...slots, ...begun])].toSorted() };
+  };
+  return { decision: decide(), losses: { schema: 1, lost, replaced, ...(begun.length > 0 && { begun }) } };
+}
+
+/** Ids of machines that are still off although an earlier replacement began with starting them. */
+export function notStarted(
+  { spec, look }: { readonly spec: ClusterSpec; readonly look: Look },
+  { begun = [] }: Memory,
+): readonly string[] {
+  const ids = begun.flatMap((slot) => spec.members[slot]?.machine_id ?? []);
+  return look.observed.nodes.filter(({ id, machine }) => machine === 'stopped' && ids.includes(id)).map(({ id }) => id);
+}
+
+function isWithin({ from, to }: NonNullable<HealingRules['window']>, now: number): boolean {
+  const time = new Date(now);
+  const minute = time.getUTCHours() * 60 + time.getUTCMinutes();
+  return from <= to ? minute >= from && minute < to : minute >= from || minute < to;
+}
+
+function seconds(ms: number): string {
+  return `${Math.ceil(ms / 1_000)} s`;
+}

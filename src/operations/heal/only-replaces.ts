@@ -1,0 +1,112 @@
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { CREATED_ROLES } from '../../platforms/resources/index.js';
+import { runsOn } from '../../schema/index.js';
+import { generationsIn } from '../../terraform/generations.js';
+
+const values = z.record(z.string(), z.unknown());
+const plan = z.object({
+  resource_changes: z
+    .array(
+      z.object({
+        address: z.string(),
+        mode: z.string().default('managed'),
+        type: z.string(),
+        index: z.union([z.string(), z.number()]).optional(),
+        /** Set for an object that was replaced by another one and is still there. */
+        deposed: z.string().optional(),
+        change: z.object({ actions: z.array(z.string()), before: values.nullable(), after: values.nullable() }),
+      }),
+    )
+    .default([]),
+});
+
+/** Resources that exist once per machine, with the slot as their key or attribute. */
+const PER_MACHINE = [...CREATED_ROLES]
+  .filter(([, role]) => ['machine', 'member', 'attachment'].includes(role))
+  .map(([type]) => type);
+
+/** Attributes of the cluster that change when a machine is replaced. `drift` is none of them: a person has to see it. */
+const FOLLOWING = ['members', 'converged', 'down', 'membership_plan', 'plugins', 'executable_audit', 'second_leads'];
+
+/**
+ * What a plan changes beside replacing the machines in these slots, by address: empty for a plan that heals and does
+ * nothing else.
+ *
+ * @param json - the plan as JSON
+ */
+export function otherChanges(json: unknown, slots: readonly string[]): readonly string[] {
+  const servers = new Map(
+    generationsIn(json).flatMap(({ slot, address, resources }) =>
+      [address, ...resources].map((one) => [one, slot] as const),
+    ),
+  );
+  return plan
+    .parse(json)
+    .resource_changes.filter(({ mode, change }) => mode === 'managed' && !isNothing(change.actions))
+    .flatMap(({ address, type, index, deposed, change }) => {
+      const slot = PER_MACHINE.includes(type)
+        ? String(index ?? (change.after ?? change.before)?.['slot'])
+        : servers.get(address);
+      // What an interrupted replacement has left. A machine that still votes is not stopped.
+      if (slot !== undefined && deposed !== undefined) return [];
+      const isOfThese = slot !== undefined && slots.includes(slot);
+      if (isOfThese && (change.actions.includes('create') || isSwitchedOn(change))) return [];
+      if (type !== 'quorate_cluster' || change.actions.join() !== 'update') return [address];
+      return clusterChanges(change.before ?? {}, change.after ?? {}, slots).map((name) => `${address}: ${name}`);
+    });
+}
+
+/** How a plan says that a machine that is only off is started again as it was: in a lab, and on AWS. */
+const SWITCHED_ON = [
+  [{ status: 'halted' }, { status: 'running' }],
+  [{ enrolled: false }, { enrolled: true }],
+] as const;
+
+function isSwitchedOn({ actions, before, after }: z.infer<typeof plan>['resource_changes'][number]['change']): boolean {
+  if (actions.join() !== 'update') return false;
+  return SWITCHED_ON.some(
+    ([off, on]) => isDeepStrictEqual({ ...before, ...off }, before) && isDeepStrictEqual({ ...before, ...on }, after),
+  );
+}
+
+/**
+ * Address of the resource whose replacement gives this node's slot another machine; undefined when the plan knows none.
+ *
+ * @param json - the plan as JSON
+ * @param node - for example `a-lym84q52`
+ */
+export function machineAddress(json: unknown, node: string): string | undefined {
+  const generation = generationsIn(json).find(({ id }) => id === node);
+  if (generation) return generation.address;
+  return plan.parse(json).resource_changes.find(({ type, change }) => {
+    const id = change.before?.['id'];
+    return CREATED_ROLES.get(type) === 'machine' && typeof id === 'string' && runsOn(node, id);
+  })?.address;
+}
+
+function isNothing(actions: readonly string[]): boolean {
+  return actions.every((action) => action === 'no-op' || action === 'read');
+}
+
+function clusterChanges(
+  before: Readonly<Record<string, unknown>>,
+  after: Readonly<Record<string, unknown>>,
+  slots: readonly string[],
+): readonly string[] {
+  const names = [...new Set([...Object.keys(before), ...Object.keys(after)])];
+  const changed = names.filter((name) => !FOLLOWING.includes(name) && !isDeepStrictEqual(before[name], after[name]));
+  const [old, fresh] = [membersOf(before), membersOf(after)];
+  const members = [...new Set([...Object.keys(old), ...Object.keys(fresh)])].filter((slot) => {
+    if (!slots.includes(slot)) return !isDeepStrictEqual(old[slot], fresh[slot]);
+    const next = fresh[slot];
+    // Amazon tells the zone of a new machine once that is there. Its subnet, and so its zone, stays the same.
+    const same = ['image', 'version', 'slot', ...(next?.['zone'] === undefined ? [] : ['zone'])];
+    return same.some((name) => old[slot]?.[name] !== next?.[name]);
+  });
+  return [...changed, ...members.map((slot) => `members.${slot}`)];
+}
+
+function membersOf({ members }: Readonly<Record<string, unknown>>): Readonly<Record<string, z.infer<typeof values>>> {
+  return z.record(z.string(), values).safeParse(members).data ?? {};
+}

@@ -1,0 +1,93 @@
+import { join } from 'node:path';
+import { LinesView } from '../../cli/index.js';
+import { readPause } from '../../cluster/index.js';
+import { providerPackage, writeImpliedMirror } from '../../distribution/index.js';
+import { type Environment, projectFolder, terraformAtWork } from '../../environment/index.js';
+import { assetsFolder } from '../../image/index.js';
+import type { Shell } from '../../lib/index.js';
+import { currentHolder } from '../../state/index.js';
+import { applyPlan } from '../../terraform/apply.js';
+import { chooseTerraform } from '../../terraform/choose-binary.js';
+import { planIn, type StackPlan } from '../../terraform/stack-plan.js';
+import { type SynthesisedStack, stackFolder } from '../../terraform/synthesis.js';
+import { layOut, readLastDeploy } from './last-deploy.js';
+import { machineAddress, otherChanges } from './only-replaces.js';
+
+/** The configuration that the last deploy applied, in a folder in which Terraform can run. */
+export interface LastStack {
+  readonly when: string;
+  readonly stack: SynthesisedStack;
+}
+
+/** @throws QuorateError `QRT-HEAL-NOTHING-KEPT` when no deploy has left its configuration */
+export async function lastStack({ cwd }: Shell, environment: Environment): Promise<LastStack> {
+  const { name } = environment;
+  const last = await readLastDeploy(environment);
+  await chooseTerraform(cwd, name);
+  // As deep as the stack's own folder, because configurations contain relative paths.
+  const folder = join(stackFolder(projectFolder(cwd), name), '..', '..', 'heal', name);
+  layOut(last, folder);
+  writeImpliedMirror(folder, providerPackage(assetsFolder()));
+  return { when: last.when, stack: { name, folder, configurationFile: join(folder, 'cdk.tf.json') } };
+}
+
+/** Why nobody may change the environment now; null when nothing speaks against it. */
+export async function busyWith({ store, paths }: Environment): Promise<string | null> {
+  const pause = await readPause(store);
+  if (pause !== null) return `paused by ${pause.by} since ${pause.since}`;
+  const holder = await currentHolder(store);
+  if (holder) return `${holder.operation} of ${holder.who} is under way`;
+  return (await terraformAtWork(paths)) === null ? null : 'Terraform is working on it';
+}
+
+/** How a replacement ended: `refused` when the plan would do anything else, and was not applied. */
+export type Replaced = 'done' | 'failed' | 'refused';
+
+/**
+ * Applies the last deploy's configuration again, if that only replaces the machines in these slots.
+ *
+ * @param asked addresses of running machines that Terraform is told to replace; lost ones it replaces by itself
+ */
+export async function replaceMachines(
+  { note }: Pick<Shell, 'note'>,
+  { when, stack }: LastStack,
+  slots: readonly string[],
+  asked: readonly string[] = [],
+): Promise<Replaced> {
+  const plan = await planIn(stack, { replace: asked });
+  try {
+    const reason = unfit(plan, slots);
+    if (reason !== null) {
+      note(`${stack.name}: the configuration of ${when} is not applied: ${reason}\nDeploy from the project instead.`);
+      return 'refused';
+    }
+    const applied = await applyPlan(
+      plan,
+      new LinesView(note),
+      () => undefined,
+      `as for the deploy of ${when}, repeated`,
+    );
+    for (const problem of applied.problems) note(problem);
+    note(`${stack.name}: ${applied.succeeded ? 'whole again' : 'failed'} after ${applied.seconds.toFixed(0)} s`);
+    return applied.succeeded ? 'done' : 'failed';
+  } finally {
+    plan.dispose();
+  }
+}
+
+/** Terraform's addresses of these nodes' machines, as far as it knows them. */
+export async function addressesOf({ stack }: LastStack, nodes: readonly string[]): Promise<readonly string[]> {
+  if (nodes.length === 0) return [];
+  const plan = await planIn(stack);
+  try {
+    return nodes.flatMap((node) => machineAddress(plan.json, node) ?? []);
+  } finally {
+    plan.dispose();
+  }
+}
+
+/** Why a plan does not do what it is for, which is to replace the machines in these slots; null when it does. */
+export function unfit({ complaint, json }: StackPlan, slots: readonly string[]): string | null {
+  const others = otherChanges(json, slots);
+  return complaint ?? (others.length === 0 ? null : `it would also change ${others.join(', ')}`);
+}

@@ -1,0 +1,77 @@
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Shell } from '../../lib/index.js';
+
+/** What a systemd service that heals an environment is made of. */
+export interface ServiceOrder {
+  readonly environment: string;
+  /** The project, which names the environment's store. */
+  readonly folder: string;
+  /** Program and arguments. */
+  readonly command: readonly string[];
+  readonly env: Shell['env'];
+  /** A service of the computer; else one of the user, below the user's home. */
+  readonly isRoot: boolean;
+}
+
+/** A unit file, and how a person has systemd read and start it. */
+export interface Service {
+  readonly file: string;
+  readonly text: string;
+  readonly start: readonly string[];
+}
+
+/** The systemd service that runs this command from now on, also after the computer was started again. */
+export function serviceOf({ environment, folder, command, env, isRoot }: ServiceOrder): Service {
+  const unit = `quorate-heal-${environment}.service`;
+  const units = isRoot
+    ? '/etc/systemd/system'
+    : join(env['XDG_CONFIG_HOME'] || join(env['HOME'] ?? '', '.config'), 'systemd/user');
+  const lines = [
+    '[Unit]',
+    `Description=Replace lost machines of ${environment}`,
+    ...(isRoot ? ['Wants=network-online.target', 'After=network-online.target'] : []),
+    '',
+    '[Service]',
+    `WorkingDirectory=${plain(folder)}`,
+    // Terraform has to be found as it is now.
+    `Environment=${quoted(`PATH=${env['PATH'] ?? ''}`)}`,
+    `ExecStart=${command.map((word) => quoted(word.replaceAll('$', '$$$$'))).join(' ')}`,
+    'Restart=always',
+    'RestartSec=30',
+    ...(isRoot ? [`User=${env['SUDO_USER'] || 'root'}`] : []),
+    '',
+    '[Install]',
+    `WantedBy=${isRoot ? 'multi-user.target' : 'default.target'}`,
+    '',
+  ];
+  const systemctl = isRoot ? 'systemctl' : 'systemctl --user';
+  return {
+    file: join(units, unit),
+    text: lines.join('\n'),
+    start: [
+      `${systemctl} daemon-reload`,
+      `${systemctl} enable --now ${unit}`,
+      ...(isRoot ? [] : ['loginctl enable-linger   # so that it runs while you are logged out']),
+    ],
+  };
+}
+
+/** Writes the unit file. One that is there with other content is kept beside it, and its new name is returned. */
+export function writeService({ file, text }: Service): string | null {
+  mkdirSync(dirname(file), { recursive: true });
+  const isOther = existsSync(file) && readFileSync(file, 'utf8') !== text;
+  const kept = `${file}.before`;
+  if (isOther) renameSync(file, kept);
+  writeFileSync(file, text);
+  return isOther ? kept : null;
+}
+
+/** In unit files a percent sign begins a specifier. */
+function plain(text: string): string {
+  return text.replaceAll('%', '%%');
+}
+
+function quoted(text: string): string {
+  return `"${plain(text).replaceAll('\\', '\\\\').replaceAll('"', '\\"')}"`;
+}

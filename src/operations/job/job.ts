@@ -1,0 +1,50 @@
+import type { Convergence, JobContext } from '../../cluster/index.js';
+import { type AnyStep, describeStep, reasonOf, type StepRecord } from '../../schema/index.js';
+
+/** One step of an operator's command, announced before it is run. */
+export interface JobStep {
+  readonly step: AnyStep;
+  readonly reason: string;
+  run(work: Convergence): Promise<void>;
+}
+
+/** The steps that a command is going to run, and the result that it reports after them. */
+export interface Job<R> {
+  readonly steps: readonly JobStep[];
+  conclude(work: Convergence): Promise<R>;
+}
+
+/**
+ * Observes the cluster and decides on the steps, or refuses with a `QuorateError`. Called once to show the steps, and
+ * again under the lock to run them. So a command that is repeated after an interruption finds what is left to do.
+ *
+ * @param brokenOff steps that an interrupted run of the same command had started, if nothing else was done since. The
+ * last of them may have succeeded, so a cluster that is already as it should be is no reason to refuse
+ */
+export type Preparation<R> = (context: JobContext, brokenOff: readonly StepRecord[]) => Promise<Job<R>>;
+
+/** Prepares under the lock, then runs step after step, each with its entries in the journal. */
+export async function runJob<R>(
+  work: Convergence,
+  prepare: Preparation<R>,
+  brokenOff: readonly StepRecord[] = [],
+): Promise<R> {
+  const job = await prepare(work, brokenOff);
+  for (const one of job.steps) await runStep(work, one);
+  return await job.conclude(work);
+}
+
+async function runStep(work: Convergence, { step, reason, run }: JobStep): Promise<void> {
+  const { signal, lock, journal, progress } = work;
+  signal.throwIfAborted();
+  await lock.assertHeld();
+  progress(`${describeStep(step)}: ${reason}`);
+  await journal.record({ step, reason, state: 'started' });
+  try {
+    await run(work);
+  } catch (error) {
+    await journal.record({ step, reason, state: 'failed', result: reasonOf(error) });
+    throw error;
+  }
+  await journal.record({ step, reason, state: 'done' });
+}

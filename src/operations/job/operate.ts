@@ -1,0 +1,105 @@
+import { realpath } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { Environment } from '../../environment/index.js';
+import { assertCurrentStore, assertOwnStore, leavePlanningAccess, updateMonitoring } from '../../environment/index.js';
+import { QuorateError, reasonOf } from '../../schema/index.js';
+import {
+  approval,
+  DiskStore,
+  type EnvironmentStore,
+  type HeldLock,
+  JointLock,
+  Journal,
+  newOperationId,
+  pruneJournal,
+  WHOLE,
+} from '../../state/index.js';
+
+/** A running operation, with the environment's lock and its journal. */
+export interface Operation {
+  readonly id: string;
+  readonly lock: HeldLock;
+  readonly journal: Journal;
+  /** Fires when the caller gives up or the lock is lost: stop before the next change. */
+  readonly signal: AbortSignal;
+}
+
+/** How long resources wait for the lock: two of one apply may need it right after each other. Commands do not wait. */
+const HAND_OVER_MS = 1_000;
+
+/**
+ * Runs `work` under the environment's lock, and records its start and its end in the journal.
+ *
+ * @throws QuorateError `QRT-LOCKED` naming who holds the lock and since when, `QRT-LOCK-LOST` when it was lost, and
+ * `QRT-FOREIGN-STORE` or `QRT-STORE-OUTDATED` when the store does not describe this environment's machines.
+ */
+export async function operate<T>(
+  environment: Environment,
+  kind: string,
+  signal: AbortSignal,
+  work: (operation: Operation) => Promise<T>,
+  { wait = HAND_OVER_MS }: { readonly wait?: number } = {},
+): Promise<T> {
+  await assertOwnStore(environment);
+  await assertCurrentStore(environment);
+  const id = newOperationId(kind);
+  const others = await copiedFrom(environment);
+  const lock = await JointLock.acquire(environment.store, others, { operation: id, signal, wait });
+  const journal = new Journal(environment.store, { id, kind, token: lock.token });
+  try {
+    const approved = approval();
+    await journal.record({ step: WHOLE, state: 'started', ...(approved !== undefined && { approved }) });
+    const context = { id, lock, journal, signal: AbortSignal.any([signal, lock.lost]) };
+    const result = await work(context).finally(() => leaveForOthers(environment, context));
+    await journal.record({ step: WHOLE, state: 'done' });
+    await pruneJournal(environment.store);
+    return result;
+  } catch (thrown) {
+    // Interrupted work throws an arbitrary error. If the lock was lost, its reason is the real one.
+    const error: unknown = lock.lost.aborted ? lock.lost.reason : thrown;
+    await journal.record({ step: WHOLE, state: 'failed', result: resultOf(error) }).catch(() => undefined);
+    throw error;
+  } finally {
+    await lock.release();
+  }
+}
+
+/** What others read of an environment. */
+const FOR_OTHERS = [
+  { step: { type: 'leave-planning-login' }, leave: leavePlanningAccess },
+  { step: { type: 'tell-prometheus' }, leave: updateMonitoring },
+] as const;
+
+/** Updates what others read. A failure is only recorded: the work itself is done, and the next operation tries again. */
+async function leaveForOthers(environment: Environment, { lock, journal }: Operation): Promise<void> {
+  for (const { step, leave } of FOR_OTHERS) {
+    if (lock.lost.aborted) return;
+    try {
+      await leave(environment);
+    } catch (error) {
+      await journal.record({ step, state: 'failed', result: reasonOf(error) }).catch(() => undefined);
+    }
+  }
+}
+
+/** The error as the journal records it, with its code and its cure if it has them. */
+function resultOf(error: unknown): string {
+  return error instanceof QuorateError ? `${error.code}: ${error.message} ${error.cure}` : reasonOf(error);
+}
+
+/**
+ * Existing stores that this one was copied from. Machines stay where they were created, so operators who use those
+ * stores work on the same machines.
+ */
+async function copiedFrom({ driver, name, paths }: Environment): Promise<EnvironmentStore[]> {
+  const machines = await driver.list(name);
+  const folders = await Promise.all([...new Set(machines.map(({ home }) => dirname(dirname(home))))].map(whereItIs));
+  const own = await whereItIs(paths.home);
+  const others = new Set(folders.flatMap((folder) => (folder === null || folder === own ? [] : folder)));
+  return [...others].map((folder) => new DiskStore(folder));
+}
+
+/** Resolves links, because a folder that is reached through a link is not a copy. Null when it does not exist. */
+async function whereItIs(folder: string): Promise<string | null> {
+  return await realpath(folder).catch(() => null);
+}

@@ -1,0 +1,57 @@
+import type { ClusterSpec, JobContext } from '../../cluster/index.js';
+import type { Environment } from '../../environment/index.js';
+import { assertCurrentStore, withCluster } from '../../environment/index.js';
+import { versionTrial } from '../../sandbox/index.js';
+import { describeStep } from '../../schema/index.js';
+import { brokenOffSteps } from '../../state/index.js';
+import { type Preparation, runJob } from './job.js';
+import { type Operation, operate } from './operate.js';
+
+/** The steps that an operator's command would run now, in order. Takes no lock and changes nothing. */
+export async function foresee(
+  environment: Environment,
+  spec: ClusterSpec,
+  kind: string,
+  prepare: Preparation<unknown>,
+  signal: AbortSignal,
+): Promise<readonly { readonly step: string; readonly reason: string }[]> {
+  await assertCurrentStore(environment);
+  const brokenOff = await brokenOffSteps(environment.store, kind);
+  return await withCluster(environment, spec, async (access) => {
+    const { steps } = await prepare({ access, spec, signal }, brokenOff);
+    return steps.map(({ step, reason }) => ({ step: describeStep(step), reason }));
+  });
+}
+
+/** Reads from the cluster for an operator's command. Takes no lock and changes nothing. */
+export async function lookInto<T>(
+  environment: Environment,
+  spec: ClusterSpec,
+  read: (context: JobContext) => Promise<T>,
+  signal: AbortSignal,
+): Promise<T> {
+  return await withCluster(environment, spec, (access) => read({ access, spec, signal }));
+}
+
+/**
+ * Runs an operator's command under the environment's lock, and records every step in the journal.
+ *
+ * @param kind name of the command in the journal
+ * @throws QuorateError `QRT-LOCKED` while another operation holds the lock, and the errors of the command itself.
+ */
+export async function carryOut<R>(
+  environment: Environment,
+  spec: ClusterSpec,
+  kind: string,
+  prepare: Preparation<R>,
+  { signal, progress }: { readonly signal: AbortSignal; readonly progress: (line: string) => void },
+): Promise<R> {
+  const tryVersion = versionTrial(environment);
+  const work = async ({ lock, journal, signal: ending }: Operation) => {
+    const brokenOff = await brokenOffSteps(environment.store, kind, lock.token);
+    return await withCluster(environment, spec, (access) =>
+      runJob({ access, spec, lock, journal, signal: ending, progress, tryVersion }, prepare, brokenOff),
+    );
+  };
+  return await operate(environment, kind, signal, work, { wait: 0 });
+}

@@ -1,0 +1,52 @@
+import type { Convergence, JobContext } from '../../cluster/index.js';
+import { addressOf, assertLed, ceremonyEngine, situationOnceLed } from '../../cluster/index.js';
+import type { EngineClient } from '../../engine/index.js';
+import type { Job } from '../job/job.js';
+
+/**
+ * A job with one step, which gives shares to an engine: one from a person, or in a lab as many as are needed.
+ *
+ * @param reason what the engine does with the shares
+ */
+export function shareGiving<R>(
+  shares: readonly string[],
+  reason: string,
+  give: (work: Convergence) => Promise<R>,
+): Job<R> {
+  let turn: { readonly result: R } | undefined;
+  return {
+    steps: [
+      {
+        step: { type: 'give-shares', shares: shares.length },
+        reason,
+        run: async (work) => {
+          await work.lock.assertHeld();
+          turn = { result: await give(work) };
+        },
+      },
+    ],
+    conclude: async () => {
+      if (turn) return turn.result;
+      throw new Error('shares were given once the step has run');
+    },
+  };
+}
+
+/** The leader, and clients for it without a token: what a quorum of shares can do needs none. */
+export interface Leader {
+  readonly leader: string;
+  readonly engine: EngineClient;
+  /** The client to give shares with. */
+  readonly ceremonies: EngineClient;
+  /** Added to the end of a step's reason; see {@link CeremonyEngine}. */
+  readonly caution: string;
+}
+
+export async function leaderWithoutToken(context: JobContext): Promise<Leader> {
+  const situation = await situationOnceLed(context);
+  // It is enough to know who leads. The operator's login may not work any more, which is when people need their shares.
+  const leader = situation.leader ?? assertLed(situation);
+  const { engine: ceremonies, caution } = await ceremonyEngine(context, leader);
+  const engine = await context.access.logins.connect('operator', await addressOf(context, leader));
+  return { leader, engine, ceremonies, caution };
+}

@@ -1,0 +1,37 @@
+import { activeEngine, assertLed, situationOnceLed } from '../../cluster/index.js';
+import { engineCapabilities } from '../../engine/index.js';
+import type { Job, Preparation } from '../job/job.js';
+
+/** Number of the encryption key in use, before and after the rotation; the cluster's first key is number 1. */
+export interface RotatedKey {
+  readonly term_before: number;
+  readonly term: number;
+}
+
+/** Has the engine encrypt new writes with a new key; older data stays readable. */
+export const rotateKeyJob: Preparation<RotatedKey> = async (context): Promise<Job<RotatedKey>> => {
+  const leader = assertLed(await situationOnceLed(context));
+  const { engine, standby_reads } = context.spec;
+  const isReadByStandbys = standby_reads === true && engineCapabilities(engine).standbysAnswerThemselves;
+  const gap = isReadByStandbys ? '; standbys refuse for up to 10 s to read what was written with it' : '';
+  let rotated: RotatedKey | undefined;
+  return {
+    steps: [
+      {
+        step: { type: 'rotate-encryption-key' },
+        reason: `${leader} writes with a new key from now on; older ones stay for reading, shares and seal stay as they are${gap}`,
+        run: async (work) => {
+          const { encryptionKey } = await activeEngine(work);
+          const { term: before } = await encryptionKey.status();
+          await work.lock.assertHeld();
+          await encryptionKey.rotate();
+          rotated = { term_before: before, term: (await encryptionKey.status()).term };
+        },
+      },
+    ],
+    conclude: async () => {
+      if (rotated) return rotated;
+      throw new Error('the key was rotated once its step has run');
+    },
+  };
+};

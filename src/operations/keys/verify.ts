@@ -1,0 +1,103 @@
+import type { StepContext } from '../../cluster/index.js';
+import { confirmedKeys, givingShares, revokeForGood, sharesAtHand, takeTurn } from '../../cluster/index.js';
+import type { EntryIn } from '../../custody/index.js';
+import type { RekeyApi } from '../../engine/index.js';
+import { QuorateError } from '../../schema/index.js';
+import type { Preparation } from '../job/job.js';
+import { type Leader, leaderWithoutToken, shareGiving } from './give-shares.js';
+
+const ATTEMPT = 'proof/attempt';
+
+/** Progress in proving shares after one share holder's turn. */
+export interface ProofTurn {
+  /** Whether these are new shares, which come into force once they are proven, or the shares in force. */
+  readonly of: 'new shares' | 'shares in force';
+  readonly given: number;
+  readonly required: number;
+  readonly proven: boolean;
+}
+
+/**
+ * One share holder's turn in proving that the shares work. New shares come into force by this; the shares in force make
+ * a root token, which is revoked at once.
+ *
+ * @param share the share that a person gave; null where the lab's own key decrypts them
+ */
+export function verifySharesJob(share: string | null): Preparation<ProofTurn> {
+  return async (context) => {
+    const { access, spec } = context;
+    const entry = await confirmedKeys(access, spec);
+    const { leader, engine, ceremonies, caution } = await leaderWithoutToken(context);
+    const api = ceremonies.rekey(entry.kind);
+    const waiting = (await api.status()).verification_nonce !== '';
+    if (waiting && entry.pending === null) throw givenUp(spec.environment);
+    const shares = await sharesAtHand(access, share, entry.pending === null ? 'in force' : 'pending');
+    return shareGiving(
+      shares,
+      waiting
+        ? `${leader} activates the new shares once a quorum of them is verified${caution}`
+        : `${leader} generates a root token from a quorum of shares, and the token is revoked at once${caution}`,
+      async (work) => {
+        if (waiting) return await proveNew(work, api, shares);
+        return await proveByToken(work, { engine, ceremonies }, entry, shares).catch((error: unknown) => {
+          throw entry.pending !== null && isWrong(error) ? notInForce(spec.environment, error) : error;
+        });
+      },
+    );
+  };
+}
+
+async function proveNew({ access }: StepContext, api: RekeyApi, shares: readonly string[]): Promise<ProofTurn> {
+  const { nonce, t: required } = await api.verificationStatus();
+  for (const share of shares) {
+    const said = await givingShares(() => api.verify(share, nonce));
+    if (!said?.complete) continue;
+    await access.sealed.apply({ event: 'rekey-proven' });
+    return { of: 'new shares', given: required, required, proven: true };
+  }
+  const { progress } = await api.verificationStatus();
+  return { of: 'new shares', given: progress, required, proven: false };
+}
+
+/** Proves shares by making a root token, also new ones that came into force before custody recorded it. */
+async function proveByToken(
+  { access, progress }: StepContext,
+  { engine, ceremonies }: Pick<Leader, 'engine' | 'ceremonies'>,
+  { pending }: EntryIn<'confirmed'>,
+  shares: readonly string[],
+): Promise<ProofTurn> {
+  const { given, required, token } = await takeTurn(
+    ceremonies.generateRoot(),
+    access.working,
+    ATTEMPT,
+    shares,
+    progress,
+  );
+  if (token !== null) {
+    await revokeForGood(engine.withToken(token));
+    if (pending !== null) await access.sealed.apply({ event: 'rekey-proven' });
+  }
+  return { of: pending === null ? 'shares in force' : 'new shares', given, required, proven: token !== null };
+}
+
+function isWrong(error: unknown): boolean {
+  return error instanceof QuorateError && error.code === 'QRT-WRONG-SHARE';
+}
+
+/** The leader keeps a rekeying only in its memory, so that it is lost when leadership moves. */
+function notInForce(environment: string, cause: unknown): QuorateError {
+  return new QuorateError(
+    'QRT-REKEY-LOST',
+    'the engine has discarded the new shares: leadership has moved since they were made, or a share was wrong',
+    `The previous shares stay valid. Make new ones again: quorate keys rekey ${environment}.`,
+    { cause },
+  );
+}
+
+function givenUp(environment: string): QuorateError {
+  return new QuorateError(
+    'QRT-NO-REKEY',
+    'the engine waits for the verification of new shares that were discarded here',
+    `Cancel them on the engine: quorate keys rekey ${environment} --cancel.`,
+  );
+}

@@ -1,0 +1,140 @@
+import { setMaxListeners } from 'node:events';
+import { type ClusterAccess, type ClusterSpec, FactsStore } from '../../cluster/index.js';
+import type { Environment } from '../../environment/index.js';
+import { promptly } from '../../lib/index.js';
+import {
+  type MembershipSighting,
+  type Release,
+  renderReport,
+  rolloutReport,
+  rolloutReportSchema,
+  summaryLine,
+} from '../../rollout-report/index.js';
+import { QuorateError, reasonOf, type Step } from '../../schema/index.js';
+import { decodeJson, encodeJson, readLatestOperation } from '../../state/index.js';
+import type { Operation } from '../job/operate.js';
+import { type MembershipChange, MembershipWatch, membershipChange } from './membership-watch.js';
+import { WriteMeasurement } from './write-measurement.js';
+
+/** A convergence that may be measured. */
+interface MeasuredWork {
+  readonly environment: Environment;
+  readonly access: ClusterAccess;
+  readonly spec: ClusterSpec;
+  readonly operation: Operation;
+  readonly progress: (line: string) => void;
+}
+
+/** Called with every step that begins. */
+type Follow = (step: Step) => void;
+
+/**
+ * Runs a convergence. If it changes the members of an existing cluster, it is measured from its first step on, and a
+ * report is written to the environment store. A failure of the measurement or the report does not make it fail. When
+ * the caller aborts, both are dropped at once: the deploy that continues is measured again.
+ */
+export async function measured<T>(work: MeasuredWork, convergence: (follow: Follow) => Promise<T>): Promise<T> {
+  const change = membershipChange(await new FactsStore(work.environment.store).read(), work.spec);
+  if (change === null) return await convergence(() => undefined);
+  const measurement = new Measurement(work, change);
+  const report = async (failure: string | null) => {
+    await promptly(work.operation.signal, () => measurement.report(failure)).catch(() => undefined);
+  };
+  try {
+    const result = await convergence((step) => measurement.follow(step));
+    await report(null);
+    return result;
+  } catch (error) {
+    await report(error instanceof QuorateError ? `${error.code}: ${error.message}` : reasonOf(error));
+    throw error;
+  } finally {
+    measurement.end();
+  }
+}
+
+class Measurement {
+  readonly #over = new AbortController();
+  readonly #watch: MembershipWatch;
+  readonly #writes: WriteMeasurement | null;
+  #begun = false;
+
+  constructor(
+    private readonly work: MeasuredWork,
+    private readonly change: MembershipChange,
+  ) {
+    const signal = AbortSignal.any([work.operation.signal, this.#over.signal]);
+    // Every pending request adds a listener.
+    setMaxListeners(0, signal);
+    this.#watch = new MembershipWatch(work.access, signal);
+    this.#writes = WriteMeasurement.of(work.environment, work.spec, signal);
+  }
+
+  /** Starts the measurement with the first step. */
+  follow(step: Step): void {
+    if (!this.#begun) {
+      this.#begun = true;
+      this.#watch.start();
+      this.#writes?.start();
+    }
+    this.#writes?.follow(step);
+  }
+
+  /** Ends whatever still runs. */
+  end(): void {
+    this.#over.abort();
+  }
+
+  async report(failure: string | null): Promise<void> {
+    if (!this.#begun) return;
+    const { environment, spec, operation, progress } = this.work;
+    const ended = Date.now();
+    const [canary] = await Promise.all([this.#writes?.stop() ?? null, this.#watch.stop()]);
+    const entries = (await readLatestOperation(environment.store)).map(({ entry }) => entry);
+    const report = rolloutReport({
+      environment: environment.name,
+      cluster: spec.name,
+      operation: operation.id,
+      entries,
+      membership: this.#watch.moments,
+      ...releasesOf(this.change, spec, this.#watch.moments),
+      ended,
+      failure,
+      canary,
+    });
+    const key = `reports/${operation.id}`;
+    await environment.store.put(`${key}.json`, encodeJson(report));
+    await environment.store.put(`${key}.html`, Buffer.from(renderReport(report)));
+    if (failure === null) progress(summaryLine(report));
+    progress(reportLine(environment, key));
+  }
+}
+
+function reportLine({ store }: Environment, key: string): string {
+  return `report: ${key}.html in ${store.location}`;
+}
+
+/** What the latest operation cost clients, and where its report is; empty when it was not measured. */
+export async function latestMeasurement(environment: Environment): Promise<readonly string[]> {
+  const [first] = await readLatestOperation(environment.store);
+  if (first === undefined) return [];
+  const key = `reports/${first.entry.operation}`;
+  const stored = await environment.store.get(`${key}.json`);
+  return stored ? [summaryLine(decodeJson(rolloutReportSchema, stored.body, key)), reportLine(environment, key)] : [];
+}
+
+/**
+ * The releases before and after the change. The old version is what the old members report: the record of the last
+ * deploy is useless if that deploy was killed half-way.
+ */
+export function releasesOf(
+  { established, leaving, desired }: MembershipChange,
+  { engine }: Pick<ClusterSpec, 'engine'>,
+  moments: readonly MembershipSighting[],
+): { readonly before: Release; readonly after: Release } {
+  const told = moments.flatMap(({ nodes }) => nodes).filter((node) => node.version !== null);
+  const of = (ids: readonly string[]) => told.find(({ id }) => ids.includes(id))?.version ?? null;
+  return {
+    before: { engine: engine.name, version: of(leaving) ?? of(established), nodes: [...established] },
+    after: { engine: engine.name, version: engine.version, nodes: [...desired] },
+  };
+}

@@ -1,0 +1,76 @@
+import type { ClusterSpec } from '../../cluster/index.js';
+import { bundle, operatorIdentityFor } from '../../custody/index.js';
+import type { Environment } from '../../environment/index.js';
+import { entryOf } from '../../environment/index.js';
+import { Canary, type CanaryRecord, clientsWith, loginProbe } from '../../rollout-report/index.js';
+import type { Step } from '../../schema/index.js';
+import { CERTIFICATE_MOUNT, reasonOf } from '../../schema/index.js';
+
+/** A login is two writes and a mutual TLS handshake: twenty a second used a third of a small machine. */
+const CALM_MS = 200;
+/** Interval while leadership moves, to measure the gap to a tenth of a second. */
+const CLOSE_MS = 50;
+
+/** Writes to the cluster during a deploy and measures them. Problems of the measurement are only told in its record. */
+export class WriteMeasurement {
+  #canary: Promise<Canary<unknown> | null> | undefined;
+  #problem: string | null = null;
+  #intervalMs = CALM_MS;
+
+  constructor(
+    private readonly environment: Environment,
+    private readonly spec: ClusterSpec,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /** The measurement for this cluster; null when the stack turns it off, or has no load balancer. */
+  static of(environment: Environment, spec: ClusterSpec, signal: AbortSignal): WriteMeasurement | null {
+    const { balancer_address, settings } = spec;
+    if (balancer_address === null || !settings.measure) return null;
+    return new WriteMeasurement(environment, spec, signal);
+  }
+
+  start(): void {
+    this.#canary = this.#begin().catch((error: unknown) => {
+      this.#problem = `The measurement could not begin: ${reasonOf(error)}.`;
+      return null;
+    });
+  }
+
+  /** Adapts to the step that begins: measures more often while leadership moves. */
+  follow(step: Step): void {
+    this.#intervalMs = step.type === 'step-down' ? CLOSE_MS : CALM_MS;
+    void this.#canary?.then((canary) => canary?.pace(this.#intervalMs));
+  }
+
+  async stop(): Promise<CanaryRecord> {
+    const canary = await this.#canary;
+    const samples = await canary?.stop().catch((error: unknown) => {
+      this.#problem = `The measurement broke off: ${reasonOf(error)}.`;
+    });
+    return {
+      policy: canary?.policy.name ?? 'none',
+      connection: 'fresh',
+      samples: samples ?? [],
+      problem: this.#problem,
+    };
+  }
+
+  async #begin(): Promise<Canary<unknown>> {
+    const { working, signer } = this.environment;
+    const { certificate: cert, key } = await operatorIdentityFor('operator', working, signer);
+    const ca = bundle((await signer.authorities()).server);
+    const { host, port, servername, pinned = '', by } = await entryOf(this.environment, this.spec);
+    if (by === 'node') throw new Error('the load balancer cannot be reached from here');
+    const probe = loginProbe(CERTIFICATE_MOUNT, 'gate');
+    const canary = new Canary({
+      address: `https://${host}:${port}`,
+      connect: clientsWith({ ca: `${ca}${pinned}`, cert, key, ...(servername && { servername }) }),
+      probe,
+      intervalMs: this.#intervalMs,
+      signal: this.signal,
+    });
+    canary.start();
+    return canary as Canary<unknown>;
+  }
+}

@@ -1,0 +1,154 @@
+import type { JobContext } from '../../cluster/index.js';
+import {
+  assertLed,
+  assertOneVersion,
+  awaitSituation,
+  FactsStore,
+  isProvenDead,
+  isRemovalConfirmed,
+  noteBeforeStep,
+  type Quorum,
+  quorumOf,
+  remember,
+  remove,
+  type Situation,
+  situationOnceWeighed,
+  toleranceOf,
+  whoServes,
+} from '../../cluster/index.js';
+import { deployCommand, isStep, QuorateError } from '../../schema/index.js';
+import type { Job, JobStep, Preparation } from '../job/job.js';
+
+const CONFIRMATION_MS = 30_000;
+
+/** The cluster after a removal. */
+export interface RemovedMember {
+  readonly removed: string;
+  readonly voters: readonly string[];
+  readonly quorum: number;
+  readonly tolerance: number;
+}
+
+/**
+ * Removes a member that the cluster is better off without: a dead peer, or one without a vote.
+ *
+ * @param lost whether the operator says that this node, which cannot be reached, will not come back (law 9)
+ */
+export function removeJob(node: string, lost: boolean): Preparation<RemovedMember> {
+  return async (context, brokenOff): Promise<Job<RemovedMember>> => {
+    const seen = await situationOnceWeighed(context, node);
+    const facts = lost ? { ...seen.facts, declaredLost: [...seen.facts.declaredLost, node] } : seen.facts;
+    const situation = { ...seen, facts, observed: { ...seen.observed, facts } };
+    const leader = assertLed(situation);
+    assertOneVersion(situation);
+    const out = lost
+      ? removal(node, 'the operator confirmed that it will not come back')
+      : removal(node, 'a dead member still counts towards the quorum');
+    const isOut = !situation.members.has(node) && brokenOff.some((step) => isStep(step, out.step));
+    const after = isOut ? afterRemoval(situation, node) : assertMayBeRemoved(situation, node, leader);
+    return {
+      steps: lost ? [declareLost(node), out] : [out],
+      conclude: async () => ({ removed: node, ...after }),
+    };
+  };
+}
+
+/** Takes the node out of the raft configuration and reads twice that it is gone: autopilot can undo it (law 2). */
+export function removal(node: string, reason: string): JobStep {
+  return {
+    step: { type: 'remove', node },
+    reason,
+    run: async (work) => {
+      await work.access.platform
+        .agent(node)
+        .then((agent) => agent.setAdmitted(false))
+        .catch(() => undefined);
+      await remember(work, (facts) => noteBeforeStep(facts, { type: 'remove', node }, Date.now()));
+      await remove(work, node);
+      await confirmRemoval(work, node);
+    },
+  };
+}
+
+function declareLost(node: string): JobStep {
+  return {
+    step: { type: 'declare-lost', node },
+    reason: 'an unreachable node may still run: only the operator can declare it lost',
+    run: (work) => remember(work, (facts) => ({ ...facts, declaredLost: [...new Set([...facts.declaredLost, node])] })),
+  };
+}
+
+async function confirmRemoval(work: JobContext, node: string): Promise<void> {
+  const memory = new FactsStore(work.access.store);
+  await awaitSituation(work, {
+    what: `be without ${node} in two readings`,
+    deadlineMs: CONFIRMATION_MS,
+    last: whoServes,
+    seen: async ({ facts, members, desired }) => {
+      await memory.write(facts);
+      return !members.has(node) && isRemovalConfirmed(facts, node, desired.timing.confirmation) ? true : undefined;
+    },
+  });
+}
+
+/** The voters after a removal, with their quorum and tolerance. */
+type AfterRemoval = Omit<Quorum, 'voters'> & { readonly voters: readonly string[] };
+
+/**
+ * Checks that this removal costs the cluster neither its quorum nor any tolerance of failures.
+ *
+ * @throws QuorateError `QRT-NOT-A-MEMBER`, `QRT-QUORUM-AT-RISK`, `QRT-TOLERANCE-AT-RISK` or `QRT-NODE-UNREACHABLE`
+ */
+export function assertMayBeRemoved(situation: Situation, node: string, leader: string): AfterRemoval {
+  const { members, voters, live, observed, desired } = situation;
+  if (!members.has(node)) throw notAMember(situation, node);
+  const after = afterRemoval(situation, node);
+  if (!voters.includes(node)) return after;
+  const alive = voters.filter((id) => live.has(id)).length;
+  const before = { quorum: quorumOf(voters.length), tolerance: toleranceOf(voters.length, alive) };
+  if (after.tolerance < 0 || node === leader) {
+    throw new QuorateError(
+      'QRT-QUORUM-AT-RISK',
+      node === leader
+        ? `${node} leads the cluster, and the leader cannot be removed`
+        : `without ${node} there would be ${after.tolerance + after.quorum} live of ${after.voters.length} voters, and ${after.quorum} are needed`,
+      node === leader
+        ? `Move leadership first: quorate step-down ${desired.environment}.`
+        : `Bring back the voters that are down: ${deployCommand(desired.environment)}.`,
+    );
+  }
+  if (after.tolerance < before.tolerance) {
+    throw new QuorateError(
+      'QRT-TOLERANCE-AT-RISK',
+      `${node} is a live voter: without it ${failures(after.tolerance)} instead of ${failures(before.tolerance)}`,
+      'For fewer nodes, change `nodes` in the stack and deploy. For a new machine, replace this one: the new one joins first.',
+    );
+  }
+  const known = observed.nodes.find(({ id }) => id === node);
+  const gone = known === undefined || isProvenDead(known, observed) || known.report !== null;
+  if (live.has(node) || gone) return after;
+  throw new QuorateError(
+    'QRT-NODE-UNREACHABLE',
+    `${node} cannot be reached, and its machine is not known to have stopped: it may still serve`,
+    `Make sure that it is off and stays off, then confirm it: quorate remove ${desired.environment} ${node} --lost.`,
+  );
+}
+
+/** The voters without this node, with their quorum and tolerance. */
+function afterRemoval({ voters, live }: Situation, node: string): AfterRemoval {
+  const left = voters.filter((id) => id !== node);
+  const alive = left.filter((id) => live.has(id)).length;
+  return { voters: left, quorum: quorumOf(left.length), tolerance: toleranceOf(left.length, alive) };
+}
+
+function failures(tolerance: number): string {
+  return tolerance === 1 ? '1 node may fail' : `${Math.max(0, tolerance)} nodes may fail`;
+}
+
+function notAMember({ members, desired }: Situation, node: string): QuorateError {
+  return new QuorateError(
+    'QRT-NOT-A-MEMBER',
+    `${node} is not in the raft configuration; members are ${[...members].join(', ')}`,
+    `\`quorate peers ${desired.environment}\` lists them. Nothing was changed.`,
+  );
+}

@@ -1,0 +1,63 @@
+import type { JobContext } from '../../cluster/index.js';
+import { capabilitiesNow, converge, isInForce, isMutating, plan, situationOnceLed } from '../../cluster/index.js';
+import { deployCommand, describeStep, QuorateError, type Step, type StepType } from '../../schema/index.js';
+import type { Job, Preparation } from '../job/job.js';
+
+/** Steps that make a member of the last deploy what it was. They change neither settings, versions, seal nor leader. */
+const REPAIRS: readonly StepType[] = [
+  'start',
+  'wake',
+  'restart',
+  'configure',
+  'unseal',
+  'reset',
+  'hold',
+  'release',
+  'join',
+  'open',
+  'prove',
+  'admit',
+  'follow',
+  'promote',
+  'settle',
+];
+
+/** The members after a repair. */
+export interface Repaired {
+  /** What was done, in a few words; null when every member was as it should be. */
+  readonly repaired: string | null;
+}
+
+/**
+ * Repairs members whose machines run: engines that stopped, get no log, or cannot use their data.
+ *
+ * @throws QuorateError `QRT-HEAL-MORE` when a deploy would also do something else: that is for a person to start
+ */
+export const repairJob: Preparation<Repaired> = async (context): Promise<Job<Repaired>> => {
+  const needed = await neededRepair(context);
+  if (needed === null) return { steps: [], conclude: async () => ({ repaired: null }) };
+  const run = async (work: Parameters<typeof converge>[0]) => void (await converge(work));
+  return {
+    steps: [{ step: { type: 'repair' }, reason: needed, run }],
+    conclude: async () => ({ repaired: needed }),
+  };
+};
+
+/** Why a repair is needed; null when it is not. */
+async function neededRepair(context: JobContext): Promise<string | null> {
+  const { desired, observed, now } = await situationOnceLed(context);
+  const next = plan(desired, observed, capabilitiesNow(context.spec, observed), now);
+  if (next.kind === 'nothing') return null;
+  if (next.kind !== 'steps') throw new QuorateError(next.problem.code, next.problem.message, next.problem.cure);
+  const settings = observed.cluster?.membership?.autopilot;
+  const isSettled = settings === undefined || isInForce(desired.autopilot, settings);
+  // Joiners need other settings of autopilot, which are put back. Settings that somebody else changed are not ours.
+  const isRepair = (step: Step) => REPAIRS.includes(step.type) && (step.type !== 'settle' || isSettled);
+  const other = next.steps.find(({ step }) => isMutating(step) && !isRepair(step));
+  if (other === undefined) return next.steps[0]?.reason ?? null;
+  throw new QuorateError(
+    'QRT-HEAL-MORE',
+    `a deploy of ${desired.environment} would do more than repair: ${describeStep(other.step)}, because ${other.reason}`,
+    `Deploy from the project, where you see the whole plan: ${deployCommand(desired.environment)}.`,
+  );
+}

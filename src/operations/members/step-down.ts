@@ -1,0 +1,101 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Situation } from '../../cluster/index.js';
+import {
+  assertLed,
+  assertOneVersion,
+  assertSecretsSaved,
+  awaitSituation,
+  isInSync,
+  remember,
+  STEP_DOWN_SLEEP,
+  situationOnceLed,
+  stepDown,
+  whoServes,
+} from '../../cluster/index.js';
+import { deployCommand, QuorateError } from '../../schema/index.js';
+import type { Job, JobStep, Preparation } from '../job/job.js';
+
+const SUCCESSION_MS = 30_000;
+
+/** Who led, and who leads now. */
+export interface LeadershipMove {
+  readonly from: string;
+  readonly to: string;
+  /** From the request until another node was seen to lead, milliseconds. */
+  readonly duration_ms: number;
+}
+
+/** The active node gives up leadership. Which voter follows it cannot be chosen. */
+export const stepDownJob: Preparation<LeadershipMove> = async (context): Promise<Job<LeadershipMove>> => {
+  const situation = await situationOnceLed(context);
+  const from = assertLed(situation);
+  assertOneVersion(situation);
+  assertSuccessor(situation, from);
+  let move: LeadershipMove | undefined;
+  const reason = 'the operator asked for it; the voter with the newest log takes over, and cannot be chosen';
+  return {
+    steps: leadershipMove(situation, from, reason, (made) => {
+      move = made;
+    }),
+    conclude: async () => {
+      if (move) return move;
+      throw new Error('leadership has moved once the step has run');
+    },
+  };
+};
+
+/** The steps with which the leader gives up leadership. @param moved is told who leads after them */
+export function leadershipMove(
+  situation: Situation,
+  from: string,
+  reason: string,
+  moved?: (move: LeadershipMove) => void,
+): JobStep[] {
+  return [
+    ...spacing(situation),
+    {
+      step: { type: 'step-down', node: from },
+      reason,
+      run: async (work) => {
+        await assertSecretsSaved(work);
+        await remember(work, (facts) => ({ ...facts, lastLeadershipMoveAt: Date.now() }));
+        const asked = performance.now();
+        await stepDown(work, from);
+        const to = await awaitSituation(work, {
+          what: `have another leader than ${from}`,
+          deadlineMs: SUCCESSION_MS,
+          seen: ({ leader }) => (leader !== null && leader !== from ? leader : undefined),
+          last: whoServes,
+        });
+        moved?.({ from, to, duration_ms: Math.round(performance.now() - asked) });
+      },
+    },
+  ];
+}
+
+/** A node that stepped down sleeps for ten seconds: a second move meanwhile leaves the cluster without a leader. */
+function spacing({ facts, now }: Situation): JobStep[] {
+  const left = (facts.lastLeadershipMoveAt ?? 0) + STEP_DOWN_SLEEP - now;
+  if (left <= 0) return [];
+  return [
+    {
+      step: { type: 'pause', seconds: Math.ceil(left / 1000) },
+      reason: 'leadership has just moved, and the node that gave it up sleeps for ten seconds',
+      run: async ({ signal }) => await delay(left, undefined, { signal }),
+    },
+  ];
+}
+
+function assertSuccessor(situation: Situation, leader: string): void {
+  const { observed, voters, live, desired } = situation;
+  const able = observed.nodes.filter(
+    (node) => node.id !== leader && voters.includes(node.id) && live.has(node.id) && isInSync(node, observed),
+  );
+  // The voter that steps down takes part in the election, but cannot win it for ten seconds.
+  if (able.length > 0 && situation.voters.filter((id) => live.has(id)).length > voters.length / 2) return;
+  throw new QuorateError(
+    'QRT-NO-SUCCESSOR',
+    `${leader} leads ${voters.length} voters, and no other live voter is in sync: the cluster would be without a leader`,
+    `Bring back its voters first: ${deployCommand(desired.environment)}.`,
+  );
+}

@@ -1,0 +1,31 @@
+import type { ClusterAccess, JobContext, RecoveryFact } from '../../cluster/index.js';
+import { addressOf, FactsStore } from '../../cluster/index.js';
+import type { EngineClient } from '../../engine/index.js';
+import { QuorateError } from '../../schema/index.js';
+
+/** The recovery that is under way. @throws QuorateError `QRT-NO-RECOVERY` */
+export async function recoveryUnderWay({ access, spec }: JobContext): Promise<RecoveryFact> {
+  const { recovery } = await new FactsStore(access.store).read();
+  if (recovery !== null && recovery.quorum === undefined) return recovery;
+  throw new QuorateError(
+    'QRT-NO-RECOVERY',
+    `no node of ${spec.environment} is in recovery mode`,
+    `Begin with: quorate recover start ${spec.environment} NODE.`,
+  );
+}
+
+/** A client of the node in recovery mode, without a token. */
+export async function recoveryEngine(context: JobContext, { node }: RecoveryFact): Promise<EngineClient> {
+  const address = await addressOf(context, node);
+  return await context.access.logins.connect('operator', address);
+}
+
+/** Deletes the token of a recovery, and an unfinished attempt to make one. */
+export async function forgetToken({ working }: ClusterAccess): Promise<void> {
+  await working.delete(TOKEN);
+  await working.delete(ATTEMPT);
+}
+
+/** Documents of the working store. */
+export const TOKEN = 'recovery/token';
+export const ATTEMPT = 'recovery/attempt';

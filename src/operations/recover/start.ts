@@ -1,0 +1,103 @@
+import type { Situation } from '../../cluster/index.js';
+import { assertOneVersion, isInSync, remember, situationOnceLed, snapshot } from '../../cluster/index.js';
+import { QuorateError } from '../../schema/index.js';
+import { who } from '../../state/index.js';
+import type { Job, JobStep, Preparation } from '../job/job.js';
+import { halt } from './single-node.js';
+
+/** The node in recovery mode, and the nodes that are stopped meanwhile. */
+export interface StartedRecovery {
+  readonly node: string;
+  readonly halted: readonly string[];
+}
+
+/**
+ * Stops every node and starts one of them in the engine's recovery mode, in which storage can be read and deleted with
+ * a recovery token. The cluster serves nobody until `recover finish`.
+ */
+export function startRecoveryJob(node: string): Preparation<StartedRecovery> {
+  return async (context): Promise<Job<StartedRecovery>> => {
+    const situation = await situationOnceLed(context);
+    assertRecoverable(situation, node);
+    const reached = situation.observed.nodes.filter(({ report }) => report?.hasData === true).map(({ id }) => id);
+    const halted = haltingOrder(reached, situation.leader, node);
+    return {
+      steps: [
+        ...(situation.leader === null ? [] : [safety(situation.leader)]),
+        announce(node),
+        ...halted.map((id) => halt(id, 'no node may serve or vote while the storage of another is changed')),
+        {
+          step: { type: 'start-recovery-mode', node },
+          reason: 'it runs alone, so that the cluster continues with its repaired storage',
+          run: async ({ access }) => await (await access.platform.agent(node)).recover('raw'),
+        },
+      ],
+      conclude: async () => ({ node, halted }),
+    };
+  };
+}
+
+function safety(leader: string): JobStep {
+  return {
+    step: { type: 'take-safety-snapshot', before: null },
+    reason: `${leader} still leads, and only a snapshot can undo a deletion in recovery mode`,
+    run: async (work) => void (await snapshot(work, 'safety', 'before a recovery')),
+  };
+}
+
+/** Records the recovery before anything stops, so that anybody who finds the nodes stopped can find out why. */
+function announce(node: string): JobStep {
+  return {
+    step: { type: 'note-recovery', node },
+    reason: 'deploys are refused until the recovery is finished',
+    run: (work) =>
+      remember(work, (facts) => ({
+        ...facts,
+        recovery: { by: who(), node, since: new Date().toISOString() },
+      })),
+  };
+}
+
+function assertRecoverable(situation: Situation, node: string): void {
+  const { observed, desired, facts, voters, leader } = situation;
+  const { environment } = desired;
+  if (facts.recovery !== null && facts.recovery.node !== node) {
+    throw new QuorateError(
+      'QRT-RECOVERY-UNDERWAY',
+      `${facts.recovery.node} is in recovery mode already, since ${facts.recovery.since}`,
+      `End it first: quorate recover finish ${environment}.`,
+    );
+  }
+  assertOneVersion(situation);
+  const silent = observed.nodes.filter(({ machine, report }) => machine === 'running' && report === null);
+  if (silent.length > 0) {
+    throw new QuorateError(
+      'QRT-NODE-UNREACHABLE',
+      `${silent.map(({ id }) => id).join(', ')} does not answer and may go on serving`,
+      'Bring its agent back, or stop its machine. Nothing was changed.',
+    );
+  }
+  const found = observed.nodes.find(({ id }) => id === node);
+  if (found?.report?.hasData !== true) {
+    throw new QuorateError(
+      'QRT-NOT-A-MEMBER',
+      `${node} is not a node of ${environment} that holds data`,
+      `\`quorate status ${environment}\` lists the nodes. Nothing was changed.`,
+    );
+  }
+  if (leader === null || (voters.includes(node) && (node === leader || isInSync(found, observed)))) return;
+  throw new QuorateError(
+    'QRT-NOT-IN-SYNC',
+    `${node} lacks writes that the leader ${leader} has acknowledged: they would be lost`,
+    `Recover ${leader} instead, or let ${node} catch up first.`,
+  );
+}
+
+/**
+ * The order in which nodes stop for a recovery. The recovered node is not among them, and the leader stops last, so
+ * that the recovered node gets every acknowledged write.
+ */
+export function haltingOrder(nodes: readonly string[], leader: string | null, recovered: string): readonly string[] {
+  const others = nodes.filter((id) => id !== recovered);
+  return [...others.filter((id) => id !== leader), ...others.filter((id) => id === leader)];
+}

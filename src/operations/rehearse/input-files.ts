@@ -1,0 +1,33 @@
+import { open } from 'node:fs/promises';
+import { textOf } from '../../lib/index.js';
+import { QuorateError, reasonOf } from '../../schema/index.js';
+
+/** Configurations, keys and credentials are small. A larger file is another one than was meant. */
+const LARGEST_BYTES = 1024 * 1024;
+
+/** The rehearsal cannot be made with this input. */
+export function refusal(what: string, cure: string, cause?: unknown): QuorateError {
+  return new QuorateError('QRT-REHEARSE', what, cure, { cause });
+}
+
+/**
+ * Reads a small file of the user's, which may be a pipe.
+ *
+ * @param what names the file's purpose in errors
+ * @throws QuorateError `QRT-REHEARSE` when it cannot be read or is too large
+ */
+export async function givenFile(path: string, what: string, largest = LARGEST_BYTES): Promise<Buffer> {
+  try {
+    const file = await open(path);
+    const bytes = Buffer.concat(await file.createReadStream({ end: largest }).toArray());
+    if (bytes.length > largest) throw new Error(`${path} has more than ${largest / 2 ** 20} MB`);
+    return bytes;
+  } catch (cause) {
+    throw refusal(`${what} cannot be read: ${reasonOf(cause)}`, 'Name a file that this user can read.', cause);
+  }
+}
+
+/** {@link givenFile} as text, in the encoding that it was saved with, and with line feeds as line ends. */
+export async function givenText(path: string, what: string, largest?: number): Promise<string> {
+  return textOf(await givenFile(path, what, largest)).replaceAll('\r\n', '\n');
+}

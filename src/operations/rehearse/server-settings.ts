@@ -1,0 +1,232 @@
+import { dirname, resolve } from 'node:path';
+import { attributeSetTwice, type HclItem, hclString, parseHcl } from '../../engine/index.js';
+import { textOf } from '../../lib/index.js';
+import type { Endpoint } from '../../sandbox/index.js';
+import { reasonOf } from '../../schema/index.js';
+import { givenFile, givenText, refusal } from './input-files.js';
+
+/** What a copy takes from the configuration of the user's servers: seal, plugins and licence. */
+export interface ServerSettings {
+  /** Type of the seal; `shamir` without a stanza. */
+  readonly seal: string;
+  /** The addresses of its key service. */
+  readonly endpoints: readonly Endpoint[];
+  /** Lines for the copy's configuration. They hold secrets. */
+  readonly hcl: string;
+  /** Files that these lines name, by their path in the copy. */
+  readonly files: ReadonlyMap<string, Buffer>;
+  /** Folder on this computer, which the copy sees as {@link PLUGINS}. */
+  readonly plugins: string | null;
+  /** What newer releases check in a configuration; null if none was given. */
+  readonly traits: { readonly setTwice: string | null; readonly lacksMlock: boolean } | null;
+}
+
+export const PLUGINS = '/plugins';
+
+type Attributes = Readonly<Record<string, string>>;
+type Variables = Readonly<Record<string, string | undefined>>;
+
+/** What differs between the seals. */
+interface SealKind {
+  /** The attribute that `--credentials` sets, and what that file holds. */
+  readonly credential: readonly [attribute: string, what: string];
+  /** Other attributes that make `--credentials` needless. */
+  readonly otherwise?: string;
+  /** @param need returns an attribute that has to be there */
+  urls(seal: Attributes, need: (name: string) => string): readonly string[];
+}
+
+/** Sign-in service and suffix of vaults, by Azure's environment. */
+const AZURE: Readonly<Record<string, readonly [string, string]>> = {
+  AZUREPUBLICCLOUD: ['login.microsoftonline.com', 'vault.azure.net'],
+  AZUREUSGOVERNMENTCLOUD: ['login.microsoftonline.us', 'vault.usgovcloudapi.net'],
+  AZURECHINACLOUD: ['login.chinacloudapi.cn', 'vault.azure.cn'],
+};
+
+const SEALS: Readonly<Record<string, SealKind>> = {
+  transit: { credential: ['token', 'a token that may use the key'], urls: (_, need) => [need('address')] },
+  static: { credential: ['current_key', 'the key'], urls: () => [] },
+  awskms: {
+    credential: ['shared_creds_filename', 'a [default] profile, as in ~/.aws/credentials'],
+    otherwise: 'secret_key',
+    urls: (seal, need) => [
+      seal['endpoint'] ?? `kms.${need('region')}.amazonaws.com${need('region').startsWith('cn-') ? '.cn' : ''}`,
+    ],
+  },
+  azurekeyvault: {
+    credential: ['client_secret', 'the client secret'],
+    urls: (seal, need) => {
+      const [signIn, vaults] = AZURE[(seal['environment'] ?? 'AzurePublicCloud').toUpperCase()] ?? [];
+      return [signIn ?? need('a known environment'), `${need('vault_name')}.${seal['resource'] ?? vaults}`];
+    },
+  },
+  gcpckms: {
+    credential: ['credentials', 'the JSON key of a service account'],
+    urls: () => ['oauth2.googleapis.com', 'cloudkms.googleapis.com'],
+  },
+};
+
+/** Attributes whose value is the path of a file. */
+const PATHS = [
+  'tls_ca_cert',
+  'tls_client_cert',
+  'tls_client_key',
+  'credentials',
+  'shared_creds_filename',
+  'license_path',
+];
+
+/**
+ * Reads a server's configuration, in HCL or JSON, and the files that its seal names. Paths count from its folder.
+ *
+ * @param credentials file with what the seal needs to use its key; it replaces what the stanza says
+ * @throws QuorateError `QRT-REHEARSE`
+ */
+export async function serverSettings(
+  file: string | undefined,
+  credentials: string | undefined,
+  env: Variables,
+): Promise<ServerSettings> {
+  const text = file === undefined ? '' : await givenText(file, 'the configuration');
+  const items = itemsIn(text, file ?? '');
+  const top = attributesOf(items);
+  const from = (path: string) => resolve(dirname(file ?? '.'), path);
+  const files = new Map<string, Buffer>();
+  const inCopy = async (name: string, value: string): Promise<string> => {
+    if (value.startsWith('env://')) return env[value.slice(6)] ?? unset(name, value.slice(6));
+    const scheme = value.startsWith('file://') ? 'file://' : '';
+    if (scheme === '' && !PATHS.includes(name)) return value;
+    const bytes = await givenFile(from(value.slice(scheme.length)), name);
+    files.set(`/copy/${name}`, asSaved(bytes));
+    return `${scheme}/copy/${name}`;
+  };
+  const lines = (attributes: Attributes) =>
+    Promise.all(
+      Object.entries(attributes).map(async ([name, value]) => `${name} = ${hclString(await inCopy(name, value))}`),
+    );
+  const seal = await sealIn(items, credentials);
+  const { plugin_directory: plugins, license_path } = top;
+  const hcl = [
+    ...(seal ? [`seal ${hclString(seal.type)} {`, ...(await lines(seal.attributes)), '}'] : []),
+    ...(await lines({ ...(license_path && { license_path }), ...(plugins && { plugin_directory: PLUGINS }) })),
+    ...items.filter(({ keys: [name] }) => name === 'plugin' || name === 'plugin_auto_register').map(written),
+  ].join('\n');
+  const isRaft = items.some(({ keys }) => keys.join() === 'storage,raft');
+  return {
+    seal: seal?.type ?? 'shamir',
+    endpoints: seal?.endpoints ?? [],
+    hcl,
+    files,
+    plugins: plugins ? from(plugins) : null,
+    traits:
+      file === undefined
+        ? null
+        : { setTwice: attributeSetTwice(text), lacksMlock: isRaft && !('disable_mlock' in top) },
+  };
+}
+
+/** A static key may be 32 raw bytes. Everything else is text, which engines read in UTF-8 only. */
+function asSaved(bytes: Buffer): Buffer {
+  return bytes.length === 32 ? bytes : Buffer.from(textOf(bytes).replaceAll('\r\n', '\n').trim());
+}
+
+function unset(attribute: string, variable: string): never {
+  throw refusal(
+    `${attribute} of the seal is taken from ${variable}, which is not set`,
+    'Set it, or name a file with --credentials.',
+  );
+}
+
+async function sealIn(items: readonly HclItem[], credentials: string | undefined) {
+  const stanzas = items.flatMap(({ keys: [name, type = ''], value }) =>
+    name === 'seal' && typeof value === 'object' && 'items' in value
+      ? [{ type, given: attributesOf(value.items) }]
+      : [],
+  );
+  const { type, given } = stanzas.find((stanza) => stanza.given['disabled'] !== 'true') ?? {};
+  if (type === undefined || given === undefined || type === 'shamir') return null;
+  const kind = SEALS[type];
+  if (kind === undefined) {
+    throw refusal(
+      `a fenced copy cannot use a seal of the type ${type}`,
+      `It can use ${Object.keys(SEALS).join(', ')} and Shamir. Rehearse with a snapshot of a cluster that has one of these.`,
+    );
+  }
+  const [credential, what] = kind.credential;
+  const attributes: Record<string, string> = { ...given, ...(type === 'transit' && { disable_renewal: 'true' }) };
+  if (credentials !== undefined) {
+    const path = resolve(credentials);
+    const isText = type !== 'static' && !PATHS.includes(credential);
+    attributes[credential] = isText
+      ? (await givenText(path, 'the credentials')).trim()
+      : `${type === 'static' ? 'file://' : ''}${path}`;
+  }
+  if (!attributes[credential] && !attributes[kind.otherwise ?? credential]) {
+    throw refusal(
+      `the stanza of the seal ${type} has no credentials, and the copy cannot use those of a machine or of the environment`,
+      `Add --credentials FILE. That file holds ${what}.`,
+    );
+  }
+  const need = (name: string): string => {
+    const value = attributes[name];
+    if (value) return value;
+    throw refusal(
+      `the stanza of the seal ${type} lacks ${name}`,
+      'Write it into the stanza: the copy gets no environment variables.',
+    );
+  };
+  return { type, attributes, endpoints: kind.urls(attributes, need).map((url) => endpointOf(url)) };
+}
+
+/** Host and port of a URL, or of `host:port`. @throws QuorateError `QRT-REHEARSE` */
+export function endpointOf(url: string): Endpoint {
+  const whole = url.includes('://') ? url : `https://${url}`;
+  if (!URL.canParse(whole))
+    throw refusal('an address of the seal is not a URL', 'Write it like https://vault.example.com:8200.');
+  const { hostname, port, protocol } = new URL(whole);
+  return { address: hostname.replace(/^\[|\]$/g, ''), port: Number(port || (protocol === 'http:' ? 80 : 443)) };
+}
+
+function attributesOf(items: readonly HclItem[]): Attributes {
+  return Object.fromEntries(
+    items.flatMap(({ keys: [name = ''], value }) => (typeof value === 'string' ? [[name, value]] : [])),
+  );
+}
+
+function written({ keys: [name, ...labels], value }: HclItem): string {
+  if (typeof value === 'string') return `${name} = ${/^(true|false)$/.test(value) ? value : hclString(value)}`;
+  if ('list' in value) return `${name} = [${value.list.map(hclString).join(', ')}]`;
+  return [[name, ...labels.map(hclString), '{'].join(' '), ...value.items.map(written), '}'].join('\n');
+}
+
+function itemsIn(text: string, file: string): readonly HclItem[] {
+  const isJson = text.trimStart().startsWith('{');
+  try {
+    return isJson ? itemsOfJson(JSON.parse(text)) : parseHcl(text);
+  } catch (error) {
+    // The message of JSON.parse quotes the text, which may hold a secret.
+    const why = isJson ? 'it is not valid JSON' : reasonOf(error);
+    throw refusal(
+      `${file} is not the configuration of a server: ${why}`,
+      'Name the file that the servers are started with, or one with only its seal stanza.',
+    );
+  }
+}
+
+/** Number of labels of the blocks that are read here. In JSON each label is one more level of objects. */
+const LABELS: Readonly<Record<string, number>> = { seal: 1, storage: 1, plugin: 2 };
+
+function itemsOfJson(object: object, keys: readonly string[] = []): HclItem[] {
+  return Object.entries(object).flatMap(([name, value]: [string, unknown]) => {
+    if (value === null) return [];
+    const path = [...keys, name];
+    const values = [value].flat();
+    const blocks = values.filter((one) => typeof one === 'object' && one !== null);
+    if (blocks.length === 0)
+      return [{ keys: path, value: Array.isArray(value) ? { list: values.map(String) } : String(value) }];
+    const hasLabels = path.length <= (LABELS[path[0] ?? ''] ?? 0);
+    return blocks.flatMap((block) =>
+      hasLabels ? itemsOfJson(block, path) : [{ keys: path, value: { items: itemsOfJson(block) } }],
+    );
+  });
+}

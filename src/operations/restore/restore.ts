@@ -1,0 +1,116 @@
+import type { ClusterAccess, ClusterSpec, Situation } from '../../cluster/index.js';
+import {
+  activeEngine,
+  assertLed,
+  assertOneVersion,
+  bringHere,
+  type FittingSnapshot,
+  fittingSnapshot,
+  holdersOf,
+  keptSnapshots,
+  listAs,
+  lossOf,
+  restoreSnapshot,
+  situationOnceLed,
+  snapshot,
+} from '../../cluster/index.js';
+import type { SnapshotManifest } from '../../schema/index.js';
+import { hasSecondPlace, OUTSIDE, QuorateError, type StepRecord } from '../../schema/index.js';
+import type { Job, JobStep, Preparation } from '../job/job.js';
+import { lostCluster } from './lost-cluster.js';
+import { type Restored, restoredReport } from './report.js';
+import { endOfTotalLoss, isEndOfTotalLoss, totalLossJob } from './total-loss.js';
+
+/**
+ * Restores a snapshot of this cluster: into the running cluster, after a safety snapshot of its present data, or into
+ * empty machines when everything was lost.
+ *
+ * @param id of the snapshot, or `latest`
+ * @param declaredLost machines that will not come back, as the operator says (law 9)
+ */
+export function restoreJob(id: string, declaredLost: readonly string[] = []): Preparation<Restored> {
+  return async (context, brokenOff): Promise<Job<Restored>> => {
+    const situation = await situationOnceLed(context);
+    assertNotWaiting(context.spec, situation);
+    const begunWith = id === 'latest' && brokenOff.length > 0 ? await namedIn(context.access, brokenOff) : null;
+    const wanted = begunWith ?? id;
+    const gone = await lostCluster(context, situation, declaredLost);
+    if (gone !== null) return await totalLossJob(context, situation, gone, wanted);
+    const leader = assertLed(situation);
+    assertOneVersion(situation);
+    const fitting = await fittingSnapshot(context, situation, wanted, situation.observed.cluster?.clusterId ?? '');
+    const { manifest } = fitting;
+    if (isEndOfTotalLoss(situation, manifest, brokenOff)) return endOfTotalLoss(situation, manifest, brokenOff);
+    return ofTheRunning(situation, leader, fitting, begunWith !== null);
+  };
+}
+
+/** Machines that wait for a cluster have no keys in custody, so only `quorate adopt` can restore into them. */
+function assertNotWaiting({ standby_of, environment }: ClusterSpec, { observed }: Situation): void {
+  if (standby_of !== OUTSIDE || observed.custody.state !== 'none') return;
+  throw new QuorateError(
+    'QRT-ADOPT',
+    `${environment} has no cluster yet: its machines wait for one`,
+    `Restore the snapshot from its file: \`npx quorate adopt ${environment} --snapshot FILE\`. Nothing was changed.`,
+  );
+}
+
+function ofTheRunning(situation: Situation, leader: string, fitting: FittingSnapshot, isAgain: boolean): Job<Restored> {
+  const { manifest, former } = fitting;
+  const lost = lossOf(manifest, situation);
+  const needs = former === null ? '' : `; ${holdersOf(former)}`;
+  const again = isAgain ? 'an interrupted restore began with it; ' : '';
+  let safety: SnapshotManifest | undefined;
+  let recovery: number | undefined;
+  const steps: JobStep[] = [
+    {
+      step: { type: 'take-safety-snapshot', before: manifest.id },
+      reason: `what is there now is replaced: ${lost.text}`,
+      run: async (work) => {
+        await bringHere(work.access, manifest);
+        safety = await snapshot(work, 'safety', `before the restore of ${manifest.id}`);
+      },
+    },
+    {
+      step: { type: 'restore-cluster', snapshot: manifest.id },
+      reason: `${again}it was taken from this cluster at ${manifest.taken}; ${leader} leads and stays, writes stop for about six seconds${needs}`,
+      run: async (work) => {
+        recovery = await restoreSnapshot(work, fitting);
+      },
+    },
+    ...(hasSecondPlace(situation.wanted) ? [listFollowers(situation)] : []),
+  ];
+  return {
+    steps,
+    conclude: async (work) =>
+      await restoredReport(work, manifest, {
+        safety_snapshot: safety?.id ?? null,
+        lost,
+        recovery_ms: recovery ?? 0,
+      }),
+  };
+}
+
+function listFollowers({ voting, following, members }: Situation): JobStep {
+  return {
+    step: { type: 'list-followers' },
+    reason: 'the snapshot has the list of non-voters of its own time, and autopilot acts on it',
+    run: async (work) => {
+      const engine = await activeEngine(work);
+      for (const id of voting.filter((one) => members.has(one))) await listAs(engine, id, 'voter');
+      for (const id of following.filter((one) => members.has(one))) await listAs(engine, id, 'follower');
+    },
+  };
+}
+
+/**
+ * The snapshot that an interrupted run had begun to restore. `latest` would now mean another one: the safety snapshot
+ * that this run took.
+ */
+async function namedIn(access: ClusterAccess, brokenOff: readonly StepRecord[]): Promise<string | null> {
+  const { kept } = await keptSnapshots(access);
+  const named = kept.find(({ manifest }) =>
+    brokenOff.some(({ snapshot, before }) => [snapshot, before].includes(manifest.id)),
+  );
+  return named?.manifest.id ?? null;
+}

@@ -1,0 +1,176 @@
+import type { JobContext, Situation, StepContext } from '../../cluster/index.js';
+import {
+  bringHere,
+  configure,
+  fittingSnapshot,
+  forgetTheLost,
+  giveKeyOfSnapshot,
+  holdersOf,
+  lossOf,
+  recordedWith,
+  sendAhead,
+  upload,
+} from '../../cluster/index.js';
+import type { CustodyEvent } from '../../custody/index.js';
+import { type EngineClient, EngineError, EngineUnreachable } from '../../engine/index.js';
+import { waitUntil } from '../../lib/index.js';
+import type { SnapshotManifest } from '../../schema/index.js';
+import { isOfType, isStep, QuorateError, type StepRecord } from '../../schema/index.js';
+import type { Job, JobStep } from '../job/job.js';
+import { letOthersJoin } from '../job/join-remaining.js';
+import type { LostCluster } from './lost-cluster.js';
+import { type Restored, restoredReport } from './report.js';
+import { discardThrowaway, foundThrowaway, type Throwaway } from './throwaway.js';
+
+/**
+ * Restores the snapshot into an empty node and restarts it. From then on this node alone is the cluster.
+ *
+ * @param record what custody then has to record of the cluster's keys: {@link recordedWith}, or nothing for a cluster
+ * whose keys are taken into custody later
+ * @param clusterId null when only the restored engine can tell it. @default that of the manifest
+ */
+export async function restoreAlone(
+  work: StepContext,
+  founder: string,
+  manifest: SnapshotManifest,
+  record: readonly CustodyEvent[],
+  clusterId: string | null = manifest.cluster_id,
+): Promise<void> {
+  await bringHere(work.access, manifest);
+  const isMixed = await giveKeyOfSnapshot(work, manifest, { empty: founder });
+  await configure(work, founder);
+  const throwaway = await foundThrowaway(work, founder);
+  await restoreInto(work, throwaway, manifest, clusterId, isMixed);
+  for (const event of record) await work.access.sealed.apply(event);
+  await work.access.snapshots.beginAnew();
+  const agent = await work.access.platform.agent(founder);
+  await agent.restart();
+  await agent.forgetInitialization(throwaway.operation);
+  await forgetTheLost(work);
+  work.access.logins.forget();
+}
+
+/**
+ * Restores a lost cluster into empty machines. One of them takes the snapshot and restarts, or the others would stay
+ * sealed for ever. Only then do the others join. Until then the restore can begin again without any loss.
+ */
+export async function totalLossJob(
+  context: JobContext,
+  situation: Situation,
+  { clusterId, founder, leftovers, lost: given }: LostCluster,
+  id: string,
+): Promise<Job<Restored>> {
+  const fitting = await fittingSnapshot(context, situation, id, clusterId);
+  const { manifest, former } = fitting;
+  const lost = lossOf(manifest, situation);
+  const needs = former === null ? '' : `; ${holdersOf(former)}`;
+  let began = 0;
+  const steps: JobStep[] = [
+    ...[...leftovers].map(([node, operation]) => ({
+      step: { type: 'discard-try', node } as const,
+      reason: 'it was initialized for a restore that was not finished, and holds nothing of the cluster',
+      run: async (work: Parameters<JobStep['run']>[0]) => await discardThrowaway(work, node, operation),
+    })),
+    {
+      step: { type: 'restore-into', snapshot: manifest.id, node: founder },
+      reason: `every node is empty and cluster ${clusterId} is only in its snapshots; ${lost.text}${needs}`,
+      run: async (work) => {
+        began = performance.now();
+        await forgetTheLost(work, given);
+        await restoreAlone(work, founder, manifest, recordedWith(fitting));
+      },
+    },
+    letOthersJoin,
+  ];
+  return {
+    steps,
+    conclude: async (work) =>
+      await restoredReport(work, manifest, {
+        safety_snapshot: null,
+        lost,
+        recovery_ms: performance.now() - began,
+      }),
+  };
+}
+
+/** Whether a restore of this snapshot after a total loss was interrupted once its first node led, alone. */
+export function isEndOfTotalLoss(
+  { leader }: Situation,
+  manifest: SnapshotManifest,
+  brokenOff: readonly StepRecord[],
+): boolean {
+  const begun = brokenOff.filter((step) => isOfType(step, 'restore-into') && step['snapshot'] === manifest.id);
+  return begun.length > 0 && (isJoining(brokenOff) || begun.some(({ node }) => node === leader));
+}
+
+/** Finishes such an interrupted restore; what was written since is kept. */
+export function endOfTotalLoss(
+  situation: Situation,
+  manifest: SnapshotManifest,
+  brokenOff: readonly StepRecord[],
+): Job<Restored> {
+  const began = performance.now();
+  const lost = lossOf(manifest, { ...situation, observed: { ...situation.observed, cluster: null } });
+  return {
+    steps: isJoining(brokenOff) ? [letOthersJoin] : [forget, letOthersJoin],
+    conclude: async (work) =>
+      await restoredReport(work, manifest, { safety_snapshot: null, lost, recovery_ms: performance.now() - began }),
+  };
+}
+
+const forget: JobStep = {
+  step: { type: 'forget-cluster' },
+  reason: 'the recorded members no longer exist',
+  run: async (work) => await forgetTheLost(work),
+};
+
+function isJoining(brokenOff: readonly StepRecord[]): boolean {
+  return brokenOff.some((step) => isStep(step, letOthersJoin.step));
+}
+
+const RESTORED_MS = 10 * 60_000;
+
+/**
+ * Replaces a throwaway cluster by the snapshot, and returns once the engine has the snapshot's storage.
+ *
+ * With an auto-seal, the engine checks that its key opens the snapshot before it replaces anything. With Shamir, the
+ * shares of the throwaway cannot open it, so that the restore is forced; the manifest says which shares are needed.
+ *
+ * @param force forces it with an auto-seal, too. @default false
+ */
+export async function restoreInto(
+  context: StepContext,
+  { engine, node }: Throwaway,
+  manifest: SnapshotManifest,
+  clusterId: string | null = manifest.cluster_id,
+  force = false,
+): Promise<void> {
+  const { signal } = context;
+  const own = clusterId === null ? (await engine.sealStatus({ signal })).cluster_id : undefined;
+  const agent = node === null ? null : await sendAhead(context, node, manifest);
+  await upload(context, manifest, { engine, agent, force: force || manifest.seal.type === 'shamir' });
+  const isRestored = (id: string | undefined) =>
+    clusterId === null ? id !== undefined && id !== own : id === clusterId;
+  const replaced = () => isReplaced(engine, isRestored, signal);
+  if (await waitUntil(replaced, { deadlineMs: RESTORED_MS, intervalMs: 200, signal })) return;
+  throw new QuorateError(
+    'QRT-NOT-REACHED',
+    `the engine accepted snapshot ${manifest.id}, but was not ${clusterId === null ? 'its cluster' : `cluster ${clusterId}`} within ${RESTORED_MS / 60_000} min`,
+    'Read logs/engine.log of the node; the restore can be run again.',
+  );
+}
+
+/** Whether the storage was replaced. The engine seals itself when the snapshot needs another key than the present. */
+async function isReplaced(
+  engine: EngineClient,
+  isRestored: (clusterId: string | undefined) => boolean,
+  signal: AbortSignal,
+): Promise<true | undefined> {
+  try {
+    const { sealed, cluster_id } = await engine.sealStatus({ deadlineMs: 1_000, signal });
+    return sealed || isRestored(cluster_id) ? true : undefined;
+  } catch (error) {
+    if (error instanceof EngineError || error instanceof EngineUnreachable) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,43 @@
+import type { ReturnFact, Situation } from '../../cluster/index.js';
+import { assertLed, compareVersions, fittingSnapshot, lossOf, remember, situationNow } from '../../cluster/index.js';
+import { QuorateError } from '../../schema/index.js';
+import { who } from '../../state/index.js';
+import type { Job, Preparation } from '../job/job.js';
+
+/**
+ * Allows the next deploy to go back to the snapshot's older version; that deploy ends by restoring the snapshot. Until
+ * then the cluster does not change, and a deploy of its present version withdraws the permission.
+ *
+ * @param id of a snapshot of an older version
+ */
+export function returnJob(id: string): Preparation<ReturnFact> {
+  return async (context): Promise<Job<ReturnFact>> => {
+    const situation = await situationNow(context);
+    assertLed(situation);
+    assertHasLed(situation);
+    const { manifest } = await fittingSnapshot(context, situation, id, situation.observed.cluster?.clusterId ?? '');
+    const wanted: ReturnFact = { by: who(), snapshot: manifest.id, version: manifest.engine.version, done: false };
+    return {
+      steps: [
+        {
+          step: { type: 'accept-loss', version: wanted.version },
+          reason: `${lossOf(manifest, situation).text}, and all writes until the deploy that restores the snapshot`,
+          run: () => remember(context, (facts) => ({ ...facts, returnTo: wanted })),
+        },
+      ],
+      conclude: async () => wanted,
+    };
+  };
+}
+
+/** Refuses when the newer version has never led: then going back loses nothing and needs no restore. */
+function assertHasLed({ desired, observed }: Situation): void {
+  const { version } = desired.engine;
+  const history = observed.cluster?.membership?.versionHistory ?? [];
+  if (history.some((active) => compareVersions(active, version) === 0)) return;
+  throw new QuorateError(
+    'QRT-RESTORE-NEEDLESS',
+    `no node of ${version} has led: nothing has to be restored`,
+    `quorate rollback ${desired.environment} takes the new nodes out and loses nothing.`,
+  );
+}

@@ -1,0 +1,79 @@
+import {
+  askRollback,
+  type ClusterSpec,
+  capabilitiesNow,
+  converge,
+  deletePause,
+  desiredOf,
+  FactsStore,
+  noteObservation,
+  type Observed,
+  observe,
+  problemError,
+  type RollbackFact,
+} from '../../cluster/index.js';
+import type { Environment } from '../../environment/index.js';
+import { withCluster } from '../../environment/index.js';
+import { versionTrial } from '../../sandbox/index.js';
+import { QuorateError } from '../../schema/index.js';
+import { who } from '../../state/index.js';
+import { operate } from '../job/operate.js';
+
+/**
+ * Removes the new nodes of an unfinished rollout again, under the environment's lock. Ends a pause, because this is a
+ * new order by the operator.
+ *
+ * @returns the message with which the convergence ends
+ * @throws QuorateError `QRT-NO-WAY-BACK` when a roll-back is not possible, or no longer possible while it runs.
+ */
+export async function rollBack(
+  environment: Environment,
+  spec: ClusterSpec,
+  signal: AbortSignal,
+  progress: (line: string) => void,
+): Promise<string> {
+  return await operate(environment, 'rollback', signal, async ({ lock, journal, signal: ending }) => {
+    return await withCluster(environment, spec, async (access) => {
+      const memory = new FactsStore(environment.store);
+      const facts = await memory.read();
+      const { observed } = await observe(access, spec, facts);
+      const { rollback } = judgeRollBack(spec, observed, Date.now());
+      await lock.assertHeld();
+      await memory.write({ ...facts, rollback });
+      await deletePause(environment.store);
+      try {
+        await converge({
+          access,
+          spec,
+          lock,
+          journal,
+          signal: ending,
+          progress,
+          tryVersion: versionTrial(environment),
+        });
+      } catch (error) {
+        if (error instanceof QuorateError && error.code === 'QRT-ROLLED-BACK') return error.message;
+        throw error;
+      }
+      throw new Error('a roll-back ends with the new nodes out, or says why not');
+    });
+  });
+}
+
+/** An observation of the cluster with updated facts, and the roll-back that is possible from there. */
+export interface JudgedRollBack {
+  readonly noted: Observed;
+  readonly rollback: RollbackFact;
+}
+
+/**
+ * Decides from one observation whether the new nodes can be removed again. The roll-back names the current operator.
+ *
+ * @throws QuorateError with the reason why a roll-back is not possible
+ */
+export function judgeRollBack(spec: ClusterSpec, observed: Observed, now: number): JudgedRollBack {
+  const noted = { ...observed, facts: noteObservation(observed, now) };
+  const request = askRollback(desiredOf(spec), noted, capabilitiesNow(spec, noted), now, who());
+  if (request.kind === 'impossible') throw problemError(request.problem);
+  return { noted, rollback: request.rollback };
+}

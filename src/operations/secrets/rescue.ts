@@ -1,0 +1,146 @@
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import type { Convergence } from '../../cluster/index.js';
+import type { EngineClient, KvMetadata, Mount } from '../../engine/index.js';
+import { waitUntil } from '../../lib/index.js';
+import { QuorateError } from '../../schema/index.js';
+import type { Preparation } from '../job/job.js';
+import { onceReady } from './mounted.js';
+import { clientOf, refused } from './restore.js';
+import { copyVersions, pathsAt, placeOf } from './stored.js';
+
+/** What was brought to where every node can read it. */
+export interface SecretRescue {
+  /** Path of the engine, with a slash at its end. */
+  readonly engine: string;
+  readonly secrets: number;
+}
+
+/** Where the engine is while it is replaced. A run that was interrupted left these behind, and the next one goes on. */
+const placesOf = (path: string) => {
+  const name = path.replace(/\/$/, '');
+  return { path: `${name}/`, fresh: `${name}-rescued/`, former: `${name}-unsaved/` };
+};
+type Places = ReturnType<typeof placesOf>;
+
+/**
+ * Copies all secrets of a key-value engine, with their versions, into a new one that takes its place. Needed where only the
+ * node that leads can read them; see `VersionedSecrets`.
+ */
+export function secretRescueJob(path: string, token: string | undefined): Preparation<SecretRescue> {
+  return async () => {
+    const places = placesOf(path);
+    const copied = new Map<string, KvMetadata>();
+    let secrets = 0;
+    const withEngine = (use: (engine: EngineClient) => Promise<void>) => async (work: Convergence) =>
+      await use(await clientOf(work, token)).catch(refused(path));
+    return {
+      steps: [
+        {
+          step: { type: 'copy-secrets', from: places.path, to: places.fresh },
+          reason: 'a new engine stores its salt correctly; clients keep using the present one',
+          run: withEngine(async (engine) => {
+            const source = await sourceOf(engine, places);
+            if (source === null) return;
+            await makeLike(engine, source, places.fresh);
+            secrets = await copyAll(engine, source.path, places.fresh, copied);
+          }),
+        },
+        {
+          step: { type: 'replace-secrets', path: places.path },
+          reason: 'what was written meanwhile is copied first; clients are refused for that moment',
+          run: withEngine(async (engine) => {
+            const source = await sourceOf(engine, places);
+            if (source === null) return;
+            if (source.path === places.path) await move(engine, places.path, places.former);
+            secrets = await copyAll(engine, places.former, places.fresh, copied);
+            await move(engine, places.fresh, places.path);
+          }),
+        },
+        {
+          step: { type: 'remove-former-secrets', path: places.path },
+          reason: 'everything in it has been copied',
+          run: withEngine(async (engine) => {
+            if (places.former in (await engine.mounts.list())) await engine.mounts.disable(places.former);
+          }),
+        },
+      ],
+      conclude: async () => ({ engine: places.path, secrets }),
+    };
+  };
+}
+
+interface Source {
+  readonly path: string;
+  readonly mount: Mount;
+}
+
+/** The engine with the secrets; null when an interrupted run has already replaced it. */
+async function sourceOf(engine: EngineClient, { path, former }: Places): Promise<Source | null> {
+  const mounts = await engine.mounts.list();
+  const [present, moved] = [mounts[path], mounts[former]];
+  if (present && moved) return null;
+  const found = present ? { path, mount: present } : moved && { path: former, mount: moved };
+  if (found && placeOf(mounts, found.path).kind === 'kv2') return found;
+  throw new QuorateError(
+    'QRT-SECRET-UNKNOWN',
+    `there is no key-value engine of version 2 at ${path}`,
+    'Write its path as `vault secrets list` shows it.',
+  );
+}
+
+async function makeLike(engine: EngineClient, { path, mount }: Source, to: string): Promise<void> {
+  if (!(to in (await engine.mounts.list()))) {
+    const { description, config } = mount;
+    await engine.mounts.enable(to, { type: 'kv', options: { version: '2' }, description, ...(config && { config }) });
+  }
+  const { max_versions, cas_required, delete_version_after } = (await engine.read(`${path}config`)) ?? {};
+  await onceReady(() => engine.write(`${to}config`, { max_versions, cas_required, delete_version_after }));
+}
+
+/**
+ * Copies one after the other: in a new engine, requests that meet could cause the very fault that this is about.
+ *
+ * @param copied what an earlier pass has copied, so that only what has changed since is copied again
+ * @returns how many secrets there are
+ */
+async function copyAll(
+  engine: EngineClient,
+  from: string,
+  to: string,
+  copied: Map<string, KvMetadata>,
+): Promise<number> {
+  const [old, fresh] = [engine.kv2(from), engine.kv2(to)];
+  const place = (mount: string) => ({ kind: 'kv2', mount, inside: '' }) as const;
+  const paths = await pathsAt(engine, place(from));
+  for (const path of await pathsAt(engine, place(to))) if (!paths.includes(path)) await fresh.remove(path);
+  for (const path of paths) {
+    const before = await old.metadata(path);
+    if (before === null || isDeepStrictEqual(before, copied.get(path))) continue;
+    await fresh.remove(path);
+    await copyVersions(old, fresh, path, { data: null, version: null });
+    copied.set(path, before);
+  }
+  return paths.length;
+}
+
+const MOVE_MS = 60_000;
+
+/** Gives an engine another path. What it has in memory goes with it. */
+async function move(engine: EngineClient, from: string, to: string): Promise<void> {
+  const { data } = await engine.write('sys/remount', { from, to });
+  const migration = async () => {
+    const found = await engine.read(`sys/remount/status/${String(data?.['migration_id'])}`);
+    const { status } = migrationState.parse(found).migration_info;
+    return status === 'in-progress' ? undefined : status;
+  };
+  const status = await waitUntil(migration, { deadlineMs: MOVE_MS, intervalMs: 50 });
+  if (status === 'success') return;
+  throw new QuorateError(
+    'QRT-SECRET-ACCESS',
+    `the engine did not move ${from} to ${to}: ${status ?? 'it is still at it'}`,
+    "Run the command again: it continues where it stopped. The leader's log has the reason.",
+  );
+}
+
+const migrationState = z.object({ migration_info: z.object({ status: z.string() }) });

@@ -1,0 +1,126 @@
+import {
+  assertLed,
+  type ClusterAccess,
+  type ClusterSpec,
+  confirmedKeys,
+  runtimeConfigurationOf,
+  SNAPSHOT_MS,
+  type StepContext,
+  sharesAtHand,
+  situationOnceLed,
+  snapshot,
+  untilWhole,
+} from '../../cluster/index.js';
+import type { EngineClient } from '../../engine/index.js';
+import type { Environment } from '../../environment/index.js';
+import { assertUsable, restoredCopy } from '../../sandbox/index.js';
+import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import { sealKeyOf } from '../../snapshots/index.js';
+import { who } from '../../state/index.js';
+import type { Job, JobStep, Preparation } from '../job/job.js';
+
+/**
+ * Takes a snapshot that shares alone open, for the day on which the cluster's auto-seal is gone for good. It is taken
+ * from a fenced copy of the cluster's present data that has moved to the Shamir seal: the recovery shares in force are
+ * its unseal shares. The cluster itself is not touched.
+ *
+ * @param ask asks people for as many shares as are needed; they stay in the memory of this process
+ * @throws QuorateError `QRT-ESCROW-NEEDLESS`, `QRT-FENCE` or `QRT-WRONG-SHARE`; nothing is in escrow then
+ */
+export function escrowJob(
+  environment: Environment,
+  ask: (threshold: number) => Promise<readonly string[]>,
+): Preparation<SnapshotManifest> {
+  return async (context): Promise<Job<SnapshotManifest>> => {
+    const { access, spec } = context;
+    const { seal, shares: all, threshold } = await confirmedKeys(access, spec);
+    if (seal === 'shamir') throw needless(spec);
+    assertLed(await situationOnceLed(context));
+    if (spec.seal.type === 'shamir') throw needless(spec);
+    assertUsable(runtimeConfigurationOf(spec).seal);
+    let shares = await sharesOfLab(access);
+    let source: SnapshotManifest | undefined;
+    let taken: SnapshotManifest | undefined;
+    const asking: JobStep = {
+      step: { type: 'ask-for-shares', threshold, of: all },
+      reason: 'they are going to open the snapshot in escrow; until then they stay in the memory of this process',
+      run: async () => {
+        shares = await ask(threshold);
+      },
+    };
+    const steps: JobStep[] = [
+      {
+        step: { type: 'take-snapshot', verify: false },
+        reason: "the escrow snapshot needs the cluster's present data",
+        run: async (work) => {
+          source = await snapshot(work, 'manual', 'for one in escrow');
+        },
+      },
+      {
+        step: { type: 'reseal-copy' },
+        reason: `shares alone open that snapshot, even if ${seal} is lost; the cluster is not touched`,
+        run: async (work) => {
+          if (!source || !shares) throw new Error('shares and a snapshot are there once the steps before have run');
+          taken = await movedToShamir(work, environment, source, shares);
+        },
+      },
+    ];
+    return {
+      steps: shares === null ? [asking, ...steps] : steps,
+      conclude: async () => {
+        if (taken) return taken;
+        throw new Error('a snapshot is in escrow once the steps have run');
+      },
+    };
+  };
+}
+
+/** The shares of a lab; null where people hold them. */
+async function sharesOfLab(access: ClusterAccess): Promise<readonly string[] | null> {
+  try {
+    return await sharesAtHand(access, null);
+  } catch (error) {
+    if (error instanceof QuorateError && error.code === 'QRT-SHARE-NEEDED') return null;
+    throw error;
+  }
+}
+
+async function movedToShamir(
+  work: StepContext,
+  environment: Environment,
+  source: SnapshotManifest,
+  shares: readonly string[],
+): Promise<SnapshotManifest> {
+  const copy = await restoredCopy(work, environment, { manifest: source, shares: [] });
+  try {
+    await copy.moveToShamir(shares, work.signal);
+    return await copy.as('operator', (engine) => untilWhole(work, () => keep(work, engine, source)));
+  } finally {
+    await copy.close();
+  }
+}
+
+async function keep(
+  { access, spec, signal }: StepContext,
+  engine: EngineClient,
+  { id, cluster_id, seal }: SnapshotManifest,
+): Promise<SnapshotManifest> {
+  const { version } = await engine.sealStatus();
+  const archive = await engine.raft.snapshot({ deadlineMs: SNAPSHOT_MS, signal });
+  return await access.snapshots.keep(archive, {
+    cluster_id,
+    engine: { name: spec.engine.name, version },
+    seal: sealKeyOf({ type: 'shamir' }, cluster_id),
+    taken_by: who(),
+    kind: 'escrow',
+    reason: `${id} without ${seal.type}`,
+  });
+}
+
+function needless({ environment }: ClusterSpec): QuorateError {
+  return new QuorateError(
+    'QRT-ESCROW-NEEDLESS',
+    `${environment} has the Shamir seal, or is moving to it: its ordinary snapshots are opened by shares alone`,
+    `Nothing has to be put in escrow: \`quorate snapshot take ${environment}\` after the last deploy has ended well, and \`quorate snapshot pull\` to copy it elsewhere.`,
+  );
+}

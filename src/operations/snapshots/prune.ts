@@ -1,0 +1,60 @@
+import type { Retention, SnapshotManifest } from '../../schema/index.js';
+import { isOrdinary, superfluous } from '../../snapshots/index.js';
+import type { Job, JobStep, Preparation } from '../job/job.js';
+
+/** For stacks that take no snapshots on schedule, and so declare no retention. */
+const WITHOUT_SCHEDULE: Retention = { hourly: 24, daily: 7, weekly: 4 };
+
+/**
+ * Deletes the snapshots that the stack's retention does not keep; with object storage, only those that have a copy
+ * there. All of them are listed before the first one is deleted.
+ *
+ * @param asked counts that replace those of the stack
+ */
+export function pruneSnapshotsJob(
+  asked: Partial<Retention> = {},
+): Preparation<{ readonly deleted: readonly string[] }> {
+  return async ({ access: { snapshots }, spec }): Promise<Job<{ readonly deleted: readonly string[] }>> => {
+    const declared = spec.snapshots?.keep ?? WITHOUT_SCHEDULE;
+    const retention = { ...declared, ...asked };
+    const now = Date.now();
+    const found = superfluous(await snapshots.list(), retention, now);
+    const isFree = async (one: SnapshotManifest) => {
+      const needsNoCopy = !spec.snapshots?.storage || !isOrdinary(one);
+      return !(await snapshots.isHeld(one.id, now)) && (needsNoCopy || (await snapshots.hasCopy(one.id)));
+    };
+    const free = await Promise.all(found.map(isFree));
+    const old = found.filter((_, index) => free[index]);
+    const deletions = old.map(
+      (one): JobStep => ({
+        step: { type: 'delete-snapshot', snapshot: one.id },
+        reason: isOrdinary(one) ? 'newer snapshots cover its hour, day and week' : 'a newer one is in escrow',
+        run: async () => await snapshots.remove(one.id),
+      }),
+    );
+    const announcement: JobStep = {
+      step: { type: 'thin-out', snapshots: old.length },
+      reason: reasonFor(retention, declared),
+      run: async ({ progress }) => {
+        for (const one of old) progress(`  ${describe(one)}`);
+      },
+    };
+    return {
+      steps: old.length === 0 ? [] : [announcement, ...deletions],
+      conclude: async () => ({ deleted: old.map(({ id }) => id) }),
+    };
+  };
+}
+
+function reasonFor(retention: Retention, declared: Retention): string {
+  const isDeclared = say(retention) === say(declared);
+  return `kept are ${say(retention)}, ${isDeclared ? 'as the stack says' : `as asked; the stack keeps ${say(declared)}`}`;
+}
+
+function say({ hourly, daily, weekly }: Retention): string {
+  return `${hourly} hourly, ${daily} daily, ${weekly} weekly`;
+}
+
+function describe({ id, kind, taken, reason }: SnapshotManifest): string {
+  return `${id} (${kind}, taken ${taken}: ${reason})`;
+}

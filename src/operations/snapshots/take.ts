@@ -1,0 +1,26 @@
+import { assertLed, situationOnceLed, snapshot } from '../../cluster/index.js';
+import type { SnapshotManifest } from '../../schema/index.js';
+import type { Job, Preparation } from '../job/job.js';
+
+/** Takes a snapshot of the active node, verifies it and keeps it. */
+export function takeSnapshotJob(reason: string): Preparation<SnapshotManifest> {
+  return async (context): Promise<Job<SnapshotManifest>> => {
+    const leader = assertLed(await situationOnceLed(context));
+    let taken: SnapshotManifest | undefined;
+    return {
+      steps: [
+        {
+          step: { type: 'take-snapshot', verify: true },
+          reason: `${leader} leads and holds every acknowledged write`,
+          run: async (work) => {
+            taken = await snapshot(work, 'manual', reason);
+          },
+        },
+      ],
+      conclude: async () => {
+        if (taken) return taken;
+        throw new Error('a snapshot was taken once its step has run');
+      },
+    };
+  };
+}

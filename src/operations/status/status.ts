@@ -1,0 +1,94 @@
+import { deployedBefore, type Look, type SealServerView, statusOf } from '../../cluster/index.js';
+import { knownReleaseData } from '../../engine/index.js';
+import type { Environment } from '../../environment/index.js';
+import {
+  assertCurrentStore,
+  assertOwnStore,
+  findSealServer,
+  lastRefusal,
+  lookClosely,
+} from '../../environment/index.js';
+import { isElsewhere } from '../../platforms/index.js';
+import { deployCommand, QuorateError, type StatusReport, safetyOf, supportGap } from '../../schema/index.js';
+import { lastDrill } from '../drills/restore-record.js';
+
+/** An attribute that was added with the last change of Quorate's own policies and roles. `e2e/released` checks that. */
+const SINCE_CURRENT_SETTINGS = 'hosts';
+
+/** What `quorate status --json` prints. */
+export interface Status extends StatusReport {
+  /** Worth knowing, without a bearing on `healthy`. */
+  readonly notes?: readonly string[];
+}
+
+/** The report of `quorate status`; undefined before the first deploy. Changes nothing. */
+export async function readStatus(environment: Environment): Promise<Status | undefined> {
+  await assertOwnStore(environment);
+  const isOlder = await deployedBefore(environment.store, SINCE_CURRENT_SETTINGS);
+  const [seen, balancer, sealServer, drill, snapshots, last_refusal] = await Promise.all([
+    // Drift is a problem. Settings that only a newer Quorate wants are not.
+    lookClosely(environment, isOlder ? 'stack' : 'all'),
+    environment.site().then((site) => site.balancer()),
+    sealServerOf(environment),
+    lastDrill(environment.store),
+    environment.snapshots.list(),
+    lastRefusal(environment),
+  ]);
+  const restoreDrill = drill && { when: drill.when, snapshot: drill.snapshot };
+  if (!seen) return undefined;
+  const report = statusOf(seen.spec, seen.look, balancer, sealServer);
+  const inEscrow = snapshots.find(({ kind, cluster_id }) => kind === 'escrow' && cluster_id === report.cluster_id);
+  const escrow = inEscrow ? { when: inEscrow.taken, snapshot: inEscrow.id } : null;
+  const now = Date.now();
+  const releases = await knownReleaseData(process.env, now);
+  return {
+    ...report,
+    ...((await isElsewhere(environment)) && { problems: withDoubt(report.problems) }),
+    ...(await ifOutdated(environment, seen.look)),
+    engine_support: supportGap(seen.spec.engine, releases),
+    engine_safety: safetyOf(seen.spec.engine, releases, now),
+    restore_drill: restoreDrill,
+    escrow,
+    last_refusal,
+    notes: isOlder ? [newerSettings(report.environment)] : [],
+  };
+}
+
+function newerSettings(environment: string): string {
+  return `An earlier version of Quorate deployed this cluster. \`${deployCommand(environment)}\` updates Quorate's own policies and roles.`;
+}
+
+/** A provider that is asked with the wrong credentials, from outside the network, reports every machine as gone. */
+function withDoubt(problems: StatusReport['problems']): StatusReport['problems'] {
+  const restore = problems.find(({ code }) => code === 'QRT-TOTAL-LOSS')?.fix;
+  const check =
+    'First check that you are connected to its network, with the credentials of its account and its current store.';
+  return problems.map((one) => (one.fix === restore ? { ...one, fix: `${check} ${restore}` } : one));
+}
+
+/** With an outdated store every other problem is a misreading, and its fix could harm the cluster. */
+async function ifOutdated(environment: Environment, look: Look): Promise<Partial<StatusReport>> {
+  try {
+    await assertCurrentStore(environment, look);
+    return {};
+  } catch (error) {
+    if (!(error instanceof QuorateError && error.code === 'QRT-STORE-OUTDATED')) throw error;
+    return { healthy: false, problems: [{ code: error.code, message: error.message, fix: error.cure }] };
+  }
+}
+
+/** Whether members could unseal now, as the agent of the seal server reports it; null without a seal server. */
+async function sealServerOf(environment: Environment): Promise<SealServerView | null> {
+  const server = await findSealServer(environment);
+  if (!server) return null;
+  const { id } = server;
+  if ((await (await environment.site()).state(id)) === 'stopped') return { id, state: 'down' };
+  const status = await environment
+    .agent(id)
+    .then((agent) => agent.status())
+    .catch(() => null);
+  if (!status) return { id, state: 'unknown' };
+  const { health_code, process } = status.engine;
+  if (health_code === null) return { id, state: process === 'running' ? 'unknown' : 'down' };
+  return { id, state: health_code === 200 ? 'serving' : 'sealed' };
+}

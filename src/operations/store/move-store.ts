@@ -1,0 +1,230 @@
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { readSpec } from '../../cluster/index.js';
+import { isProbe, TOMBSTONE, WorkingStore } from '../../custody/index.js';
+import {
+  assertOwnPlace,
+  type EnvironmentPaths,
+  environmentPaths,
+  foreignStore,
+  MOVED,
+  openStore,
+  placesOf,
+  terraformAtWork,
+  writeStorePlace,
+} from '../../environment/index.js';
+import { QuorateError, type StorePlace, storePlace } from '../../schema/index.js';
+import {
+  decodeJson,
+  type EnvironmentStore,
+  encodeJson,
+  handOverLease,
+  isSecret,
+  isStoreKey,
+  Journal,
+  listDocuments,
+  newOperationId,
+  OperationLock,
+  readIdentity,
+  WHOLE,
+} from '../../state/index.js';
+
+/** Record in the new store that names the old one, until nothing is left there. */
+const MOVING = 'working/moving';
+const LOCK = 'lock';
+/** Documents that anyone who opens the old store needs first; `TOMBSTONE` replaces them. */
+const AUTHORITIES = ['working/authorities', 'working/distant-authorities'];
+/** Number of documents that are written or deleted at the same time. */
+const AT_ONCE = 12;
+
+const moved = z.object({ schema: z.literal(1), to: storePlace });
+const moving = z.object({ schema: z.literal(1), from: storePlace.nullable() });
+
+/** The order to move a store. */
+export interface StoreMove {
+  readonly projectDir: string;
+  readonly name: string;
+  /** Undefined: continue an interrupted move. */
+  readonly to: StorePlace | undefined;
+  readonly signal: AbortSignal;
+  readonly progress: (line: string) => void;
+}
+
+/** Where a store was before a move, and where it is now. */
+export interface StoreMoved {
+  readonly from: string;
+  readonly to: string;
+  /** False when the store was already there. */
+  readonly changed: boolean;
+}
+
+/**
+ * Moves an environment's store to a place that operators share, and names that place in `cdktf.json`. It can be killed
+ * at any time and run again. There are never two valid stores: everything is copied and read back under the lock, the
+ * old store is marked so that nobody may use it any more, `cdktf.json` names the new one, and the old one is emptied.
+ *
+ * @throws QuorateError `QRT-STORE-TAKEN` when the new place has other content, `QRT-LOCKED` while an operation runs.
+ */
+export async function moveStore({ projectDir, name, to, signal, progress }: StoreMove): Promise<StoreMoved> {
+  const paths = environmentPaths(projectDir, name);
+  const { stores } = placesOf(projectDir);
+  // Else the store of the other environment would be moved as well.
+  assertOwnPlace(stores, name);
+  const here = stores[name];
+  const from = openStore(here, paths);
+  const owner = (await readIdentity(from))?.environment ?? (await readSpec(from))?.environment ?? name;
+  if (owner !== name) throw foreignStore({ name, store: from, paths }, owner);
+  const mark = await from.get(MOVED);
+  const place = mark ? decodeJson(moved, mark.body, MOVED).to : to ? keptSigner(name, here, to) : here;
+  if (place === undefined) throw nowhere(name);
+  assertOwnPlace({ ...stores, [name]: place }, name);
+  const target = openStore(place, paths);
+  if (here === undefined || !isDeepStrictEqual(here, place)) {
+    if (!mark) await copyAll({ paths, name, from, here, target, place, signal, progress });
+    await writeStorePlace(projectDir, name, place);
+    progress(`cdktf.json names ${target.location}`);
+  }
+  const record = await target.get(MOVING);
+  if (!record) {
+    // A move that was killed at its very end may have deleted this record, but not yet its name in the store's index.
+    await target.erase(MOVING);
+    return { from: from.location, to: target.location, changed: false };
+  }
+  const before = decodeJson(moving, record.body, MOVING).from ?? undefined;
+  const old = openStore(before, paths);
+  await empty(old, (key) => isSamePlace(before, place, key), progress);
+  await target.erase(MOVING);
+  return { from: old.location, to: target.location, changed: true };
+}
+
+interface Copying extends Pick<StoreMove, 'name' | 'signal' | 'progress'> {
+  readonly paths: EnvironmentPaths;
+  readonly from: EnvironmentStore;
+  readonly here: StorePlace | undefined;
+  readonly target: EnvironmentStore;
+  readonly place: StorePlace;
+}
+
+async function copyAll({ paths, name, from, here, target, place, signal, progress }: Copying): Promise<void> {
+  const terraform = await terraformAtWork(paths);
+  if (terraform !== null) throw atWork(name, terraform);
+  await new WorkingStore(target).check({ erases: true });
+  const stays = (key: string) => isSamePlace(here, place, key);
+  const present = (await target.list('')).filter((key) => !stays(key));
+  const [other] = present.filter((key) => key !== MOVING && !isProbe(key));
+  if (other !== undefined && !(await target.get(MOVING))) throw taken(name, target.location, other);
+  await target.put(MOVING, encodeJson({ schema: 1, from: here ?? null }));
+  const operation = newOperationId('store-move');
+  const lock = await OperationLock.acquire(from, { operation, signal });
+  const ending = AbortSignal.any([signal, lock.lost]);
+  try {
+    const keys = (await listDocuments(from)).filter((key) => key !== LOCK && !isProbe(key) && !stays(key));
+    progress(`copying ${keys.length} documents from ${from.location} to ${target.location}`);
+    await each(keys, (key) => copy(from, target, key), ending);
+    // An interrupted move may have copied documents that were deleted since.
+    const wanted = new Set([...keys, MOVING]);
+    await each(
+      present.filter((key) => isStoreKey(key) && !wanted.has(key)),
+      (key) => target.erase(key),
+      ending,
+    );
+    if (!stays(LOCK)) await handOverLease(from, target);
+    const told = new Journal(target, { id: operation, kind: 'store-move', token: lock.token });
+    await told.record({ step: WHOLE, state: 'done', reason: `the store was moved from ${from.location}` });
+    await lock.assertHeld();
+    signal.throwIfAborted();
+    await from.put(MOVED, encodeJson({ schema: 1, to: place }));
+    await bury(from);
+  } finally {
+    await lock.release();
+  }
+}
+
+async function copy(from: EnvironmentStore, to: EnvironmentStore, key: string): Promise<void> {
+  const value = await from.get(key);
+  if (!value) return;
+  const body = Buffer.from(value.body);
+  const present = await to.get(key);
+  if (present && body.equals(present.body)) return;
+  await to.put(key, body);
+  const kept = await to.get(key);
+  if (!kept || !body.equals(kept.body))
+    throw new Error(`${key} was written to ${to.location}, but reading it back gave other content`);
+}
+
+/** Deletes the moved documents and their earlier versions: keys must not stay where others may read them. */
+async function empty(
+  store: EnvironmentStore,
+  stays: (key: string) => boolean,
+  progress: (line: string) => void,
+): Promise<void> {
+  const keep = [MOVED, ...AUTHORITIES];
+  const keys = (await listDocuments(store)).filter((key) => !keep.includes(key) && !stays(key));
+  progress(`deleting what was moved from ${store.location}`);
+  for (const key of AUTHORITIES) await store.erase(key);
+  await bury(store);
+  await each(keys, (key) => store.erase(key));
+}
+
+async function bury(store: EnvironmentStore): Promise<void> {
+  for (const key of AUTHORITIES) await store.put(key, TOMBSTONE);
+}
+
+/** Keeps the signing keys where they are: nodes trust the authorities that they were enrolled with. */
+function keptSigner(name: string, here: StorePlace | undefined, to: StorePlace): StorePlace {
+  const place = { ...to, signing_keys: here?.signing_keys ?? to.signing_keys };
+  if (here === undefined || isDeepStrictEqual(here, place)) return place;
+  const isOtherRegion = here.signing_keys !== null && here.region !== to.region;
+  if (!isOtherRegion && !isSamePlace(here, place, MOVED)) return place;
+  throw new QuorateError(
+    'QRT-STORE-PLACE',
+    isOtherRegion
+      ? `the authorities of ${name} have keys of KMS in ${here.region}, and its store would be in ${to.region}`
+      : `the keys of ${name} would stay in the same place, which the move marks as abandoned`,
+    'Nothing was moved. Name a place in the same region, with another `--secrets-prefix`.',
+  );
+}
+
+/** Whether a document stays where it is: a move may keep the bucket and only move the secrets. */
+function isSamePlace(before: StorePlace | undefined, after: StorePlace, key: string): boolean {
+  return before !== undefined && isDeepStrictEqual(physical(before, key), physical(after, key));
+}
+
+function physical({ bucket, prefix, region, endpoint, secrets_prefix: secrets }: StorePlace, key: string) {
+  return secrets !== null && isSecret(key) ? { region, secrets } : { region, endpoint, bucket, prefix };
+}
+
+async function each(
+  keys: readonly string[],
+  work: (key: string) => Promise<void>,
+  signal?: AbortSignal,
+): Promise<void> {
+  for (let next = 0; next < keys.length; next += AT_ONCE) {
+    signal?.throwIfAborted();
+    await Promise.all(keys.slice(next, next + AT_ONCE).map(work));
+  }
+}
+
+function nowhere(name: string): QuorateError {
+  return new QuorateError(
+    'QRT-STORE-PLACE',
+    `no destination is given for the store of ${name}`,
+    `Name an existing bucket: quorate store move ${name} --bucket BUCKET --region REGION. The default is the bucket of the stack's Terraform state, if that is in S3 and the stack was synthesised.`,
+  );
+}
+
+function taken(name: string, location: string, key: string): QuorateError {
+  return new QuorateError(
+    'QRT-STORE-TAKEN',
+    `there is something in ${location} already, for example ${key}; expected an empty place for the store of ${name}`,
+    'Nothing was moved. Name another `--prefix` and `--secrets-prefix`; if another checkout has moved this store there, pull its cdktf.json.',
+  );
+}
+
+function atWork(name: string, pid: number): QuorateError {
+  return new QuorateError(
+    'QRT-LOCKED',
+    `Terraform is working on ${name} (process ${pid})`,
+    'Nothing was moved. Wait until it ends, then run the command again.',
+  );
+}

@@ -1,0 +1,95 @@
+import { type ClusterSpec, type Look, membersOf, readSpec } from '../cluster/index.js';
+import { drain, type Environment, enrol, lookAtCluster } from '../environment/index.js';
+import { convergeCluster } from '../operations/deploy/converge.js';
+import { carryOut } from '../operations/job/run.js';
+import { vacateJob } from '../operations/members/vacate.js';
+import type { Step } from '../schema/index.js';
+import { assertMayStop } from './stop-guard.js';
+
+type Member = ClusterSpec['members'][string];
+
+interface Work {
+  readonly signal: AbortSignal;
+  readonly progress: (line: string) => void;
+}
+
+/**
+ * Replaces the members one after the other if a new machine waits for the address of an old one; else does nothing.
+ * Each turn is a convergence that ends early, and a whole one has to follow. Can be repeated after a crash.
+ */
+export async function replaceInTurn(environment: Environment, wanted: ClusterSpec, work: Work): Promise<void> {
+  if (wanted.hosts === null) return;
+  const site = await environment.site();
+  const waiting = async () => {
+    const ids = (await site.machines()).filter(({ waits }) => waits).map(({ id }) => id);
+    return membersOf(wanted).filter(({ machine_id }) => ids.includes(machine_id));
+  };
+  for (let left = await waiting(); left.length > 0; left = await waiting()) {
+    const members = await presentMembers(environment, wanted);
+    const look = (await lookAtCluster(environment))?.look;
+    const changed = membersOf(wanted).filter(
+      (one) => left.includes(one) || members[one.slot]?.machine_id !== one.machine_id || !serves(look, one.machine_id),
+    );
+    const [next] = changed.toSorted((one, other) => rankOf(look, one) - rankOf(look, other));
+    if (next === undefined) return;
+    let spec: ClusterSpec = { ...wanted, members: { ...members, [next.slot]: next } };
+    if (left.includes(next)) {
+      await takeAddress(environment, spec, next, work);
+      // The pair of versions was judged, and tried if need be, while the old node still served.
+      spec = { ...spec, allow_unknown_version_pair: true };
+    }
+    const isDone = (seen: Look) => serves(seen, next.machine_id) && serversOf(seen, next.slot).length === 1;
+    await convergeCluster(environment, spec, work.signal, work.progress, isDone);
+  }
+}
+
+/** The members of the last convergence, without new machines that a broken-off turn has named and not started. */
+async function presentMembers(environment: Environment, wanted: ClusterSpec): Promise<ClusterSpec['members']> {
+  const before = (await readSpec(environment.store))?.members ?? {};
+  const site = await environment.site();
+  const holders = ((await site.hosting?.holders()) ?? []).map(({ id }) => id);
+  const started = (await site.machines()).filter(({ id, waits }) => !waits && holders.includes(id));
+  const present = (member: Member): Member => {
+    const machine = started.find(({ address }) => address === member.address);
+    return machine ? { ...member, machine_id: machine.id, image: machine.image } : member;
+  };
+  return Object.fromEntries(membersOf(wanted).map((one) => [one.slot, present(before[one.slot] ?? one)]));
+}
+
+/** Has the old node leave, wipes it, and starts the new one on its address. */
+async function takeAddress(environment: Environment, spec: ClusterSpec, next: Member, work: Work): Promise<void> {
+  const { machine_id: id, address } = next;
+  const site = await environment.site();
+  const holder = (await site.hosting?.holders())?.find((one) => one.address === address && one.id !== id);
+  if (holder) {
+    // Up to there a rollout checks the versions, takes its snapshot, and tries a version that is unknown.
+    const needsIt = (_: Look, step: Step) => step.type === 'wait' && step.nodes.includes(id);
+    await convergeCluster(environment, spec, work.signal, work.progress, needsIt);
+    await carryOut(environment, spec, 'deploy', vacateJob(holder.id, address), work);
+    await assertMayStop(environment, holder.id);
+    await drain(environment, holder.id);
+    await site.sweep(holder.id);
+  }
+  await site.hosting?.start(id, work.signal);
+  await enrol(environment, { ...spec, machine_id: id, address, cluster_name: spec.name });
+  await site.claim(id);
+  work.progress(`machine ${id} answers on ${address}`);
+}
+
+/** The servers of the Raft configuration that are in this slot. */
+function serversOf(look: Look | undefined, slot: string) {
+  return (look?.observed.cluster?.membership?.servers ?? []).filter(({ id }) => id.startsWith(`${slot}-`));
+}
+
+function serves(look: Look | undefined, id: string): boolean {
+  const server = look?.observed.cluster?.membership?.servers.find((one) => one.id === id);
+  const report = look?.observed.nodes.find((one) => one.id === id)?.report;
+  return server?.voter === true && report?.admitted === true && report.sealed === false;
+}
+
+/** Slots without a voter that serves come first, that of the leader last (law 3). */
+function rankOf(look: Look | undefined, { slot }: Member): number {
+  const ids = serversOf(look, slot).map(({ id }) => id);
+  if (!ids.some((id) => serves(look, id))) return 0;
+  return ids.includes(look?.observed.cluster?.active ?? '') ? 2 : 1;
+}

@@ -1,0 +1,167 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { pipeline } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { terminate, writePidFile } from '../../lib/index.js';
+import { QuorateError, reasonOf } from '../../schema/index.js';
+import { type Endpoint, type FenceOrder, type FenceProof, type FenceTurn, fenceProof } from './protocol.js';
+
+/** A program in a network of its own, from which it can only reach its seal. */
+export interface Fence {
+  readonly proof: FenceProof;
+  /** Connects to the engine. No port of this computer leads there, so other users cannot reach it. */
+  dial(): Promise<Socket>;
+  /** Kills the first program and starts it again. */
+  restart(): Promise<void>;
+  /** Stops the program that runs, and starts another one. */
+  run(turn: FenceTurn): Promise<FenceProof>;
+  /** Stops everything behind the fence and waits for its end. */
+  close(): Promise<void>;
+}
+
+/**
+ * The seal of real machines has an address in their network: inside the fence, loopback gets that address. A seal that
+ * has a name is found by a file of its own in the place of `/etc/hosts`.
+ */
+const LOOPBACK = `ip link set lo up || exit
+for at in $SEAL; do case $at in 127.* | ::1) ;; *) ip address replace "$at" dev lo || exit ;; esac; done
+[ -z "$HOSTS" ] || mount --bind "$HOSTS" /etc/hosts || exit
+exec "$0" "$@"`;
+
+/** What to run behind the fence. `sockets` is a folder with a short path, for the sockets and the order. */
+export interface FenceSpec extends Omit<FenceOrder, 'seal' | 'engine'> {
+  readonly program: string;
+  readonly sockets: string;
+  readonly seal: readonly Endpoint[];
+  readonly engine: Endpoint;
+}
+
+/**
+ * Starts a program in a network namespace that has only loopback. Root may create one, and other users may if the
+ * kernel allows them user namespaces. The fence verifies from inside that there is no way out, then starts the program.
+ *
+ * @throws QuorateError `QRT-FENCE` when there can be no such network, or when it has a way out.
+ */
+export async function openFence(spec: FenceSpec): Promise<Fence> {
+  const { program, sockets, seal, engine } = spec;
+  const engineSocket = join(sockets, 'engine');
+  const file = join(sockets, 'order.json');
+  const holes = seal.map((outside, index) => ({ outside, ...insideOf(outside, index, sockets) }));
+  const hosts = await hostsFile(holes, sockets);
+  const order: FenceOrder = {
+    command: spec.command,
+    home: spec.home,
+    log: spec.log,
+    leftovers: spec.leftovers,
+    forbidden: spec.forbidden,
+    seal: holes.map(({ address, port, socket }) => ({ address, port, socket })),
+    engine: { ...engine, socket: engineSocket },
+  };
+  await writeFile(file, JSON.stringify(order), { mode: 0o600 });
+  const servers = await Promise.all(holes.map(({ socket, outside }) => relay(socket, outside)));
+  const root = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user'];
+  const mount = hosts ? ['--mount'] : [];
+  const child = spawn(
+    'unshare',
+    [
+      ...root,
+      ...mount,
+      '--net',
+      '--pid',
+      '--fork',
+      '--kill-child',
+      'sh',
+      '-c',
+      LOOPBACK,
+      process.execPath,
+      program,
+      file,
+    ],
+    {
+      // In a process group of its own, it outlives whatever ends this process, and cleans up after it.
+      detached: true,
+      stdio: ['pipe', 'pipe', 'pipe'],
+      env: { PATH: process.env['PATH'], SEAL: holes.map(({ address }) => address).join(' '), HOSTS: hosts },
+    },
+  );
+  const gone = once(child, 'close').catch(() => undefined);
+  const close = async (): Promise<void> => {
+    child.kill('SIGKILL');
+    await gone;
+    for (const server of servers) server.close();
+  };
+  const said = text(child.stderr);
+  try {
+    await once(child, 'spawn');
+    // If it has ended by now, what it said tells why.
+    if (child.pid !== undefined) await writePidFile(pidFileIn(sockets), child.pid).catch(() => undefined);
+    const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+    const next = async (): Promise<FenceProof> => {
+      const line = await lines.next();
+      if (line.done) throw new Error((await said).trim() || 'it ended without a word');
+      return fenceProof.parse(JSON.parse(line.value));
+    };
+    const run = (turn: FenceTurn): Promise<FenceProof> => {
+      child.stdin.write(`${JSON.stringify(turn)}\n`);
+      return next().catch((error: unknown) => Promise.reject(unfenced(error)));
+    };
+    child.stdin.on('error', () => undefined);
+    return {
+      proof: await next(),
+      dial: async () => connect({ path: engineSocket }),
+      restart: async () => void (await run({ command: spec.command, graceMs: 0, forbidden: [] })),
+      run,
+      close,
+    };
+  } catch (error) {
+    await close();
+    throw unfenced(error);
+  }
+}
+
+/** Where an address of the seal is inside the fence, and its socket. A name gets an address of the loopback network. */
+function insideOf({ address, port }: Endpoint, index: number, sockets: string): Endpoint & { readonly socket: string } {
+  return { address: isIP(address) ? address : `127.0.0.${index + 2}`, port, socket: join(sockets, `seal${index}`) };
+}
+
+/** Writes the file that gives the seal its names inside the fence. @returns its path; empty if there are no names */
+async function hostsFile(holes: readonly (Endpoint & { readonly outside: Endpoint })[], sockets: string) {
+  const named = holes.filter(({ address, outside }) => address !== outside.address);
+  if (named.length === 0) return '';
+  const lines = named.map(({ address, outside }) => `${address} ${outside.address}\n`);
+  await writeFile(join(sockets, 'hosts'), `${lines.join('')}127.0.0.1 localhost\n`);
+  return join(sockets, 'hosts');
+}
+
+/** Ends the fence that a killed run has left, if it is still cleaning up. @param sockets folder of its sockets */
+export async function endLeftFence(sockets: string): Promise<void> {
+  await terminate(pidFileIn(sockets), { graceMs: 0 });
+}
+
+function pidFileIn(sockets: string): string {
+  return join(sockets, 'fence.pid');
+}
+
+async function relay(path: string, { address, port }: Endpoint): Promise<Server> {
+  const server = createServer((client) => {
+    const upstream = connect({ host: address, port });
+    pipeline(client, upstream, () => undefined);
+    pipeline(upstream, client, () => undefined);
+  });
+  server.listen({ path });
+  await once(server, 'listening');
+  return server;
+}
+
+function unfenced(cause: unknown): QuorateError {
+  return new QuorateError(
+    'QRT-FENCE',
+    `the copy cannot get an isolated network: ${reasonOf(cause)}`,
+    'Nothing was started: a restored copy that reaches the original destroys itself and may revoke live credentials. Run it as root, or where unprivileged user namespaces are allowed, with `unshare` (util-linux) and `ip` (iproute2).',
+    { cause },
+  );
+}

@@ -1,0 +1,160 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { type PlanMask, planMaskOf } from '../review/index.js';
+import { APPROVED_BY, PROGRESS_FILE } from '../schema/index.js';
+import { FileTail, runTerraform } from './run.js';
+import type { StackPlan } from './stack-plan.js';
+
+/** Shows the progress of an apply. */
+export interface ApplyView {
+  /** Terraform begins to create, change or destroy a resource. */
+  started(address: string, action: string): void;
+  finished(address: string, action: string, seconds: number): void;
+  failed(address: string, action: string): void;
+  /** A progress message of the Quorate provider, with the type of the resource that it is about. */
+  progress(line: string, resource: string): void;
+  /** Resolves when everything has been shown. */
+  close(): Promise<void>;
+}
+
+export interface Applied {
+  readonly succeeded: boolean;
+  readonly interrupted: boolean;
+  /** Terraform's errors and warnings in full. Here and below, what the review of the plan masks is masked, too. */
+  readonly problems: readonly string[];
+  /** Those of the problems that are errors. */
+  readonly errors: readonly string[];
+  /** Terraform's whole output, as readable lines. */
+  readonly log: string;
+  /** Outputs that are not sensitive, by name. */
+  readonly outputs: Readonly<Record<string, unknown>>;
+  readonly seconds: number;
+}
+
+const hook = z.object({
+  resource: z.object({ addr: z.string() }),
+  action: z.string().default(''),
+  elapsed_seconds: z.number().default(0),
+});
+
+const diagnostic = z.object({
+  severity: z.string(),
+  summary: z.string(),
+  detail: z.string().default(''),
+  address: z.string().optional(),
+});
+
+/** Terraform's machine-readable log: https://developer.hashicorp.com/terraform/internals/machine-readable-ui */
+const event = z.object({
+  '@message': z.string().default(''),
+  type: z.string().default(''),
+  hook: z.unknown().optional(),
+  diagnostic: z.unknown().optional(),
+  outputs: z.unknown().optional(),
+});
+
+const outputValues = z.record(
+  z.string(),
+  z.object({ sensitive: z.boolean().default(false), value: z.unknown().optional() }),
+);
+
+/**
+ * Applies exactly this plan and shows its progress.
+ *
+ * @param approved who approved it, for the journal; undefined when nobody did
+ */
+export async function applyPlan(
+  plan: StackPlan,
+  view: ApplyView,
+  onInterrupt: () => void,
+  approved?: string,
+): Promise<Applied> {
+  const started = performance.now();
+  const scratch = mkdtempSync(join(tmpdir(), 'quorate-progress-'));
+  const file = join(scratch, 'progress');
+  writeFileSync(file, '', { mode: 0o600 });
+  const progress = new FileTail(file, (line) => {
+    const [, resource = '', said = line] = /^(\S+) (.*)$/.exec(line) ?? [];
+    view.progress(said, resource);
+  });
+  const mask = planMaskOf(plan.json);
+  const problems: string[] = [];
+  const errors: string[] = [];
+  const log: string[] = [];
+  let outputs: Applied['outputs'] = {};
+  const onLine = (line: string): void => {
+    const said = eventOf(line);
+    log.push(mask.message(said ? said['@message'] : line));
+    if (!said) return;
+    const resource = hook.safeParse(said.hook).data;
+    if (resource) show(view, said.type, resource, mask);
+    const problem = said.type === 'diagnostic' ? diagnostic.safeParse(said.diagnostic).data : undefined;
+    if (problem) {
+      const text = diagnosticText(problem, mask);
+      log.push(text);
+      problems.push(text);
+      if (problem.severity === 'error') errors.push(text);
+    }
+    if (said.type === 'outputs') outputs = plainOutputs(said.outputs, mask);
+  };
+  try {
+    const args = ['apply', '-input=false', '-json', plan.file];
+    const { provider, folder } = plan;
+    const own = { [PROGRESS_FILE]: file, ...(approved !== undefined && { [APPROVED_BY]: approved }) };
+    const env = { ...own, ...(await provider.variablesToApply()) };
+    const onStart = (pid: number) => provider.handOver(pid, own);
+    const { succeeded, interrupted } = await runTerraform(args, { folder, env, onStart, onLine, onInterrupt });
+    // Interrupted work closes its journal and gives up the lock.
+    await provider.end();
+    const seconds = (performance.now() - started) / 1000;
+    return { succeeded, interrupted, problems, errors, log: log.join('\n'), outputs, seconds };
+  } finally {
+    progress.close();
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+function show(
+  view: ApplyView,
+  type: string,
+  { resource, action, elapsed_seconds }: z.output<typeof hook>,
+  mask: PlanMask,
+) {
+  const address = mask.name(resource.addr);
+  if (type === 'apply_start') view.started(address, action);
+  else if (type === 'apply_complete') view.finished(address, action, elapsed_seconds);
+  else if (type === 'apply_errored') view.failed(address, action);
+}
+
+/** Parses an event of Terraform's JSON log; null for the plain lines that Terraform prints before that log begins. */
+function eventOf(line: string): z.output<typeof event> | null {
+  if (!line.startsWith('{')) return null;
+  try {
+    return event.parse(JSON.parse(line));
+  } catch {
+    return null;
+  }
+}
+
+function diagnosticText({ severity, summary, detail, address }: z.output<typeof diagnostic>, mask: PlanMask): string {
+  const said = mask.message(detail === '' ? summary : `${summary}\n${detail}`);
+  const where = address === undefined ? '' : `\n(${mask.name(address)})`;
+  return `${severity === 'error' ? 'Error' : 'Warning'}: ${said}${where}`;
+}
+
+/** The outputs in a plan, for a deploy that applies nothing. */
+export function outputsOf({ json }: StackPlan): Applied['outputs'] {
+  const planned = z
+    .object({ planned_values: z.object({ outputs: z.unknown().optional() }).optional() })
+    .safeParse(json);
+  return plainOutputs(planned.data?.planned_values?.outputs, planMaskOf(json));
+}
+
+function plainOutputs(outputs: unknown, mask: PlanMask): Record<string, unknown> {
+  const values = Object.entries(outputValues.safeParse(outputs).data ?? {});
+  return Object.fromEntries(
+    values.filter(([, { sensitive }]) => !sensitive).map(([name, { value }]) => [name, mask.value(value)]),
+  );
+}

@@ -1,0 +1,205 @@
+import { chmodSync, existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { mirrorObstacle } from '../distribution/index.js';
+import { projectFolder } from '../environment/index.js';
+import type { StoredObject } from '../platforms/index.js';
+import { parseJson, planMaskOf } from '../review/index.js';
+import { environmentName, QuorateError } from '../schema/index.js';
+import { chooseTerraform } from './choose-binary.js';
+import { ownErrors, ownWarnings } from './diagnostics.js';
+import { toBeReviewed } from './large-plan.js';
+import { privateFolder } from './private-directory.js';
+import { assertTerraform, planningFailed, runTerraform, showPlan, terraformBinary, terraformVersion } from './run.js';
+import { RunningProvider, wasInitialized } from './running-provider.js';
+import { hasStacks, type SynthesisedStack, stackFolder, synthesise } from './synthesis.js';
+import { halfMadeIn, keepWhole, wayOut } from './tainted.js';
+
+/** A plan that was just made from the project's stack. */
+export interface StackPlan {
+  /** The plan as JSON. */
+  readonly json: unknown;
+  /** The plan file. It holds the secrets of the stack, so that only this user can read it. */
+  readonly file: string;
+  /** Folder in which it can be applied. */
+  readonly folder: string;
+  /** The synthesised configuration. */
+  readonly configurationFile: string;
+  /** Whether Terraform refreshed the state; false when `TF_CLI_ARGS` or `TF_CLI_ARGS_plan` switched that off. */
+  readonly refreshed: boolean;
+  /** Terraform's errors when planning failed but still left a plan, else null. */
+  readonly complaint: string | null;
+  /** The provider that made it, and goes on running for its apply. */
+  readonly provider: RunningProvider;
+  /** Removes the plan, and ends the provider. */
+  readonly dispose: () => void;
+}
+
+/** `note` receives each phase as it begins, and what the project's program prints. */
+export interface PlanOptions {
+  /** Folder that the command was called in. */
+  readonly cwd: string;
+  readonly note: (text: string) => void;
+  /** Whether to plan the destruction of everything in the stack. @default false */
+  readonly destroy?: boolean;
+  /** Addresses of resources that Terraform is told to replace. @default none */
+  readonly replace?: readonly string[];
+  /**
+   * Tells whether an object can be used whose creation failed half way. Protected ones that can are kept; without this
+   * function the plan only says how.
+   */
+  readonly isWhole?: (object: StoredObject) => Promise<boolean>;
+  /** Reads what the refresh has found. If it returns variables, the plan is made again with them. */
+  readonly learn?: (json: unknown) => Promise<Readonly<Record<string, string>> | null>;
+}
+
+/**
+ * Plans a stack: synthesis, initialization, refresh, plan. The plan is Terraform's own file on every backend; on HCP
+ * Terraform with remote runs it names the run that is applied.
+ *
+ * @throws QuorateError `QRT-REVIEW-PLAN` when there is no plan afterwards; also throws the errors of synthesis
+ */
+export async function planStack(name: string, options: PlanOptions): Promise<StackPlan> {
+  // Without a project there is nothing to download a program for: synthesis says so.
+  if (hasStacks(options.cwd)) await chooseTerraform(options.cwd, name);
+  return await withProvider((provider) => {
+    startEarly(provider, options.cwd, name);
+    return planProject(name, options, provider);
+  });
+}
+
+/**
+ * Plans the configuration in a folder: initialization, refresh, plan.
+ *
+ * @throws QuorateError `QRT-REVIEW-PLAN` when there is no plan afterwards
+ */
+export function planIn(stack: SynthesisedStack, options: Partial<PlanOptions> = {}): Promise<StackPlan> {
+  return withProvider((provider) => planFolder(stack, options, provider));
+}
+
+/** A plan whose `dispose` leaves the provider running. */
+type Planned = Omit<StackPlan, 'provider'>;
+
+async function withProvider(plan: (provider: RunningProvider) => Promise<Planned>): Promise<StackPlan> {
+  const provider = new RunningProvider();
+  try {
+    const planned = await plan(provider);
+    const dispose = () => {
+      planned.dispose();
+      void provider.end();
+    };
+    return { ...planned, provider, dispose };
+  } catch (error) {
+    await provider.end();
+    throw error;
+  }
+}
+
+/** The provider of the last synthesis is nearly always that of the next one. */
+function startEarly(provider: RunningProvider, cwd: string, name: string): void {
+  try {
+    provider.start(stackFolder(projectFolder(cwd), environmentName.parse(name)));
+  } catch {
+    // Synthesis says what is wrong with the name or the project.
+  }
+}
+
+async function planProject(name: string, options: PlanOptions, provider: RunningProvider): Promise<Planned> {
+  const asked = terraformVersion();
+  const stack = await synthesise(options.cwd, name, options).catch(async (error: unknown) => {
+    // Constructs need Terraform's version, too: if Terraform is missing, say that instead of showing their error.
+    if (error instanceof QuorateError && error.code === 'QRT-SYNTH') assertTerraform(await asked, '{}');
+    throw error;
+  });
+  const version = await asked;
+  assertTerraform(version, readFileSync(stack.configurationFile, 'utf8'));
+  const plan = await planFolder(stack, options, provider);
+  const variables = await options.learn?.(plan.json).catch((error: unknown) => {
+    plan.dispose();
+    throw error;
+  });
+  if (!variables) return plan;
+  plan.dispose();
+  // Every Terraform and provider that this command starts from now on inherits them.
+  Object.assign(process.env, variables);
+  await provider.end();
+  return await planFolder(stack, options, provider);
+}
+
+async function planFolder(
+  stack: SynthesisedStack,
+  { destroy = false, replace = [], isWhole, note }: Partial<PlanOptions>,
+  provider: RunningProvider,
+): Promise<Planned> {
+  const { folder, configurationFile } = stack;
+  provider.start(folder);
+  const skipsInit = wasInitialized(folder) && !concernsInit(process.env);
+  if (!skipsInit) await initialize(stack);
+  const env = await provider.variables(folder);
+  const { path: own, remove: dispose } = privateFolder('plan');
+  try {
+    closePlan(join(folder, 'plan'));
+    const file = join(own, 'plan');
+    const chosen = [...(destroy ? ['-destroy'] : []), ...replace.map((address) => `-replace=${address}`)];
+    const args = ['plan', '-input=false', '-no-color', `-out=${file}`, ...chosen];
+    let planned = await runTerraform(args, { folder, env });
+    // Terraform itself notices that providers, modules or the backend have changed.
+    if (skipsInit && !planned.succeeded && !planned.interrupted && ASKS_FOR_INIT.test(planned.output)) {
+      await initialize(stack);
+      planned = await runTerraform(args, { folder, env });
+    }
+    const halfMade = planned.succeeded || destroy ? [] : await halfMadeIn(stack, planned.output);
+    if (isWhole && (await keepWhole(stack, halfMade, isWhole))) {
+      note?.(
+        `kept, because they are whole although their creation failed: ${halfMade.map(({ address }) => address).join(', ')}`,
+      );
+      planned = await runTerraform(args, { folder, env });
+    }
+    const said =
+      halfMade.length === 0 ? (ownErrors(planned.output) ?? planned.output) : `${planned.output}\n${wayOut(halfMade)}`;
+    const failure = planned.succeeded ? null : planningFailed(`planning ${stack.name} failed`, said);
+    // A plan that failed but left a file is shown, together with its errors.
+    if (failure && (planned.interrupted || !existsSync(file))) throw failure;
+    closePlan(file);
+    const json = parseJson(toBeReviewed(await showPlan(file, folder, terraformBinary(), env)));
+    if (planned.succeeded && !destroy)
+      for (const text of ownWarnings(planned.output)) note?.(planMaskOf(json).message(text));
+    return {
+      json,
+      file,
+      folder,
+      configurationFile,
+      refreshed: !skipsRefresh(process.env),
+      complaint: failure && planMaskOf(json).message(failure.message),
+      dispose,
+    };
+  } catch (error) {
+    dispose();
+    throw error;
+  }
+}
+
+/** Closes a plan to other users: `cdktf diff` leaves one in the stack's folder, and earlier versions of Quorate did. */
+function closePlan(file: string): void {
+  if (existsSync(file)) chmodSync(file, 0o600);
+}
+
+const ASKS_FOR_INIT = /\b(?:terraform|tofu)\s+init\b/;
+
+/** What a plan would not notice: arguments that may name another backend, and settings that hide our provider. */
+function concernsInit(env: NodeJS.ProcessEnv): boolean {
+  return Boolean(env['TF_CLI_ARGS'] || env['TF_CLI_ARGS_init']) || mirrorObstacle(env) !== null;
+}
+
+/** Initializes the stack; upgrades providers whose constraint excludes the locked version, like `cdktf deploy`. */
+async function initialize({ name, folder }: SynthesisedStack): Promise<void> {
+  const args = ['init', '-input=false', '-no-color'];
+  let run = await runTerraform(args, { folder });
+  if (!run.succeeded && !run.interrupted && /\binit -upgrade\b/.test(run.output)) {
+    run = await runTerraform([...args, '-upgrade'], { folder });
+  }
+  if (!run.succeeded) throw planningFailed(`initializing ${name} in ${folder} failed`, run.output);
+}
+
+function skipsRefresh(env: NodeJS.ProcessEnv): boolean {
+  return ['TF_CLI_ARGS', 'TF_CLI_ARGS_plan'].some((name) => /-refresh=(?:false|0)\b/i.test(env[name] ?? ''));
+}

@@ -1,0 +1,232 @@
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { execa } from 'execa';
+import * as z from 'zod';
+import { RELEASES_FILE, reportedReleases, type StackReleases } from '../engine/index.js';
+import { originalName, projectFolder, stackName } from '../environment/index.js';
+import { ownFrames } from '../lib/index.js';
+import { environmentName, maskShapes, QuorateError, reasonOf } from '../schema/index.js';
+import { chooseTerraform } from './choose-binary.js';
+import { privateFolder } from './private-directory.js';
+
+/** A stack as it was just synthesised. */
+export interface SynthesisedStack {
+  readonly name: string;
+  /** Folder that Terraform runs in. */
+  readonly folder: string;
+  /** `cdk.tf.json`, or `cdk.tf` with the option `hcl`. */
+  readonly configurationFile: string;
+  /** The releases that all stacks of the project specify. @default not known */
+  readonly releases?: readonly StackReleases[];
+}
+
+/** The project's program failed. `releases` is what its stacks had specified until then. */
+export class SynthesisFailure extends QuorateError {
+  constructor(
+    message: string,
+    readonly releases: readonly StackReleases[],
+  ) {
+    super('QRT-SYNTH', message, 'Fix the error above, then run the command again.');
+  }
+}
+
+export interface SynthesisOptions {
+  /** Receives the output of the project's program, warnings included. */
+  readonly note: (text: string) => void;
+  /** Whether to write HCL. @default false */
+  readonly hcl?: boolean;
+  /** Folder to write into, relative to the project. @default the folder in cdktf.json */
+  readonly output?: string;
+}
+
+const projectFile = z.object({
+  app: z.string().min(1).optional(),
+  output: z.string().min(1).default('cdktf.out'),
+  context: z.record(z.string(), z.unknown()).default({}),
+  terraformModules: z.array(z.union([z.string(), z.object({ source: z.string() })])).default([]),
+});
+
+const manifest = z.object({
+  stacks: z.record(
+    z.string(),
+    z.object({
+      workingDirectory: z.string(),
+      synthesizedStackPath: z.string(),
+      annotations: z.array(z.object({ constructPath: z.string(), level: z.string(), message: z.string() })).default([]),
+    }),
+  ),
+});
+
+/** The memory limit that cdktf sets when there is none: the generated bindings of large providers need it. */
+const NODE_OPTIONS = '--max-old-space-size=4096';
+
+/** With Yarn's Plug'n'Play the options that the project's program needs and this command does without: `bin` sets it. */
+const APP_NODE_OPTIONS = 'QUORATE_APP_NODE_OPTIONS';
+
+/** Some constructs of cdktf check Terraform's version. This is their error when it is not there. */
+const ASKS_FOR_VERSION = /Could not determine version of terraform/;
+
+/**
+ * Runs the project's `app` as cdktf does, with the same variables, and finds one of its stacks.
+ *
+ * @param cwd - the project's folder, or one below it
+ * @throws QuorateError `QRT-ENVIRONMENT`, `QRT-PROJECT` when there is no project, `QRT-SYNTH` when its program fails
+ */
+export async function synthesise(cwd: string, name: string, options: SynthesisOptions): Promise<SynthesisedStack> {
+  if (!environmentName.safeParse(name).success) {
+    throw noStack(
+      `"${name}" is not the name of an environment: expected 1 to 31 lower-case letters, digits and dashes`,
+    );
+  }
+  const root = projectFolder(cwd);
+  const { app, context, terraformModules, ...project } = readProject(root, cwd);
+  if (app === undefined) throw wrongProject(root, 'it has no "app", the command that makes the stacks');
+  const output = options.output ?? project.output;
+  const made = join(root, output, 'manifest.json');
+  const before = changeOf(made);
+  const relativeModules = terraformModules.filter((one) => /^\.\.?\//.test(typeof one === 'string' ? one : one.source));
+  const scratch = privateFolder('synthesis');
+  const releasesFile = join(scratch.path, 'releases');
+  const run = await execa(app, {
+    shell: true,
+    cwd: root,
+    // Find the project's own tools, even if npx did not start this command.
+    preferLocal: true,
+    localDir: root,
+    extendEnv: false,
+    env: {
+      NODE_OPTIONS,
+      ...withoutVariables(process.env),
+      ...(process.env[APP_NODE_OPTIONS] && { NODE_OPTIONS: process.env[APP_NODE_OPTIONS] }),
+      [RELEASES_FILE]: releasesFile,
+      CDKTF_OUTDIR: output,
+      CDKTF_CONTINUE_SYNTH_ON_ERROR_ANNOTATIONS: 'true',
+      CDKTF_CONTEXT_JSON: JSON.stringify({ ...contextOf(context), cdktfRelativeModules: relativeModules }),
+      SYNTH_HCL_OUTPUT: String(options.hcl ?? false),
+    },
+    stdin: 'ignore',
+    all: true,
+    reject: false,
+  });
+  const releases = reportedReleases(releasesFile);
+  scratch.remove();
+  const printed = run.all?.trim() ?? '';
+  if (run.exitCode !== 0) {
+    if (ASKS_FOR_VERSION.test(printed) && (await chooseTerraform(cwd, name))) return synthesise(cwd, name, options);
+    throw new SynthesisFailure(
+      `the project's program failed (\`${app}\`, exit ${run.exitCode ?? run.signal ?? 'unknown'}):\n${maskShapes(ownFrames(printed, root))}`,
+      releases,
+    );
+  }
+  if (printed !== '') options.note(printed);
+  if (changeOf(made) === before) {
+    throw new QuorateError(
+      'QRT-SYNTH',
+      `\`${app}\` wrote no ${join(output, 'manifest.json')}`,
+      'Its last line has to be app.synth(), with `const app = new App()` and no outdir of its own.',
+    );
+  }
+  const names = [name, stackName(root, name), originalName(root, name)] as const;
+  return { ...stackOf(join(root, output), names, options.note), releases };
+}
+
+/**
+ * Whether the project has a program that makes stacks. Configurations in HCL have none.
+ *
+ * @throws QuorateError `QRT-PROJECT` when its `cdktf.json` cannot be read
+ */
+export function hasStacks(cwd: string): boolean {
+  const root = projectFolder(cwd);
+  return existsSync(join(root, 'cdktf.json')) && readProject(root, cwd).app !== undefined;
+}
+
+/** The configuration of a stack as the project has it now. Throws the errors of {@link synthesise}. */
+export async function configurationOf(cwd: string, name: string, options: SynthesisOptions): Promise<unknown> {
+  const { configurationFile } = await synthesise(cwd, name, options);
+  return JSON.parse(readFileSync(configurationFile, 'utf8'));
+}
+
+/** The folder that Terraform runs in for a stack, whether or not it was ever synthesised. */
+export function stackFolder(root: string, name: string): string {
+  const { output } = projectFile.parse(JSON.parse(readFileSync(join(root, 'cdktf.json'), 'utf8')));
+  return join(root, output, 'stacks', stackName(root, name));
+}
+
+function readProject(root: string, cwd: string) {
+  const file = join(root, 'cdktf.json');
+  if (!existsSync(file)) {
+    throw new QuorateError(
+      'QRT-PROJECT',
+      `there is no project here: neither ${cwd} nor a folder above it has a cdktf.json`,
+      'Change into the folder of your project, or make one here with `npx quorate init`.',
+    );
+  }
+  let json: unknown;
+  try {
+    json = JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''));
+  } catch (error) {
+    throw wrongProject(root, `it is not JSON: ${reasonOf(error)}`);
+  }
+  const parsed = projectFile.safeParse(json);
+  if (!parsed.success) throw wrongProject(root, z.prettifyError(parsed.error));
+  return parsed.data;
+}
+
+function wrongProject(root: string, what: string): QuorateError {
+  return new QuorateError(
+    'QRT-PROJECT',
+    `${join(root, 'cdktf.json')}: ${what}`,
+    'Fix the file; `npx quorate init` in an empty folder shows one.',
+  );
+}
+
+/** @param names of the same environment: the one that was asked for, then those before and after a rename */
+function stackOf(
+  output: string,
+  names: readonly [string, ...string[]],
+  note: SynthesisOptions['note'],
+): SynthesisedStack {
+  const { stacks } = manifest.parse(JSON.parse(readFileSync(join(output, 'manifest.json'), 'utf8')));
+  const name = names.find((one) => Object.hasOwn(stacks, one)) ?? names[0];
+  const found = stacks[name];
+  if (!found) {
+    throw new QuorateError(
+      'QRT-REVIEW-PLAN',
+      `the project has no stack ${name}: it has ${Object.keys(stacks).join(', ') || 'none'}`,
+      'Environments are the stacks of the project: name one of them. A new project has `prod` once stacks/prod.ts is filled in and stacks/holders has keys.',
+    );
+  }
+  for (const { level, constructPath, message } of found.annotations)
+    note(`${plainLevel(level)}: ${message} [${constructPath}]`);
+  if (found.annotations.some(({ level }) => level === '@cdktf/error')) {
+    throw new QuorateError('QRT-SYNTH', `${name} has errors, see above`, 'Fix the stack, then run the command again.');
+  }
+  return {
+    name,
+    folder: resolve(output, found.workingDirectory),
+    configurationFile: resolve(output, found.synthesizedStackPath),
+  };
+}
+
+function noStack(message: string): QuorateError {
+  return new QuorateError('QRT-ENVIRONMENT', message, 'Environments are the stacks of the project: name one of them.');
+}
+
+/** Hides `TF_VAR_…` from the project's program: it would write the values into the configuration. */
+function withoutVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('TF_VAR_')));
+}
+
+/** The context in cdktf.json replaces that of the environment variable, as with cdktf. */
+function contextOf(context: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  if (Object.keys(context).length > 0) return context;
+  return JSON.parse(process.env['CDKTF_CONTEXT_JSON'] || '{}');
+}
+
+function changeOf(file: string): number | undefined {
+  return statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+}
+
+function plainLevel(level: string): string {
+  return level.replace(/^@cdktf\//, '').replace(/^warn$/, 'warning');
+}

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { opensAnywhere } from '../../../../src/operations/adopt/compatibility.js';
+import { votesAfter } from '../../../../src/operations/adopt/mixed-cluster.js';
+
+const members = ['vault-1', 'vault-2', 'vault-3'].map((id) => ({ id, address: '', voter: true, healthy: true }));
+
+test.each([
+  [{}, '3 voters, of which 1 may fail (quorum 2)'],
+  [{ joined: ['a-1', 'b-1', 'c-1'] }, '6 voters, of which 2 may fail (quorum 4)'],
+  [{ left: ['vault-1', 'vault-2'] }, '1 voter, of which 0 may fail (quorum 1)'],
+])('with %j the figures are "%s"', (change, figures) => {
+  expect(votesAfter({ members }, change)).toBe(figures);
+});
+
+test('an engine leads on any machine without audit devices, or with one that needs no file', () => {
+  const file = (file_path: string) => ({ type: 'file', options: { file_path } });
+  expect(opensAnywhere({})).toBe(true);
+  expect(opensAnywhere({ 'own/': file('/var/log/vault/audit.log') })).toBe(false);
+  expect(opensAnywhere({ 'net/': { type: 'socket', options: { address: 'logs:9090' } } })).toBe(false);
+  expect(opensAnywhere({ 'own/': file('/var/log/vault/audit.log'), 'out/': file('STDOUT') })).toBe(true);
+});

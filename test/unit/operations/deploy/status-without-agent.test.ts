@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { runtimeConfigurationOf } from '../../../../src/cluster/index.js';
+import { statusFromOutside } from '../../../../src/operations/deploy/status-without-agent.js';
+import { asKeptBy, digestOf } from '../../../../src/schema/index.js';
+import { spec, THREE } from '../../../support/cluster/spec/example.js';
+
+test('a node whose agent cannot be asked counts as configured, with settings of the newest format too', async () => {
+  const declared = spec(THREE, { engine: { name: 'openbao', version: '2.7.2' }, max_entry_size: 2 ** 21 });
+  const engine = {
+    health: async () => ({ code: 200, body: null }),
+    sealStatus: async () => ({ type: 'static', initialized: true, sealed: false }),
+    leader: async () => undefined,
+  };
+  const { configuration } = await statusFromOutside({ id: THREE[0] } as never, declared, engine as never, 'healthy');
+  expect(configuration.digest).toBe(digestOf(asKeptBy(configuration.format, runtimeConfigurationOf(declared))));
+});

@@ -1,0 +1,82 @@
+import { expect, it } from 'vitest';
+import { machineAddress, otherChanges } from '../../../../src/operations/heal/only-replaces.js';
+import { realPlanText } from '../../../support/review/plans.js';
+
+const others = (name: string, slots: readonly string[]) => otherChanges(JSON.parse(realPlanText(name)), slots);
+
+it('finds nothing else in a plan that replaces a lost machine with all that goes with it', () => {
+  expect(others('lab-repair', ['b'])).toEqual([]);
+});
+
+it('names what a plan would replace or change beside the lost machine', () => {
+  expect(others('lab-repair', ['a'])).toContain('quorate_machine.machines["b"]');
+  expect(others('lab-upgrade', ['a', 'b', 'c'])).toEqual(
+    expect.arrayContaining([
+      'quorate_image.image',
+      'quorate_cluster.cluster: engine',
+      'quorate_cluster.cluster: members.a',
+    ]),
+  );
+  expect(others('lab-scale-up', ['d'])).toContain('quorate_machine.machines["e"]');
+  expect(others('lab-other-seal', [])).toEqual(expect.arrayContaining(['quorate_cluster.cluster: seal']));
+});
+
+it('lets no deletion pass, also of a lost machine', () => {
+  expect(others('lab-scale-down', ['d', 'e'])).toContain('quorate_machine.machines["e"]');
+});
+
+it('lets a machine that is only off be switched on, and nothing else of it change', () => {
+  const switchedOn = (slots: readonly string[], more: object = {}) => {
+    const before = { id: 'b-00000002', image: 'i', status: 'halted' };
+    const change = { actions: ['update'], before, after: { ...before, status: 'running', ...more } };
+    const machine = { address: 'quorate_machine.machines["b"]', type: 'quorate_machine', index: 'b', change };
+    return otherChanges({ resource_changes: [machine] }, slots);
+  };
+  expect(switchedOn(['b'])).toEqual([]);
+  expect(switchedOn(['a'])).toEqual(['quorate_machine.machines["b"]']);
+  expect(switchedOn(['b'], { image: 'j' })).toEqual(['quorate_machine.machines["b"]']);
+});
+
+it('lets a member on AWS be started again, and nothing else of it change', () => {
+  const started = (more: object = {}) => {
+    const before = { id: 'b-00000002', names: null, enrolled: false };
+    const change = { actions: ['update'], before, after: { ...before, enrolled: true, ...more } };
+    const member = { address: 'quorate_member.members["b"]', type: 'quorate_member', index: 'b', change };
+    return otherChanges({ resource_changes: [member] }, ['b']);
+  };
+  expect(started()).toEqual([]);
+  expect(started({ names: ['vault.example.com'] })).toEqual(['quorate_member.members["b"]']);
+});
+
+it('lets the zone of a new machine be unknown, as it is on AWS, and nothing else of it', () => {
+  const member = { machine_id: 'a-00000001', slot: 'a', zone: 'z1', image: 'i', version: '1' };
+  const changed = (a: object) => {
+    const change = { actions: ['update'], before: { members: { a: member } }, after: { members: { a } } };
+    const cluster = { address: 'quorate_cluster.cluster', type: 'quorate_cluster', change };
+    return otherChanges({ resource_changes: [cluster] }, ['a']);
+  };
+  expect(changed({ slot: 'a', image: 'i', version: '1' })).toEqual([]);
+  expect(changed({ slot: 'a', image: 'i', version: '1', zone: 'z2' })).toEqual(['quorate_cluster.cluster: members.a']);
+  expect(changed({ slot: 'a', version: '1' })).toEqual(['quorate_cluster.cluster: members.a']);
+});
+
+it('lets pass what an interrupted replacement has left, and no other deletion', () => {
+  const change = { actions: ['delete'], before: { id: 'b-00000002' }, after: null };
+  const machine = { address: 'quorate_machine.machines["b"]', type: 'quorate_machine', index: 'b', change };
+  expect(otherChanges({ resource_changes: [{ ...machine, deposed: '0a1b2c3d' }] }, ['a'])).toEqual([]);
+  expect(otherChanges({ resource_changes: [machine] }, ['b'])).toEqual(['quorate_machine.machines["b"]']);
+});
+
+it('finds the machine of a node, in a lab and on AWS', () => {
+  const plan = JSON.parse(realPlanText('lab-no-op'));
+  const machine = plan.resource_changes.find(({ type }: { type: string }) => type === 'quorate_machine');
+  expect(machineAddress(plan, machine.change.before.id)).toBe(machine.address);
+  expect(machineAddress(plan, 'a-00000000')).toBeUndefined();
+  const instance = {
+    address: 'aws_instance.machines["c"]',
+    type: 'aws_instance',
+    index: 'c',
+    change: { actions: ['no-op'], before: { id: 'i-0123456789abcdef0' }, after: {} },
+  };
+  expect(machineAddress({ resource_changes: [instance] }, 'c-9abcdef0')).toBe('aws_instance.machines["c"]');
+});

@@ -1,0 +1,43 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { serviceOf, writeService } from '../../../../src/operations/heal/service.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+
+const ORDER = {
+  environment: 'prod',
+  folder: '/srv/100% ours',
+  command: ['/bin/echo', 'it is $5 and 20%', 'a "word"'],
+  env: { HOME: '/home/ada', PATH: '/opt/terraform bin:/usr/bin', SUDO_USER: 'ada' },
+};
+
+test('root gets a service of the computer, which runs as the person who asked for it', () => {
+  const { file, text, start } = serviceOf({ ...ORDER, isRoot: true });
+  expect(file).toBe('/etc/systemd/system/quorate-heal-prod.service');
+  expect(text).toContain('\nUser=ada\n');
+  expect(text).toContain('\nWorkingDirectory=/srv/100%% ours\n');
+  expect(text).toContain('\nExecStart="/bin/echo" "it is $$5 and 20%%" "a \\"word\\""\n');
+  expect(start).toContain('systemctl enable --now quorate-heal-prod.service');
+});
+
+test('others get a service of their own, and keep what was there', async () => {
+  const home = await temporaryFolder();
+  const service = serviceOf({ ...ORDER, env: { HOME: home }, isRoot: false });
+  expect(service.file).toBe(join(home, '.config/systemd/user/quorate-heal-prod.service'));
+  expect(writeService(service)).toBeNull();
+  expect(writeService(service)).toBeNull();
+  writeFileSync(service.file, 'changed by hand');
+  const kept = writeService(service);
+  expect(readFileSync(kept ?? '', 'utf8')).toBe('changed by hand');
+  expect(readFileSync(service.file, 'utf8')).toBe(service.text);
+});
+
+const ANALYZE = '/usr/bin/systemd-analyze';
+
+test.skipIf(!existsSync(ANALYZE))('systemd takes the unit', async () => {
+  const folder = await temporaryFolder();
+  const unit = join(folder, 'quorate-heal-prod.service');
+  writeFileSync(unit, serviceOf({ ...ORDER, folder: '/', isRoot: true, env: { PATH: '/usr/bin' } }).text);
+  expect(execFileSync(ANALYZE, ['verify', unit], { stdio: 'pipe' }).toString()).toBe('');
+});

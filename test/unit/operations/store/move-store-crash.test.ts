@@ -1,0 +1,131 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { expect, test, vi } from 'vitest';
+import { FileSigner, WorkingStore } from '../../../../src/custody/index.js';
+import { placesOf } from '../../../../src/environment/index.js';
+import { moveStore } from '../../../../src/operations/store/move-store.js';
+import { type StorePlace, storePlace } from '../../../../src/schema/index.js';
+import {
+  DiskStore,
+  type EnvironmentStore,
+  encodeJson,
+  OperationLock,
+  SplitStore,
+} from '../../../../src/state/index.js';
+import { EVERYTHING } from '../../../support/everything.js';
+import { MemoryStore } from '../../../support/state/memory-store.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+
+/** Number of writes that the process can still make before it is killed. */
+let left = Number.POSITIVE_INFINITY;
+
+/** Makes a store fail once the process is dead. The last write may happen, but its reply is lost. */
+function mortal<T extends EnvironmentStore>(store: T): T {
+  for (const name of ['put', 'delete', 'erase'] as const) {
+    const act = store[name].bind(store) as (...args: unknown[]) => Promise<unknown>;
+    Object.assign(store, {
+      [name]: async (...args: unknown[]) => {
+        left -= 1;
+        if (left < 0) throw new Error('killed');
+        const answer = await act(...args);
+        if (left === 0) throw new Error('killed');
+        return answer;
+      },
+    });
+  }
+  return store;
+}
+
+const stores = new Map<string, EnvironmentStore>();
+const buckets = new Map<string, MemoryStore>();
+
+vi.mock('../../../../src/environment/open-store.js', async (original) => ({
+  ...(await original<object>()),
+  openStore: (place: StorePlace | undefined, { home }: { home: string }) => opened(place, home),
+}));
+
+function opened(place: StorePlace | undefined, home: string): EnvironmentStore {
+  const name = place ? JSON.stringify(place) : home;
+  const known = stores.get(name);
+  if (known) return known;
+  const made = mortal(place ? ofPlace(place) : new DiskStore(home));
+  stores.set(name, made);
+  return made;
+}
+
+function ofPlace({ bucket, prefix, secrets_prefix: secrets }: StorePlace): EnvironmentStore {
+  const part = (name: string) =>
+    buckets.get(name) ?? buckets.set(name, new MemoryStore()).get(name) ?? new MemoryStore();
+  const others = part(`${bucket}/${prefix}`);
+  return secrets === null ? others : new SplitStore(part(`secrets/${secrets}`), others);
+}
+
+/** Removes the holder from the lock: the lock of a dead process is free, but this process is still alive. */
+async function forgetHolder(store: EnvironmentStore): Promise<void> {
+  const lock = await store.get('lock');
+  if (lock) await store.put('lock', encodeJson({ ...JSON.parse(Buffer.from(lock.body).toString()), holder: null }));
+}
+
+/** Kills after every write when all tests run, else only after some. */
+const STEP = EVERYTHING ? 1 : 7;
+const NAME = 'prod';
+const DOCUMENTS = [
+  'custody/sealed/vault/entry',
+  'cluster/facts',
+  'journal/00000007/000001',
+  'site',
+  'heal',
+  'review/access',
+];
+const place = (more: object) => storePlace.parse({ bucket: 'acme', region: 'eu-west-1', ...more });
+
+test.each([
+  ['a folder', undefined],
+  ['a bucket whose keys are plain objects', place({ prefix: 'a/' })],
+  ['another bucket', place({ bucket: 'other', prefix: 'b/', secrets_prefix: 'b/' })],
+])('a move from %s can be killed after every write: nothing is lost, at most one store is valid', async (_, from) => {
+  let ended = false;
+  for (let effects = 1; !ended; effects += STEP) {
+    stores.clear();
+    buckets.clear();
+    const projectDir = await temporaryFolder();
+    const home = path.join(projectDir, '.quorate', NAME);
+    const file = path.join(projectDir, 'cdktf.json');
+    writeFileSync(file, JSON.stringify({ context: { quorate: { stores: from ? { [NAME]: from } : {} } } }));
+    const old = opened(from, home);
+    const signer = new FileSigner(new WorkingStore(old), NAME);
+    await signer.prepare();
+    const { client } = await signer.authorities();
+    for (const key of DOCUMENTS) await old.put(key, Buffer.from(JSON.stringify(key)));
+    await (await OperationLock.acquire(old, { operation: 'deploy-1' })).release();
+
+    const to = place({ prefix: 'a/', secrets_prefix: 'quorate/prod/' });
+    const move = () =>
+      moveStore({ projectDir, name: NAME, to, signal: new AbortController().signal, progress: () => undefined });
+    left = effects;
+    ended = await move().then(
+      () => true,
+      () => false,
+    );
+    left = Number.POSITIVE_INFINITY;
+    await forgetHolder(old);
+    const authoritiesOf = (store: EnvironmentStore) =>
+      new FileSigner(new WorkingStore(store), NAME).authorities().catch(() => undefined);
+    const isNamed = readFileSync(file, 'utf8').includes('quorate/prod/');
+    expect(isNamed && (await authoritiesOf(old)) !== undefined, `after ${effects} effects`).toBe(false);
+
+    await move();
+    const there = opened(placesOf(projectDir).stores[NAME], home);
+    expect((await authoritiesOf(there))?.client).toEqual(client);
+    for (const key of DOCUMENTS)
+      expect(Buffer.from((await there.get(key))?.body ?? []).toString()).toBe(JSON.stringify(key));
+    expect(await there.list('working/')).toEqual(['working/authorities']);
+    expect((await OperationLock.acquire(there, { operation: 'deploy-2' })).token).toBeGreaterThan(1);
+    const secret = (await old.list('')).filter((key) => /^(custody|review|working)/.test(key));
+    expect(secret).toEqual(['working/authorities', 'working/distant-authorities', 'working/moved']);
+    await expect(new FileSigner(new WorkingStore(old), NAME).prepare()).rejects.toMatchObject({
+      code: 'QRT-STORE-MOVED',
+    });
+    expect(effects).toBeLessThan(200);
+  }
+});

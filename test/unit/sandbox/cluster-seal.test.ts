@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest';
+import { assertUsable, type CopySeal, copyConfiguration, sealEndpoint } from '../../../src/sandbox/cluster-seal.js';
+import type { SealConfiguration } from '../../../src/schema/index.js';
+
+const HERE = import.meta.filename;
+const FILES = { data: '/copy/data', certificate: '/copy/crt', key: '/copy/key', serverCa: '/copy/ca' };
+const TRANSIT: SealConfiguration = {
+  type: 'transit',
+  address: 'https://127.64.205.9:8200',
+  key_name: 'quorate-lab',
+  mount_path: 'transit',
+};
+const KMS: SealConfiguration = { type: 'awskms', region: 'eu-west-1', kms_key_id: 'k', credentials_file: HERE };
+
+const sealIn = (seal: SealConfiguration, state: CopySeal) =>
+  /^seal [\s\S]*?^}/m.exec(
+    copyConfiguration(seal, { token: 'a token', keys: [] }, { api: 1, cluster: 2 }, FILES, state),
+  )?.[0] ?? null;
+
+test('a copy has the seal of the original, disabled while it leaves it for Shamir, and none afterwards', () => {
+  for (const seal of [TRANSIT, KMS]) {
+    const original = sealIn(seal, 'original');
+    expect(original).toMatch(new RegExp(`^seal "${seal.type}" {`));
+    expect(sealIn(seal, 'leaving')).toBe(original?.replace(/}$/, '  disabled = "true"\n}'));
+    expect(sealIn(seal, 'left')).toBeNull();
+  }
+  expect(sealIn({ type: 'shamir' }, 'original')).toBeNull();
+});
+
+test('a copy has the plugins that its engine needs', () => {
+  const plugins = [{ name: 'awskms', file: '/image/plugins/awskms', sha256: 'a'.repeat(64) } as const];
+  const text = (more: object) =>
+    copyConfiguration(KMS, { token: '', keys: [], ...more }, { api: 1, cluster: 2 }, FILES);
+  expect(text({ plugins })).toContain('plugin_directory = "/image/plugins"\nplugin "kms" "awskms" {');
+  expect(text({})).not.toContain('plugin_directory');
+});
+
+test.each<[SealConfiguration, ReturnType<typeof sealEndpoint>]>([
+  [{ type: 'shamir' }, null],
+  [TRANSIT, { address: '127.64.205.9', port: 8200 }],
+  [KMS, { address: 'kms.eu-west-1.amazonaws.com', port: 443 }],
+  [
+    { ...KMS, endpoint: 'http://127.0.0.1:5000' },
+    { address: '127.0.0.1', port: 5000 },
+  ],
+])('%j is the only thing outside of the fence that a copy reaches: %j', (seal, endpoint) => {
+  expect(sealEndpoint(seal)).toEqual(endpoint);
+});
+
+test('a seal that only the machines may use is refused before anything is made', () => {
+  for (const seal of [TRANSIT, KMS]) expect(() => assertUsable(seal)).not.toThrow();
+  const refused: readonly SealConfiguration[] = [
+    { type: 'awskms', region: 'eu-west-1', kms_key_id: 'k' },
+    { ...KMS, credentials_file: `${HERE}.not-here` },
+    { type: 'azurekeyvault', tenant_id: 't', vault_name: 'v', key_name: 'k' },
+  ];
+  for (const seal of refused) expect(() => assertUsable(seal)).toThrow(expect.objectContaining({ code: 'QRT-FENCE' }));
+});
