@@ -1,82 +1,108 @@
-// Arrows between the domains of src point one way, and only to a domain's index.ts.
+// Imports between the directories of src point one way, and only to a directory's index.ts.
 
-/** Which other domains each may use; process and schema may be used by all. */
+/** Which other directories each may use, from the top down; lib and schema may be used by all. */
 const ARROWS = {
-  agent: ['aws', 'engine', 'google', 'object-storage', 'snapshots'],
-  aws: [],
-  azure: [],
-  channel: [],
   cli: [
-    'channel',
-    'cluster',
-    'custody',
-    'distribution',
-    'rollout-report',
-    'engine',
-    'environment',
-    'image',
-    'machines',
-    'operation',
-    'platforms',
-    'rehearse',
+    'operations',
+    'terraform',
     'review',
-    'snapshots',
-  ],
-  cluster: ['channel', 'custody', 'engine', 'operation', 'snapshots'],
-  constructs: ['custody/pgp', 'distribution', 'engine', 'image', 'platforms'],
-  custody: ['operation'],
-  distribution: [],
-  'rollout-report': ['engine', 'operation'],
-  engine: [],
-  environment: [
-    'aws',
-    'azure',
-    'google',
-    'channel',
+    'environment',
+    'platforms',
     'cluster',
     'custody',
-    'rollout-report',
-    'engine',
+    'state',
+    'drivers',
     'image',
-    'machines',
-    'monitoring',
-    'operation',
-    'platforms',
+    'engine',
     'snapshots',
-  ],
-  google: [],
-  image: ['channel', 'engine'],
-  machines: ['channel'],
-  monitoring: [],
-  'object-storage': ['channel'],
-  operation: ['aws', 'object-storage'],
-  platforms: [
-    'aws',
-    'azure',
     'channel',
-    'cluster',
-    'engine',
-    'google',
-    'image',
-    'machines',
-    'monitoring',
-    'object-storage',
-    'operation',
+    'distribution',
   ],
-  process: [],
-  provider: ['cluster', 'engine', 'environment', 'image', 'machines', 'platforms'],
-  rehearse: ['cluster', 'custody', 'engine', 'image', 'machines', 'rollout-report', 'snapshots'],
+  provider: ['operations', 'environment', 'platforms', 'cluster', 'state', 'drivers', 'image', 'engine'],
+  constructs: ['platforms', 'custody/pgp', 'image', 'engine', 'distribution'],
+  operations: [
+    'sandbox',
+    'terraform',
+    'environment',
+    'platforms',
+    'cluster',
+    'rollout-report',
+    'custody',
+    'state',
+    'drivers',
+    'image',
+    'engine',
+    'snapshots',
+    'channel',
+    'distribution',
+  ],
+  sandbox: ['environment', 'cluster', 'custody', 'image', 'engine', 'snapshots', 'cloud-clients'],
+  terraform: ['review', 'environment', 'platforms', 'cluster', 'engine', 'distribution'],
   review: ['platforms/resources'],
-  schema: [],
+  environment: [
+    'platforms',
+    'cluster',
+    'custody',
+    'state',
+    'drivers',
+    'image',
+    'engine',
+    'snapshots',
+    'monitoring',
+    'channel',
+    'cloud-clients',
+  ],
+  platforms: ['cluster', 'state', 'drivers', 'image', 'monitoring', 'object-storage', 'channel', 'cloud-clients'],
+  cluster: ['custody', 'state', 'engine', 'snapshots', 'channel'],
+  agent: ['engine', 'snapshots', 'object-storage', 'cloud-clients'],
+  'rollout-report': ['state', 'engine'],
+  custody: ['state'],
+  state: ['object-storage', 'cloud-clients'],
+  drivers: ['channel'],
+  image: ['engine', 'channel'],
   snapshots: ['object-storage'],
+  'object-storage': ['channel'],
+  ...Object.fromEntries(
+    ['engine', 'monitoring', 'channel', 'cloud-clients', 'distribution', 'lib', 'schema'].map((name) => [name, []]),
+  ),
 };
-const EVERYBODYS = ['process', 'schema'];
+const EVERYBODYS = ['lib', 'schema'];
+
+/** Which other operations each may build on, in addition to `job`. */
+const OPERATIONS = {
+  adopt: ['failover', 'restore'],
+  compact: ['heal', 'status'],
+  deploy: ['certificates', 'measure'],
+  drills: ['measure', 'secrets'],
+  evidence: ['drills', 'heal'],
+  failover: ['recover', 'restore'],
+  heal: ['members'],
+  recover: ['keys'],
+  status: ['drills'],
+};
+
 /**
- * Below a domain, what others may import; schema has a second surface, because resources are of no use to the agent, and
- * custody one of keys alone, because a stack reads those and has no use for the rest. Of a platform, reviews
- * read its resources and its constructs the recipe of its images.
+ * What others may import from a directory. Schema has a second index, because the agent has no use for resources, and
+ * custody one for keys alone, which stacks read. Of a platform, reviews read its resources and its constructs the recipe
+ * of its images. Operations and terraform have no index, so that a command leads straight to its file.
  */
-const SURFACE = '(index|resources/index|pgp/index|[a-z]+/recipe)\\.ts$';
+const SURFACE = [
+  '^src/[^/]+/(index|resources/index|pgp/index|[a-z]+/recipe)\\.ts$',
+  '^src/cloud-clients/[^/]+/index\\.ts$',
+  '^src/(operations|terraform)/',
+  '^src/environment/project\\.ts$',
+];
+
+const operations = [
+  ...Object.entries(OPERATIONS).map(([name, others]) => [{ path: `^src/operations/(${name})/` }, others]),
+  [{ path: '^src/operations/([^/]+)/', pathNot: `^src/operations/(${Object.keys(OPERATIONS).join('|')})/` }, []],
+].map(([from, others]) => ({
+  name: 'operation-arrows',
+  comment: 'an operation builds only on those in OPERATIONS',
+  severity: 'error',
+  from,
+  to: { path: '^src/operations/', pathNot: `^src/operations/(${['$1', 'job', ...others].join('|')})/` },
+}));
 
 const arrows = Object.entries(ARROWS).map(([domain, others]) => ({
   name: `${domain}-arrows`,
@@ -88,7 +114,7 @@ const arrows = Object.entries(ARROWS).map(([domain, others]) => ({
 
 const schemaStandsAlone = {
   name: 'schema-stands-alone',
-  comment: 'schema and process are used by all and use none; process only raises the errors of schema',
+  comment: 'schema and lib are used by all and use none; lib only raises the errors of schema',
   severity: 'error',
   from: { path: '^src/schema/' },
   to: { path: '^src/', pathNot: '^src/schema/' },
@@ -99,7 +125,7 @@ const surfaces = {
   comment: 'another domain is imported through its index.ts only: the rest is its own',
   severity: 'error',
   from: { path: '^src/([^/]+)/' },
-  to: { path: '^src/', pathNot: ['^src/$1/', `^src/[^/]+/${SURFACE}`] },
+  to: { path: '^src/', pathNot: ['^src/$1/', ...SURFACE] },
 };
 
 const platforms = [
@@ -118,13 +144,16 @@ const platforms = [
   {
     name: 'aws-stays-in-its-folders',
     comment: 'beside the platform, only the store in Secrets Manager and the signer in KMS use the clients of AWS',
-    from: { path: '^src/', pathNot: ['^src/(platforms/|agent/)?aws/', '/(secrets-store|store-of)\\.ts$'] },
-    to: { path: '^src/aws/' },
+    from: {
+      path: '^src/',
+      pathNot: ['^src/(platforms|agent|cloud-clients)/aws/', '/(secrets-store|open-store)\\.ts$'],
+    },
+    to: { path: '^src/cloud-clients/aws/' },
   },
   {
     name: 'sdk-stays-behind-its-clients',
-    comment: 'all others use src/aws, or the interface in src/object-storage/bucket.ts',
-    from: { path: '^src/', pathNot: '^src/(aws|object-storage/s3)/' },
+    comment: 'all others use src/cloud-clients/aws, or the interface in src/object-storage/bucket.ts',
+    from: { path: '^src/', pathNot: '^src/(cloud-clients/aws|object-storage/s3)/' },
     to: { path: 'node_modules/@aws-sdk/' },
   },
 ].map((rule) => ({ ...rule, severity: 'error' }));
@@ -180,7 +209,19 @@ const missing = {
 };
 
 module.exports = {
-  forbidden: [...arrows, schemaStandsAlone, surfaces, ...platforms, stacks, domains, cycles, tests, packages, missing],
+  forbidden: [
+    ...arrows,
+    ...operations,
+    schemaStandsAlone,
+    surfaces,
+    ...platforms,
+    stacks,
+    domains,
+    cycles,
+    tests,
+    packages,
+    missing,
+  ],
   options: {
     doNotFollow: { path: 'node_modules' },
     tsConfig: { fileName: 'tsconfig.json' },

@@ -70,7 +70,7 @@ async function whileAlive(identities, ms) {
   return left;
 }
 
-/** As in `src/process`: a pid only counts together with the start time and the boot of its process. */
+/** As in `src/lib`: a pid only counts together with the start time and the boot of its process. */
 function isAlive(identity) {
   if (!identity || identity.bootId !== readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()) return false;
   try {

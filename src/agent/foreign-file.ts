@@ -1,9 +1,10 @@
-import { closeSync, constants, fstatSync, openSync, rmSync, type Stats } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, type Stats } from 'node:fs';
+import { hasCode } from '../schema/index.js';
 
-const { O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constants;
+const { O_NOFOLLOW, O_NONBLOCK } = constants;
 
 /** After these system errors a path counts as having no file. */
-const NOT_A_FILE = new Set(['ENOENT', 'ELOOP', 'ENXIO', 'EISDIR', 'EACCES', 'ENODEV']);
+const NOT_A_FILE = ['ENOENT', 'ELOOP', 'ENXIO', 'EISDIR', 'EACCES', 'ENODEV'];
 
 /**
  * Uses a file in a folder where another user can write too: on a real machine the engine's user owns the logs, and
@@ -28,23 +29,11 @@ export function withForeignFile<T>(
   }
 }
 
-/**
- * Creates a file that only its owner can read and write. Whatever is at this path is deleted first and never written
- * through: another user might have put a link there.
- *
- * @returns its descriptor, open for writing
- * @throws Error when something appears at this path in the same moment, or a folder is there
- */
-export function makeAnew(path: string): number {
-  rmSync(path, { force: true });
-  return openSync(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0o600);
-}
-
 function opened(path: string, flags: number): number | undefined {
   try {
     return openSync(path, flags | O_NOFOLLOW | O_NONBLOCK);
   } catch (error) {
-    if (error instanceof Error && 'code' in error && NOT_A_FILE.has(String(error.code))) return undefined;
+    if (hasCode(error, ...NOT_A_FILE)) return undefined;
     throw error;
   }
 }

@@ -2,11 +2,10 @@ import { chmodSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { socketPath } from '../lib/index.js';
+import { Serializer, socketPath } from '../lib/index.js';
 import { AGENT_SOCKET, identityDocument, imageManifest, MACHINE_KEYS, MACHINE_RUN, reasonOf } from '../schema/index.js';
 import { keepAuditBounded, keepShipping } from './audit/keep.js';
 import { AuditShipper } from './audit/ship.js';
-import { giveEngineItsRole } from './aws/engine-credentials.js';
 import { keepPublishing } from './aws/keep-publishing.js';
 import { keepRenewing } from './certificate/renew.js';
 import { cloudOf, giveEngineItsTokens } from './cloud.js';
@@ -33,14 +32,13 @@ import { prepareMachine } from './prepare/prepare.js';
 import { proxyVariables, useProxy } from './proxy.js';
 import { GivenShares } from './seal/given-shares.js';
 import { renewMinter, unsealServer } from './seal/transit.js';
-import { Serializer } from './serialize.js';
 import { keepCopying } from './snapshots/keep-copying.js';
 import { keepTaking } from './snapshots/keep-taking.js';
 import { AgentMemory, inForce, signatureOf } from './state.js';
 import { boot } from './verbs/lifecycle.js';
 import { NodeFaults } from './watch/faults.js';
 import { keepWatching } from './watch/keep-watching.js';
-import { haltIfSuperseded, keepWatchingPlaces } from './watch/sites.js';
+import { haltIfSuperseded, keepWatchingSites } from './watch/sites.js';
 
 const SEAL_WATCH_MS = 2_000;
 /** A token lasts for 32 days. */
@@ -102,7 +100,6 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
   peerKeys.onArrival = () => ports.open();
   const { socket, showCertificate } = await serve(node, ports, ownSocket);
   const refused = (reason: string) => log.warn({ reason }, 'the engine was not given its permissions');
-  await giveEngineItsRole(identity, refused);
   const cloud = cloudOf(identity);
   if (cloud) await giveEngineItsTokens(cloud, refused);
   process.once('SIGTERM', () => void shutDown(node, socket));
@@ -115,7 +112,7 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
     disk.keep();
     keepKeys(node, ports);
     keepWatching(node, disk);
-    keepWatchingPlaces(node);
+    keepWatchingSites(node);
     keepPublishing(node);
     keepShipping(node);
     keepRenewing(node, async () => {

@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
+import { type Serializer, writeDurably } from '../lib/index.js';
 import {
   type Followed,
   hasPeerSeal,
@@ -11,7 +12,6 @@ import {
 } from '../schema/index.js';
 import type { AuditShipper } from './audit/ship.js';
 import { renderEngineConfiguration } from './configuration/render.js';
-import { writeDurably } from './durable-file.js';
 import type { OwnEngine } from './engine/own-engine.js';
 import type { EngineSupervisor } from './engine/supervisor.js';
 import type { AgentHome } from './home.js';
@@ -20,7 +20,6 @@ import type { HeldKeys } from './peers/held-keys.js';
 import type { GivenShares } from './seal/given-shares.js';
 import { sealKeys } from './seal/keys.js';
 import { sealToken } from './seal/token.js';
-import type { Serializer } from './serialize.js';
 import { type AgentMemory, inForce } from './state.js';
 import type { NodeFaults } from './watch/faults.js';
 

@@ -9,7 +9,7 @@ import {
   readAtStart,
   runtimeConfiguration,
 } from '../schema/index.js';
-import { DurableDocument } from './durable-file.js';
+import { DurableDocument } from './durable-document.js';
 import type { AgentHome } from './home.js';
 import type { HeldKeys } from './peers/held-keys.js';
 

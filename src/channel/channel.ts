@@ -1,5 +1,5 @@
-import { request as httpRequest } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { httpText } from '../lib/index.js';
 import { reasonOf } from '../schema/index.js';
 
 /** One call to an agent. `body` is sent as JSON; `timeoutMs` bounds the whole exchange. */
@@ -43,34 +43,22 @@ export function deadlineOf({ timeoutMs, signal }: AgentRequest): AbortSignal {
 }
 
 /** One HTTP request and its whole answer. */
-export function exchange(way: Way, request: AgentRequest, signal: AbortSignal): Promise<AgentReply> {
-  const payload = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body));
-  const headers = payload ? { 'content-type': 'application/json', 'content-length': payload.byteLength } : {};
+export async function exchange(
+  way: Way,
+  { method, path, body }: AgentRequest,
+  signal: AbortSignal,
+): Promise<AgentReply> {
+  const json = body !== undefined && { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
   // Node calls `createConnection` only if the option `agent` is not set at all.
-  const unpooled = 'socketPath' in way ? { ...way, agent: false } : way;
-  return new Promise((resolve, reject) => {
-    const outgoing = httpRequest(
-      { ...unpooled, method: request.method, path: request.path, headers, signal },
-      (incoming) => {
-        const chunks: Buffer[] = [];
-        incoming.on('data', (chunk: Buffer) => chunks.push(chunk));
-        incoming.on('error', reject);
-        incoming.on('end', () => {
-          try {
-            resolve({ status: incoming.statusCode ?? 0, body: parse(Buffer.concat(chunks)) });
-          } catch (error) {
-            reject(error);
-          }
-        });
-      },
-    );
-    outgoing.on('error', (error) => reject(signal.aborted ? signal.reason : error));
-    outgoing.end(payload);
+  const { status, text } = await httpText({
+    ...way,
+    ...('socketPath' in way && { agent: false }),
+    method,
+    path,
+    ...json,
+    signal,
   });
-}
-
-function parse(bytes: Buffer): unknown {
-  return bytes.byteLength === 0 ? undefined : JSON.parse(bytes.toString('utf8'));
+  return { status, body: text === '' ? undefined : JSON.parse(text) };
 }
 
 /** The agent's unix socket on this host. */

@@ -1,6 +1,6 @@
-import { request } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { ENGINE_RELAY, QuorateError } from '../schema/index.js';
+import { httpTunnel } from '../lib/index.js';
+import { ENGINE_RELAY, hasCode, QuorateError } from '../schema/index.js';
 
 const ANSWER_MS = 5_000;
 
@@ -11,26 +11,11 @@ const ANSWER_MS = 5_000;
  * @throws QuorateError `QRT-NO-RELAY` when the agent is from an earlier version, which does not relay
  */
 export function throughAgent(stream: Duplex, machine: string): Promise<Duplex> {
-  return new Promise((resolve, reject) => {
-    const fail = (error: unknown) => {
-      stream.destroy();
-      reject(error);
-    };
-    const asked = request({
-      createConnection: () => stream,
-      method: 'CONNECT',
-      path: ENGINE_RELAY,
-      signal: AbortSignal.timeout(ANSWER_MS),
-    });
-    asked
-      .once('connect', ({ statusCode }, connected, head) => {
-        if (statusCode !== 200) return fail(new Error(`the engine of ${machine} takes no connections`));
-        if (head.byteLength > 0) connected.unshift(head);
-        resolve(connected);
-      })
-      // An agent that does not know this request closes the connection without an answer.
-      .once('error', (error: NodeJS.ErrnoException) => fail(error.code === 'ECONNRESET' ? noRelay(machine) : error))
-      .end();
+  const asked = { createConnection: () => stream, path: ENGINE_RELAY, signal: AbortSignal.timeout(ANSWER_MS) };
+  return httpTunnel(asked, () => new Error(`the engine of ${machine} takes no connections`)).catch((error: unknown) => {
+    stream.destroy();
+    // An agent that does not know this request closes the connection without an answer.
+    throw hasCode(error, 'ECONNRESET') ? noRelay(machine) : error;
   });
 }
 

@@ -7,10 +7,10 @@ import { archivedShares } from '../operations/adopt/archived-keys.js';
 import { wayToRoot } from '../operations/adopt/compatibility.js';
 import { type Adopted, adoptJob } from '../operations/adopt/from-snapshot.js';
 import { type HandedOver, handOverJob } from '../operations/adopt/hand-over.js';
-import { type ForeignCluster, lookAtForeign } from '../operations/adopt/inspect.js';
+import { type ForeignCluster, inspectExternal } from '../operations/adopt/inspect.js';
 import { type JointReport, joinOutsideJob } from '../operations/adopt/join.js';
 import { leaveOutsideJob } from '../operations/adopt/leave.js';
-import { JointCluster } from '../operations/adopt/mixed-cluster.js';
+import { MixedCluster } from '../operations/adopt/mixed-cluster.js';
 import { QuorateError, reasonOf, seconds } from '../schema/index.js';
 import { type DayTwoCommand, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { EXIT, ending } from './exit.js';
@@ -119,7 +119,7 @@ function incomplete(): QuorateError {
 /** Joins a running cluster, takes it over, or leaves it again. */
 async function live(shell: Shell, input: ShareInput, name: string, options: Options): Promise<void> {
   const { join, takeOver } = options;
-  const cluster = new JointCluster(shell.env['VAULT_TOKEN'] || shell.env['BAO_TOKEN'] || '');
+  const cluster = new MixedCluster(shell.env['VAULT_TOKEN'] || shell.env['BAO_TOKEN'] || '');
   const run = <R>(prepare: DayTwoCommand<R>['prepare'], render: DayTwoCommand<R>['render']) =>
     runDayTwo(shell, name, options, {
       kind: 'adopt',
@@ -189,7 +189,7 @@ function look(
     const tls = caFile ? { ca: readFileSync(resolve(shell.cwd, caFile), 'utf8') } : {};
     const engine = new EngineClient({ address, tls, token: () => token, allowHttp: true });
     try {
-      const seen = await lookAtForeign(engine);
+      const seen = await inspectExternal(engine);
       shell.print(json ? JSON.stringify(seen, null, 2) : renderLook(from, seen));
     } finally {
       await engine.close();

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { Command } from 'commander';
-import { enrolSealServer, lookAtCluster, publishAuthorities } from '../environment/index.js';
+import { enrolSealServer, observeCluster, publishAuthorities } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
 import { renewNamesCertificate } from '../operations/certificates/names-certificate.js';
 import { renewCertificatesJob } from '../operations/certificates/renew.js';
@@ -30,7 +30,7 @@ function statusCommand(shell: Shell): Command {
     .action((name: string, { json }: { json: boolean }) =>
       ending(shell, EXIT.failed, async () => {
         const { environment } = await deployed(shell.cwd, name);
-        const { spec, look } = (await lookAtCluster(environment)) ?? {};
+        const { spec, look } = (await observeCluster(environment)) ?? {};
         const nodes = look?.nodes ?? [];
         const rollover = (await readRollover(environment.store)) ?? null;
         const all = nodes.map(({ machine, status }) => ({ node: machine.id, ...(status?.certificate ?? NONE) }));

@@ -1,10 +1,9 @@
 import type { Command } from 'commander';
 import { type ClusterSpec, readSpec } from '../cluster/index.js';
 import { assertOwnStore, type Environment, environmentOf, notDeployed } from '../environment/index.js';
-import type { Shell } from '../lib/index.js';
-import { interruptible } from '../lib/index.js';
+import { interruptible, type Shell } from '../lib/index.js';
 import type { Preparation } from '../operations/job/job.js';
-import { carryOut, foresee } from '../operations/job/run.js';
+import { foresee, runOperation } from '../operations/job/run.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 
 /** Options of every command that changes a running cluster. */
@@ -49,14 +48,14 @@ export function runDayTwo<R>(
         return;
       }
       const progress = json ? () => undefined : shell.note;
-      const result = await carryOut(environment, spec, kind, preparation, { signal, progress });
+      const result = await runOperation(environment, spec, kind, preparation, { signal, progress });
       shell.print(json ? JSON.stringify(result, null, 2) : render(result));
     });
     return EXIT.done;
   });
 }
 
-function renderSteps(steps: readonly { readonly step: string; readonly reason: string }[]): string {
+export function renderSteps(steps: readonly { readonly step: string; readonly reason: string }[]): string {
   if (steps.length === 0) return 'nothing to do';
   return steps.map(({ step, reason }, index) => `${index + 1}. ${step}: ${reason}`).join('\n');
 }

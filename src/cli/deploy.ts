@@ -12,16 +12,21 @@ import {
   render,
   toReview,
 } from '../review/index.js';
-import { QuorateError, reasonOf } from '../schema/index.js';
+import { LOCAL_COPY, QuorateError, reasonOf } from '../schema/index.js';
 import { approval, who } from '../state/index.js';
-import { type Applied, type ApplyView, applyPlan, outputsOf } from '../terraform/apply.js';
+import { type Applied, type ApplyView, applyPlan, LinesView, outputsOf } from '../terraform/apply.js';
 import { DeletedServers } from '../terraform/generations.js';
-import type { StackPlan } from '../terraform/stack-plan.js';
+import type { PlanOptions, StackPlan } from '../terraform/stack-plan.js';
 import { ask } from './confirm.js';
-import { reviewDeploy } from './deploy/first-use.js';
 import { isOnThisComputer, newCustodyOf, noteHolders } from './deploy/new-custody.js';
 import { type DeployResult, tell } from './deploy/result.js';
+import { lockingReleases } from './engine/lock.js';
 import { EXIT, ending, printError, withExitCodes } from './exit.js';
+import type { ReportOptions } from './review-options.js';
+import { reviewStack } from './review-run.js';
+
+/** Variables by which CI systems show themselves. Jenkins sets no `CI` in older versions, Azure Pipelines none at all. */
+const CI_VARIABLES = ['CI', 'TF_BUILD', 'JENKINS_URL', 'CODEBUILD_BUILD_ID', 'TEAMCITY_VERSION'];
 
 interface Options {
   readonly autoApprove: boolean;
@@ -30,6 +35,7 @@ interface Options {
   readonly post?: 'github';
   readonly json: boolean;
   readonly destroy?: boolean;
+  readonly local?: boolean;
   readonly rebuildState?: boolean;
 }
 
@@ -52,6 +58,7 @@ export function deployCommand(shell: Shell = processShell): Command {
     .option('--approved <file>', 'apply only if the changes are those of this approved review (JSON)')
     .option('--ack <file>', 'acknowledged findings (default: review-acknowledgements.json, where there is one)')
     .option('--rebuild-state', "Terraform's state is lost for good: move the cluster to new machines", false)
+    .addOption(localOption())
     .addOption(new Option('--post <where>', 'post the result to the pull request').choices(['github']))
     .option('--json', 'print the result as JSON; needs --auto-approve or --approved', false)
     .addHelpText('after', HELP)
@@ -63,6 +70,7 @@ export function destroyCommand(shell: Shell = processShell): Command {
   const command = new Command('destroy')
     .argument('<environment>', 'stack of the project, for example lab')
     .option('--auto-approve', 'destroy without asking', false)
+    .addOption(localOption())
     .option('--json', 'print the result as JSON; needs --auto-approve', false)
     .action((name: string, options: Options) =>
       ending(shell, EXIT.failed, () => deploy(shell, name, { ...options, destroy: true })),
@@ -70,7 +78,13 @@ export function destroyCommand(shell: Shell = processShell): Command {
   return withExitCodes(command, { 0: 'destroyed, or there was nothing', 1: 'refused or failed' });
 }
 
+function localOption(): Option {
+  return new Option('--local', "the stack's local copy ENV-rehearsal, on nspawn machines of this host");
+}
+
 async function deploy(shell: Shell, name: string, options: Options): Promise<number> {
+  // The constructs read it during synthesis, in another process.
+  if (options.local) process.env[LOCAL_COPY] = '1';
   const approved = options.approved === undefined ? null : readApproved(options.approved, name);
   const asks = approved === null && !options.autoApprove;
   if (asks && (options.json || !shell.interactive)) {
@@ -178,7 +192,7 @@ async function apply(shell: Shell, plan: StackPlan, quiet: boolean, approved?: s
 }
 
 async function viewFor(shell: Shell, quiet: boolean): Promise<ApplyView> {
-  const { LinesView, ListView } = await import('./deploy/views.js');
+  const { ListView } = await import('./deploy/views.js');
   return drawsLists(shell) && !quiet ? new ListView() : new LinesView(shell.note);
 }
 
@@ -222,4 +236,18 @@ function readApproved(file: string, environment: string): Review {
     `${file} is a review of ${review.environment ?? 'no environment'}, not of ${environment}`,
     'Name the review that was approved for this environment.',
   );
+}
+
+/**
+ * Plans and reviews a deploy, and locks the releases that are used for the first time. Not in CI, where nobody would
+ * review or commit the lock, and not for a destroy.
+ */
+export function reviewDeploy(
+  name: string,
+  options: ReportOptions,
+  planning: PlanOptions & Pick<Shell, 'env'>,
+): ReturnType<typeof reviewStack> {
+  const review = () => reviewStack(name, options, planning);
+  const isCi = CI_VARIABLES.some((variable) => !/^(|0|false)$/i.test(planning.env[variable] ?? ''));
+  return isCi || planning.destroy ? review() : lockingReleases(planning, review);
 }

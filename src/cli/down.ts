@@ -8,7 +8,7 @@ import {
   type Environment,
   environmentOf,
   projectFolder,
-  terraformAtWork,
+  terraformLockHolder,
 } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
 import { takeDown } from '../operations/destroy/take-down.js';
@@ -56,7 +56,7 @@ async function refuseDuringOperation({ name, store, paths }: Environment): Promi
       `${holder.who} is working on ${name} since ${holder.since} (${holder.operation}, process ${holder.pid})`,
     );
   }
-  const terraform = await terraformAtWork(paths);
+  const terraform = await terraformLockHolder(paths);
   if (terraform !== null) throw atWork(name, `Terraform is working on ${name} (process ${terraform})`);
 }
 

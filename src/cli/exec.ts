@@ -4,9 +4,8 @@ import { readFile } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { Command } from 'commander';
 import { EngineClient, findPrograms } from '../engine/index.js';
-import { publishAuthorities } from '../environment/index.js';
+import { engineBinary, publishAuthorities } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
-import { engineProgram } from '../sandbox/index.js';
 import { reasonOf } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { ending, withExitCodes } from './exit.js';
@@ -37,7 +36,7 @@ async function exec(shell: Shell, name: string, [program = '', ...args]: readonl
   const at = await clientEntry(environment, spec);
   const caFile = await publishAuthorities(environment);
   const lacksClient = ['vault', 'bao'].includes(program) && (await findPrograms(program, shell.env)).length === 0;
-  const file = lacksClient ? (await engineProgram(environment, spec)).program : program;
+  const file = lacksClient ? (await engineBinary(environment, spec)).path : program;
   // Either client may be run, and that of OpenBao prefers its own variables: so both kinds are set.
   const variables = clientVariables('openbao', at, caFile);
   // With this a stack can refuse any cluster but its own. Terraform ignores it where it is not declared.

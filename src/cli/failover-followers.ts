@@ -1,10 +1,9 @@
-import type { Shell } from '../lib/index.js';
-import { interruptible } from '../lib/index.js';
+import { interruptible, type Shell } from '../lib/index.js';
 import { backJob, type MovedBack } from '../operations/failover/failback.js';
 import { followersLoss, type TakenOver, toFollowersJob } from '../operations/failover/to-followers.js';
-import { lookInto } from '../operations/job/run.js';
+import { readCluster } from '../operations/job/run.js';
 import { deployCommand, seconds } from '../schema/index.js';
-import { brokenOffSteps } from '../state/index.js';
+import { interruptedSteps } from '../state/index.js';
 import { confirm } from './confirm.js';
 import { runDayTwo } from './day-two.js';
 
@@ -23,9 +22,9 @@ export function toFollowers(shell: Shell, name: string, { lost, yes, ...options 
     kind: KIND,
     prepare: async (environment, spec) => {
       if (options.plan || !yes) {
-        const brokenOff = await brokenOffSteps(environment.store, KIND);
+        const interrupted = await interruptedSteps(environment.store, KIND);
         const loss = await interruptible((signal) =>
-          lookInto(environment, spec, (context) => followersLoss(context, lost, brokenOff), signal),
+          readCluster(environment, spec, (context) => followersLoss(context, lost, interrupted), signal),
         );
         if (loss !== null) shell.note(loss);
         if (!options.plan) await confirm(shell, name, `the failover of ${name} to its followers`);

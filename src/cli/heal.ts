@@ -1,14 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Command, InvalidArgumentError } from 'commander';
-import type { ClusterSpec } from '../cluster/index.js';
-import { type Environment, environmentOf, lookAtCluster, notDeployed, projectFolder } from '../environment/index.js';
+import { type Environment, environmentOf, projectFolder } from '../environment/index.js';
 import { interruptible, processShell, type Shell } from '../lib/index.js';
-import { decideHealing, type HealingRules, notStarted, readLosses, writeLosses } from '../operations/heal/losses.js';
-import { endedSince, keepLosses } from '../operations/heal/past-losses.js';
-import { repairMembers } from '../operations/heal/repair.js';
-import { addressesOf, busyWith, lastStack, replaceMachines } from '../operations/heal/replace.js';
+import { heal } from '../operations/heal/heal.js';
+import type { HealingRules } from '../operations/heal/losses.js';
 import { serviceOf, writeService } from '../operations/heal/service.js';
-import { QuorateError, reasonOf } from '../schema/index.js';
+import { reasonOf } from '../schema/index.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 
 const LOOK_MS = 30_000;
@@ -53,7 +50,7 @@ export function healCommand(shell: Shell = processShell): Command {
         if (options.install) return install(shell, environment, options);
         const { patience, most, window = null, watch } = options;
         const rules = { patienceMs: patience * MINUTE_MS, mostPerHour: most, window };
-        if (!watch) return await heal(shell, environment, rules);
+        if (!watch) return { ...EXIT, refused: REFUSED }[await heal(shell, environment, rules)];
         await interruptible(async (signal) => {
           let told = '';
           const note = (text: string) => {
@@ -96,60 +93,6 @@ function install({ cwd, env, note }: Shell, { name }: Environment, { patience, m
     [`${service.file} is written. It gets nothing of your shell but PATH. Start it:`, ...service.start].join('\n  '),
   );
   return EXIT.done;
-}
-
-/** One look, and what follows from it. */
-async function heal(shell: Shell, environment: Environment, rules: HealingRules): Promise<number> {
-  const { name, store } = environment;
-  const busy = await busyWith(environment);
-  if (busy !== null) {
-    shell.note(`${name}: ${busy}`);
-    return EXIT.done;
-  }
-  const seen = await lookAtCluster(environment);
-  if (!seen) throw notDeployed(environment);
-  const before = await readLosses(store);
-  const { decision, losses } = decideHealing(seen, before, rules, Date.now());
-  if (JSON.stringify(losses) !== JSON.stringify(before)) {
-    await keepLosses(store, endedSince(before, losses), new Date().toISOString());
-    await writeLosses(store, losses);
-  }
-  if (decision.kind === 'nothing') return await repair(shell, environment, seen.spec);
-  if (decision.kind !== 'replace') {
-    shell.note(`${name}: ${decision.reason}`);
-    return decision.kind === 'refuse' ? REFUSED : EXIT.done;
-  }
-  const { slots } = decision;
-  shell.note(`${name}: replacing ${slots.join(', ')}`);
-  await writeLosses(store, { ...losses, begun: [...slots] });
-  const last = await lastStack(shell, environment);
-  // A machine that has only stopped is started. One that did not start is replaced.
-  const asked = await addressesOf(last, notStarted(seen, before));
-  const ended = await replaceMachines(shell, last, slots, asked);
-  if (ended === 'failed') return EXIT.failed;
-  if (ended === 'refused') {
-    await writeLosses(store, losses);
-    return REFUSED;
-  }
-  const now = new Date().toISOString();
-  await keepLosses(store, losses.lost, now);
-  const replaced = [...losses.replaced, ...slots.map(() => now)];
-  await writeLosses(store, { schema: 1, lost: {}, replaced });
-  return EXIT.done;
-}
-
-/** Every machine runs: repairs the engines that take no part. */
-async function repair({ note }: Shell, environment: Environment, spec: ClusterSpec): Promise<number> {
-  const { name } = environment;
-  try {
-    const repaired = await interruptible((signal) => repairMembers(environment, spec, { signal, progress: note }));
-    note(`${name}: ${repaired === null ? 'no machine is lost' : `whole again: ${repaired}`}`);
-    return EXIT.done;
-  } catch (error) {
-    if (!(error instanceof QuorateError)) throw error;
-    note(`${name}: ${error}`);
-    return REFUSED;
-  }
 }
 
 function minutes(text: string): number {

@@ -5,7 +5,6 @@ import * as z from 'zod';
 import { environmentOf, environmentPaths, imagesInUse, openEnvironment, projectFolder } from '../environment/index.js';
 import {
   assetsFolder,
-  bakeCache,
   bakeDisk,
   inspectImage,
   listImages,
@@ -13,7 +12,7 @@ import {
   type StoredImage,
   signImage,
 } from '../image/index.js';
-import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { cacheDirectory, interruptible, processShell, type Shell } from '../lib/index.js';
 import { bakeImage } from '../operations/deploy/bake-image.js';
 import { type DeclaredImage, imageAccount, stockMachines } from '../platforms/index.js';
 import { declaredPlugin, paintFor, QuorateError, reasonOf } from '../schema/index.js';
@@ -208,7 +207,7 @@ function diskCommand(shell: Shell): Command {
         const file = resolve(shell.cwd, given);
         await interruptible((signal) => {
           const work = { signal, progress: (line: string) => shell.note(line) };
-          return bakeDisk({ ...work, file, cache: bakeCache(), programs: () => programsFor(shell, name, work) });
+          return bakeDisk({ ...work, file, cache: cacheDirectory(), programs: () => programsFor(shell, name, work) });
         });
         shell.note(`baked: ${file}`);
         return EXIT.done;

@@ -3,13 +3,16 @@ import { dirname, join } from 'node:path';
 import { Command } from 'commander';
 import { execa } from 'execa';
 import * as z from 'zod';
+import { refreshReleaseData } from '../engine/index.js';
 import { processShell, type Shell } from '../lib/index.js';
-import { maskShapes, QuorateError, reasonOf } from '../schema/index.js';
+import { maskShapes, NEWEST_TESTED, QuorateError, reasonOf, supportedMinorOf } from '../schema/index.js';
 import { ask } from './confirm.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { configurationLines, IGNORED, mainLines, type ProjectStyle, projectFiles } from './init/files.js';
 import { type PackageManager, packageManagerOf } from './init/package-manager.js';
-import { startingVersion } from './init/release.js';
+
+/** How long the vendor may take. */
+const PATIENCE_MS = 10_000;
 
 /** Packages that the project's files need, in versions that are tested together. */
 const PACKAGES = {
@@ -154,4 +157,29 @@ async function install(
     `the packages of the project could not be installed:\n${maskShapes(run.all ?? run.shortMessage ?? '')}`,
     `Fix the error above, then run \`${command}\`; the files are written.`,
   );
+}
+
+/**
+ * The version of OpenBao for new stacks: the newest patch release of the tested minor version, or of the newest one if
+ * that gets no more fixes. Without the vendor it is the tested release, which needs no entry in the project's lock.
+ */
+export async function startingVersion({ env, note }: Pick<Shell, 'env' | 'note'>): Promise<string> {
+  const tested = NEWEST_TESTED.openbao;
+  const fallBack = (why: string) => {
+    note(
+      `The stacks start on OpenBao ${tested}, which may be missing security fixes: ${why}\n` +
+        'To get the newest safe release later, run `npx quorate upgrade lab`.',
+    );
+    return tested;
+  };
+  if (env['QUORATE_ENGINE_NEWS'] === 'off') return fallBack('QUORATE_ENGINE_NEWS is off');
+  note('reading the releases of openbao');
+  const signal = AbortSignal.timeout(PATIENCE_MS);
+  const { data, failures } = await refreshReleaseData(['openbao'], Date.now(), { env, signal });
+  const failure = failures.get('openbao');
+  if (failure)
+    return fallBack(signal.aborted ? `the vendor did not answer in ${PATIENCE_MS / 1000} s` : failure.message);
+  const { newest } = supportedMinorOf(tested, data.openbao) ?? data.openbao.supported[0];
+  note(`The stacks start on OpenBao ${newest}, the newest safe patch release.`);
+  return newest;
 }

@@ -1,5 +1,11 @@
 import { Command } from 'commander';
-import { assertCurrentStore, assertOwnStore, environmentOf, lookClosely, notDeployed } from '../environment/index.js';
+import {
+  assertCurrentStore,
+  assertOwnStore,
+  environmentOf,
+  notDeployed,
+  observeWithSettings,
+} from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
 import { paintFor } from '../schema/index.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
@@ -23,7 +29,7 @@ export function planCommand(shell: Shell = processShell): Command {
       ending(shell, EXIT.failed, async () => {
         const environment = environmentOf(shell.cwd, name);
         await assertOwnStore(environment);
-        const seen = await lookClosely(environment);
+        const seen = await observeWithSettings(environment);
         if (!seen) throw notDeployed(environment);
         await assertCurrentStore(environment, seen.look);
         const report = planReportOf(seen.spec, seen.look, Date.now());

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { interruptible, processShell, type Shell } from '../lib/index.js';
-import { lookInto } from '../operations/job/run.js';
+import { readCluster } from '../operations/job/run.js';
 import { finishRecoveryJob } from '../operations/recover/finish.js';
 import { quorumLoss, recoverQuorumJob } from '../operations/recover/quorum.js';
 import { startRecoveryJob } from '../operations/recover/start.js';
@@ -105,10 +105,10 @@ function quorumCommand(shell: Shell): Command {
     runDayTwo(shell, name, options, {
       kind: 'recover-quorum',
       // Ask while the lock is held: nobody else can change the cluster between the question and the recovery.
-      prepare: () => async (context, brokenOff) => {
-        const loss = await quorumLoss(context, options.lost, brokenOff);
+      prepare: () => async (context, interrupted) => {
+        const loss = await quorumLoss(context, options.lost, interrupted);
         if (!options.plan && loss !== null) await askTwice(shell, name, loss, options);
-        return await recoverQuorumJob(options.lost)(context, brokenOff);
+        return await recoverQuorumJob(options.lost)(context, interrupted);
       },
       render: ({ node, recovery_ms }) =>
         `${node} leads alone and takes writes${recovery_ms === null ? '' : `, after ${seconds(recovery_ms)}`}; go on with: ${deployCommand(name)}`,
@@ -189,12 +189,12 @@ function deleteCommand(shell: Shell): Command {
   );
 }
 
-type Look = <T>(read: Parameters<typeof lookInto<T>>[2]) => Promise<T>;
+type Look = <T>(read: Parameters<typeof readCluster<T>>[2]) => Promise<T>;
 
 function reading(shell: Shell, name: string, work: (look: Look) => Promise<void>): Promise<void> {
   return ending(shell, EXIT.failed, async () => {
     const { environment, spec } = await deployed(shell.cwd, name);
-    await interruptible((signal) => work((read) => lookInto(environment, spec, read, signal)));
+    await interruptible((signal) => work((read) => readCluster(environment, spec, read, signal)));
     return EXIT.done;
   });
 }

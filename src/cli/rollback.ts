@@ -1,8 +1,8 @@
 import { Command } from 'commander';
 import type { ClusterSpec } from '../cluster/index.js';
-import { type Environment, lookAtCluster, notDeployed } from '../environment/index.js';
+import { type Environment, notDeployed, observeCluster } from '../environment/index.js';
 import { interruptible, processShell, type Shell } from '../lib/index.js';
-import { carryOut, foresee } from '../operations/job/run.js';
+import { foresee, runOperation } from '../operations/job/run.js';
 import { returnJob } from '../operations/rollback/allow-downgrade.js';
 import { type RestoreCost, restoreCost } from '../operations/rollback/restore-cost.js';
 import { judgeRollBack, rollBack } from '../operations/rollback/roll-back.js';
@@ -42,7 +42,7 @@ export function rollbackCommand(shell: Shell = processShell): Command {
       ending(shell, EXIT.failed, async () => {
         const { environment, spec } = await deployed(shell.cwd, name);
         if (restore) return await goBack(shell, environment, spec, { plan, yes });
-        const seen = await lookAtCluster(environment);
+        const seen = await observeCluster(environment);
         if (!seen) throw notDeployed(environment);
         shell.print(renderPlan(wayBack(seen), paintFor(shell.interactive, shell.env)));
         if (plan) return EXIT.done;
@@ -79,14 +79,14 @@ async function goBack(
       return;
     }
     if (!yes) await confirm(shell, name, `the return of ${name} to ${engine.version}`);
-    await carryOut(environment, spec, 'rollback', returnJob(id), { signal, progress: shell.note });
+    await runOperation(environment, spec, 'rollback', returnJob(id), { signal, progress: shell.note });
     shell.note(`deploy ${engine.name} ${engine.version} now: that deploy ends by restoring ${id}`);
     shell.note(`to cancel the roll-back instead, deploy ${spec.engine.version}`);
   });
   return EXIT.done;
 }
 
-type Seen = NonNullable<Awaited<ReturnType<typeof lookAtCluster>>>;
+type Seen = NonNullable<Awaited<ReturnType<typeof observeCluster>>>;
 
 /** The plan of the roll-back. A deploy would stop at `QRT-ROLLED-BACK`; here that is the wanted end, not a problem. */
 function wayBack({ spec, look }: Seen): PlanReport {

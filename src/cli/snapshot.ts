@@ -2,12 +2,12 @@ import { resolve } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
 import {
   type ClusterAccess,
-  copyKept,
-  findKept,
-  type KeptSnapshot,
-  keptSnapshots,
+  copyStored,
+  findStored,
   list,
-  verifyKept,
+  type StoredSnapshot,
+  storedSnapshots,
+  verifyStored,
 } from '../cluster/index.js';
 import { fetchSnapshot, withCluster, withCopies } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
@@ -173,7 +173,7 @@ const WHICH = 'id of the snapshot, or latest';
 function listCommand(shell: Shell): Command {
   const command = new Command('list').description('list the snapshots on this computer and on machines, newest first');
   return reading(shell, command, async (access, { json }) => {
-    const { kept, silent } = await keptSnapshots(access);
+    const { kept, silent } = await storedSnapshots(access);
     tellOfSilent(shell, silent);
     const listed = kept.map(({ manifest, machine }) => ({ ...manifest, machine }));
     shell.print(json ? JSON.stringify(listed, null, 2) : renderKept(kept, paintFor(shell.interactive, shell.env)));
@@ -185,8 +185,8 @@ function listCommand(shell: Shell): Command {
 function inspectCommand(shell: Shell): Command {
   const command = new Command('inspect').description('show the details of a snapshot, and verify it');
   return reading(shell, command, async (access, { json }, id = 'latest') => {
-    const kept = await findKept(access, id);
-    await verifyKept(access, kept);
+    const kept = await findStored(access, id);
+    await verifyStored(access, kept);
     const { manifest, machine } = kept;
     shell.print(json ? JSON.stringify({ ...manifest, machine }, null, 2) : renderSnapshot(manifest, machine));
     return EXIT.done;
@@ -198,7 +198,7 @@ function verifyCommand(shell: Shell): Command {
   const command = new Command('verify').description('verify the checksums of one snapshot, or of all');
   return reading(shell, command, async (access, { json }, id) => {
     const { kept, silent } =
-      id === undefined ? await keptSnapshots(access) : { kept: [await findKept(access, id)], silent: [] };
+      id === undefined ? await storedSnapshots(access) : { kept: [await findStored(access, id)], silent: [] };
     tellOfSilent(shell, silent);
     const verdicts: SnapshotVerdict[] = [];
     for (const one of kept) verdicts.push(await verdictOf(access, one));
@@ -215,9 +215,9 @@ function pullCommand(shell: Shell): Command {
     .description('copy a snapshot and its manifest to a folder, and verify the copy')
     .requiredOption('--to <folder>', 'folder for the copy');
   return reading(shell, command, async (access, { json, to = '.' }, id = 'latest') => {
-    const kept = await findKept(access, id);
+    const kept = await findStored(access, id);
     const folder = new SnapshotFolder(resolve(shell.cwd, to));
-    await copyKept(access, kept, folder);
+    await copyStored(access, kept, folder);
     const file = folder.archiveOf(kept.manifest.id);
     shell.print(json ? JSON.stringify({ ...kept.manifest, file }, null, 2) : file);
     if (!json) shell.note(whatOpens(kept.manifest.seal));
@@ -226,7 +226,7 @@ function pullCommand(shell: Shell): Command {
 }
 
 /** What has to be kept outside the store for a copy of a snapshot to be of use. */
-function whatOpens({ type, key }: KeptSnapshot['manifest']['seal']): string {
+function whatOpens({ type, key }: StoredSnapshot['manifest']['seal']): string {
   const needs =
     type === 'shamir'
       ? 'a threshold of the shares of its time'
@@ -252,10 +252,10 @@ function reading(
   return withExitCodes(command, { 0: 'shown, and whole', 1: 'broken, unknown or failed' });
 }
 
-async function verdictOf(access: ClusterAccess, kept: KeptSnapshot): Promise<SnapshotVerdict> {
+async function verdictOf(access: ClusterAccess, kept: StoredSnapshot): Promise<SnapshotVerdict> {
   const { id } = kept.manifest;
   try {
-    await verifyKept(access, kept);
+    await verifyStored(access, kept);
     return { id, problem: null };
   } catch (error) {
     return { id, problem: reasonOf(error) };

@@ -3,8 +3,7 @@ import { Command } from 'commander';
 import { environmentOf, lastRefusal, notDeployed } from '../environment/index.js';
 import { processShell, REDRAW, type Shell } from '../lib/index.js';
 import { readStatus } from '../operations/status/status.js';
-import type { StatusReport } from '../schema/index.js';
-import { paintFor } from '../schema/index.js';
+import { paintFor, type StatusReport } from '../schema/index.js';
 import { EXIT, printError, withExitCodes } from './exit.js';
 import { renderRefusal, renderStatus } from './render/status-text.js';
 

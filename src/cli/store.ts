@@ -99,7 +99,7 @@ async function placeOf(
     );
   }
   const here = present?.service ? undefined : present;
-  const isElsewhere = here === undefined || (options.bucket !== undefined && options.bucket !== here.bucket);
+  const isRemote = here === undefined || (options.bucket !== undefined && options.bucket !== here.bucket);
   const isNamed = options.bucket !== undefined && options.region !== undefined;
   const { bucket, region } = here ?? (isNamed ? undefined : await stateBucket(projectDir, name, note)) ?? {};
   if (bucket === undefined && options.bucket === undefined) return undefined;
@@ -108,7 +108,7 @@ async function placeOf(
     bucket: options.bucket ?? bucket,
     region: options.region ?? region,
     // An earlier entry without a prefix means the bucket's root; in another bucket there is no reason to keep to that.
-    prefix: options.prefix ?? (isElsewhere ? own : here.prefix),
+    prefix: options.prefix ?? (isRemote ? own : here.prefix),
     secrets_prefix: options.secretsPrefix ?? here?.secrets_prefix ?? (endpoint === null ? own : null),
     signing_keys: here?.signing_keys ?? null,
     kms_key_id: options.kmsKey ?? here?.kms_key_id ?? null,

@@ -3,32 +3,80 @@ export { converge } from './execute/converge.js';
 export { coreMounts, lackedBy, lostPlugins, registeredPlugins, specialPlugins } from './execute/plugins-in-use.js';
 export { FactsStore } from './facts-store.js';
 export { BEGUN_ANEW, type CeremonyTurn, ceremonyEngine, givingShares, takeTurn } from './keys/ceremony.js';
-export { confirmedKeys, describeHolders, formerShares, generationOf, holdersOf, namedRecipients, shareHolders, sharesAtHand } from './keys/shares.js';
+export {
+  availableShares,
+  confirmedKeys,
+  describeHolders,
+  formerShares,
+  generationOf,
+  holdersOf,
+  namedRecipients,
+  shareHolders,
+} from './keys/shares.js';
 export { type KeysState, keysState } from './keys/state.js';
 export { type ClientIdentity, Logins } from './logins.js';
 export * from './model/index.js';
-export { awaitActive, awaitSituation, forgetTheLost, isBack, leaderAddress, remember, situationNow, situationOnceLed, situationOnceWeighed, whoServes } from './observe/current-situation.js';
+export {
+  assertLed,
+  assertOneVersion,
+  awaitActive,
+  awaitSituation,
+  forgetLostNodes,
+  isBack,
+  leaderAddress,
+  remember,
+  situationNow,
+  situationOnceLed,
+  situationOnceSettled,
+  whoServes,
+} from './observe/current-situation.js';
 export { observeNodes } from './observe/nodes.js';
 export { type Look, leaderOf, observe } from './observe/observe.js';
-export { assertLed, assertOneVersion } from './observe/preconditions.js';
 export { deletePause, readPause, writePause } from './pause-store.js';
 export { heardStates, keysOf } from './peer-seal/give.js';
-export { adoptPeerSeal, type PeerSealOrigin, peerStanzaOf, preparePeerSeal, resumePeerSeal } from './peer-seal/prepare.js';
+export {
+  adoptPeerSeal,
+  type PeerSealOrigin,
+  peerStanzaOf,
+  preparePeerSeal,
+  resumePeerSeal,
+} from './peer-seal/prepare.js';
 export { caughtUp, deletePeerSeal, findPeerSeal, readPeerSeal, recordLost } from './peer-seal/record.js';
 export { isInSync } from './plan/gate.js';
-export { askRollback, joiningProblem, list, mayStop, noteObservation, type PlannedMember, type PlanTimeSettings, type PriorMember, plan, planAtPlanTime, problemAtPlanTime, type RollbackRequest, type Situation } from './plan/index.js';
+export {
+  askRollback,
+  joiningProblem,
+  list,
+  mayStop,
+  noteObservation,
+  type PlannedMember,
+  type PlanTimeSettings,
+  type PriorMember,
+  plan,
+  planAtPlanTime,
+  problemAtPlanTime,
+  type RollbackRequest,
+  type Situation,
+} from './plan/index.js';
 export { noteBeforeStep } from './plan/memory-step.js';
 export { isProvenDead } from './plan/node-state.js';
 export { nodeOf } from './plan/situation.js';
 export { canLoseVote, isRemovalConfirmed } from './plan/tally.js';
-export { proveEveryVoter } from './restore/await-serving.js';
-export { type FittingSnapshot, fittingSnapshot, type Loss, lossOf, recordedWith } from './restore/choose-snapshot.js';
+export { verifyEveryVoter } from './restore/await-serving.js';
+export { type ChosenSnapshot, chooseSnapshot, type Loss, lossOf, recordedWith } from './restore/choose-snapshot.js';
 export { giveKeyOfSnapshot } from './restore/peer-keys.js';
 export { restoreSnapshot } from './restore/restore-snapshot.js';
 export { sendAhead, upload } from './restore/upload.js';
 export { SettingsCheck, type SettingsScope } from './settings/check.js';
-export { keepSettings, lookAtSettings, refused } from './settings/reconcile.js';
-export { bringHere, copyKept, findKept, type KeptSnapshot, keptSnapshots, verifyKept } from './snapshots/stored.js';
+export { compareSettings, keepSettings, refused } from './settings/reconcile.js';
+export {
+  copyStored,
+  ensureLocal,
+  findStored,
+  type StoredSnapshot,
+  storedSnapshots,
+  verifyStored,
+} from './snapshots/stored.js';
 export { type ClusterMember, type ClusterSpec, identityOf, membersOf } from './spec/cluster-spec.js';
 export { capabilitiesNow, desiredOf } from './spec/desired.js';
 export { AUTOPILOT_INTERVAL_MS, nodeConfigurationOf, runtimeConfigurationOf } from './spec/runtime.js';
@@ -39,11 +87,18 @@ export type { SealServerView } from './status/problems.js';
 export { statusOf } from './status/report.js';
 export { virtualIpOf } from './status/virtual-ip.js';
 export { configure, configureAll, shareNamesCertificate } from './steps/configure.js';
-export { activeEngine, addressOf, type Convergence, type JobContext, type StepContext, type VersionTrial } from './steps/context.js';
+export {
+  activeEngine,
+  addressOf,
+  type Convergence,
+  type JobContext,
+  type StepContext,
+  type VersionTrial,
+} from './steps/context.js';
+export { correctSettings } from './steps/keep-settings.js';
 export { listAs, remove, stepDown } from './steps/membership.js';
 export { revokeForGood, setUp } from './steps/secure.js';
-export { SNAPSHOT_MS, snapshot, untilWhole } from './steps/snapshot.js';
+export { SNAPSHOT_MS, snapshot, untilIntact } from './steps/snapshot.js';
 export { assertSecretsSaved } from './steps/unsaved-secrets.js';
 export { unseal } from './steps/unseal.js';
 export { compareVersions, judgePair } from './versions.js';
-export { correctSettings } from './steps/keep-settings.js';

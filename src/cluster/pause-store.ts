@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../state/index.js';
+import { type EnvironmentStore, encodeJson, readDocument } from '../state/index.js';
 import type { Pause } from './model/index.js';
 
 const KEY = 'cluster/pause';
@@ -8,8 +8,7 @@ const stored: z.ZodType<Pause> = z.object({ by: z.string(), since: z.string() })
 
 /** The pause that an operator asked for, or null. Neither pausing nor resuming needs the lock. */
 export async function readPause(store: EnvironmentStore): Promise<Pause | null> {
-  const value = await store.get(KEY);
-  return value ? decodeJson(stored, value.body, KEY) : null;
+  return (await readDocument(store, KEY, stored)) ?? null;
 }
 
 /** Pauses the environment: an operation that is under way stops before its next change. */

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { holdersIn } from '../custody/pgp/index.js';
+import { hasCode } from '../schema/index.js';
 
 /** Names of files that contain no key: notes, and files that file managers and version control create. */
 const NO_KEYS = /^(\.|.*\.md$|README|Thumbs\.db$|desktop\.ini$)/i;
@@ -29,7 +30,7 @@ function contentOf(path: string): Uint8Array {
   try {
     return readFileSync(path);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EISDIR') return new Uint8Array();
+    if (hasCode(error, 'EISDIR')) return new Uint8Array();
     throw error;
   }
 }

@@ -1,3 +1,4 @@
+import { DEFAULT_RETENTION } from '../schema/index.js';
 import { type ObjectStorageProps, type RemoteFolderProps, type SnapshotStorage, storageOf } from './object-storage.js';
 import { secondsOf } from './period.js';
 
@@ -35,7 +36,7 @@ export class Snapshots {
    * weekly snapshots unless {@link keep} says otherwise.
    */
   static every(period: string): Snapshots {
-    return new Snapshots(periodOf(period), { hourly: 24, daily: 7, weekly: 4 });
+    return new Snapshots(periodOf(period), DEFAULT_RETENTION);
   }
 
   private constructor(

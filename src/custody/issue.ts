@@ -5,9 +5,7 @@ import { namesOfAll, nodeNames } from './node-names.js';
 import { commonNameOf, ROLES, type RoleName, UNITS } from './roles/role.js';
 import { type EnrolledIdentity, enrolledIdentity } from './signer.js';
 import { type SignedCertificate, signCertificate } from './x509/end-certificate.js';
-import type { SigningAuthority } from './x509/keys.js';
-import { importPublicKey, loadX509 } from './x509/keys.js';
-import { LIFETIME } from './x509/validity.js';
+import { importPublicKey, LIFETIME, loadX509, type SigningAuthority } from './x509/keys.js';
 
 /**
  * Issues a node's certificate. Only the public key comes from the request; all else follows from the node's identity.

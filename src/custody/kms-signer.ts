@@ -8,7 +8,7 @@ import { authorityCertificate, certified, followersOf, mayHaveIssuers } from './
 import type { SignedCertificate } from './x509/end-certificate.js';
 import type { Vouch } from './x509/issued-chain.js';
 import type { AuthorityKind, SigningAuthority } from './x509/keys.js';
-import { distantSigner } from './x509/remote-key.js';
+import { remoteSigner } from './x509/remote-key.js';
 
 const NAME = 'distant-authorities';
 /** Earlier releases stored only the certificate, which was always a root. */
@@ -109,7 +109,7 @@ export class KmsSigner implements Signer {
   private async signer(kind: AuthorityKind) {
     const keys = await this.keys();
     const name = this.names[kind];
-    return await distantSigner({ publicKey: await keys.publicKey(name), sign: (bytes) => keys.sign(name, bytes) });
+    return await remoteSigner({ publicKey: await keys.publicKey(name), sign: (bytes) => keys.sign(name, bytes) });
   }
 
   private async certificates(): Promise<z.infer<typeof stored>> {

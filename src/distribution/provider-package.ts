@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { hexSha256 } from '../lib/index.js';
 import { PROVIDER } from '../schema/resources/index.js';
 
 /** Starts node on the bundle beside it. No absolute path, so that a saved plan applies in another checkout. */
@@ -43,15 +44,15 @@ export function providerPackage(assets: string, fixedVersion?: string): Provider
   }
   const copies = names.map((name): PackageFile => {
     const file = path.join(assets, name);
-    return { name, from: { path: file }, size: statSync(file).size, sha256: sha256(readFileSync(file)) };
+    return { name, from: { path: file }, size: statSync(file).size, sha256: hexSha256(readFileSync(file)) };
   });
-  const content = sha256([LAUNCHER, ...copies.map(({ name, sha256: sum }) => `${sum}  ${name}`)].join('\n'));
+  const content = hexSha256([LAUNCHER, ...copies.map(({ name, sha256: sum }) => `${sum}  ${name}`)].join('\n'));
   const version = fixedVersion ?? `${PROVIDER.release}-h${content.slice(0, 10)}`;
   const launcher: PackageFile = {
     name: `terraform-provider-${PROVIDER.name}_v${version}`,
     from: { text: LAUNCHER },
     size: Buffer.byteLength(LAUNCHER),
-    sha256: sha256(LAUNCHER),
+    sha256: hexSha256(LAUNCHER),
   };
   const files = [...copies, launcher].toSorted((a, b) => (a.name < b.name ? -1 : 1));
   return { version, launcher: launcher.name, files, h1: directoryHash(files) };
@@ -72,8 +73,4 @@ function listFiles(folder: string): string[] {
   } catch {
     return [];
   }
-}
-
-function sha256(content: string | Uint8Array): string {
-  return createHash('sha256').update(content).digest('hex');
 }

@@ -4,11 +4,12 @@ const TOKENS =
 const SKIPPED = /^(\s|#|\/\/|\/\*)/;
 
 /**
- * The first attribute that a policy sets twice in one block; null if there is none. Older engines take the last value.
+ * The attributes that a policy sets twice in one block. Older engines take the last value.
  * Vault 1.21 and later refuse the policy. They do not check policies in JSON.
  */
-export function attributeSetTwice(policy: string): string | null {
-  if (policy.trimStart().startsWith('{')) return null;
+export function repeatedAttributes(policy: string): string[] {
+  if (policy.trimStart().startsWith('{')) return [];
+  const found = new Set<string>();
   const blocks = [new Set<string>()];
   let last = '';
   for (const [token] of policy.matchAll(TOKENS)) {
@@ -17,12 +18,12 @@ export function attributeSetTwice(policy: string): string | null {
     else if (token === '}') blocks.pop();
     else if (token === '=') {
       const names = blocks.at(-1);
-      if (names?.has(last)) return last;
+      if (names?.has(last)) found.add(last);
       names?.add(last);
     }
     last = token;
   }
-  return null;
+  return [...found];
 }
 
 /** An attribute or a block: `seal "transit" { … }` has the keys `seal` and `transit`, and its items as value. */

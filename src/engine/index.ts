@@ -1,12 +1,28 @@
 export * from './acquire/index.js';
 export { findPrograms } from './acquire/sources/find-program.js';
-export { AUDIT_DEVICE, auditDifference, ensureAudit, executableAudit, isExecutableMode, makeWayForConfigured, mendAudit } from './audit-device.js';
+export {
+  AUDIT_DEVICE,
+  auditDifference,
+  ensureAudit,
+  executableAudit,
+  isExecutableMode,
+  makeWayForConfigured,
+  mendAudit,
+} from './audit-device.js';
 export { type EngineCapabilities, engineCapabilities } from './capabilities.js';
 export * from './client/index.js';
-export { attributeSetTwice, type HclItem, parseHcl } from './hcl.js';
+export {
+  awsIdentity,
+  azureIdentity,
+  type EngineIdentity,
+  GOOGLE_ACCOUNT,
+  googleIdentity,
+  identityServer,
+} from './cloud-identity.js';
+export { type HclItem, parseHcl, repeatedAttributes } from './hcl.js';
 export { additionsOf, optionsProblem } from './options/additions.js';
 export { auditSockets, ENABLED_SOCKETS } from './options/audit-sockets.js';
-export { hclString, type PeerStanza, pluginStanzas, sealStanza } from './stanzas.js';
+export { hclString, type PeerStanza, pluginStanzas, type SealSecrets, sealStanza } from './stanzas.js';
 export { engineState } from './state.js';
 export { transitServer } from './transit-server.js';
 export { TRIAL_LOGINS } from './trial-login.js';

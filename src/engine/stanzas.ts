@@ -41,7 +41,7 @@ export type PeerStanza =
   | { readonly type: 'transit'; readonly address: string; readonly token: string };
 
 /** What a seal needs beside its configuration. */
-interface SealSecrets {
+export interface SealSecrets {
   /** For a transit seal. */
   readonly token: string | undefined;
   /** File with the authority of the transit server. */

@@ -62,14 +62,14 @@ export async function withCluster<T>(
 }
 
 /** Observes the last deployed cluster once, without changing anything; undefined before the first deploy. */
-export async function lookAtCluster(
+export async function observeCluster(
   environment: Environment,
 ): Promise<{ readonly spec: ClusterSpec; readonly look: Look } | undefined> {
   return await looked(environment, (access, spec, facts) => observe(access, spec, facts));
 }
 
-/** Like {@link lookAtCluster}, but also checks the engine's settings: it logs in as `configure`, and takes longer. */
-export async function lookClosely(
+/** Like {@link observeCluster}, but also checks the engine's settings: it logs in as `configure`, and takes longer. */
+export async function observeWithSettings(
   environment: Environment,
   scope?: SettingsScope,
 ): Promise<{ readonly spec: ClusterSpec; readonly look: Look } | undefined> {

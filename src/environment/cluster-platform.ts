@@ -1,6 +1,6 @@
 import type { AgentClient } from '../channel/index.js';
 import { type ClusterPlatform, type MachineView, readSpec } from '../cluster/index.js';
-import { QuorateError } from '../schema/index.js';
+import { onCode } from '../schema/index.js';
 import type { Environment } from './environment.js';
 import { sealTokenFor } from './seal-server.js';
 import { copiesOf } from './snapshot-copies.js';
@@ -53,10 +53,5 @@ export async function drain(environment: Environment, machineId: string): Promis
 
 /** Null when no deploy has recorded the machine's host key yet: nothing was sent to it, so its engine has never run. */
 async function metAgent(environment: Environment, machineId: string): Promise<AgentClient | null> {
-  try {
-    return await environment.agent(machineId);
-  } catch (error) {
-    if (error instanceof QuorateError && error.code === 'QRT-NOT-MET') return null;
-    throw error;
-  }
+  return await environment.agent(machineId).catch(onCode(null, 'QRT-NOT-MET'));
 }

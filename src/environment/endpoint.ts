@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { straightTo } from '../channel/index.js';
+import { connectDirectly } from '../channel/index.js';
 import { type ClusterAccess, type ClusterSpec, type Look, virtualIpOf } from '../cluster/index.js';
 import { namesCertificate } from '../custody/index.js';
 import type { Dial } from '../engine/index.js';
@@ -123,7 +123,7 @@ export async function connectToCluster(environment: Environment, { host, port, b
   let reason = 'it has no machines';
   for (const address of ways) {
     try {
-      return await (site.dialEngine?.(address) ?? straightTo(address, port));
+      return await (site.dialEngine?.(address) ?? connectDirectly(address, port));
     } catch (error) {
       reason = reasonOf(error);
     }

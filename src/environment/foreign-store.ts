@@ -1,5 +1,5 @@
 import { readSpec } from '../cluster/index.js';
-import { QuorateError } from '../schema/index.js';
+import { hasCode, QuorateError } from '../schema/index.js';
 import { DiskStore, readIdentity } from '../state/index.js';
 import type { Environment } from './environment.js';
 import { ownPrefix } from './store-locations.js';
@@ -29,7 +29,7 @@ export async function assertOwnStore(environment: Environment): Promise<void> {
 }
 
 function unlessDamaged(error: unknown): undefined {
-  if (error instanceof QuorateError && error.code === 'QRT-STORE-CORRUPT') return undefined;
+  if (hasCode(error, 'QRT-STORE-CORRUPT')) return undefined;
   throw error;
 }
 

@@ -1,6 +1,7 @@
-export { lookAtCluster, lookClosely, withCluster } from './cluster-access.js';
+export { observeCluster, observeWithSettings, withCluster } from './cluster-access.js';
 export { clusterPlatform, drain } from './cluster-platform.js';
 export { connectToCluster, type Entry, entryOf, namedEntryOf, untilVirtualIpIsHeld } from './endpoint.js';
+export { type EngineBinary, engineBinary } from './engine-binary.js';
 export { enrol } from './enroll.js';
 export { type Environment, openEnvironment } from './environment.js';
 export { certifiedBy, publishAuthorities } from './external-ca.js';
@@ -12,9 +13,16 @@ export { MOVED, openStore } from './open-store.js';
 export { CURRENT, knownOperatorKey, operatorKey, sshKeyPair } from './operator-key.js';
 export { assertCurrentStore } from './outdated-store.js';
 export { type EnvironmentPaths, environmentPaths } from './paths.js';
-export { leavePlanningAccess, mayOnlyPlan, observerLogins, type PlanningAccess, readPlanningAccess, tryPlanningAccess } from './planning-access.js';
+export {
+  leavePlanningAccess,
+  mayOnlyPlan,
+  observerLogins,
+  type PlanningAccess,
+  readPlanningAccess,
+  tryPlanningAccess,
+} from './planning-access.js';
 export { environmentOf, notDeployed, originalName, projectFolder, stackName, validName } from './project.js';
 export { enrolSealServer, findSealServer, prepareSealServer, sealTokenFor } from './seal-server.js';
 export { fetchSnapshot, withCopies } from './snapshot-copies.js';
 export { assertOwnPlace, ownPrefix, placesOf, writeRenamed, writeStorePlace } from './store-locations.js';
-export { terraformAtWork } from './terraform-lock.js';
+export { terraformLockHolder } from './terraform-lock.js';

@@ -1,6 +1,5 @@
 import type { Machine } from '../platforms/index.js';
-import type { RuntimeConfiguration } from '../schema/index.js';
-import { type EngineRelease, PORTS } from '../schema/index.js';
+import { type EngineRelease, PORTS, type RuntimeConfiguration } from '../schema/index.js';
 import { enrol } from './enroll.js';
 import type { Environment } from './environment.js';
 

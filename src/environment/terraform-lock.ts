@@ -8,7 +8,7 @@ const LOCKS = '/proc/locks';
  * The process on this host that has locked the environment's Terraform state, or null. While a deploy creates machines,
  * before the cluster converges, this is its only lock.
  */
-export async function terraformAtWork({ home }: Pick<EnvironmentPaths, 'home'>): Promise<number | null> {
+export async function terraformLockHolder({ home }: Pick<EnvironmentPaths, 'home'>): Promise<number | null> {
   const state = await realpath(join(home, 'terraform.tfstate')).catch(() => null);
   if (state === null) return null;
   const locks = await readFile(LOCKS, 'utf8').catch(() => '');

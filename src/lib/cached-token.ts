@@ -8,9 +8,12 @@ export interface AccessToken {
 }
 
 /** Fetches a token when it is first needed, and again shortly before it expires. If that fails, the old one is used up. */
-export function keptToken(fetch: () => Promise<AccessToken>, now = Date.now): () => Promise<AccessToken> {
-  let kept: AccessToken | undefined;
-  let fetching: Promise<AccessToken> | undefined;
+export function cachedToken<T extends Pick<AccessToken, 'expires'>>(
+  fetch: () => Promise<T>,
+  now = Date.now,
+): () => Promise<T> {
+  let kept: T | undefined;
+  let fetching: Promise<T> | undefined;
   return async () => {
     if (kept && kept.expires - now() > SPARE_MS) return kept;
     fetching ??= fetch().finally(() => {

@@ -1,11 +1,11 @@
 import { isAscii } from 'node:buffer';
-import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { cachedDataVersionTag, deserialize, serialize } from 'node:v8';
 import { Script } from 'node:vm';
+import { hexSha256 } from './checksum.js';
 
 /** Number of newest entries to keep. The others are deleted, because a developer's bundles change all the time. */
 const KEPT_ENTRIES = 24;
@@ -64,7 +64,7 @@ function sourceOf(file: string): { readonly text: string; readonly hash: string 
 }
 
 function hashOf(content: Uint8Array | string): string {
-  return createHash('sha256').update(content).digest('hex').slice(0, 32);
+  return hexSha256(content).slice(0, 32);
 }
 
 /** Reads a cache entry only if this user owns it and its folder, because the compiled code will be executed. */

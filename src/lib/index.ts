@@ -1,22 +1,32 @@
-export { createFileExclusively, writeFileAtomically } from './atomic-file.js';
+export {
+  createFileExclusively,
+  createPrivateFile,
+  removeDurably,
+  syncDirectory,
+  writeDurably,
+  writeFileAtomically,
+} from './atomic-file.js';
 export { isBindable } from './bindable.js';
-export { type AccessToken, keptToken } from './cached-token.js';
+export { cacheDirectory } from './cache-directory.js';
+export { type AccessToken, cachedToken } from './cached-token.js';
+export { hexSha256, sha256Of } from './checksum.js';
 export { inTime } from './child-timeout.js';
 export { runWithCodeCache } from './code-cache.js';
 export { textOf } from './decode-text.js';
+export { type HttpRequest, httpRequest, httpText, httpTunnel } from './http.js';
 export { interruptible } from './interruptible.js';
 export { pathWithin } from './path-within.js';
 export { processIdentity, readLivePid, writePidFile } from './pid-file.js';
 export { identityOf, isAlive, type ProcessIdentity } from './process-identity.js';
 export { endOfOutput, howItFailed } from './program-output.js';
-export { proxyAgent } from './proxy-agent.js';
+export { proxyAgent, proxyFor, throughProxy } from './proxy-agent.js';
 export { runtimeDirectory, socketPath } from './runtime-directory.js';
-export { inTurn } from './serialize-by-key.js';
+export { inTurn, Serializer } from './serialize.js';
 export { quotedWord, shellWord } from './shell-word.js';
 export { minimalEnvironment, spawnDetached } from './spawn-detached.js';
 export { ownFrames, ownPlace, placeName, type SourcePlace } from './stack-frames.js';
 export { drawsLists, forJobLog, processShell, REDRAW, type Shell } from './terminal.js';
 export { terminate, terminateProcess } from './terminate.js';
-export { promptly, type WaitOptions, waitUntil } from './wait-until.js';
+export { type Clock, MONOTONIC, promptly, type WaitOptions, waitUntil } from './wait-until.js';
 export { isRefusal, nullOn, WebRefusal, type WebRequest, webJson, webRequest } from './web-request.js';
 export { wrap } from './wrap.js';

@@ -1,8 +1,8 @@
-import { request } from 'node:http';
 import { Agent, type AgentOptions } from 'node:https';
 import { BlockList, isIPv4 } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect } from 'node:tls';
+import { httpTunnel } from './http.js';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 type Created = (error: Error | null, stream: Duplex) => void;
@@ -15,10 +15,25 @@ const SOCKETS = 50;
  * proxy. Node.js reads these variables itself only from version 24 on, and only for its own clients.
  */
 export function proxyAgent(env: Variables = process.env): Agent | undefined {
+  return env['https_proxy'] || env['HTTPS_PROXY'] ? new ProxyAgent({ ...env }) : undefined;
+}
+
+/** The proxy for TLS connections to this host; undefined for a direct connection. */
+export function proxyFor(host: string, env: Variables = process.env): URL | undefined {
   const proxy = env['https_proxy'] || env['HTTPS_PROXY'];
-  if (!proxy) return undefined;
-  const url = new URL(proxy.includes('://') ? proxy : `http://${proxy}`);
-  return new ProxyAgent(url, env['no_proxy'] ?? env['NO_PROXY'] ?? '');
+  if (!proxy || bypassesProxy(host, env['no_proxy'] ?? env['NO_PROXY'] ?? '')) return undefined;
+  return new URL(proxy.includes('://') ? proxy : `http://${proxy}`);
+}
+
+/** Opens a TCP connection through a proxy. */
+export function throughProxy({ hostname, port: proxyPort, username, password }: URL, host: string, port: number) {
+  const login = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString('base64');
+  const path = `${host}:${port}`;
+  const headers = { host: path, ...(username && { 'proxy-authorization': `Basic ${login}` }) };
+  return httpTunnel(
+    { host: hostname, port: proxyPort || 80, path, headers, agent: false },
+    (status) => new Error(`the proxy ${hostname} refused a connection to ${path} with ${status}`),
+  );
 }
 
 /** Whether `NO_PROXY` names a host: itself, a domain above it, a network that it is in, or `*`. */
@@ -40,37 +55,18 @@ function isInNetwork(host: string, network: string): boolean {
 }
 
 class ProxyAgent extends Agent {
-  constructor(
-    private readonly proxy: URL,
-    private readonly noProxy: string,
-  ) {
+  constructor(private readonly env: Variables) {
     super({ keepAlive: true, maxSockets: SOCKETS } satisfies AgentOptions);
   }
 
   override createConnection(options: ConnectionOptions, created?: Created): Duplex | null | undefined {
     const { host = 'localhost', port = 443 } = options;
-    if (bypassesProxy(host, this.noProxy)) return super.createConnection(options, created);
-    const { hostname, port: proxyPort, username, password } = this.proxy;
-    const login = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString('base64');
-    const target = `${host}:${port}`;
-    const asked = request({
-      host: hostname,
-      port: proxyPort || 80,
-      method: 'CONNECT',
-      path: target,
-      headers: { host: target, ...(username && { 'proxy-authorization': `Basic ${login}` }) },
-      agent: false,
-    });
-    const failed = (error: Error) => created?.(error, asked as unknown as Duplex);
-    asked.once('error', failed);
-    asked.once('connect', ({ statusCode }, socket) => {
-      if (statusCode === 200) created?.(null, connect({ ...options, socket, servername: options.servername || host }));
-      else {
-        socket.destroy();
-        failed(new Error(`the proxy ${hostname} refused a connection to ${target} with ${statusCode}`));
-      }
-    });
-    asked.end();
+    const proxy = proxyFor(host, this.env);
+    if (proxy === undefined) return super.createConnection(options, created);
+    throughProxy(proxy, host, port).then(
+      (socket) => created?.(null, connect({ ...options, socket, servername: options.servername || host })),
+      (error: Error) => created?.(error, undefined as never),
+    );
     return undefined;
   }
 }

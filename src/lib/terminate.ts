@@ -1,4 +1,4 @@
-import { QuorateError } from '../schema/index.js';
+import { hasCode, QuorateError } from '../schema/index.js';
 import { readLivePid } from './pid-file.js';
 import { isAlive, type ProcessIdentity } from './process-identity.js';
 import { waitUntil } from './wait-until.js';
@@ -53,7 +53,7 @@ function send(identity: ProcessIdentity, name: NodeJS.Signals): void {
   try {
     process.kill(identity.pid, name);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return;
+    if (hasCode(error, 'ESRCH')) return;
     throw new QuorateError(
       'QRT-PROCESS-STUCK',
       `process ${identity.pid} cannot be sent ${name}: it belongs to another user`,

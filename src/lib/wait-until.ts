@@ -1,12 +1,27 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** How long and how often to look. Durations are milliseconds. */
+/** A clock in milliseconds. Tests use another one, which makes an hour of waiting short. */
+export interface Clock {
+  now(): number;
+  /** Rejects with the signal's reason. */
+  sleep(ms: number, signal?: AbortSignal): Promise<void>;
+}
+
+export const MONOTONIC: Clock = {
+  now: () => performance.now(),
+  sleep: (ms, signal) => sleep(ms, undefined, { signal }).catch(() => signal?.throwIfAborted()),
+};
+
+/** How long and how often to poll. Durations are milliseconds. */
 export interface WaitOptions {
   readonly deadlineMs: number;
   /** @default 10 */
   readonly intervalMs?: number;
+  /** The interval grows by half after each poll, up to this. @default it does not grow */
+  readonly longestMs?: number;
   /** Ends the wait at once, with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
+  readonly time?: Clock;
 }
 
 /**
@@ -16,15 +31,15 @@ export interface WaitOptions {
  */
 export async function waitUntil<T>(
   probe: () => T | undefined | Promise<T | undefined>,
-  { deadlineMs, intervalMs = 10, signal }: WaitOptions,
+  { deadlineMs, intervalMs = 10, longestMs = intervalMs, signal, time = MONOTONIC }: WaitOptions,
 ): Promise<T | undefined> {
-  const deadline = performance.now() + deadlineMs;
-  for (;;) {
+  const deadline = time.now() + deadlineMs;
+  for (let pause = intervalMs; ; pause = Math.min(pause * 1.5, longestMs)) {
     signal?.throwIfAborted();
-    const last = performance.now() >= deadline;
+    const last = time.now() >= deadline;
     const found = await probe();
     if (found !== undefined || last) return found;
-    await sleep(intervalMs, undefined, { signal }).catch(() => signal?.throwIfAborted());
+    await time.sleep(pause, signal);
   }
 }
 

@@ -1,8 +1,9 @@
-import { type IncomingMessage, request as plainRequest } from 'node:http';
-import { type Agent, request as tlsRequest } from 'node:https';
+import type { IncomingMessage } from 'node:http';
+import type { Agent } from 'node:https';
 import type { Readable } from 'node:stream';
 import { json, text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { httpRequest } from './http.js';
 import { proxyAgent } from './proxy-agent.js';
 
 /** How long a connection may go without a byte in either direction. */
@@ -94,14 +95,12 @@ export async function webJson({ content, ...request }: WebRequest & { readonly c
 }
 
 function send(url: URL, { method = 'GET', headers, body }: WebRequest, signal?: AbortSignal): Promise<IncomingMessage> {
-  const isTls = url.protocol === 'https:';
-  const options = { method, headers, timeout: SILENCE_MS, signal, agent: isTls ? keptProxyAgent() : undefined };
-  return new Promise((resolve, reject) => {
-    const sent = (isTls ? tlsRequest : plainRequest)(url, options, resolve).on('error', reject);
-    sent.on('timeout', () => sent.destroy(new Error(`${url.host} was silent for ${SILENCE_MS / 1_000} s`)));
-    if (typeof body !== 'function') return void sent.end(body);
-    const stream = body().on('error', (error) => sent.destroy(error));
-    stream.pipe(sent.on('close', () => stream.destroy()));
+  return httpRequest({
+    ...{ url, method, headers, signal, timeout: SILENCE_MS },
+    body: typeof body === 'function' ? body() : body,
+    agent: url.protocol === 'https:' ? keptProxyAgent() : undefined,
+    onRequest: (sent) =>
+      sent.on('timeout', () => sent.destroy(new Error(`${url.host} was silent for ${SILENCE_MS / 1_000} s`))),
   });
 }
 

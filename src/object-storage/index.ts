@@ -5,7 +5,7 @@ import { S3Bucket } from './s3/bucket.js';
 import { SftpBucket } from './sftp/bucket.js';
 
 export type { Bucket, Credentials } from './bucket.js';
-export { bucketThere } from './s3/bucket-exists.js';
+export { bucketExists } from './s3/bucket-exists.js';
 export { downloadUrl, uploadFile } from './s3/transfer.js';
 
 const SERVICES = { azure: BlobContainer, google: GoogleBucket };

@@ -1,9 +1,8 @@
-import { get } from 'node:https';
 import { checkServerIdentity, type TLSSocket } from 'node:tls';
 import { type AgentChannel, AgentClient } from '../channel/index.js';
 import { readSpec } from '../cluster/index.js';
-import { type WaitOptions, waitUntil } from '../lib/index.js';
-import { BALANCER_HEADER, PORTS, QuorateError, reasonOf, type StatusReport } from '../schema/index.js';
+import { httpRequest, type WaitOptions, waitUntil } from '../lib/index.js';
+import { BALANCER_HEADER, hasCode, PORTS, reasonOf, type StatusReport } from '../schema/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 
 const ANSWER_MS = 10_000;
@@ -29,7 +28,7 @@ export async function silenceOf(
       await new AgentClient(channel).status({ signal: bounded });
       return true;
     } catch (error) {
-      if (error instanceof QuorateError && error.code === 'QRT-HOST-KEY') throw error;
+      if (hasCode(error, 'QRT-HOST-KEY')) throw error;
       reason = reasonOf(error);
       return (await isHopeless()) ? false : undefined;
     }
@@ -46,16 +45,21 @@ export type Health = 'healthy' | 'unhealthy';
  *
  * @param name only a certificate with this name counts as an answer
  */
-export function healthAt(address: string, deadlineMs: number, name?: string): Promise<Health | null> {
-  const options = { host: address, port: PORTS.probe, path: '/ready', rejectUnauthorized: false, agent: false };
-  return new Promise((resolve) => {
-    get({ ...options, signal: AbortSignal.timeout(deadlineMs) }, (answer) => {
-      answer.on('error', () => undefined).resume();
-      if (name && checkServerIdentity(name, (answer.socket as TLSSocket).getPeerCertificate())) return resolve(null);
-      const isKnown = Number(answer.headers[BALANCER_HEADER] ?? CONVINCED_MS) >= CONVINCED_MS;
-      resolve(answer.statusCode === 200 && isKnown ? 'healthy' : 'unhealthy');
-    }).on('error', () => resolve(null));
-  });
+export async function healthAt(host: string, deadlineMs: number, name?: string): Promise<Health | null> {
+  const options = {
+    protocol: 'https:',
+    host,
+    port: PORTS.probe,
+    path: '/ready',
+    rejectUnauthorized: false,
+    agent: false,
+  };
+  const answer = await httpRequest({ ...options, signal: AbortSignal.timeout(deadlineMs) }).catch(() => null);
+  if (answer === null) return null;
+  answer.on('error', () => undefined).resume();
+  if (name && checkServerIdentity(name, (answer.socket as TLSSocket).getPeerCertificate())) return null;
+  const isKnown = Number(answer.headers[BALANCER_HEADER] ?? CONVINCED_MS) >= CONVINCED_MS;
+  return answer.statusCode === 200 && isKnown ? 'healthy' : 'unhealthy';
 }
 
 /** An entry cannot be asked like a load balancer of ours: the nodes say which of them it may lead to. */

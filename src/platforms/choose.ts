@@ -46,7 +46,7 @@ export async function writePlace<P extends Place>(store: EnvironmentStore, place
 }
 
 /** Whether the environment's machines run somewhere else than on this computer. */
-export async function isElsewhere({ store }: { readonly store: EnvironmentStore }): Promise<boolean> {
+export async function isRemote({ store }: { readonly store: EnvironmentStore }): Promise<boolean> {
   return (await store.get(KEY)) !== undefined;
 }
 

@@ -1,5 +1,14 @@
-export { accountOf, imageAccount, imagesOf, isElsewhere, PLATFORMS, readPlatform, stockMachines, writePlace } from './choose.js';
+export {
+  accountOf,
+  imageAccount,
+  imagesOf,
+  isRemote,
+  PLATFORMS,
+  readPlatform,
+  stockMachines,
+  writePlace,
+} from './choose.js';
 export { hasRecordOf } from './pins.js';
 export type * from './platform.js';
-export type { Hosting, ListedMachine, Machine, Site } from './site.js';
+export type { Faults, Hosting, ListedMachine, Machine, Site } from './site.js';
 export { DELETED_SERVERS, REBUILD_STATE } from './variables.js';

@@ -1,6 +1,13 @@
 import * as z from 'zod';
 import { host, imageDigest, machineId } from '../schema/index.js';
-import { decodeJson, type EnvironmentStore, encodeJson, isStoreKey, StoreConflict } from '../state/index.js';
+import {
+  decodeJson,
+  type EnvironmentStore,
+  encodeJson,
+  isStoreKey,
+  readDocument,
+  StoreConflict,
+} from '../state/index.js';
 
 const FOLDER = 'machines/';
 
@@ -41,8 +48,7 @@ export class Pins {
   }
 
   async get(id: string): Promise<Pin | undefined> {
-    const value = await this.store.get(keyOf(id));
-    return value && decodeJson(pin, value.body, keyOf(id));
+    return await readDocument(this.store, keyOf(id), pin);
   }
 
   /** When two deploys enrol a machine at the same time, the first record is kept. */

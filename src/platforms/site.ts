@@ -2,7 +2,6 @@ import type { Duplex } from 'node:stream';
 import type { AgentChannel } from '../channel/index.js';
 import type { MachineState, TargetState } from '../cluster/index.js';
 import type { MachineRecord } from '../drivers/index.js';
-import type { Faults } from '../operations/drills/tools.js';
 import { type Architecture, type Host, QuorateError, type StatusReport } from '../schema/index.js';
 
 /** A machine of an environment, on any site. */
@@ -111,4 +110,17 @@ export function noMachine(environment: string, machineId: string): QuorateError 
     `there is no machine ${machineId} in ${environment}`,
     `\`quorate status ${environment}\` lists the machines.`,
   );
+}
+
+/** The faults that a drill can cause in machines and their network. */
+export interface Faults {
+  /** Turns the machine off without a shutdown; its data stays. */
+  cutPower(machine: string): Promise<void>;
+  /** Reboots the machine in an orderly way. */
+  reboot(machine: string): Promise<void>;
+  /** Starts a machine that is off, with the data it had. */
+  start(machine: string): Promise<void>;
+  /** Cuts a zone off: no packet gets out of it or into it. */
+  cutOff(zone: string): Promise<void>;
+  reconnect(zone: string): Promise<void>;
 }

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { ClusterSpec } from '../cluster/index.js';
 import { assertNotRunning, type Endpoint } from '../operations/deploy/existing-cluster.js';
 import { assertMayBegin, type FirstDeploy } from '../operations/deploy/first-deploy.js';
-import { checkStoreIsKept } from '../operations/deploy/store-check.js';
+import { checkStoreIsDurable } from '../operations/deploy/store-check.js';
 import { PORTS, reasonOf } from '../schema/index.js';
 import type { quorateCluster } from '../schema/resources/index.js';
 import { isDenied } from '../state/index.js';
@@ -24,7 +24,7 @@ export async function checkFirstDeploy({ prior, config, provider, warn }: Work):
   if (prior !== null) return;
   if (typeof environment === 'string') {
     const elsewhere = provider.elsewhere.has(environment);
-    await checkStoreIsKept(provider.environment(environment), { elsewhere, known: false });
+    await checkStoreIsDurable(provider.environment(environment), { elsewhere, known: false });
     await assertNotRunning(
       provider.environment(environment),
       endpointOf(config, provider.hasVirtualIp.get(environment)),

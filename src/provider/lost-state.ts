@@ -1,7 +1,6 @@
 // Which machines Terraform's state has, and what happens when it has lost those that the cluster runs on.
 import { type ClusterSpec, FactsStore, readSpec } from '../cluster/index.js';
-import type { Environment } from '../environment/index.js';
-import { assertCurrentStore } from '../environment/index.js';
+import { assertCurrentStore, type Environment } from '../environment/index.js';
 import { isSelfContained } from '../operations/destroy/remote-machines.js';
 import { REBUILD_STATE } from '../platforms/index.js';
 import { deployCommand, QuorateError } from '../schema/index.js';

@@ -1,7 +1,7 @@
 // Compares every object in Terraform's state with the environment's store, before it is read, planned or changed.
 import { membersOf, readSpec } from '../cluster/index.js';
 import { assertOwnStore, type Environment } from '../environment/index.js';
-import { hasRecordOf, isElsewhere } from '../platforms/index.js';
+import { hasRecordOf, isRemote } from '../platforms/index.js';
 import { QuorateError } from '../schema/index.js';
 import {
   quorateCluster,
@@ -59,15 +59,15 @@ async function checkStored(environment: Environment, object: Guarded<Deployment>
   if (identity && mark !== null && mark !== identity.id) throw namesake(environment, mark, identity.id);
   const id = String(prior?.['id']);
   if (RECORDED.includes(type)) {
-    const isLocal = type === quorateMember.type && !(await isElsewhere(environment));
+    const isLocal = type === quorateMember.type && !(await isRemote(environment));
     if (isLocal || (await hasRecordOf(store, id))) return 'keep';
     if (call === 'read' && mayRebuildState(name) && (await readSpec(store))) return 'forget';
     throw await unrecorded(environment, id);
   }
   const isMissing =
     (type === quorateCluster.type && !(await readSpec(store))) ||
-    (type === quorateOperator.type && prior?.['site'] != null && !(await isElsewhere(environment))) ||
-    (mark !== null && !identity && !(await readSpec(store)) && !(await isElsewhere(environment)));
+    (type === quorateOperator.type && prior?.['site'] != null && !(await isRemote(environment))) ||
+    (mark !== null && !identity && !(await readSpec(store)) && !(await isRemote(environment)));
   if (isMissing) throw missingStore(environment, "Terraform's state has its resources");
   return 'keep';
 }

@@ -1,7 +1,7 @@
 import { type ClusterSpec, type Look, membersOf, readSpec } from '../cluster/index.js';
-import { drain, type Environment, enrol, lookAtCluster } from '../environment/index.js';
+import { drain, type Environment, enrol, observeCluster } from '../environment/index.js';
 import { convergeCluster } from '../operations/deploy/converge.js';
-import { carryOut } from '../operations/job/run.js';
+import { runOperation } from '../operations/job/run.js';
 import { vacateJob } from '../operations/members/vacate.js';
 import type { Step } from '../schema/index.js';
 import { assertMayStop } from './stop-guard.js';
@@ -26,7 +26,7 @@ export async function replaceInTurn(environment: Environment, wanted: ClusterSpe
   };
   for (let left = await waiting(); left.length > 0; left = await waiting()) {
     const members = await presentMembers(environment, wanted);
-    const look = (await lookAtCluster(environment))?.look;
+    const look = (await observeCluster(environment))?.look;
     const changed = membersOf(wanted).filter(
       (one) => left.includes(one) || members[one.slot]?.machine_id !== one.machine_id || !serves(look, one.machine_id),
     );
@@ -65,7 +65,7 @@ async function takeAddress(environment: Environment, spec: ClusterSpec, next: Me
     // Up to there a rollout checks the versions, takes its snapshot, and tries a version that is unknown.
     const needsIt = (_: Look, step: Step) => step.type === 'wait' && step.nodes.includes(id);
     await convergeCluster(environment, spec, work.signal, work.progress, needsIt);
-    await carryOut(environment, spec, 'deploy', vacateJob(holder.id, address), work);
+    await runOperation(environment, spec, 'deploy', vacateJob(holder.id, address), work);
     await assertMayStop(environment, holder.id);
     await drain(environment, holder.id);
     await site.sweep(holder.id);

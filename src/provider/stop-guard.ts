@@ -9,7 +9,7 @@ import {
   problemError,
   readSpec,
 } from '../cluster/index.js';
-import { type Environment, lookAtCluster, withCluster } from '../environment/index.js';
+import { type Environment, observeCluster, withCluster } from '../environment/index.js';
 import { QuorateError } from '../schema/index.js';
 import { outdatedStore } from '../state/index.js';
 
@@ -77,7 +77,7 @@ export async function isStillWanted({ store }: Environment, machineId: string): 
  * @throws QuorateError `QRT-SEAL-IN-USE`
  */
 export async function assertSealUnneeded(environment: Environment, server: string): Promise<void> {
-  const seen = await lookAtCluster(environment);
+  const seen = await observeCluster(environment);
   if (!seen) return;
   const { custody, facts, nodes, cluster } = seen.look.observed;
   if (facts.dissolved || custody.state === 'archived' || !('clusterId' in custody)) return;

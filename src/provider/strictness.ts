@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { attributeSetTwice, engineCapabilities } from '../engine/index.js';
+import { engineCapabilities, repeatedAttributes } from '../engine/index.js';
 import type { EngineRelease } from '../schema/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isWhollyKnown } from './protocol/index.js';
@@ -42,7 +42,7 @@ export function checkStrictness({ prior, config, error, warn }: Work): void {
 
 function twice(policies: Readonly<Record<string, string>>): string[] {
   return Object.entries(policies).flatMap(([name, text]) => {
-    const attribute = attributeSetTwice(text);
+    const attribute = repeatedAttributes(text)[0] ?? null;
     return attribute === null ? [] : [`the policy ${name} sets ${attribute} twice`];
   });
 }

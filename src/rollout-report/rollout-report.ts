@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
+import semver from 'semver';
 import { isOfType, stepOf } from '../schema/index.js';
 import { type JournalEntry, WHOLE } from '../state/index.js';
 import { gapOf, type Sample } from './canary/sample.js';
 import { leadersOf, type MembershipMoment, quorumOf } from './membership.js';
-import { isReturn } from './return.js';
 import type { Release, ReportedCanary, ReportedStep, ReportedWindow, RolloutReport } from './schema.js';
 import { longestUnheard, type MembershipSighting, withSilenceJudged } from './silence.js';
 
@@ -158,4 +158,10 @@ export function reportCanary({ policy, connection, samples, problem }: CanaryRec
 
 function spread(values: readonly number[]): { readonly least: number; readonly most: number } {
   return { least: Math.min(...values), most: Math.max(...values) };
+}
+
+/** Whether the operation returned to an older version. An operator has accepted the data loss, which is permanent. */
+export function isReturn({ before, after }: Pick<RolloutReport, 'before' | 'after'>): boolean {
+  if (before.version === null || after.version === null) return false;
+  return semver.lt(after.version, before.version);
 }

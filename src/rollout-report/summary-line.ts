@@ -1,5 +1,5 @@
 import { seconds as inSeconds } from '../schema/index.js';
-import { isReturn } from './return.js';
+import { isReturn } from './rollout-report.js';
 import type { RolloutReport } from './schema.js';
 
 /**

@@ -1,8 +1,8 @@
-import { createHash, randomUUID, X509Certificate } from 'node:crypto';
+import { randomUUID, X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { coreMounts } from '../cluster/index.js';
 import { type EngineClient, EngineError, isExecutableMode, type Mount, TRIAL_LOGINS } from '../engine/index.js';
-import { endOfOutput } from '../lib/index.js';
+import { endOfOutput, hexSha256 } from '../lib/index.js';
 import { reasonOf } from '../schema/index.js';
 
 export type CheckKind =
@@ -206,7 +206,7 @@ async function sameSecret(first: EngineClient, mount: string, name: string, isVe
         : error;
     });
     const data = (isVersioned ? found?.['data'] : found) ?? null;
-    return createHash('sha256').update(JSON.stringify(data)).digest('hex');
+    return hexSha256(JSON.stringify(data));
   };
   const before = await digest(first);
   return async (engine) => must((await digest(engine)) === before, 'a secret is gone, or has another value');

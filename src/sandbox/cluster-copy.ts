@@ -1,60 +1,219 @@
-import { bringHere, type ClusterAccess, type StepContext, sharesAtHand } from '../cluster/index.js';
-import type { Environment } from '../environment/index.js';
-import { restoreInto } from '../operations/restore/total-loss.js';
-import type { SnapshotManifest } from '../schema/index.js';
-import { QuorateError } from '../schema/index.js';
-import { FencedCopy } from './old-copy.js';
+import { mkdir } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import {
+  availableShares,
+  type ClusterAccess,
+  type ClusterSpec,
+  confirmedKeys,
+  ensureLocal,
+  generationOf,
+  runtimeConfigurationOf,
+  type StepContext,
+  upload,
+} from '../cluster/index.js';
+import { operatorIdentityFor } from '../custody/index.js';
+import type { EngineClient } from '../engine/index.js';
+import { type EngineBinary, type Environment, engineBinary } from '../environment/index.js';
+import { runtimeDirectory } from '../lib/index.js';
+import {
+  CERTIFICATE_MOUNT,
+  digestOf,
+  hasCode,
+  PORTS,
+  QuorateError,
+  SHARED_MEMORY,
+  type SnapshotManifest,
+} from '../schema/index.js';
+import {
+  assertUsable,
+  type CopySeal,
+  deniedToOperator,
+  sealAccess,
+  sealEndpoints,
+  settingsOf,
+} from './cluster-seal.js';
+import { assertLinux, Isolation, removeAll, type SandboxPaths } from './isolation.js';
+import { stopLeftoverNetwork } from './network/network.js';
+import type { IsolationReport } from './network/protocol.js';
+import { NotServing, Sandbox, type SandboxSettings } from './sandbox.js';
+
+/** Role and policy that exist only in copies. */
+const READER = 'quorate-reader';
 
 /** What a copy of a snapshot needs. */
 export interface CopyOrder {
   readonly manifest: SnapshotManifest;
-  /** Shares of the snapshot's time, for a Shamir seal. */
+  /** For a Shamir seal: the shares that were valid when the snapshot was taken. */
   readonly shares: readonly string[];
+  /** @default that of the stack's image */
+  readonly engine?: EngineBinary;
 }
 
-/**
- * Restores a snapshot into an engine that can only reach its seal. The caller has to close it.
- *
- * @param onFounded called after the copy was initialized, before the restore
- * @throws QuorateError `QRT-FENCE`, or `QRT-SNAPSHOT-BROKEN` for an archive that is not whole
- */
-export async function restoredCopy(
-  work: StepContext,
-  environment: Environment,
-  { manifest, shares }: CopyOrder,
-  onFounded: () => void = () => undefined,
-): Promise<FencedCopy> {
-  const { access, spec, signal, progress } = work;
-  await bringHere(access, manifest);
-  // Verify the whole archive while the copy starts, which is mostly waiting.
-  const whole = environment.snapshots.verify(manifest);
-  whole.catch(() => undefined);
-  const copy = await FencedCopy.open(environment, spec, manifest);
-  try {
-    progress(`fenced: only ${copy.proof.interfaces.join(', ')}, ${copy.proof.refused} addresses out of reach`);
-    const engine = await copy.initialize(spec.seal.type, signal);
-    await whole;
-    onFounded();
-    await restoreInto(work, { operation: 'drill', engine, node: null }, manifest);
-    await engine.close();
-    await copy.awaitRestored(shares, signal);
-    return copy;
-  } catch (error) {
-    await copy.close();
-    throw error;
+/** A snapshot of an environment's cluster, restored in the sandbox. Operators log in to it as they do to the cluster. */
+export class ClusterCopy {
+  private constructor(
+    private readonly environment: Environment,
+    private readonly sandbox: Sandbox,
+    private engine: EngineBinary,
+    private readonly settings: (engine: EngineBinary, state?: CopySeal) => SandboxSettings,
+  ) {}
+
+  /**
+   * The caller has to close the copy.
+   *
+   * @param onInitialized called before the snapshot is restored
+   * @throws QuorateError `QRT-FENCE`, `QRT-DRILL`, or `QRT-SNAPSHOT-BROKEN` for a damaged archive
+   */
+  static async restore(
+    work: StepContext,
+    environment: Environment,
+    { manifest, shares, ...order }: CopyOrder,
+    onInitialized: () => void = () => undefined,
+  ): Promise<ClusterCopy> {
+    const { access, spec, signal, progress } = work;
+    const { seal } = runtimeConfigurationOf(spec);
+    assertLinux();
+    assertUsable(seal);
+    await ensureLocal(access, manifest);
+    // The archive is verified while the engine starts, which is mostly waiting.
+    const verified = environment.snapshots.verify(manifest);
+    verified.catch(() => undefined);
+    const engine = order.engine ?? (await engineBinary(environment, spec));
+    const members = (await (await environment.site()).machines()).filter(({ role }) => role === 'member');
+    const paths = await emptyPaths(environment);
+    let isolation: Isolation | undefined;
+    try {
+      const given = await sealAccess(environment, seal, manifest, paths.keys);
+      const settings = ({ plugins }: EngineBinary, state?: CopySeal) => settingsOf(seal, given, plugins, state);
+      for (const path of [paths.folder, paths.sockets]) await mkdir(path, { recursive: true, mode: 0o700 });
+      isolation = await Isolation.open(paths, [...sealEndpoints(seal), ...(given.servers ?? [])], settings(engine));
+      await isolation.forbid(
+        members.flatMap(({ address }) => [PORTS.cluster, PORTS.api].map((port) => ({ address, port }))),
+      );
+      const { interfaces, refused } = isolation.proof;
+      progress(`isolated: only ${interfaces.join(', ')}, ${refused} addresses of the cluster unreachable`);
+      const sandbox = await Sandbox.in(isolation, signal);
+      const root = await sandbox.initialize(engine, settings(engine)).catch((error: unknown) => {
+        throw (error instanceof NotServing && deniedToOperator(seal, error)) || error;
+      });
+      await verified;
+      onInitialized();
+      const force = manifest.seal.type === 'shamir';
+      await sandbox.restore(() => upload(work, manifest, { engine: root, agent: null, force }));
+      const copy = new ClusterCopy(environment, sandbox, engine, settings);
+      // Until it restarts, the engine expects the shares that it was initialized with.
+      if (force || !(await sandbox.serves())) await copy.restartWith(engine, shares);
+      return copy;
+    } catch (error) {
+      await (isolation?.close() ?? removeAll(paths.leftovers));
+      throw error;
+    }
+  }
+
+  get proof(): IsolationReport {
+    return this.sandbox.isolation.proof;
+  }
+
+  /** Continues with another binary on the same data. */
+  async restartWith(engine: EngineBinary, shares: readonly string[]): Promise<void> {
+    this.engine = engine;
+    await this.sandbox.restart(engine, this.settings(engine), shares);
+  }
+
+  /**
+   * Migrates the copy from its auto-seal to Shamir. To verify that the recovery shares are now unseal shares, they
+   * unseal it once more without the former seal.
+   *
+   * @throws QuorateError `QRT-WRONG-SHARE`
+   */
+  async moveToShamir(shares: readonly string[]): Promise<void> {
+    const { sandbox, engine } = this;
+    await sandbox.restart(engine, this.settings(engine, 'leaving'), shares, true);
+    await sandbox.restart(engine, this.settings(engine, 'left'), shares);
+  }
+
+  /** Runs `use` with a client that is logged in with this role of the restored data. */
+  async as<T>(role: 'operator' | 'configure', use: (engine: EngineClient) => Promise<T>, login: string = role) {
+    const { certificate: cert, key } = await operatorIdentityFor(
+      role,
+      this.environment.working,
+      this.environment.signer,
+    );
+    const plain = this.sandbox.client({ cert, key });
+    try {
+      const { client_token } = await plain.cert(CERTIFICATE_MOUNT).login(login);
+      return await use(plain.withToken(client_token));
+    } finally {
+      await plain.close();
+    }
+  }
+
+  /** Runs `use` with a client that may read everything in the copy. In the cluster nobody may, by default. */
+  asReader<T>(use: (engine: EngineClient) => Promise<T>): Promise<T> {
+    return this.#allowed(['read', 'list'], use);
+  }
+
+  /** The same with a client that may also change everything in the copy. */
+  asAdmin<T>(use: (engine: EngineClient) => Promise<T>): Promise<T> {
+    return this.#allowed(['create', 'read', 'update', 'delete', 'list', 'sudo'], use);
+  }
+
+  async #allowed<T>(capabilities: readonly string[], use: (engine: EngineClient) => Promise<T>): Promise<T> {
+    const roles = `auth/${CERTIFICATE_MOUNT}/certs`;
+    await this.as('configure', async (engine) => {
+      await engine.policies.put(READER, `path "*" { capabilities = ${JSON.stringify(capabilities)} }`);
+      const { certificate, allowed_common_names } = (await engine.read(`${roles}/configure`)) ?? {};
+      const token = { token_policies: [READER], token_type: 'batch', token_ttl: '1h' };
+      await engine.write(`${roles}/${READER}`, { certificate, allowed_common_names, ...token });
+    });
+    return await this.as('configure', use, READER);
+  }
+
+  /** Stops the engine and deletes all its files. */
+  async close(): Promise<void> {
+    await this.sandbox.engine.close();
+    await this.sandbox.isolation.close();
   }
 }
 
-/** The shares for a copy, if no person has to be asked for them. @throws QuorateError `QRT-SHARE-NEEDED` */
-export async function ownShares(access: ClusterAccess, generation: string): Promise<readonly string[]> {
+/** The directories of an environment's sandbox, cleared of what a killed run or a power loss has left. */
+async function emptyPaths(environment: Environment): Promise<SandboxPaths & { readonly keys: string }> {
+  const [folder, sockets] = [join(environment.paths.home, 'drill'), await drillSockets(environment)];
+  const keys = join(SHARED_MEMORY, `quorate-${basename(sockets)}`);
+  const leftovers = [folder, environment.snapshots.escrowDraft, sockets, keys];
+  await stopLeftoverNetwork(sockets);
+  await removeAll(leftovers);
+  return { folder, sockets, keys, leftovers };
+}
+
+/** Directory for the sockets of an environment's sandbox. With a hash: two projects may use the same name. */
+export async function drillSockets({ paths }: Pick<Environment, 'paths'>): Promise<string> {
+  const [, hash = ''] = digestOf(paths.home).split(':');
+  return join(await runtimeDirectory(), `drill-${hash.slice(0, 12)}`);
+}
+
+/**
+ * The shares that unseal a copy of this snapshot; none with an auto-seal.
+ *
+ * @param manifest undefined for a snapshot that is about to be taken
+ * @throws QuorateError `QRT-SHARE-NEEDED` if people hold them
+ */
+export async function sharesForCopy(
+  { access, spec }: { readonly access: ClusterAccess; readonly spec: ClusterSpec },
+  manifest: SnapshotManifest | undefined,
+): Promise<readonly string[]> {
+  if (spec.seal.type !== 'shamir') return [];
+  const entry = await confirmedKeys(access, spec);
   try {
-    return await sharesAtHand(access, null, { generation });
+    return await availableShares(access, null, {
+      generation: (manifest && generationOf(entry, manifest)) ?? entry.generation,
+    });
   } catch (cause) {
-    if (!(cause instanceof QuorateError) || cause.code !== 'QRT-SHARE-NEEDED') throw cause;
+    if (!hasCode(cause, 'QRT-SHARE-NEEDED')) throw cause;
     throw new QuorateError(
       'QRT-SHARE-NEEDED',
-      "people hold the shares of this cluster, and a drill's copy runs too briefly for them to unseal it",
-      "`quorate snapshot verify ENV` reads every snapshot to its end. A drill needs an auto-seal, or a lab's own key.",
+      'people hold the shares of this cluster, and the copy in the sandbox runs too briefly for them to unseal it',
+      "A drill needs an auto-seal, or a lab's own key. `quorate snapshot verify ENV` checks the integrity of every snapshot.",
       { cause },
     );
   }

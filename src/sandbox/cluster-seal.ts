@@ -1,73 +1,179 @@
+// How the engine in the sandbox uses the seal of a cluster that Quorate deployed.
+
+import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { hclString, type PeerStanza, pluginStanzas, sealStanza } from '../engine/index.js';
-import { type ImagePlugin, isOwnTransit, QuorateError, type SealConfiguration, type SealKey } from '../schema/index.js';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { azureToken } from '../cloud-clients/azure/index.js';
+import { googleToken } from '../cloud-clients/google/index.js';
+import { readPeerSeal } from '../cluster/index.js';
+import { bundle, masterKey, sealCredentials, staticSealKeys } from '../custody/index.js';
+import {
+  azureIdentity,
+  type EngineIdentity,
+  googleIdentity,
+  identityServer,
+  pluginStanzas,
+  type SealSecrets,
+  sealStanza,
+  transitServer,
+} from '../engine/index.js';
+import { type Environment, sealTokenFor } from '../environment/index.js';
+import {
+  CREDENTIALS_PORT,
+  credentialsIdOf,
+  type ImagePlugin,
+  isOwnTransit,
+  QuorateError,
+  type SealConfiguration,
+  type SnapshotManifest,
+} from '../schema/index.js';
+import { generationsIn } from '../snapshots/index.js';
+import { KEYS, PLUGINS } from './isolation.js';
+import { endpointIn, keyServicesOf } from './key-services.js';
+import type { Opening } from './network/network.js';
+import type { Endpoint } from './network/protocol.js';
+import type { NotServing, SandboxSettings } from './sandbox.js';
 
-/** Files of the copy's engine. */
-export interface CopyFiles {
-  readonly data: string;
-  readonly certificate: string;
-  readonly key: string;
-  readonly serverCa: string;
-}
-
-/** What a copy needs for its seal beside the configuration. */
-export interface SealNeeds {
-  /** For a transit seal. */
-  readonly token: string | undefined;
-  /** Of a static seal. */
-  readonly keys: readonly SealKey[];
-  /** Of a peer seal. @default the copy has another */
-  readonly peers?: PeerStanza | undefined;
-  /** Plugins of the engine, with absolute paths. @default none */
-  readonly plugins?: readonly ImagePlugin[];
-}
-
-export const COPY_ADDRESS = '127.0.0.1';
-
-/** Whether the copy has the seal of the original, is leaving it for Shamir, or has left it and knows no other. */
+/** Whether the copy has the cluster's seal, is migrating from it to Shamir, or has done so. */
 export type CopySeal = 'original' | 'leaving' | 'left';
 
-/** The configuration of a copy: a single node without peers. */
-export function copyConfiguration(
-  seal: SealConfiguration,
-  needs: SealNeeds,
-  ports: { readonly api: number; readonly cluster: number },
-  files: CopyFiles,
-  state: CopySeal = 'original',
-): string {
-  return [
-    `api_addr = "https://${COPY_ADDRESS}:${ports.api}"`,
-    `cluster_addr = "https://${COPY_ADDRESS}:${ports.cluster}"`,
-    'disable_mlock = true',
-    'ui = false',
-    `storage "raft" {\n  path = ${hclString(files.data)}\n  node_id = "drill"\n  performance_multiplier = 1\n}`,
-    `listener "tcp" {\n  address = "${COPY_ADDRESS}:${ports.api}"\n  cluster_address = "${COPY_ADDRESS}:${ports.cluster}"\n  tls_cert_file = ${hclString(files.certificate)}\n  tls_key_file = ${hclString(files.key)}\n  http_read_timeout = "30m"\n}`,
-    pluginStanzas(needs.plugins ?? []),
-    state === 'left' ? '' : sealStanza(seal, { ...needs, serverCa: files.serverCa }, state === 'leaving'),
-    '',
-  ].join('\n');
+/** What a seal needs in addition to its configuration. */
+export interface SealAccess extends Pick<SandboxSettings, 'keys' | 'variables'> {
+  readonly secrets: Pick<SealSecrets, 'token' | 'keys' | 'peers'> & { readonly credentials?: string | undefined };
+  /** The CAs of the environment's own transit server. */
+  readonly serverCa?: string;
+  /** Servers of this process that the engine asks for keys or tokens. */
+  readonly servers?: readonly Opening[];
 }
 
-/** @throws QuorateError `QRT-FENCE` for a seal that only the machines may use */
+/** A token of the operator is valid for at least ten minutes when it is handed out. */
+const TOKEN_MS = 9 * 60_000;
+const OWN_SERVER = { address: '127.0.0.1', port: CREDENTIALS_PORT };
+
+/** What the operator needs to use the key of a seal that has no stored credentials. */
+const OPERATOR_ROLES: Readonly<Record<string, string>> = {
+  azurekeyvault: 'the role "Key Vault Crypto Service Encryption User" on the key, and a route to the vault',
+  gcpckms: 'roles/cloudkms.cryptoKeyEncrypterDecrypter and roles/cloudkms.viewer on the key',
+};
+
+/** @throws QuorateError `QRT-FENCE` for a seal that only the machines can use */
 export function assertUsable(seal: SealConfiguration): void {
-  if (seal.type === 'shamir' || isOwnTransit(seal) || seal.type === 'static' || seal.type === 'peers') return;
-  if (seal.type === 'awskms' && seal.credentials_file !== undefined && existsSync(seal.credentials_file)) return;
+  if (seal.type !== 'pkcs11' && (seal.type !== 'awskms' || existsSync(seal.credentials_file ?? ''))) return;
   throw new QuorateError(
     'QRT-FENCE',
-    `a copy on this computer cannot use the key of ${seal.type}: only the machines have access to it`,
-    'It can use the transit server of a lab, a static or peer seal, and awskms with a credentialsFile that is on this computer, too. For another seal, restore the snapshot in a separate account whose network reaches only the key service.',
+    `the sandbox cannot use the ${seal.type} key: only the machines have access to it`,
+    'The sandbox supports every seal except pkcs11, and awskms only with a credentialsFile that also exists on this host. Restore the snapshot in a separate account whose network reaches only the key service.',
   );
 }
 
-/** The one address outside of the fence that the copy needs; null for Shamir. */
-export function sealEndpoint(seal: SealConfiguration): { readonly address: string; readonly port: number } | null {
-  const url = sealUrl(seal);
-  if (url === null) return null;
-  const { hostname, port, protocol } = new URL(url);
-  return { address: hostname, port: Number(port || (protocol === 'http:' ? 80 : 443)) };
+/** The error for an engine that could not use the key as the operator; null if the seal has other credentials. */
+export function deniedToOperator(seal: SealConfiguration, cause: NotServing): QuorateError | null {
+  if (!usesOperator(seal)) return null;
+  return new QuorateError(
+    'QRT-FENCE',
+    `the sandbox cannot use the ${seal.type} key with your cloud login: ${cause.reason}`,
+    `The cluster was not changed. You need ${OPERATOR_ROLES[seal.type]}.`,
+    { cause },
+  );
 }
 
-function sealUrl(seal: SealConfiguration): string | null {
-  if (seal.type === 'transit') return seal.address;
-  return seal.type === 'awskms' ? (seal.endpoint ?? `https://kms.${seal.region}.amazonaws.com`) : null;
+function usesOperator(seal: SealConfiguration) {
+  return (seal.type === 'azurekeyvault' || seal.type === 'gcpckms') && !seal.credentials_id;
+}
+
+/** The addresses outside the sandbox that the seal needs. */
+export function sealEndpoints(seal: SealConfiguration): readonly Endpoint[] {
+  const missing = (name: string): never => {
+    throw new QuorateError('QRT-FENCE', `the seal ${seal.type} is missing ${name}`, 'Correct it in the stack.');
+  };
+  return keyServicesOf(seal.type, seal, missing).flatMap((url) => endpointIn(url) ?? []);
+}
+
+/** @param inMemory a directory for the keys of a peer seal, which is created here and deleted by the caller */
+export async function sealAccess(
+  environment: Environment,
+  seal: SealConfiguration,
+  manifest: SnapshotManifest,
+  inMemory: string,
+): Promise<SealAccess> {
+  const { working, signer } = environment;
+  const none = { token: undefined, keys: [] };
+  if (seal.type === 'peers') return await peerKeys(environment, manifest, inMemory);
+  if (seal.type === 'static') return { secrets: { ...none, keys: await staticSealKeys(working, seal.key_id) } };
+  if (isOwnTransit(seal)) {
+    const serverCa = bundle((await signer.authorities()).server);
+    return { secrets: { ...none, token: await sealTokenFor(environment, 'drill') }, serverCa };
+  }
+  if (seal.type === 'awskms') {
+    return { secrets: { ...none, credentials: await readFile(seal.credentials_file ?? '', 'utf8') } };
+  }
+  if (usesOperator(seal)) {
+    const identity = operatorIdentity(seal);
+    const servers = [{ ...OWN_SERVER, server: identityServer(identity, () => undefined) }];
+    return { secrets: none, variables: identity.variables, servers };
+  }
+  const id = credentialsIdOf({ seal });
+  return { secrets: { ...none, credentials: id && (await sealCredentials(working, id)) } };
+}
+
+/** The operator's own login takes the place of the machines' identity. On Azure it is only used for Key Vault. */
+function operatorIdentity(seal: SealConfiguration): EngineIdentity {
+  const lasting = async (token: Promise<string>) => ({ token: await token, expires: Date.now() + TOKEN_MS });
+  if (seal.type === 'gcpckms') return googleIdentity(seal.project, 'operator', () => lasting(googleToken()));
+  return azureIdentity((seal.type === 'azurekeyvault' && seal.client_id) || '', async (resource) => {
+    if (!/^https:\/\/(vault|managedhsm)\./.test(resource))
+      throw new Error('the sandbox only gets tokens for Key Vault');
+    return await lasting(azureToken(resource, process.env['ARM_SUBSCRIPTION_ID']));
+  });
+}
+
+/** Provides the keys of this snapshot and no others, as an agent would: in files, or through a transit server. */
+async function peerKeys(
+  { store, working, snapshots }: Environment,
+  { id }: SnapshotManifest,
+  folder: string,
+): Promise<SealAccess> {
+  const { fingerprint, stanza: type } = await readPeerSeal(store);
+  const master = await masterKey(working, fingerprint);
+  const { storage, sums } = await generationsIn(snapshots.archiveOf(id), fingerprint);
+  const keys = [...new Set([storage, sums])].map((generation) => master.keyOf(generation));
+  const none = { token: undefined, keys: [] };
+  if (type === 'static') {
+    // Fails if somebody else has put a directory there.
+    await mkdir(folder, { mode: 0o700 });
+    for (const key of keys) await writeFile(join(folder, key.id), key.key, { mode: 0o600 });
+    const files = keys.map((key) => ({ id: key.id, file: join(KEYS, key.id) }));
+    return { secrets: { ...none, peers: { type, keys: files } }, keys: folder };
+  }
+  const token = randomBytes(32).toString('hex');
+  const address = `http://${OWN_SERVER.address}:${OWN_SERVER.port}`;
+  const servers = [{ ...OWN_SERVER, server: transitServer(token, () => keys) }];
+  return { secrets: { ...none, peers: { type, address, token } }, servers };
+}
+
+/** @param plugins with absolute paths on the local host, all in one directory */
+export function settingsOf(
+  seal: SealConfiguration,
+  { secrets, serverCa = '', keys, variables }: SealAccess,
+  plugins: readonly ImagePlugin[],
+  state: CopySeal = 'original',
+): SandboxSettings {
+  const paths = { serverCa: '/copy/server-ca.pem', sealCa: '/copy/seal-ca.pem' };
+  const credentials = { text: secrets.credentials, file: '/copy/credentials' };
+  const inside = seal.type === 'awskms' ? { ...seal, credentials_file: credentials.file } : seal;
+  const stanza = state === 'left' ? '' : sealStanza(inside, { ...secrets, ...paths, credentials }, state === 'leaving');
+  const mounted = plugins.map((plugin) => ({ ...plugin, file: join(PLUGINS, basename(plugin.file)) }));
+  return {
+    seal: state === 'original' ? seal.type : 'shamir',
+    hcl: `${pluginStanzas(mounted)}\n${stanza}`,
+    files: new Map([
+      [paths.serverCa, serverCa],
+      [paths.sealCa, (seal.type === 'transit' && seal.ca_cert) || ''],
+      [credentials.file, credentials.text ?? ''],
+    ]),
+    plugins: plugins[0] ? dirname(plugins[0].file) : null,
+    keys,
+    variables,
+  };
 }

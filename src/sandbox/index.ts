@@ -1,9 +1,9 @@
-export { type Check, type CheckKind, type Inventory, inventoryOf, reasonForReport, type Trial } from './checks.js';
-export { type CopyOrder, ownShares, restoredCopy } from './cluster-copy.js';
+export { Baseline } from './baseline.js';
+export { type Check, type CheckKind, type Inventory, reasonForReport } from './checks.js';
+export { ClusterCopy, type CopyOrder, drillSockets, sharesForCopy } from './cluster-copy.js';
 export { assertUsable } from './cluster-seal.js';
-export { Enclosure } from './isolation.js';
+export { Isolation, PLUGINS, temporaryPaths } from './isolation.js';
+export { endpointIn, keyServicesOf } from './key-services.js';
 export type { Endpoint } from './network/protocol.js';
-export { drillSockets, FencedCopy } from './old-copy.js';
-export { engineProgram } from './prepare.js';
-export { Copy, NotServing } from './sandbox.js';
+export { NotServing, type Program, Sandbox, type SandboxSettings, SERVING_MS } from './sandbox.js';
 export { versionTrial } from './version-trial.js';

@@ -1,60 +1,86 @@
 import { dirname } from 'node:path';
-import * as z from 'zod';
-import { type ClusterSpec, confirmedKeys, generationOf, type VersionTrial } from '../cluster/index.js';
-import { type EngineClient, EngineError, isLockedRelease, TRIAL_LOGINS } from '../engine/index.js';
-import type { Environment } from '../environment/index.js';
-import { minorOf, pluginLabel, QuorateError, rehearseCommand } from '../schema/index.js';
-import { ownShares, restoredCopy } from './cluster-copy.js';
-import { pluginsOfMachines } from './prepare.js';
+import {
+  type ClusterSpec,
+  membersOf,
+  runtimeConfigurationOf,
+  type StepContext,
+  type VersionTrial,
+} from '../cluster/index.js';
+import { isLockedRelease } from '../engine/index.js';
+import { type Environment, engineBinary } from '../environment/index.js';
+import {
+  engineRelease,
+  minorOf,
+  pluginLabel,
+  QuorateError,
+  rehearseCommand,
+  type SnapshotManifest,
+} from '../schema/index.js';
+import { Baseline } from './baseline.js';
+import type { Check, CheckKind } from './checks.js';
+import { ClusterCopy, sharesForCopy } from './cluster-copy.js';
+import { assertUsable } from './cluster-seal.js';
+
+/** Checks that have to pass with any release, so that they need no baseline. */
+const ABSOLUTE: readonly CheckKind[] = ['mount', 'policy', 'login', 'database'];
 
 /**
- * Tries the engine of the stack's image on a fenced copy of a snapshot, which another engine may have taken: it has to
- * become the leader, answer for every mount, let clients log in, and read every policy.
+ * The trial that a deploy runs before an unknown release joins: the checks of `quorate rehearse`, first with the current
+ * engine and then with that of the stack's image. Without the current binary, only the new engine is checked.
  */
 export function versionTrial(environment: Environment): VersionTrial {
-  return async (manifest, order) => {
-    const work = order;
-    const { engine, seal } = order.spec;
-    const release = `${engine.name} ${engine.version}`;
-    const entry = await confirmedKeys(work.access, order.spec);
-    const generation = generationOf(entry, manifest) ?? entry.generation;
+  return async (manifest, work) => {
+    const { spec, signal, progress } = work;
+    const release = `${spec.engine.name} ${spec.engine.version}`;
     const open = async () => {
-      const shares = seal.type === 'shamir' ? await ownShares(work.access, generation) : [];
-      return await restoredCopy(work, environment, { manifest, shares });
+      const shares = await sharesForCopy(work, manifest);
+      assertUsable(runtimeConfigurationOf(spec).seal);
+      const next = await engineBinary(environment, spec);
+      const current = await currentEngine(environment, work, manifest);
+      const copy = await ClusterCopy.restore(work, environment, { manifest, shares, engine: current ?? next });
+      return { shares, next, current, copy };
     };
-    const copy = await open().catch((cause: unknown) => {
+    const opened = await open().catch((cause: unknown) => {
       if (!(cause instanceof QuorateError && NO_COPY.includes(cause.code))) throw cause;
-      if (needsCopy(environment, order.spec, order.from)) throw notTried(release, order.spec, cause);
-      order.progress(
+      if (needsCopy(environment, spec, work.from)) throw notTried(release, spec, cause);
+      progress(
         `${release} was not tried on a copy (${cause.message}); the new nodes are still verified before they vote`,
       );
-      return null;
     });
-    if (copy === null) return;
-    const untried = pluginsOfMachines(environment, order.spec);
-    const namesOf = (kind: string) => untried.filter(({ type }) => type === kind).map(({ name }) => name);
+    if (!opened) return;
+    const { shares, next, current, copy } = opened;
+    const untried = next.isFromImage ? [] : (spec.image_plugins ?? []);
     if (untried.length > 0)
-      order.progress(`not tried, as only the machines have them: ${untried.map(pluginLabel).join(', ')}`);
+      progress(`not tried, as only the machines have them: ${untried.map(pluginLabel).join(', ')}`);
     try {
-      const silent = await copy.as('operator', async ({ mounts, auth }) => {
-        const [secret, login] = await Promise.all([
-          silentOf(mounts, namesOf('secret'), order.core),
-          silentOf(auth, namesOf('auth')),
-        ]);
-        return [...secret, ...login.map((mount) => `auth/${mount}`)];
+      const baseline = await copy.asAdmin((engine) => Baseline.record(engine, [], signal));
+      if (current) await copy.restartWith(next, shares);
+      const failures = current
+        ? [...(await copy.asAdmin((engine) => baseline.regressions(engine)))]
+        : [...baseline.failing].filter(([{ kind }]) => ABSOLUTE.includes(kind));
+      const mounts = failures.flatMap(([{ kind, subject }]) => (kind === 'mount' ? subject : []));
+      const broken = failures.filter(([{ kind, subject, plugin }]) => {
+        // Everything in a mount that does not respond fails for the same reason.
+        if (kind !== 'mount' && mounts.some((mount) => subject.startsWith(mount))) return false;
+        return !work.core.includes(subject) && !untried.some(({ name }) => name === plugin);
       });
-      const refused = await copy.asAdmin(async (engine) => [
-        ...(await lackingConnections(engine)),
-        ...(await refusedLogins(engine)),
-        ...(await refusedPolicies(engine)),
-      ]);
-      const lacking = [...silent, ...refused];
-      if (lacking.length > 0) throw unserved(release, lacking);
-      order.progress(`${release} leads the copy, serves every mount of it, and lets clients log in`);
+      if (broken.length > 0) throw unserved(release, broken.map(described));
+      progress(`${release} leads the copy, serves every mount of it, and lets clients log in`);
     } finally {
       await copy.close();
     }
   };
+}
+
+/** The engine that took the snapshot; null if it is not available on the local host. */
+async function currentEngine(environment: Environment, { access, spec }: StepContext, { engine }: SnapshotManifest) {
+  const release = engineRelease.safeParse(engine).data;
+  if (release === undefined) return null;
+  const wanted = membersOf(spec).map(({ image }) => image);
+  const old = (await access.platform.machines()).find(({ image }) => !wanted.includes(image));
+  return await engineBinary(environment, spec, { digest: old?.image ?? '', release }).catch((error: unknown) =>
+    error instanceof QuorateError ? null : Promise.reject(error),
+  );
 }
 
 /** No sandbox, no way to unseal a copy, or no binary of the engine for this computer. */
@@ -78,79 +104,8 @@ function notTried(release: string, { environment }: ClusterSpec, cause: QuorateE
   );
 }
 
-/**
- * Mounts for which the engine has no plugin, as `path (type)`.
- *
- * @param types of mounts that need no answer
- * @param except paths that need none
- */
-async function silentOf(
-  mounts: EngineClient['mounts'],
-  types: readonly string[],
-  except: readonly string[] = [],
-): Promise<string[]> {
-  const found = Object.entries(await mounts.list()).filter(
-    ([path, { type }]) => !except.includes(path) && !types.includes(type),
-  );
-  const answers = await Promise.all(found.map(([path]) => mounts.answers(path)));
-  return found.filter((_, index) => !answers[index]).map(([path, { type }]) => `${path} (${type})`);
-}
-
-const catalogue = z.object({ database: z.array(z.string()).default([]) });
-
-/** Database connections whose plugin the engine lacks: their mount answers, but issues no credentials. */
-async function lackingConnections(engine: EngineClient): Promise<string[]> {
-  const paths = Object.entries(await engine.mounts.list()).flatMap(([path, { type }]) =>
-    type === 'database' ? [path] : [],
-  );
-  if (paths.length === 0) return [];
-  const { database } = catalogue.parse(await engine.read('sys/plugins/catalog'));
-  const found = await Promise.all(
-    paths.map(async (path) => {
-      const names = await engine.list(`${path}config`);
-      return await Promise.all(
-        names.map(async (name) => ({
-          at: `${path}config/${name}`,
-          plugin: (await engine.read(`${path}config/${name}`))?.['plugin_name'],
-        })),
-      );
-    }),
-  );
-  return found
-    .flat()
-    .filter(({ plugin }) => typeof plugin === 'string' && !database.includes(plugin))
-    .map(({ at, plugin }) => `${at} (${plugin})`);
-}
-
-/** Name of a test client that exists only in copies. */
-const NAME = 'quorate-trial';
-
-/** Auth methods with which a new client cannot log in, with the engine's reason. */
-async function refusedLogins(engine: EngineClient): Promise<string[]> {
-  const refused: string[] = [];
-  for (const [path, { type }] of Object.entries(await engine.auth.list())) {
-    try {
-      const login = await TRIAL_LOGINS[type]?.(engine, `auth/${path}`, NAME);
-      const answer = login && (await engine.write(...login));
-      if (answer && !answer.auth) refused.push(`auth/${path} (no token for a new client)`);
-    } catch (error) {
-      if (!(error instanceof EngineError)) throw error;
-      refused.push(`auth/${path} (${error.message})`);
-    }
-  }
-  return refused;
-}
-
-/** Policies that the engine cannot read, with its reason: it would refuse every token that has one. */
-async function refusedPolicies({ policies }: EngineClient): Promise<string[]> {
-  const refused: string[] = [];
-  for (const name of await policies.list()) {
-    await policies.get(name).catch((error: unknown) => {
-      if (!(error instanceof EngineError)) throw error;
-      refused.push(`policy ${name} (${error.message})`);
-    });
-  }
-  return refused;
+function described([{ kind, subject, plugin }, reason]: readonly [Check, string]): string {
+  return `${kind === 'policy' ? 'policy ' : ''}${subject} (${plugin ?? reason})`;
 }
 
 function unserved(release: string, mounts: readonly string[]): QuorateError {

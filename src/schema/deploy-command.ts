@@ -1,6 +1,9 @@
 /** Suffix of an environment in which the deploy of another stack is rehearsed. */
 export const REHEARSAL_SUFFIX = '-rehearsal';
 
+/** Variable behind `--local`. With the value 1, stacks are synthesized as local copies. */
+export const LOCAL_COPY = 'QUORATE_REHEARSE';
+
 /** The command that deploys this environment. For a rehearsal it names the stack that is rehearsed. */
 export function deployCommand(environment: string): string {
   return commandOf('quorate deploy', environment);
@@ -21,7 +24,7 @@ export function rehearseCommand(environment: string): string {
 
 function commandOf(command: string, environment: string): string {
   if (!environment.endsWith(REHEARSAL_SUFFIX)) return `npx ${command} ${environment}`;
-  return `QUORATE_REHEARSE=1 npx ${command} ${environment.slice(0, -REHEARSAL_SUFFIX.length)}`;
+  return `npx ${command} ${environment.slice(0, -REHEARSAL_SUFFIX.length)} --local`;
 }
 
 /**

@@ -5,6 +5,6 @@ const LITTLE_BYTES = 2 * GIB;
 const LITTLE_PART = 0.05;
 
 /** Bytes that have to be free on a disk of this size: an engine without room takes part in no write. */
-export function roomNeeded(sizeBytes: number): number {
+export function freeBytesNeeded(sizeBytes: number): number {
   return Math.min(LITTLE_BYTES, sizeBytes * LITTLE_PART);
 }

@@ -35,6 +35,21 @@ export function reasonOf(error: unknown): string {
   return readable(error instanceof Error ? error.message : String(error));
 }
 
+/** Whether a thrown value is a system error or a {@link QuorateError} with one of these codes. */
+export function hasCode(error: unknown, ...codes: readonly `QRT-${string}`[]): error is QuorateError;
+export function hasCode(error: unknown, ...codes: readonly string[]): boolean;
+export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
+  return error instanceof Error && 'code' in error && typeof error.code === 'string' && codes.includes(error.code);
+}
+
+/** For `catch`: returns this value for an error with one of these codes, and throws any other error again. */
+export function onCode<const T>(value: T, ...codes: readonly string[]): (error: unknown) => T {
+  return (error) => {
+    if (hasCode(error, ...codes)) return value;
+    throw error;
+  };
+}
+
 function readable(text: string): string {
   return visible(stripVTControlCharacters(text).replaceAll('\r\n', '\n'));
 }

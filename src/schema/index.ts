@@ -15,8 +15,6 @@ export * from './errors.js';
 export * from './host.js';
 export * from './identity.js';
 export * from './image.js';
-export * from './line-ends.js';
-export * from './machine-limits.js';
 export * from './machine-paths.js';
 export * from './membership-plan.js';
 export * from './names.js';

@@ -8,6 +8,9 @@ const count = z.number().int().min(0).max(9999);
 export const snapshotRetention = z.object({ hourly: count, daily: count, weekly: count });
 export type Retention = z.infer<typeof snapshotRetention>;
 
+/** For a schedule without `keep`, and for `snapshot prune` without a schedule. */
+export const DEFAULT_RETENTION: Retention = { hourly: 24, daily: 7, weekly: 4 };
+
 /** Days after which the schedule keeps no snapshot any more. */
 export function daysKept({ hourly, daily, weekly }: Retention): number {
   return Math.max(hourly / 24, daily, weekly * 7);

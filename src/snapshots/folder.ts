@@ -5,11 +5,17 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { writeFileAtomically } from '../lib/index.js';
-import { QuorateError, type SnapshotManifest, type SnapshotOrigin, snapshotManifest } from '../schema/index.js';
+import { sha256Of, writeFileAtomically } from '../lib/index.js';
+import {
+  hasCode,
+  QuorateError,
+  type SnapshotManifest,
+  type SnapshotOrigin,
+  snapshotManifest,
+} from '../schema/index.js';
 import { receive } from './receive.js';
 import { isOrdinary } from './retention.js';
-import { missing, sha256Of, verifyKept } from './verify/stored.js';
+import { missing, verifyStored } from './verify/stored.js';
 
 /** How long a snapshot is held: enough to restore a large store, with a person who hesitates in between. */
 const HELD_MS = 24 * 3_600_000;
@@ -91,9 +97,9 @@ export class SnapshotFolder {
     );
   }
 
-  /** Reads the whole archive and compares every checksum. @throws QuorateError see {@link verifyKept} */
+  /** Reads the whole archive and compares every checksum. @throws QuorateError see {@link verifyStored} */
   async verify(manifest: SnapshotManifest): Promise<void> {
-    await verifyKept(this.archiveOf(manifest.id), manifest);
+    await verifyStored(this.archiveOf(manifest.id), manifest);
   }
 
   /**
@@ -106,7 +112,7 @@ export class SnapshotFolder {
     const draft = this.draft();
     try {
       await pipeline(archive, createWriteStream(draft, { mode: 0o600, flush: true }));
-      await verifyKept(draft, manifest);
+      await verifyStored(draft, manifest);
       await rename(draft, this.archiveOf(manifest.id));
       if (hold) await this.hold(manifest);
       await writeFileAtomically(this.manifestOf(manifest.id), encode(manifest));
@@ -196,7 +202,7 @@ export class SnapshotFolder {
         await link(draft, this.archiveOf(id));
         return { id, taken };
       } catch (error) {
-        if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+        if (!hasCode(error, 'EEXIST')) throw error;
         await delay(100);
       }
     }

@@ -10,7 +10,7 @@ import { isOrdinary, superfluous } from './retention.js';
  * @param lacksRoom asked again after every deletion
  * @returns ids of the deleted ones
  */
-export async function makeRoom(
+export async function freeSpace(
   folder: SnapshotFolder,
   retention: Retention,
   now: number,

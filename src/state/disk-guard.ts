@@ -1,9 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { readlink, symlink, unlink } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { QuorateError } from '../schema/index.js';
+import { hasCode, onCode, QuorateError } from '../schema/index.js';
 import { ownProcess, processState, type SharedIdentity } from './actor.js';
-import { hasCode } from './fs-error.js';
 
 /** A guard is held for the time of one small write; after this long, something is wrong. Milliseconds. */
 const PATIENCE = 15_000;
@@ -64,12 +63,7 @@ async function create(path: string, target: string): Promise<boolean> {
 }
 
 async function targetOf(path: string): Promise<string | undefined> {
-  try {
-    return await readlink(path);
-  } catch (error) {
-    if (hasCode(error, 'ENOENT')) return undefined;
-    throw error;
-  }
+  return await readlink(path).catch(onCode(undefined, 'ENOENT'));
 }
 
 async function remove(path: string): Promise<void> {

@@ -1,6 +1,7 @@
-import { createHash } from 'node:crypto';
-import { chmod, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { chmod, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { hexSha256, syncDirectory, writeFileAtomically } from '../lib/index.js';
+import { hasCode, QuorateError } from '../schema/index.js';
 import { withGuard } from './disk-guard.js';
 import {
   assertStoreKey,
@@ -12,8 +13,15 @@ import {
   StoreConflict,
   type StoredValue,
 } from './environment-store.js';
-import { hasCode, storeError } from './fs-error.js';
 import { isStoreKey } from './store-keys.js';
+
+const cures: Readonly<Record<string, string>> = {
+  EACCES: 'Check who owns the folder; the user who deploys must own it.',
+  EPERM: 'Check who owns the folder; the user who deploys must own it.',
+  EROFS: 'The file system is mounted read-only; mount it for writing, or move the checkout.',
+  ENOSPC: 'Free space on this disk and run the command again.',
+  EDQUOT: 'Free space in your quota and run the command again.',
+};
 
 /**
  * The environment store as a folder, `.quorate/ENV`: a key is a plain file (0600 in folders 0700), so that what is
@@ -33,7 +41,7 @@ export class DiskStore implements EnvironmentStore {
     const { path } = this.place(key);
     try {
       const body = await readFile(path);
-      return { body, etag: etagOf(body) };
+      return { body, etag: hexSha256(body) };
     } catch (error) {
       if (hasCode(error, 'ENOENT', 'ENOTDIR', 'EISDIR')) return undefined;
       throw storeError(error, 'read', path);
@@ -51,12 +59,13 @@ export class DiskStore implements EnvironmentStore {
           const holds = 'absent' in condition ? present === undefined : present === condition.etag;
           if (!holds) throw new StoreConflict(this.location, key, condition);
         }
-        await replaceFile(path, temporary, body);
+        await writeFileAtomically(path, body, { draft: temporary });
+        await syncDirectory(folder);
       });
     } catch (error) {
       throw storeError(error, 'write', path);
     }
-    return etagOf(body);
+    return hexSha256(body);
   }
 
   async delete(key: string): Promise<void> {
@@ -66,7 +75,7 @@ export class DiskStore implements EnvironmentStore {
       await withGuard(guard, async () => {
         await rm(temporary, { force: true });
         await rm(path, { force: true });
-        await syncFolder(folder);
+        await syncDirectory(folder);
       });
     } catch (error) {
       if (hasCode(error, 'ENOENT', 'ENOTDIR')) return;
@@ -122,47 +131,27 @@ export class DiskStore implements EnvironmentStore {
   }
 }
 
-function etagOf(body: Uint8Array): string {
-  return createHash('sha256').update(body).digest('hex');
-}
-
-/** Makes a change of names in the folder survive a power loss. */
-async function syncFolder(path: string): Promise<void> {
-  const handle = await open(path, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
-
 /**
  * Creates a private folder (0700) and its parents, durably. An existing folder that others may enter is made private.
  */
 async function ensurePrivateFolder(path: string): Promise<void> {
   const first = await mkdir(path, { recursive: true, mode: 0o700 });
   if (first !== undefined) {
-    for (let at = path; at !== dirname(first); at = dirname(at)) await syncFolder(dirname(at));
+    for (let at = path; at !== dirname(first); at = dirname(at)) await syncDirectory(dirname(at));
     return;
   }
   const { mode } = await stat(path);
   if ((mode & 0o077) !== 0) await chmod(path, mode & 0o700);
 }
 
-/**
- * Replaces a file (0600) so that readers see either the old or the new content, also after a power loss. Only one
- * writer may call this at a time: `temporary` is a fixed name, so that the next writer replaces what a killed one left
- * behind.
- */
-async function replaceFile(path: string, temporary: string, body: Uint8Array): Promise<void> {
-  const handle = await open(temporary, 'w', 0o600);
-  try {
-    await handle.chmod(0o600);
-    await handle.writeFile(body);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-  await rename(temporary, path);
-  await syncFolder(dirname(path));
+/** A failed file operation as operators read it: path and reason, never content. Other errors pass unchanged. */
+export function storeError(error: unknown, action: 'read' | 'write', path: string): unknown {
+  if (error instanceof QuorateError || !(error instanceof Error) || !('code' in error)) return error;
+  const code = String(error.code);
+  return new QuorateError(
+    'QRT-STORE',
+    `cannot ${action} ${path}: ${code}`,
+    cures[code] ?? 'Look at the folder and its disk, then run the command again.',
+    { cause: error },
+  );
 }

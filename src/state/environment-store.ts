@@ -131,6 +131,22 @@ export async function listDocuments(store: EnvironmentStore): Promise<readonly s
   return (await Promise.all(found)).flat().filter(isStoreKey);
 }
 
+/** The JSON document under a key; undefined when there is none. @throws QuorateError `QRT-STORE-CORRUPT` */
+export async function readDocument<T>(store: EnvironmentStore, key: string, schema: z.ZodType<T>) {
+  const value = await store.get(key);
+  return value && decodeJson(schema, value.body, key);
+}
+
+/** The documents below a prefix, in the order of their keys. */
+export async function readDocuments<T>(store: EnvironmentStore, prefix: string, schema: z.ZodType<T>): Promise<T[]> {
+  const documents: T[] = [];
+  for (const key of await store.list(prefix)) {
+    const document = await readDocument(store, key, schema);
+    if (document !== undefined) documents.push(document);
+  }
+  return documents;
+}
+
 /** A value as bytes for a store: indented, because people read these files. */
 export function encodeJson(value: unknown): Uint8Array {
   return Buffer.from(`${JSON.stringify(value, null, 2)}\n`);

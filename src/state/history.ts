@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { QuorateError } from '../schema/index.js';
+import { onCode } from '../schema/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from './environment-store.js';
 import { type JournalEntry, journalEntry, listOperations, readEntries } from './journal.js';
 
@@ -30,12 +30,7 @@ export async function pruneJournal(store: EnvironmentStore, keep = 50): Promise<
 
 /** The entries of these keys that can be parsed: a broken one must not make every operation from now on fail. */
 async function legible(store: EnvironmentStore, keys: readonly string[]): Promise<JournalEntry[]> {
-  const read = keys.map((key) =>
-    readEntries(store, [key]).catch((error: unknown) => {
-      if (error instanceof QuorateError && error.code === 'QRT-STORE-CORRUPT') return [];
-      throw error;
-    }),
-  );
+  const read = keys.map((key) => readEntries(store, [key]).catch(onCode([], 'QRT-STORE-CORRUPT')));
   return (await Promise.all(read)).flat().map(({ entry }) => entry);
 }
 

@@ -1,14 +1,24 @@
 export { approval, newOperationId, who } from './actor.js';
 export { BucketStore } from './bucket-store.js';
 export { DiskStore } from './disk-store.js';
-export { decodeJson, type EnvironmentStore, encodeJson, isDenied, listDocuments, StoreConflict, type StoredValue } from './environment-store.js';
+export {
+  decodeJson,
+  type EnvironmentStore,
+  encodeJson,
+  isDenied,
+  listDocuments,
+  readDocument,
+  readDocuments,
+  StoreConflict,
+  type StoredValue,
+} from './environment-store.js';
 export { pruneJournal, readHistory } from './history.js';
 export { ensureIdentity, type Identity, missingStore, outdatedStore, readIdentity } from './identity.js';
-export { brokenOffSteps } from './interrupted-steps.js';
+export { interruptedSteps } from './interrupted-steps.js';
 export type { JournalEntry } from './journal.js';
 export { Journal, type PlacedEntry, readJournal, readLatestOperation, tailJournal, WHOLE } from './journal.js';
 export { handOverLease, LeaseWatch } from './lease.js';
-export { type HeldLock, JointLock } from './multi-store-lock.js';
+export { type HeldLock, MultiStoreLock } from './multi-store-lock.js';
 export { currentHolder, OperationLock } from './operation-lock.js';
 export { SecretsStore } from './secrets-store.js';
 export { SplitStore } from './split-store.js';

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { QuorateError, type StepRecord, stepOf } from '../schema/index.js';
+import { hasCode, type StepRecord, stepOf } from '../schema/index.js';
 import type { EnvironmentStore } from './environment-store.js';
 import { type JournalEntry, listOperations, readEntries, WHOLE } from './journal.js';
 
@@ -9,7 +9,7 @@ import { type JournalEntry, listOperations, readEntries, WHOLE } from './journal
  *
  * @param before fencing token of the present run, which is left out; by default every run counts
  */
-export async function brokenOffSteps(
+export async function interruptedSteps(
   store: EnvironmentStore,
   kind: string,
   before = Number.POSITIVE_INFINITY,
@@ -33,7 +33,7 @@ async function readable(store: EnvironmentStore, keys: readonly string[]): Promi
   try {
     return (await readEntries(store, keys)).map(({ entry }) => entry);
   } catch (error) {
-    if (error instanceof QuorateError && error.code === 'QRT-STORE-CORRUPT') return [];
+    if (hasCode(error, 'QRT-STORE-CORRUPT')) return [];
     throw error;
   }
 }

@@ -15,7 +15,7 @@ export interface PlacedEntry {
 /**
  * The record of one operation: append-only, with one object per entry, so that stores without append can keep it and
  * readers can follow it live. It tells what happened. What is left to do is read from the cluster; the only thing that
- * is read from here is whether an earlier run of the same command was interrupted (`brokenOffSteps`).
+ * is read from here is whether an earlier run of the same command was interrupted (`interruptedSteps`).
  *
  * Keys are `journal/<fencing token>/<number>`, so that the order is right even when the clocks of operators differ.
  */

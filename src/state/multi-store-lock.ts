@@ -8,7 +8,7 @@ export type HeldLock = Pick<OperationLock, 'token' | 'lost' | 'assertHeld' | 're
  * Holds the locks of several stores as one: that of an environment, and that of the folder from which the environment
  * was copied, because the operators of both work on the same machines.
  */
-export class JointLock implements HeldLock {
+export class MultiStoreLock implements HeldLock {
   readonly lost: AbortSignal;
 
   private constructor(
@@ -29,7 +29,7 @@ export class JointLock implements HeldLock {
     own: EnvironmentStore,
     others: readonly EnvironmentStore[],
     options: LockOptions,
-  ): Promise<JointLock> {
+  ): Promise<MultiStoreLock> {
     const stores = [own, ...others].sort((a, b) => (a.location < b.location ? -1 : 1));
     const held = new Map<EnvironmentStore, OperationLock>();
     try {
@@ -38,7 +38,7 @@ export class JointLock implements HeldLock {
       await Promise.all([...held.values()].map((lock) => lock.release()));
       throw error;
     }
-    return new JointLock(held.get(own)?.token ?? 0, [...held.values()]);
+    return new MultiStoreLock(held.get(own)?.token ?? 0, [...held.values()]);
   }
 
   /** @throws QuorateError `QRT-LOCK-LOST` when one of the locks is lost. */

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
+import type { Shell } from '../lib/index.js';
 import { type PlanMask, planMaskOf } from '../review/index.js';
 import { APPROVED_BY, PROGRESS_FILE } from '../schema/index.js';
 import { FileTail, runTerraform } from './run.js';
@@ -157,4 +158,35 @@ function plainOutputs(outputs: unknown, mask: PlanMask): Record<string, unknown>
   return Object.fromEntries(
     values.filter(([, { sensitive }]) => !sensitive).map(([name, { value }]) => [name, mask.value(value)]),
   );
+}
+
+export const DOING: Readonly<Record<string, string>> = {
+  create: 'create',
+  update: 'update',
+  delete: 'destroy',
+  replace: 'replace',
+  read: 'read',
+};
+
+/** Prints one line per event, for logs and pipes. */
+export class LinesView implements ApplyView {
+  constructor(private readonly note: Shell['note']) {}
+
+  started(address: string, action: string): void {
+    this.note(`${DOING[action] ?? action} ${address} …`);
+  }
+
+  finished(address: string, action: string, seconds: number): void {
+    this.note(`${DOING[action] ?? action} ${address}: done after ${seconds} s`);
+  }
+
+  failed(address: string, action: string): void {
+    this.note(`${DOING[action] ?? action} ${address}: FAILED`);
+  }
+
+  progress(line: string): void {
+    this.note(`  ${line}`);
+  }
+
+  async close(): Promise<void> {}
 }

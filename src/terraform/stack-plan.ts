@@ -4,15 +4,14 @@ import { mirrorObstacle } from '../distribution/index.js';
 import { projectFolder } from '../environment/index.js';
 import type { StoredObject } from '../platforms/index.js';
 import { parseJson, planMaskOf } from '../review/index.js';
-import { environmentName, QuorateError } from '../schema/index.js';
+import { environmentName, hasCode } from '../schema/index.js';
 import { chooseTerraform } from './choose-binary.js';
-import { ownErrors, ownWarnings } from './diagnostics.js';
 import { toBeReviewed } from './large-plan.js';
 import { privateFolder } from './private-directory.js';
 import { assertTerraform, planningFailed, runTerraform, showPlan, terraformBinary, terraformVersion } from './run.js';
 import { RunningProvider, wasInitialized } from './running-provider.js';
 import { hasStacks, type SynthesisedStack, stackFolder, synthesise } from './synthesis.js';
-import { halfMadeIn, keepWhole, wayOut } from './tainted.js';
+import { keepWhole, taintedIn, wayOut } from './tainted.js';
 
 /** A plan that was just made from the project's stack. */
 export interface StackPlan {
@@ -107,7 +106,7 @@ async function planProject(name: string, options: PlanOptions, provider: Running
   const asked = terraformVersion();
   const stack = await synthesise(options.cwd, name, options).catch(async (error: unknown) => {
     // Constructs need Terraform's version, too: if Terraform is missing, say that instead of showing their error.
-    if (error instanceof QuorateError && error.code === 'QRT-SYNTH') assertTerraform(await asked, '{}');
+    if (hasCode(error, 'QRT-SYNTH')) assertTerraform(await asked, '{}');
     throw error;
   });
   const version = await asked;
@@ -147,7 +146,7 @@ async function planFolder(
       await initialize(stack);
       planned = await runTerraform(args, { folder, env });
     }
-    const halfMade = planned.succeeded || destroy ? [] : await halfMadeIn(stack, planned.output);
+    const halfMade = planned.succeeded || destroy ? [] : await taintedIn(stack, planned.output);
     if (isWhole && (await keepWhole(stack, halfMade, isWhole))) {
       note?.(
         `kept, because they are whole although their creation failed: ${halfMade.map(({ address }) => address).join(', ')}`,
@@ -202,4 +201,24 @@ async function initialize({ name, folder }: SynthesisedStack): Promise<void> {
 
 function skipsRefresh(env: NodeJS.ProcessEnv): boolean {
   return ['TF_CLI_ARGS', 'TF_CLI_ARGS_plan'].some((name) => /-refresh=(?:false|0)\b/i.test(env[name] ?? ''));
+}
+
+// What Quorate's provider says in the text output of `terraform plan -no-color`.
+
+/** The warnings of Quorate's provider in Terraform's output, without the lines that quote the configuration. */
+export function ownWarnings(output: string): readonly string[] {
+  const warning = /^(Warning: .+(?:\n.+)*)\n\n {2}with \S*quorate_.+(?:\n.+)*\n\n((?!Warning: ).+(?:\n.+)*)/gm;
+  return [...output.matchAll(warning)].map(
+    ([, summary = '', detail = '']) => `${summary.replaceAll('\n', ' ')}\n  ${detail.replaceAll('\n', ' ')}`,
+  );
+}
+
+/**
+ * Its errors, each once and without the lines that quote the configuration. Null if there is none, or if anything else
+ * failed too.
+ */
+export function ownErrors(output: string): string | null {
+  const errors = output.split(/^(?=(?:Error|Warning): )/m).filter((block) => block.startsWith('Error: '));
+  if (errors.length === 0 || !errors.every((error) => error.startsWith('Error: QRT-'))) return null;
+  return [...new Set(errors.map((error) => error.replace(/\n\n {2}with .+(?:\n.+)*/, '').trim()))].join('\n');
 }

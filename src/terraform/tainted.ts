@@ -46,7 +46,7 @@ export function forbiddenIn(output: string): readonly string[] {
  *
  * @param output of Terraform
  */
-export async function halfMadeIn(stack: SynthesisedStack, output: string): Promise<readonly HalfMade[]> {
+export async function taintedIn(stack: SynthesisedStack, output: string): Promise<readonly HalfMade[]> {
   const forbidden = forbiddenIn(output);
   if (forbidden.length === 0) return [];
   const pulled = await execa(terraformBinary(), ['state', 'pull'], {

@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
 import { readSync } from 'node:fs';
+import { hexSha256 } from '../../lib/index.js';
 import { withForeignFile } from '../foreign-file.js';
 import { laidAside } from './rotate.js';
 
@@ -68,7 +68,7 @@ function filesOf(log: string): LogFile[] {
       readSync(file, head, 0, HEAD_BYTES, 0) < HEAD_BYTES ? undefined : found.size,
     );
     if (size === undefined) return [];
-    return [{ path, size, id: createHash('sha256').update(head).digest('hex').slice(0, 16) }];
+    return [{ path, size, id: hexSha256(head).slice(0, 16) }];
   });
 }
 

@@ -49,10 +49,10 @@ export async function rotateAudit(
 ): Promise<void> {
   const places = laidAside(path, room);
   const tooMany = () => places.slice(0, SPARE).filter((place) => existsSync(place));
-  const makeRoom = () => {
+  const freeSpace = () => {
     for (const place of tooMany()) if (mayDelete(place)) rmSync(place, { force: true });
   };
-  makeRoom();
+  freeSpace();
   const found = lstatSync(path, { throwIfNoEntry: false });
   const isFull = found?.isFile() === true && found.size >= room.largest && tooMany().length < SPARE;
   if (isFull) {
@@ -61,7 +61,7 @@ export async function rotateAudit(
       if (older !== undefined && existsSync(place)) renameSync(place, older);
     }
     renameSync(path, places.at(-1) ?? path);
-    makeRoom();
+    freeSpace();
   }
   const shallClose = tooMany().length > 0;
   const opens = !shallClose && isClosed(path);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { AUDIT_DEVICE } from '../../engine/index.js';
 import { type AuditState, type IdentityDocument, QuorateError, reasonOf } from '../../schema/index.js';
-import { DurableDocument } from '../durable-file.js';
+import { DurableDocument } from '../durable-document.js';
 import type { AgentHome } from '../home.js';
 import type { AgentLog } from '../log.js';
 import type { AgentMemory } from '../state.js';

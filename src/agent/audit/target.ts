@@ -1,10 +1,10 @@
-import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { fileURLToPath } from 'node:url';
+import { hexSha256 } from '../../lib/index.js';
 import { openBucket } from '../../object-storage/index.js';
 import type { AuditShipping } from '../../schema/index.js';
 
@@ -47,7 +47,7 @@ function bucketTarget(address: URL, machineId: string): AuditTarget {
   };
   return {
     deliver: async (lines) => {
-      const digest = createHash('sha256').update(lines).digest('hex').slice(0, DIGITS);
+      const digest = hexSha256(lines).slice(0, DIGITS);
       const key = `${pathname.slice(1)}${machineId}/${new Date().toISOString()}-${digest}.log`;
       const bucket = openBucket(place, ATTEMPTS);
       await bucket.put(key, lines).finally(() => bucket.close());

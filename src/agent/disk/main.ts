@@ -1,10 +1,8 @@
-import { request } from 'node:https';
-import { text } from 'node:stream/consumers';
 import { parentPort, workerData } from 'node:worker_threads';
-import { isAlive } from '../../lib/index.js';
+import { httpText, isAlive } from '../../lib/index.js';
 import { PORTS } from '../../schema/index.js';
 import { askMachine } from '../engine/machine-verb.js';
-import { areQuorum, isAbleToLead } from '../watch/successor.js';
+import { areQuorum, isAbleToLead } from '../watch/succession.js';
 import { DiskGuard } from './guard.js';
 import { DiskProbe } from './probe.js';
 import type { GuardOrder, Ward } from './ward.js';
@@ -40,7 +38,7 @@ async function isAble(voter: string): Promise<boolean> {
       ask(voter, PORTS.api, '/v1/sys/health', ca),
       ask(voter, PORTS.api, '/v1/sys/leader', ca),
     ]);
-    const { raft_applied_index: applied } = JSON.parse(leader.body) as { readonly raft_applied_index?: unknown };
+    const { raft_applied_index: applied } = JSON.parse(leader.text) as { readonly raft_applied_index?: unknown };
     if (!isAbleToLead(health.status, applied, index)) return false;
     // Machines that are processes of one computer share its disk: another leader would not help.
     return !address.startsWith('127.') || (await isWell(voter, ca));
@@ -54,15 +52,8 @@ async function isWell(voter: string, ca: string): Promise<boolean> {
   return (await ask(voter, PORTS.probe, '/ready', ca)).status === 200;
 }
 
-async function ask(host: string, port: number, path: string, ca: string): Promise<{ status: number; body: string }> {
-  const signal = AbortSignal.timeout(ANSWER_MS);
-  return await new Promise((resolve, reject) => {
-    request({ host, port, path, ca, agent: false, signal }, (response) => {
-      text(response).then((body) => resolve({ status: response.statusCode ?? 0, body }), reject);
-    })
-      .once('error', reject)
-      .end();
-  });
+function ask(host: string, port: number, path: string, ca: string) {
+  return httpText({ protocol: 'https:', host, port, path, ca, agent: false, signal: AbortSignal.timeout(ANSWER_MS) });
 }
 
 async function end(): Promise<void> {

@@ -1,5 +1,6 @@
 import { closeSync, constants, ftruncateSync, readSync, writeFileSync } from 'node:fs';
-import { makeAnew, withForeignFile } from '../foreign-file.js';
+import { createPrivateFile } from '../../lib/index.js';
+import { withForeignFile } from '../foreign-file.js';
 
 const LARGEST_BYTES = 16 * 1024 * 1024;
 const PIECE_BYTES = 1024 * 1024;
@@ -25,7 +26,7 @@ export function rotateLog(path: string): void {
 }
 
 function copy(from: number, path: string): void {
-  const to = makeAnew(path);
+  const to = createPrivateFile(path);
   try {
     const piece = Buffer.alloc(PIECE_BYTES);
     for (let at = 0, read = -1; read !== 0; at += read) {

@@ -5,6 +5,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
+import { httpText } from '../../lib/index.js';
 import { type PluginList, QuorateError } from '../../schema/index.js';
 
 const DEADLINE_MS = 15_000;
@@ -32,8 +33,8 @@ export async function builtInPlugins(binary: string, folder: string): Promise<Pl
     const token = await Promise.race([tokenOf(child), gone.then(() => undefined), expired(signal)]);
     if (token === undefined) throw untold();
     const headers = { 'X-Vault-Token': token };
-    const answer = await fetch(`http://${address}/v1/sys/plugins/catalog`, { headers, signal });
-    const { auth, secret } = catalogue.parse(await answer.json()).data;
+    const answer = await httpText({ url: `http://${address}/v1/sys/plugins/catalog`, headers, signal });
+    const { auth, secret } = catalogue.parse(JSON.parse(answer.text)).data;
     return { auth, secret };
   } finally {
     child.kill('SIGKILL');

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { removeDurably, writeDurably } from '../../lib/index.js';
 import { MACHINE_RUN } from '../../schema/index.js';
-import { removeDurably, writeDurably } from '../durable-file.js';
 import type { AgentHome } from '../home.js';
 import { lastErrorLine, rotateLog } from './log-file.js';
 import { askMachine } from './machine-verb.js';

@@ -1,8 +1,6 @@
-import { once } from 'node:events';
-import type { IncomingMessage } from 'node:http';
-import { request } from 'node:https';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
+import { httpRequest } from '../../lib/index.js';
 import {
   deployCommand,
   type Peer,
@@ -39,7 +37,8 @@ export async function askPeers(node: Node): Promise<Answers> {
 }
 
 async function ask(node: Node, { id, address }: Peer): Promise<PeerKeysReply> {
-  const sent = request({
+  const response = await httpRequest({
+    protocol: 'https:',
     ...KEYS_VERB,
     ...peerTls(node),
     host: address,
@@ -48,10 +47,8 @@ async function ask(node: Node, { id, address }: Peer): Promise<PeerKeysReply> {
     localAddress: node.identity.address,
     agent: false,
     signal: AbortSignal.timeout(ANSWER_MS),
+    body: JSON.stringify({ revision: node.peerKeys.held?.state.revision ?? null }),
   });
-  // An error after the head of the answer also ends its body.
-  sent.on('error', () => undefined).end(JSON.stringify({ revision: node.peerKeys.held?.state.revision ?? null }));
-  const [response] = (await once(sent, 'response')) as [IncomingMessage];
   // The messages of parsers quote the answer.
   const body = await json(response).catch(() => null);
   const { data } = peerKeysReply.safeParse(body);

@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { PeerStanza } from '../../engine/index.js';
 import { type PeerKeys, type PeerSealState, PORTS, peerSealState } from '../../schema/index.js';
-import { DurableDocument } from '../durable-file.js';
+import { DurableDocument } from '../durable-document.js';
 import type { AgentHome } from '../home.js';
 import type { KeyMemory } from './key-memory.js';
 

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { type HttpRequest, httpText } from '../../lib/index.js';
 import {
   type IdentityDocument,
   identityDocument,
@@ -27,6 +28,7 @@ export async function identityFromPlatform(): Promise<IdentityDocument> {
     try {
       const token = await ask('api/token', {
         method: 'PUT',
+        body: '',
         headers: { 'x-aws-ec2-metadata-token-ttl-seconds': '60' },
       });
       return await completed((path) => ask(path, { headers: { 'x-aws-ec2-metadata-token': token } }));
@@ -56,8 +58,12 @@ export async function completed(ask: Ask): Promise<IdentityDocument> {
   });
 }
 
-async function ask(path: string, request: RequestInit): Promise<string> {
-  const answer = await fetch(`${SERVICE}/${path}`, { ...request, signal: AbortSignal.timeout(ANSWER_MS) });
-  if (answer.ok) return await answer.text();
-  throw new Error(`${path} answered ${answer.status}`);
+async function ask(path: string, request: HttpRequest): Promise<string> {
+  const { status, text } = await httpText({
+    ...request,
+    url: `${SERVICE}/${path}`,
+    signal: AbortSignal.timeout(ANSWER_MS),
+  });
+  if (status === 200) return text;
+  throw new Error(`${path} answered ${status}`);
 }

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { writeDurably } from '../../lib/index.js';
 import {
-  CREDENTIALS_PORT,
   ENGINE_VARIABLES,
   HOST_KEY_ON_CONSOLE,
   type IdentityDocument,
@@ -11,7 +11,6 @@ import {
   reasonOf,
 } from '../../schema/index.js';
 import { cloudOf } from '../cloud.js';
-import { writeDurably } from '../durable-file.js';
 import { balancerRules, virtualIpRules } from '../entry/packet-filter.js';
 import { machineHome } from '../home.js';
 import { identityFromPlatform } from './metadata.js';
@@ -52,10 +51,7 @@ export async function identityKeptIn(
 
 /** In a cloud, makes the engine get its credentials from the agent, through variables that the cloud's libraries know. */
 function tellEngine(identity: IdentityDocument): void {
-  const onAws = identity.account && {
-    AWS_CONTAINER_CREDENTIALS_FULL_URI: `http://127.0.0.1:${CREDENTIALS_PORT}/engine`,
-  };
-  const variables = onAws ?? cloudOf(identity)?.variables;
+  const variables = cloudOf(identity)?.variables;
   if (!variables) return;
   const lines = Object.entries(variables).map(([name, value]) => `${name}=${value}\n`);
   writeFileSync(join(MACHINE_RUN, ENGINE_VARIABLES), lines.join(''), { mode: PUBLIC });

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { sealKey } from '../../schema/index.js';
-import { DurableDocument } from '../durable-file.js';
+import { DurableDocument } from '../durable-document.js';
 import type { AgentHome } from '../home.js';
 
 const document = z.object({ keys: z.array(sealKey) });

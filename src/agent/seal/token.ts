@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { DurableDocument } from '../durable-file.js';
+import { DurableDocument } from '../durable-document.js';
 import type { AgentHome } from '../home.js';
 
 const document = z.object({ token: z.string().min(1) });

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
+import { removeDurably, writeDurably } from '../../lib/index.js';
 import type { ConfigureRequest, SnapshotStorage } from '../../schema/index.js';
 import { ObjectCopies, type SnapshotCopies } from '../../snapshots/index.js';
 import { cloudOf } from '../cloud.js';
-import { removeDurably, writeDurably } from '../durable-file.js';
 import type { AgentHome } from '../home.js';
 import type { Node } from '../node.js';
 

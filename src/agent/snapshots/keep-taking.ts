@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises';
-import { reasonOf, roomNeeded, type SnapshotManifest } from '../../schema/index.js';
-import { isOrdinary, makeRoom, type SnapshotCopies, SnapshotFolder, type StoredCopy } from '../../snapshots/index.js';
+import { freeBytesNeeded, reasonOf, type SnapshotManifest } from '../../schema/index.js';
+import { freeSpace, isOrdinary, type SnapshotCopies, SnapshotFolder, type StoredCopy } from '../../snapshots/index.js';
 import type { Node } from '../node.js';
 import { dutyOf, note } from './schedule.js';
 import { takeSnapshot } from './take.js';
@@ -53,7 +53,7 @@ async function takeWhenDue(node: Node, folder: SnapshotFolder, taking: Taking): 
   note(node, { newest: newest ?? null, size: all[0]?.size ?? null });
   try {
     if (await isWanted(all)) {
-      const removed = await makeRoom(folder, schedule.keep, Date.now(), () =>
+      const removed = await freeSpace(folder, schedule.keep, Date.now(), () =>
         taking.lacksRoom(node, all[0]?.size ?? 0),
       );
       if (removed.length > 0) node.log.warn({ snapshots: removed }, 'deleted, because the disk lacks room');
@@ -86,7 +86,7 @@ async function takeWhenDue(node: Node, folder: SnapshotFolder, taking: Taking): 
 /** Whether the disk has too little room for another snapshot of this size beside what the engine needs. */
 async function lacksRoom({ home }: Node, size: number): Promise<boolean> {
   const { bavail, blocks, bsize } = await statfs(home.root);
-  return bavail * bsize < roomNeeded(blocks * bsize) + size;
+  return bavail * bsize < freeBytesNeeded(blocks * bsize) + size;
 }
 
 /** The copies in object storage; empty when the storage fails or does not answer in time. */

@@ -1,8 +1,7 @@
 import { closeSync, constants, lstatSync, openSync } from 'node:fs';
-import { request } from 'node:http';
 import { basename, dirname, join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { engineCapabilities } from '../../engine/index.js';
+import { httpText } from '../../lib/index.js';
 import type { CeremonyReply, CeremonyRequest } from '../../schema/index.js';
 import { CEREMONY_SOCKET } from '../home.js';
 import type { Node } from '../node.js';
@@ -32,22 +31,16 @@ async function onSocket(node: Node, { method, path, body }: CeremonyRequest): Pr
   // The path of a socket is limited to 107 bytes; that of a machine's folder can be longer.
   const folder = openSync(dirname(socket), constants.O_RDONLY | constants.O_DIRECTORY);
   try {
-    return await ask(`/proc/self/fd/${folder}/${basename(socket)}`, method, path, body);
+    const { status, text } = await httpText({
+      socketPath: `/proc/self/fd/${folder}/${basename(socket)}`,
+      method,
+      path: `/v1/${path}`,
+      headers: { 'x-vault-request': 'true', 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+      signal: AbortSignal.timeout(ANSWER_MS),
+    });
+    return { status, text };
   } finally {
     closeSync(folder);
   }
-}
-
-function ask(socketPath: string, method: string, path: string, body: unknown): Promise<CeremonyReply> {
-  const payload = body === undefined ? undefined : JSON.stringify(body);
-  const length = payload === undefined ? {} : { 'content-length': Buffer.byteLength(payload) };
-  const headers = { 'x-vault-request': 'true', 'content-type': 'application/json', ...length };
-  return new Promise((resolve, reject) => {
-    request({ socketPath, method, path: `/v1/${path}`, headers, signal: AbortSignal.timeout(ANSWER_MS) })
-      .once('response', (response) => {
-        text(response).then((said) => resolve({ status: response.statusCode ?? 0, text: said }), reject);
-      })
-      .on('error', reject)
-      .end(payload);
-  });
 }

@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
+import { removeDurably, writeDurably } from '../../lib/index.js';
 import {
   type ConfigureRequest,
   credentialsIdOf,
@@ -8,7 +9,6 @@ import {
   QuorateError,
 } from '../../schema/index.js';
 import { keptOptions } from '../configuration/new-options.js';
-import { removeDurably, writeDurably } from '../durable-file.js';
 import { isEnrolled, mayRun, type Node, writeConfiguration } from '../node.js';
 import { useProxy } from '../proxy.js';
 import { sealKeys } from '../seal/keys.js';

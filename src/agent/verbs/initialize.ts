@@ -1,6 +1,6 @@
 import type { EngineClient } from '../../engine/index.js';
 import { type InitReply, type InitRequest, type InitState, initState, QuorateError } from '../../schema/index.js';
-import { DurableDocument } from '../durable-file.js';
+import { DurableDocument } from '../durable-document.js';
 import { awaitEngine } from '../engine/await.js';
 import type { Node } from '../node.js';
 

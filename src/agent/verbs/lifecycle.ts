@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { removeDurably, writeDurably } from '../../lib/index.js';
 import { PORTS, type RecoveryMode } from '../../schema/index.js';
 import { restartWithNewOptions } from '../configuration/new-options.js';
-import { removeDurably, writeDurably } from '../durable-file.js';
 import { awaitAnswer, awaitEngine } from '../engine/await.js';
 import type { AgentHome } from '../home.js';
 import { assertHasKeys, isEnrolled, mayRun, type Node, writeConfiguration } from '../node.js';

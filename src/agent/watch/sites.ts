@@ -1,9 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { get } from 'node:https';
-import { text } from 'node:stream/consumers';
 import * as z from 'zod';
+import { httpText } from '../../lib/index.js';
 import { type Followed, followed, hasSecondPlace, PORTS, reasonOf } from '../../schema/index.js';
-import { DurableDocument } from '../durable-file.js';
+import { DurableDocument } from '../durable-document.js';
 import { followAdmission } from '../entry/virtual-ip.js';
 import { briefly, isEnrolled, type Node } from '../node.js';
 import { OtherMembers } from './members.js';
@@ -72,17 +71,10 @@ export async function haltIfSuperseded(node: Node): Promise<void> {
   );
 }
 
-function takeoversAt(host: string, ca: Buffer, above: number): Promise<number> {
-  return new Promise<string>((resolve, reject) => {
-    const options = {
-      host,
-      port: PORTS.probe,
-      path: `/takeovers?above=${above}`,
-      ca,
-      signal: AbortSignal.timeout(ANSWER_MS),
-    };
-    get(options, (response) => text(response).then(resolve, reject)).on('error', reject);
-  }).then((body) => answer.parse(JSON.parse(body)).takeovers);
+async function takeoversAt(host: string, ca: Buffer, above: number): Promise<number> {
+  const asked = { protocol: 'https:', host, port: PORTS.probe, path: `/takeovers?above=${above}`, ca };
+  const { text } = await httpText({ ...asked, signal: AbortSignal.timeout(ANSWER_MS) });
+  return answer.parse(JSON.parse(text)).takeovers;
 }
 
 async function ownLeader(node: Node) {
@@ -126,7 +118,7 @@ class LeaderNotes {
 }
 
 /** Looks at the other members every second, for as long as the agent runs. Does nothing in a cluster without followers. */
-export function keepWatchingPlaces(node: Node): void {
+export function keepWatchingSites(node: Node): void {
   const notes = new LeaderNotes(node);
   for (const work of [() => notes.look(), () => haltIfSuperseded(node)]) {
     const look = (): void =>

@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
 import type { Duplex } from 'node:stream';
+import { hexSha256 } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import {
   type AgentChannel,
@@ -123,7 +123,7 @@ async function isUsable({ session }: Shared): Promise<boolean> {
 
 /** Includes both keys: another machine may have got the same address, and the operator a new key. */
 function keyOf({ host, port, user, hostKey, privateKey }: SshTarget): string {
-  return JSON.stringify([host, port, user, hostKey, createHash('sha256').update(privateKey).digest('hex')]);
+  return JSON.stringify([host, port, user, hostKey, hexSha256(privateKey)]);
 }
 
 async function within<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {

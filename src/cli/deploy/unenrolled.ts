@@ -3,7 +3,7 @@ import { environmentOf } from '../../environment/index.js';
 import type { Shell } from '../../lib/index.js';
 import { dissolveCluster } from '../../operations/destroy/dissolve.js';
 import { machineAddress } from '../../operations/heal/only-replaces.js';
-import { isElsewhere } from '../../platforms/index.js';
+import { isRemote } from '../../platforms/index.js';
 import { environmentName } from '../../schema/index.js';
 
 /**
@@ -26,7 +26,7 @@ export async function releaseUnfinished(
   if (spec && !spec.deletion_protection && established === null && membersOf(spec).every(isDestroyed)) {
     await dissolveCluster(environment, new AbortController().signal);
   }
-  if (!(await isElsewhere(environment))) return;
+  if (!(await isRemote(environment))) return;
   const site = await environment.site();
   const unenrolled = (await site.machines())
     .filter(({ id, claimed }) => !claimed && machineAddress(plan, id) !== undefined)

@@ -1,37 +1,5 @@
-import type { Shell } from '../../lib/index.js';
-import type { ApplyView } from '../../terraform/apply.js';
+import { type ApplyView, DOING } from '../../terraform/apply.js';
 import { LiveList } from '../render/live-list.js';
-
-const DOING: Readonly<Record<string, string>> = {
-  create: 'create',
-  update: 'update',
-  delete: 'destroy',
-  replace: 'replace',
-  read: 'read',
-};
-
-/** Prints one line per event, for logs and pipes. */
-export class LinesView implements ApplyView {
-  constructor(private readonly note: Shell['note']) {}
-
-  started(address: string, action: string): void {
-    this.note(`${DOING[action] ?? action} ${address} …`);
-  }
-
-  finished(address: string, action: string, seconds: number): void {
-    this.note(`${DOING[action] ?? action} ${address}: done after ${seconds} s`);
-  }
-
-  failed(address: string, action: string): void {
-    this.note(`${DOING[action] ?? action} ${address}: FAILED`);
-  }
-
-  progress(line: string): void {
-    this.note(`  ${line}`);
-  }
-
-  async close(): Promise<void> {}
-}
 
 /** A live list on a terminal: one entry per resource, with the provider's progress messages below their resource. */
 export class ListView implements ApplyView {

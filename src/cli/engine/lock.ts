@@ -10,8 +10,7 @@ import {
   parseRelease,
 } from '../../engine/index.js';
 import { projectFolder } from '../../environment/index.js';
-import type { Shell } from '../../lib/index.js';
-import { interruptible, placeName } from '../../lib/index.js';
+import { interruptible, placeName, type Shell } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { SynthesisFailure } from '../../terraform/synthesis.js';
 

@@ -8,8 +8,8 @@ import {
   parseRelease,
   platformFor,
 } from '../../engine/index.js';
-import { bakeCache, exportCaches, importCaches } from '../../image/index.js';
-import { interruptible, processShell, type Shell } from '../../lib/index.js';
+import { exportCaches, importCaches } from '../../image/index.js';
+import { cacheDirectory, interruptible, processShell, type Shell } from '../../lib/index.js';
 import {
   type Architecture,
   architecture as architectures,
@@ -64,7 +64,7 @@ export function exportCommand({
         const { names, sha256 } = await interruptible((signal) =>
           exportCaches(resolve(out), releases, {
             ...places,
-            cache: bakeCache(places.env),
+            cache: cacheDirectory(places.env),
             machines,
             hosts,
             architecture,
@@ -92,7 +92,11 @@ export function importCommand({ note = processShell.note, ...places }: EngineCom
     .action((file: string, options: { checksum?: string }) =>
       ending({ note }, EXIT.failed, async () => {
         const names = await interruptible((signal) =>
-          importCaches(resolve(file), options.checksum ?? null, { ...places, cache: bakeCache(places.env), signal }),
+          importCaches(resolve(file), options.checksum ?? null, {
+            ...places,
+            cache: cacheDirectory(places.env),
+            signal,
+          }),
         );
         for (const name of names) note(`taken in: ${name}`);
         return EXIT.done;

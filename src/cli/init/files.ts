@@ -1,4 +1,4 @@
-import { NEWEST_TESTED } from '../../schema/index.js';
+import { DEFAULT_RETENTION, NEWEST_TESTED } from '../../schema/index.js';
 import { CONFIGURATION } from './configuration.js';
 import type { PackageManager } from './package-manager.js';
 import { reviewWorkflow } from './review-workflow.js';
@@ -46,8 +46,8 @@ app.synth();
 }
 
 const lab = (version: string) => `import { LocalBackend, TerraformOutput, TerraformStack } from 'cdktf';
-import type { Construct } from 'constructs';
-import { Engine, HaCluster, Platform, Seal } from 'quorate';
+import { type Construct } from 'constructs';
+import { Engine, HaCluster, Platform, Seal, Custody, Snapshots, shareHolders } from 'quorate';
 
 /** A laboratory on this computer (Linux): three nodes behind a load balancer. */
 export class LabStack extends TerraformStack {
@@ -69,8 +69,6 @@ export class LabStack extends TerraformStack {
 `;
 
 const prod = (version: string) => `import { S3Backend, TerraformOutput, TerraformStack } from 'cdktf';
-import type { Construct } from 'constructs';
-import { Custody, Engine, HaCluster, Platform, Snapshots, shareHolders } from 'quorate';
 
 const REGION = 'eu-west-1';
 
@@ -107,7 +105,7 @@ export class ProdStack extends TerraformStack {
       image: { plugins: [{ name: 'awskms', version: 'v0.1.1' }] },
       nodes: 5,
       custody: Custody.pgp({ recipients: holders, threshold: Math.floor(holders.length / 2) + 1 }),
-      snapshots: Snapshots.every('1h').keep({ hourly: 24, daily: 7, weekly: 4 }),
+      snapshots: Snapshots.every('1h').keep({ hourly: ${DEFAULT_RETENTION.hourly}, daily: ${DEFAULT_RETENTION.daily}, weekly: ${DEFAULT_RETENTION.weekly} }),
     });
     new TerraformOutput(this, 'address', { value: cluster.url });
   }

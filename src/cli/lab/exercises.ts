@@ -57,7 +57,7 @@ function joining(practice: Practice): Exercise {
         title: `quorate rejoin ${practice.name} NODE`,
         why: 'wipes the node and lets it join: it catches up, proves itself, and gets its vote',
         run: async () => {
-          const { voters } = await practice.carryOut('rejoin', rejoinJob(node));
+          const { voters } = await practice.runOperation('rejoin', rejoinJob(node));
           return `${node} is a member again: ${voters.join(', ')}`;
         },
       },
@@ -115,7 +115,7 @@ function backup(practice: Practice): Exercise {
         run: async () => {
           await practice.once('be healthy', ({ healthy }) => healthy);
           await practice.write('precious', 'from before the mistake');
-          const { id, index, size } = await practice.carryOut('snapshot', takeSnapshotJob('an exercise'));
+          const { id, index, size } = await practice.runOperation('snapshot', takeSnapshotJob('an exercise'));
           snapshot = id;
           return `${id}: ${size} bytes, up to index ${index}`;
         },
@@ -132,7 +132,7 @@ function backup(practice: Practice): Exercise {
         title: `quorate restore ${practice.name} --snapshot ID`,
         why: 'a safety snapshot first, then everything is as it was; writes stop for six seconds',
         run: async () => {
-          const { recovery_ms, lost } = await practice.carryOut('restore', restoreJob(snapshot));
+          const { recovery_ms, lost } = await practice.runOperation('restore', restoreJob(snapshot));
           const found = await practice.read('precious');
           return `precious = ${found}; ${seconds(recovery_ms)} to three proven voters; ${lost.text}`;
         },

@@ -3,13 +3,12 @@ import { type EngineClient, EngineError, EngineUnreachable } from '../../engine/
 import { type Environment, entryOf, environmentOf, withCluster } from '../../environment/index.js';
 import { waitUntil } from '../../lib/index.js';
 import type { Preparation } from '../../operations/job/job.js';
-import { carryOut } from '../../operations/job/run.js';
+import { runOperation } from '../../operations/job/run.js';
 import { readStatus } from '../../operations/status/status.js';
 import { QuorateError, reasonOf, type StatusReport } from '../../schema/index.js';
-import { applyPlan } from '../../terraform/apply.js';
+import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { planStack } from '../../terraform/stack-plan.js';
 import { deployed } from '../day-two.js';
-import { LinesView } from '../deploy/views.js';
 
 /** Mount for the secrets that the exercises write; disabled when they are over. */
 const MOUNT = 'quorate-exercise';
@@ -65,10 +64,10 @@ export class Practice {
   }
 
   /** Runs an operation as its command would: under the lock, and recorded in the journal. */
-  async carryOut<R>(kind: string, preparation: Preparation<R>): Promise<R> {
+  async runOperation<R>(kind: string, preparation: Preparation<R>): Promise<R> {
     const { environment, spec } = await this.deployed();
     const { signal } = this;
-    return await carryOut(environment, spec, kind, preparation, { signal, progress: () => undefined });
+    return await runOperation(environment, spec, kind, preparation, { signal, progress: () => undefined });
   }
 
   async write(secret: string, value: string): Promise<void> {

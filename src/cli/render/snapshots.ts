@@ -1,6 +1,5 @@
-import type { KeptSnapshot } from '../../cluster/index.js';
-import type { SnapshotManifest } from '../../schema/index.js';
-import { type Paint, plain, type StatusReport } from '../../schema/index.js';
+import type { StoredSnapshot } from '../../cluster/index.js';
+import { type Paint, plain, type SnapshotManifest, type StatusReport } from '../../schema/index.js';
 import { table } from './table.js';
 
 /** Whether a snapshot is whole; `problem` says why it is not. */
@@ -12,7 +11,7 @@ export interface SnapshotVerdict {
 const NONE = 'no snapshot was taken yet';
 
 /** The snapshots that are kept, and where, as a table; below it the newest in escrow with its age. */
-export function renderKept(all: readonly KeptSnapshot[], paint: Paint = plain, now = Date.now()): string {
+export function renderKept(all: readonly StoredSnapshot[], paint: Paint = plain, now = Date.now()): string {
   if (all.length === 0) return NONE;
   const rows = all.map(({ manifest, machine }) => rowOf(manifest, machine ?? 'here'));
   const escrow = all.find(({ manifest }) => manifest.kind === 'escrow')?.manifest;

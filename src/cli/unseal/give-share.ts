@@ -2,7 +2,7 @@ import type { AgentClient } from '../../channel/index.js';
 import type { ClusterSpec } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { type AgentStatus, QuorateError, reasonOf } from '../../schema/index.js';
+import { type AgentStatus, hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 
 /** After its last share a joining node loads the log, and still reports "sealed" for about a second (measured). */
 const UNSEALED_MS = 10_000;
@@ -96,8 +96,8 @@ async function giveTo(
     const progress = progressOf(after);
     return progress > 0 ? outcome('repeated', progress) : outcome('wrong', 0, wrong(node));
   } catch (error) {
-    if (error instanceof QuorateError && error.code === 'QRT-WRONG-SHARE') return outcome('wrong', 0, error.message);
-    if (error instanceof QuorateError && error.code === 'QRT-UNSEAL-DISTURBED') {
+    if (hasCode(error, 'QRT-WRONG-SHARE')) return outcome('wrong', 0, error.message);
+    if (hasCode(error, 'QRT-UNSEAL-DISTURBED')) {
       return outcome('needs-more', progressOf(await agent.status()), `${error.message}. ${error.cure}`);
     }
     return outcome('unreachable', 0, reasonOf(error));

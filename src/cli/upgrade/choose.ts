@@ -1,7 +1,6 @@
 import { judgePair } from '../../cluster/index.js';
 import { knownReleaseData, parseRelease, refreshReleaseData, releaseName } from '../../engine/index.js';
-import type { Shell } from '../../lib/index.js';
-import { interruptible } from '../../lib/index.js';
+import { interruptible, type Shell } from '../../lib/index.js';
 import {
   type EngineRelease,
   FINAL_VERSION,

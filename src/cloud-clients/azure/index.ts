@@ -1,2 +1,2 @@
 export { arm, armList, armPath } from './resource-manager.js';
-export { storageToken } from './sign-in.js';
+export { azureToken, storageToken } from './sign-in.js';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import * as z from 'zod';
-import { type AccessToken, endOfOutput, inTime, keptToken, webJson } from '../../lib/index.js';
+import { type AccessToken, cachedToken, endOfOutput, inTime, webJson } from '../../lib/index.js';
 import { METADATA_ADDRESS, QuorateError, reasonOf } from '../../schema/index.js';
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -21,7 +21,7 @@ const kept = new Map<string, () => Promise<AccessToken>>();
  */
 export async function azureToken(resource: string, subscription?: string): Promise<string> {
   const key = [resource, subscription, process.env['ARM_CLIENT_ID']].join(' ');
-  const current = kept.get(key) ?? keptToken(() => signIn(resource, subscription, process.env));
+  const current = kept.get(key) ?? cachedToken(() => signIn(resource, subscription, process.env));
   kept.set(key, current);
   return (await current()).token;
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { type AccessToken, keptToken, webJson } from '../../lib/index.js';
+import { type AccessToken, cachedToken, webJson } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { impersonated, SCOPE } from './impersonation.js';
 
@@ -8,7 +8,7 @@ type Variables = Readonly<Record<string, string | undefined>>;
 
 const DEADLINE_MS = 30_000;
 
-const current = keptToken(() => signIn(process.env));
+const current = cachedToken(() => signIn(process.env));
 
 /** A token of whoever Terraform's provider signs in as. @throws QuorateError `QRT-CLOUD-SIGN-IN` */
 export async function googleToken(): Promise<string> {

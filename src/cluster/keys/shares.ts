@@ -12,8 +12,7 @@ import {
   type WorkingStore,
 } from '../../custody/index.js';
 import { engineCapabilities } from '../../engine/index.js';
-import type { SnapshotManifest } from '../../schema/index.js';
-import { deployCommand, engineRelease, QuorateError } from '../../schema/index.js';
+import { deployCommand, engineRelease, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import type { ClusterAccess } from '../access.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
@@ -23,7 +22,7 @@ import type { ClusterSpec } from '../spec/cluster-spec.js';
  *
  * @param which the shares in force, new ones that are not verified yet, or the generation that a snapshot names
  */
-export async function sharesAtHand(
+export async function availableShares(
   { sealed, working }: Pick<ClusterAccess, 'sealed' | 'working'>,
   given: string | null,
   which: 'in force' | 'pending' | { readonly generation: string } = 'in force',
@@ -39,7 +38,7 @@ export async function sharesAtHand(
 
 function chosen(
   entry: EntryIn<'confirmed'>,
-  which: Parameters<typeof sharesAtHand>[2],
+  which: Parameters<typeof availableShares>[2],
 ): Pick<ShareSet, 'recipients' | 'messages' | 'threshold'> {
   if (which === 'pending') return entry.pending ?? entry;
   return typeof which === 'object' ? (sharesOf(entry, which.generation) ?? entry) : entry;

@@ -1,5 +1,4 @@
-import type { Step } from '../../schema/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { QuorateError, type Step } from '../../schema/index.js';
 
 /** Phase of an operation, as the journal, the report and `membership_plan` name it. */
 export type Phase =

@@ -1,13 +1,11 @@
 import type { EngineClient } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { QuorateError, REMOVED_CODE, reasonOf } from '../../schema/index.js';
-
+import { deployCommand, QuorateError, REMOVED_CODE, reasonOf } from '../../schema/index.js';
 import { FactsStore } from '../facts-store.js';
 import { NO_FACTS, NO_NODE_FACTS, type OperationFacts } from '../model/index.js';
 import { noteObservation, type Situation, situationOf } from '../plan/index.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
-import type { JobContext } from '../steps/context.js';
-import { activeAddress, type StepContext } from '../steps/context.js';
+import { activeAddress, type JobContext, type StepContext } from '../steps/context.js';
 import { observe } from './observe.js';
 
 /** Elections take two to five seconds, and the next leader may call its standbys unhealthy for up to eight. */
@@ -36,7 +34,7 @@ export function situationOnceLed(context: JobContext): Promise<Situation> {
  *
  * @param node from which the command takes a vote: it is not waited for if its agent is silent
  */
-export function situationOnceWeighed(context: JobContext, node?: string): Promise<Situation> {
+export function situationOnceSettled(context: JobContext, node?: string): Promise<Situation> {
   return situationOnce(context, WEIGHING_MS, (seen) => isLed(seen) && isWeighed(seen, node));
 }
 
@@ -180,7 +178,7 @@ export function isBack({ observed, voters, following, live }: Situation, id: str
  *
  * @param given nodes that are given up for good: none of them may ever be started again with its data
  */
-export async function forgetTheLost(
+export async function forgetLostNodes(
   { access, lock }: Pick<StepContext, 'access' | 'lock'>,
   given: readonly string[] = [],
 ): Promise<void> {
@@ -194,4 +192,30 @@ export async function forgetTheLost(
     nodes: Object.fromEntries(ids.map((id) => [id, NO_NODE_FACTS])),
     declaredLost: [...new Set([...declaredLost, ...given])],
   });
+}
+
+/**
+ * Refuses while the voters run two versions: then the next leader decides whether a roll-back is still possible.
+ *
+ * @throws QuorateError `QRT-ROLLOUT-UNDERWAY`
+ */
+export function assertOneVersion({ observed, voters, desired }: Situation): void {
+  const reports = observed.nodes.filter(({ id }) => voters.includes(id)).map(({ report }) => report?.version ?? null);
+  const versions = [...new Set(reports.filter((version) => version !== null))];
+  if (versions.length < 2) return;
+  throw new QuorateError(
+    'QRT-ROLLOUT-UNDERWAY',
+    `the voters run ${versions.join(' and ')}: an upgrade is under way, and moving votes or leadership now could make it final`,
+    `Finish it first: ${deployCommand(desired.environment)}.`,
+  );
+}
+
+/** @throws QuorateError `QRT-NO-LEADER` when no node is active, or the operator cannot read the members there. */
+export function assertLed({ leader, observed, desired }: Situation): string {
+  if (leader !== null && observed.cluster?.membership != null) return leader;
+  throw new QuorateError(
+    'QRT-NO-LEADER',
+    'no node is active, and only an active one can change who is a member or who leads',
+    `\`quorate status ${desired.environment}\` says what is wrong with the nodes.`,
+  );
 }

@@ -1,6 +1,5 @@
 import { type AutopilotConfiguration, type EngineClient, EngineError, EngineUnreachable } from '../../engine/index.js';
-import type { AutopilotSettings } from '../../schema/index.js';
-import { hasPeerSeal } from '../../schema/index.js';
+import { type AutopilotSettings, hasPeerSeal } from '../../schema/index.js';
 import type { ClusterView } from '../access.js';
 import type {
   CustodyState,

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { type PeerSealState, peerSealState, QuorateError } from '../../schema/index.js';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 
 const KEY = 'cluster/peer-seal';
 
@@ -13,8 +13,7 @@ export type PeerSealRecord = z.infer<typeof record>;
 
 /** Undefined before the first deploy with a peer seal. */
 export async function findPeerSeal(store: EnvironmentStore): Promise<PeerSealRecord | undefined> {
-  const value = await store.get(KEY);
-  return value && decodeJson(record, value.body, KEY);
+  return await readDocument(store, KEY, record);
 }
 
 /** @throws QuorateError `QRT-SEAL-KEY-LOST` */

@@ -17,17 +17,17 @@ import { recordIntent } from './stages/intent.js';
 import { join, prepareOutsiders } from './stages/join.js';
 import { moveLeadership } from './stages/leadership.js';
 import { migrateSeal } from './stages/migrate-seal.js';
-import { letArrive } from './stages/open-joined.js';
+import { openJoined } from './stages/open-joined.js';
 import { endOutage } from './stages/outage.js';
 import { giveSealKey, rotateSealKey } from './stages/peer-seal.js';
 import { checkPlugins } from './stages/plugins.js';
 import { promote } from './stages/promote.js';
 import { remove } from './stages/remove.js';
-import { buryDead } from './stages/remove-dead.js';
+import { removeDead } from './stages/remove-dead.js';
 import { checkRequest } from './stages/request.js';
 import { forgetNewerVersion, putSnapshotBack } from './stages/restore-older.js';
 import { checkUnknown, withdraw } from './stages/retire.js';
-import { careForMembers } from './stages/revive.js';
+import { reviveMembers } from './stages/revive.js';
 import { checkWayBack, judgeNewcomers } from './stages/roll-back.js';
 import { secure } from './stages/secure.js';
 import { keepSettings } from './stages/settings.js';
@@ -54,7 +54,7 @@ export const STAGES: readonly Stage[] = [
   secure,
   checkWayBack,
   judgeNewcomers,
-  careForMembers,
+  reviveMembers,
   migrateSeal,
   checkVersions,
   checkPlugins,
@@ -66,8 +66,8 @@ export const STAGES: readonly Stage[] = [
   recordIntent,
   join,
   renewHold,
-  buryDead,
-  letArrive,
+  removeDead,
+  openJoined,
   buildTrust,
   admit,
   runHook,

@@ -1,11 +1,14 @@
 import type { EngineCapabilities } from '../../engine/index.js';
+import type { Step } from '../../schema/index.js';
 import type { Desired, Observed, OperationFacts, Plan, PlannedStep, Risk } from '../model/index.js';
 import { decide } from './decide.js';
 import type { Decision, DraftStep } from './decision.js';
 import { isVersionChange } from './downgrade.js';
 import { noteDecision, noteObservation } from './memory.js';
-import type { Projected } from './projected.js';
-import { project } from './projection.js';
+import { noteAfterStep, noteBeforeStep } from './memory-step.js';
+import type { Projected, ProjectionContext } from './projected.js';
+import { projectEngineStep } from './projection-engine.js';
+import { projectMembershipStep, projectWait } from './projection-wait.js';
 import { isRollout } from './rollout.js';
 import { sealGap, sealInForce } from './seal-change.js';
 import { list, type Situation, situationOf } from './situation.js';
@@ -99,4 +102,22 @@ function risksOf(situation: Situation): readonly Risk[] {
     risks.push({ code: 'QRT-RISK-SINGLE-NODE', message: 'One node tolerates no loss.' });
   }
   return risks;
+}
+
+/**
+ * Predicts what is observed after a step that succeeds. This gives the quorum figures and the later steps of a plan; it
+ * never decides what is run, because the executor observes again after every step.
+ */
+export function project(at: Projected, step: Step, context: ProjectionContext): Projected {
+  const before = noteBeforeStep(at.observed.facts, step, at.now);
+  const started = { ...at.observed, facts: before };
+  const changed =
+    step.type === 'wait'
+      ? projectWait({ observed: started, now: at.now }, step, context)
+      : {
+          observed: projectMembershipStep(projectEngineStep(started, step, at.now, context), step, context),
+          now: at.now + 1,
+        };
+  const facts = noteAfterStep(changed.observed.facts, step, { ok: true }, changed.now);
+  return { observed: { ...changed.observed, facts }, now: changed.now };
 }

@@ -1,7 +1,6 @@
 import type { SealType, Step } from '../../schema/index.js';
 import type { NodeReport, Observed } from '../model/index.js';
 import { changeNode, changeReport, type ProjectionContext, rereadHistory } from './projected.js';
-import { projectPeerSeal } from './projection-peer-seal.js';
 
 /** Stand-in for the id of a cluster that is not initialized yet. */
 const FUTURE_CLUSTER = 'future';
@@ -117,4 +116,25 @@ function serving(observed: Observed, id: string): Observed {
 
 function clusterIdOf({ custody }: Observed): string {
   return 'clusterId' in custody ? custody.clusterId : FUTURE_CLUSTER;
+}
+
+/** What a step does to the keys of a peer seal. */
+export function projectPeerSeal(observed: Observed, step: Step): Observed {
+  const { peerSeal } = observed;
+  if (peerSeal === undefined) return observed;
+  const { members, revision, generation } = peerSeal;
+  switch (step.type) {
+    case 'give-seal-key':
+      return step.nodes.reduce<Observed>((seen, id) => changeReport(seen, id, { keyRevision: revision }), {
+        ...observed,
+        peerSeal: { ...peerSeal, members: [...new Set([...members, ...step.nodes])] },
+      });
+    case 'rotate-seal-key':
+      return step.nodes.reduce<Observed>(
+        (seen, id) => changeNode(seen, id, (node) => ({ ...node, configuration: 'restart' })),
+        { ...observed, peerSeal: { revision, generation: generation + 1, members: step.nodes, exposed: false } },
+      );
+    default:
+      return observed;
+  }
 }

@@ -21,7 +21,7 @@ export function awaitServing(work: StepContext, voters: readonly string[]): Prom
 }
 
 /** Writes through every one of these voters, without redirects, to find standbys that still look for an old leader. */
-export async function proveEveryVoter(work: StepContext, voters: readonly string[]): Promise<void> {
+export async function verifyEveryVoter(work: StepContext, voters: readonly string[]): Promise<void> {
   await Promise.all(voters.map((voter) => proveVoter(work, voter)));
 }
 

@@ -3,12 +3,12 @@ import { duration, type SnapshotManifest, sealType } from '../../schema/index.js
 import { assertFits, sealInUse, sealKeyOf } from '../../snapshots/index.js';
 import { formerSharesFor } from '../keys/shares.js';
 import type { Situation } from '../plan/index.js';
-import { findKept, verifyKept } from '../snapshots/stored.js';
+import { findStored, verifyStored } from '../snapshots/stored.js';
 import { runtimeConfigurationOf } from '../spec/runtime.js';
 import type { JobContext } from '../steps/context.js';
 
 /** A snapshot that can be restored. */
-export interface FittingSnapshot {
+export interface ChosenSnapshot {
   readonly manifest: SnapshotManifest;
   /** The earlier shares that come back into force with the snapshot; null when it needs the present ones. */
   readonly former: ShareSet | null;
@@ -20,13 +20,13 @@ export interface FittingSnapshot {
  *
  * @param clusterId the cluster that the snapshot has to be from
  */
-export async function fittingSnapshot(
+export async function chooseSnapshot(
   { access, spec }: JobContext,
   { observed, leader }: Situation,
   id: string,
   clusterId: string,
-): Promise<FittingSnapshot> {
-  const kept = await findKept(access, id);
+): Promise<ChosenSnapshot> {
+  const kept = await findStored(access, id);
   const { manifest } = kept;
   const report = observed.nodes.find((node) => node.id === leader)?.report;
   const version = report?.version ?? spec.engine.version;
@@ -37,7 +37,7 @@ export async function fittingSnapshot(
     seal: sealKeyOf(seal, clusterId),
   });
   const former = await formerSharesFor(access, manifest);
-  await verifyKept(access, kept);
+  await verifyStored(access, kept);
   return { manifest, former };
 }
 
@@ -45,7 +45,7 @@ export async function fittingSnapshot(
  * What custody has to record once an empty machine has the storage of this snapshot: the cluster goes on with the seal of
  * the snapshot. That is another one than before if the snapshot is in escrow, or from before a seal migration.
  */
-export function recordedWith({ manifest, former }: FittingSnapshot): readonly CustodyEvent[] {
+export function recordedWith({ manifest, former }: ChosenSnapshot): readonly CustodyEvent[] {
   return [
     ...(former === null ? [] : [{ event: 'back-in-force', generation: former.generation } as const]),
     { event: 'migrated', seal: sealType.parse(manifest.seal.type) },

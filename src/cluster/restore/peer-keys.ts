@@ -3,7 +3,7 @@ import { generationsIn } from '../../snapshots/index.js';
 import { situationNow } from '../observe/current-situation.js';
 import { changePeerSeal, giveSealKey } from '../peer-seal/give.js';
 import { readPeerSeal } from '../peer-seal/record.js';
-import { bringHere } from '../snapshots/stored.js';
+import { ensureLocal } from '../snapshots/stored.js';
 import type { StepContext } from '../steps/context.js';
 import { awaitServing } from './await-serving.js';
 
@@ -21,7 +21,7 @@ export async function giveKeyOfSnapshot(
 ): Promise<boolean> {
   if (manifest.seal.type !== 'peers') return false;
   const { access, progress } = work;
-  await bringHere(access, manifest);
+  await ensureLocal(access, manifest);
   const { fingerprint, generation, previous } = await readPeerSeal(access.store);
   const { storage, sums } = await generationsIn(access.snapshots.archiveOf(manifest.id), fingerprint);
   const live = 'live' in into ? into.live : [];

@@ -1,17 +1,15 @@
 import { type EngineClient, EngineError, EngineUnreachable, engineCapabilities, HUNG_MS } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
-import type { SnapshotManifest } from '../../schema/index.js';
-import { deployCommand, QuorateError } from '../../schema/index.js';
-import { situationNow, situationOnceWeighed } from '../observe/current-situation.js';
-import { assertLed } from '../observe/preconditions.js';
+import { deployCommand, QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import { assertLed, situationNow, situationOnceSettled } from '../observe/current-situation.js';
 import { list, type Situation } from '../plan/situation.js';
 import { desiredOf } from '../spec/desired.js';
 import { addressOf, type StepContext } from '../steps/context.js';
 import { correctSettings } from '../steps/keep-settings.js';
 import { writeRoles } from '../steps/secure.js';
 import { unseal } from '../steps/unseal.js';
-import { awaitFollowing, awaitServing, proveEveryVoter } from './await-serving.js';
-import type { FittingSnapshot } from './choose-snapshot.js';
+import { awaitFollowing, awaitServing, verifyEveryVoter } from './await-serving.js';
+import type { ChosenSnapshot } from './choose-snapshot.js';
 import { giveKeyOfSnapshot } from './peer-keys.js';
 import { sendAhead, upload } from './upload.js';
 
@@ -23,8 +21,8 @@ import { sendAhead, upload } from './upload.js';
  * @throws QuorateError `QRT-SNAPSHOT-OTHER-SEAL` when the engine cannot open the snapshot; nothing was changed then.
  * `QRT-UNSEAL-NEEDED` when people have to unseal nodes, with the snapshot's shares or the present ones.
  */
-export async function restoreSnapshot(work: StepContext, { manifest, former }: FittingSnapshot): Promise<number> {
-  const before = await situationOnceWeighed(work);
+export async function restoreSnapshot(work: StepContext, { manifest, former }: ChosenSnapshot): Promise<number> {
+  const before = await situationOnceSettled(work);
   const live = before.voters.filter((voter) => before.live.has(voter));
   const open = openVoters(before);
   const begun = performance.now();
@@ -32,7 +30,7 @@ export async function restoreSnapshot(work: StepContext, { manifest, former }: F
   assertLed(before);
   const isMixed = await giveKeyOfSnapshot(work, manifest, { live });
   // Restarts for the key of a peer seal have moved leadership.
-  const leader = assertLed(manifest.seal.type === 'peers' ? await situationOnceWeighed(work) : before);
+  const leader = assertLed(manifest.seal.type === 'peers' ? await situationOnceSettled(work) : before);
   await putBack(work, leader, manifest, { force: isSealedByThem || isMixed });
   if (isSealedByThem) await closeForThem(work, open);
   if (former !== null) await work.access.sealed.apply({ event: 'back-in-force', generation: former.generation });
@@ -42,7 +40,7 @@ export async function restoreSnapshot(work: StepContext, { manifest, former }: F
   await renewLogins(work);
   // Members that are newer than the snapshot need roles to renew their certificates, which the snapshot does not have.
   await correctSettings(work);
-  await proveEveryVoter(work, live);
+  await verifyEveryVoter(work, live);
   const recovered = performance.now() - begun;
   await awaitServing(work, live);
   return recovered;

@@ -1,6 +1,6 @@
 import type { AgentClient } from '../../channel/index.js';
 import { type EngineClient, uploadSnapshot } from '../../engine/index.js';
-import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import { hasCode, type SnapshotManifest } from '../../schema/index.js';
 import { isOrdinary } from '../../snapshots/index.js';
 import { throughStorage } from '../snapshots/through-storage.js';
 import type { StepContext } from '../steps/context.js';
@@ -22,7 +22,7 @@ export async function sendAhead(
     const agent = await access.platform.agent(node);
     const fetched = () => agent.fetchSnapshot(manifest, signal);
     const isThere = await fetched().catch(async (error: unknown) => {
-      if (!(error instanceof QuorateError) || error.code !== 'QRT-SNAPSHOT-STORAGE') throw error;
+      if (!hasCode(error, 'QRT-SNAPSHOT-STORAGE')) throw error;
       // Most snapshots have a copy; this one has none, or none any more.
       await copies.put(manifest, access.snapshots.archiveOf(manifest.id));
       return await fetched();

@@ -3,7 +3,7 @@ import type { ClusterAccess } from '../access.js';
 import { type Look, leaderOf } from '../observe/observe.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 import { haveTheImage } from './plugins.js';
-import { lookAtSettings, lookAtStackSettings } from './reconcile.js';
+import { compareSettings, compareStackSettings } from './reconcile.js';
 
 /** Answers of an engine that does not know the role, or the authority of its certificate. */
 const REFUSALS = [400, 403];
@@ -56,8 +56,8 @@ export class SettingsCheck {
     try {
       const engine = await this.access.logins.as(this.role, address);
       const context = { access: this.access, spec: this.spec };
-      if (this.scope === 'stack') return await lookAtStackSettings(context, engine);
-      return await lookAtSettings(context, engine, this.role === 'observer' ? null : undefined);
+      if (this.scope === 'stack') return await compareStackSettings(context, engine);
+      return await compareSettings(context, engine, this.role === 'observer' ? null : undefined);
     } catch (error) {
       if (error instanceof EngineUnreachable) return null;
       if (!(error instanceof EngineError)) throw error;

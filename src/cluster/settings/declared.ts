@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
 const KEY = 'cluster/declared';
@@ -9,8 +9,7 @@ const declared = z.object({ policies: z.array(z.string()), auth_methods: z.array
 export type Declared = z.infer<typeof declared>;
 
 export async function readDeclared(store: EnvironmentStore): Promise<Declared> {
-  const value = await store.get(KEY);
-  return value ? decodeJson(declared, value.body, KEY) : { policies: [], auth_methods: [] };
+  return (await readDocument(store, KEY, declared)) ?? { policies: [], auth_methods: [] };
 }
 
 export async function writeDeclared(store: EnvironmentStore, names: Declared): Promise<void> {

@@ -28,7 +28,7 @@ interface SettingsContext {
 }
 
 /** How the engine differs from what is declared. Changes nothing. @param hidden see {@link differencesOf} */
-export async function lookAtSettings(
+export async function compareSettings(
   { access, spec }: SettingsContext,
   engine: EngineClient,
   hidden?: string | null,
@@ -37,8 +37,11 @@ export async function lookAtSettings(
   return await differencesOf(engine, await settingsOf(spec, access.signer, reach), hidden);
 }
 
-/** Like {@link lookAtSettings}, for the audit device and what the stack declares: not Quorate's own policies and roles. */
-export async function lookAtStackSettings({ spec }: SettingsContext, engine: EngineClient): Promise<readonly string[]> {
+/** Like {@link compareSettings}, for the audit device and what the stack declares: not Quorate's own policies and roles. */
+export async function compareStackSettings(
+  { spec }: SettingsContext,
+  engine: EngineClient,
+): Promise<readonly string[]> {
   return await differencesOf(engine, [auditSetting(spec), ...policySettings(spec), ...authSettings(spec)], null);
 }
 

@@ -8,7 +8,7 @@ import { list } from '../plan/situation.js';
 type Access = Pick<ClusterAccess, 'platform' | 'snapshots'>;
 
 /** A snapshot, and where it is. */
-export interface KeptSnapshot {
+export interface StoredSnapshot {
   readonly manifest: SnapshotManifest;
   /** The machine that has it on its own disk; null when it is in the environment's folder. */
   readonly machine: string | null;
@@ -17,13 +17,13 @@ export interface KeptSnapshot {
 /** All snapshots that are known of. */
 export interface KeptSnapshots {
   /** Newest first, each listed once; as in the environment's folder if it is both there and on a machine. */
-  readonly kept: readonly KeptSnapshot[];
+  readonly kept: readonly StoredSnapshot[];
   /** Machines with their own disks that do not answer and may have more snapshots. */
   readonly silent: readonly string[];
 }
 
 /** Looks into the environment's folder and asks every machine that has a disk of its own. */
-export async function keptSnapshots({ platform, snapshots }: Access): Promise<KeptSnapshots> {
+export async function storedSnapshots({ platform, snapshots }: Access): Promise<KeptSnapshots> {
   const machines = (await platform.machines()).filter(({ ownDisk, state }) => ownDisk === true && state !== 'gone');
   const [here, ...answers] = await Promise.all([
     snapshots.list(),
@@ -35,7 +35,7 @@ export async function keptSnapshots({ platform, snapshots }: Access): Promise<Ke
       return { id, there };
     }),
   ]);
-  const kept = new Map<string, KeptSnapshot>(here.map((manifest) => [manifest.id, { manifest, machine: null }]));
+  const kept = new Map<string, StoredSnapshot>(here.map((manifest) => [manifest.id, { manifest, machine: null }]));
   for (const { id: machine, there } of answers) {
     for (const manifest of there ?? []) if (!kept.has(manifest.id)) kept.set(manifest.id, { manifest, machine });
   }
@@ -50,8 +50,8 @@ export async function keptSnapshots({ platform, snapshots }: Access): Promise<Ke
  *
  * @throws QuorateError `QRT-SNAPSHOT-UNKNOWN`, naming the machines that could not be asked
  */
-export async function findKept(access: Access, id: string): Promise<KeptSnapshot> {
-  const { kept, silent } = await keptSnapshots(access);
+export async function findStored(access: Access, id: string): Promise<StoredSnapshot> {
+  const { kept, silent } = await storedSnapshots(access);
   const latest = kept.find(({ manifest }) => isOrdinary(manifest));
   const found = id === 'latest' ? latest : kept.find(({ manifest }) => manifest.id === id);
   if (found) return found;
@@ -65,15 +65,18 @@ export async function findKept(access: Access, id: string): Promise<KeptSnapshot
 }
 
 /** Reads a snapshot to its end where it is kept. @throws QuorateError whose code says what is wrong with it */
-export async function verifyKept({ platform, snapshots }: Access, { manifest, machine }: KeptSnapshot): Promise<void> {
+export async function verifyStored(
+  { platform, snapshots }: Access,
+  { manifest, machine }: StoredSnapshot,
+): Promise<void> {
   if (machine === null) await snapshots.verify(manifest);
   else await (await platform.agent(machine)).verifySnapshot(manifest.id);
 }
 
 /** Copies a snapshot to another folder, which verifies it. */
-export async function copyKept(
+export async function copyStored(
   { platform, snapshots }: Access,
-  { manifest, machine }: KeptSnapshot,
+  { manifest, machine }: StoredSnapshot,
   to: SnapshotFolder,
 ): Promise<void> {
   if (machine === null) return await to.adopt(manifest, createReadStream(snapshots.archiveOf(manifest.id)));
@@ -88,10 +91,10 @@ export async function copyKept(
 }
 
 /** Copies a snapshot to the environment's folder unless it is there, and protects it from deletion while it is read. */
-export async function bringHere(access: Access, manifest: SnapshotManifest): Promise<void> {
+export async function ensureLocal(access: Access, manifest: SnapshotManifest): Promise<void> {
   const { snapshots } = access;
   if (!(await snapshots.list()).some(({ id }) => id === manifest.id)) {
-    await copyKept(access, await findKept(access, manifest.id), snapshots);
+    await copyStored(access, await findStored(access, manifest.id), snapshots);
   }
   await snapshots.hold(manifest);
 }

@@ -15,7 +15,7 @@ export function causeOf(spec: ClusterSpec, observed: Observed, nodes: Nodes): Pr
   if (recovery !== null || movedTo !== null || joining !== null) return null;
   return (
     waiting(spec, observed, nodes) ??
-    lostPlace(spec, observed, nodes) ??
+    lostSite(spec, observed, nodes) ??
     loss(spec, observed, nodes) ??
     keyless(spec, observed) ??
     rolledBack(spec, observed, nodes) ??
@@ -46,7 +46,7 @@ function takingOver({ environment }: ClusterSpec): Problem {
 }
 
 /** No voter answers with data, and a follower does. */
-function lostPlace(
+function lostSite(
   { environment }: ClusterSpec,
   { cluster, nodes: seen, facts }: Observed,
   nodes: Nodes,

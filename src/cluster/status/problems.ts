@@ -2,8 +2,8 @@ import {
   type AuditState,
   deployCommand,
   duration,
+  freeBytesNeeded,
   type Problem,
-  roomNeeded,
   type SnapshotState,
   type StatusReport,
 } from '../../schema/index.js';
@@ -287,7 +287,7 @@ const TOLERATED_SKEW_MS = 5_000;
 export function fullDisks({ nodes }: Pick<Look, 'nodes'>): Problem[] {
   return nodes.flatMap(({ machine, status }) => {
     const disk = status?.disk;
-    if (!disk || disk.free_bytes >= roomNeeded(disk.size_bytes)) return [];
+    if (!disk || disk.free_bytes >= freeBytesNeeded(disk.size_bytes)) return [];
     return [
       {
         code: 'QRT-NODE-DISK',

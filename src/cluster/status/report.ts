@@ -1,5 +1,6 @@
 import {
   deployCommand,
+  describeStep,
   destroyCommand,
   isRemoved,
   type NodeFault,
@@ -10,12 +11,21 @@ import {
   type SnapshotState,
   type StatusReport,
 } from '../../schema/index.js';
-import { hasLeft, isFollower, type JoiningFact, quorumOf, toleranceInHosts, votingOf } from '../model/index.js';
+import {
+  hasLeft,
+  isFollower,
+  isMutating,
+  type JoiningFact,
+  quorumOf,
+  toleranceInHosts,
+  votingOf,
+} from '../model/index.js';
 import { faultProblem } from '../node-faults.js';
 import type { SeenNode } from '../observe/nodes.js';
 import { type Look, leaderOf } from '../observe/observe.js';
-import { joiningProblem } from '../plan/index.js';
+import { decide, joiningProblem, noteObservation } from '../plan/index.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
+import { capabilitiesNow, desiredOf } from '../spec/desired.js';
 import { causeOf, withCause } from './cause.js';
 import {
   expiringCertificates,
@@ -28,7 +38,6 @@ import {
   unshippedAudit,
   wrongClocks,
 } from './problems.js';
-import { unfinished } from './unfinished.js';
 import { virtualIpOf, virtualIpProblems } from './virtual-ip.js';
 
 const LIVE = new Set(['active', 'standby']);
@@ -223,4 +232,30 @@ function stateOf({ machine, status }: SeenNode, left: boolean): NodeState {
   if (!SERVING_CODES.has(health_code)) return 'unknown';
   if (health_code === 200) return 'active';
   return faultsOf(status).length > 0 ? 'unknown' : 'standby';
+}
+
+/**
+ * What the next deploy would do, or why it would be held. A cluster that needs a deploy is not healthy, whether or not
+ * anything else tells why.
+ */
+export function unfinished(spec: ClusterSpec, { observed }: Look, now = Date.now()): readonly Problem[] {
+  // A pause is told elsewhere: it delays the steps and does not change them.
+  const noted = { ...observed, paused: null, facts: noteObservation(observed, now) };
+  const decision = decide(desiredOf(spec), noted, capabilitiesNow(spec, noted), now);
+  if (decision.kind === 'nothing') return [];
+  if (decision.kind !== 'steps') {
+    const { code, message, cure } = decision.problem;
+    return [{ code, message, fix: cure }];
+  }
+  // After leadership has moved, for example, a deploy would only wait until all nodes follow.
+  const next = decision.steps.find((planned) => isMutating(planned.step));
+  if (next === undefined) return [];
+  const { step, reason } = next;
+  return [
+    {
+      code: 'QRT-UNFINISHED',
+      message: `a deploy has something to do: ${describeStep(step)}, because ${reason}`,
+      fix: `Run \`${deployCommand(spec.environment)}\`.`,
+    },
+  ];
 }

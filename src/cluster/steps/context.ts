@@ -1,7 +1,7 @@
 import type { AgentClient } from '../../channel/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import type { Step } from '../../schema/index.js';
-import { type EngineRelease, QuorateError, type SnapshotManifest, slownessOf } from '../../schema/index.js';
+import { type EngineRelease, hasCode, QuorateError, type SnapshotManifest, slownessOf } from '../../schema/index.js';
 import type { HeldLock, Journal } from '../../state/index.js';
 import type { ClusterAccess } from '../access.js';
 import type { Look } from '../observe/observe.js';
@@ -99,5 +99,5 @@ export async function activeAddress(context: Pick<StepContext, 'access' | 'spec'
 /** Whether a step failed because nobody leads at the moment. A standby that knows of no leader answers 500 and says so. */
 export function isLeaderless(error: unknown): boolean {
   if (error instanceof EngineError) return error.says('active cluster node not found');
-  return error instanceof QuorateError && error.code === 'QRT-NO-LEADER';
+  return hasCode(error, 'QRT-NO-LEADER');
 }

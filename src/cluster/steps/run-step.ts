@@ -1,12 +1,11 @@
 import { engineCapabilities, makeWayForConfigured } from '../../engine/index.js';
-import type { AutopilotSettings, Step } from '../../schema/index.js';
-import { PORTS } from '../../schema/index.js';
+import { type AutopilotSettings, PORTS, type Step } from '../../schema/index.js';
 import type { HookRun } from '../execute/hook-run.js';
 import { coreMounts } from '../execute/plugins-in-use.js';
 import { formerSharesFor } from '../keys/shares.js';
 import { giveSealKey, rotateSealKey } from '../peer-seal/give.js';
 import { restoreSnapshot } from '../restore/restore-snapshot.js';
-import { findKept } from '../snapshots/stored.js';
+import { findStored } from '../snapshots/stored.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import { configure, renewSealToken } from './configure.js';
 import { activeEngine, addressOf, type Convergence, type StepContext } from './context.js';
@@ -109,7 +108,7 @@ async function nameSuccessors(context: StepContext, id: string): Promise<void> {
 
 /** Tries the new version on the newest snapshot: the one that was taken before this rollout, or a later one. */
 async function tryVersion(context: HookContext, from: string | undefined): Promise<void> {
-  const { manifest } = await findKept(context.access, 'latest');
+  const { manifest } = await findStored(context.access, 'latest');
   await context.tryVersion(manifest, { ...context, from, core: await coreMounts(await activeEngine(context)) });
 }
 

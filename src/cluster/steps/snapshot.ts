@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { QuorateError, type SnapshotManifest, type SnapshotOrder } from '../../schema/index.js';
+import { hasCode, type SnapshotManifest, type SnapshotOrder } from '../../schema/index.js';
 import { fetchCopy, sealInUse, sealKeyOf } from '../../snapshots/index.js';
 import { who } from '../../state/index.js';
 import { throughStorage } from '../snapshots/through-storage.js';
@@ -21,11 +21,11 @@ export async function snapshot(
   kind: SnapshotOrder['kind'],
   reason: string,
 ): Promise<SnapshotManifest> {
-  return await untilWhole(context, () => take(context, kind, reason));
+  return await untilIntact(context, () => take(context, kind, reason));
 }
 
 /** Takes a snapshot again, three times at most, if the engine cuts its archive short. */
-export async function untilWhole(
+export async function untilIntact(
   context: Pick<StepContext, 'progress' | 'signal'>,
   take: () => Promise<SnapshotManifest>,
 ): Promise<SnapshotManifest> {
@@ -33,7 +33,7 @@ export async function untilWhole(
     try {
       return await take();
     } catch (error) {
-      const broken = error instanceof QuorateError && error.code === 'QRT-SNAPSHOT-BROKEN';
+      const broken = hasCode(error, 'QRT-SNAPSHOT-BROKEN');
       if (!broken || attempt === ATTEMPTS) throw error;
       context.progress(`${error.message}: taking another one`);
       await sleep(PAUSE_MS, undefined, { signal: context.signal });

@@ -1,7 +1,7 @@
 import type { AgentClient } from '../../channel/index.js';
 import { decryptMessage, ensureKeyPair, type PgpKeyPair, type ShareSet } from '../../custody/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { hasCode } from '../../schema/index.js';
 import type { StepContext } from './context.js';
 
 const UNSEALED_MS = 10_000;
@@ -42,7 +42,7 @@ async function withFirstThatFits(agent: AgentClient, key: PgpKeyPair, sets: read
       }
       return set;
     } catch (error) {
-      if (!(error instanceof QuorateError) || error.code !== 'QRT-WRONG-SHARE') throw error;
+      if (!hasCode(error, 'QRT-WRONG-SHARE')) throw error;
       wrong ??= error;
     }
   }

@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto';
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import * as z from 'zod';
+import { hexSha256 } from '../../lib/index.js';
 import { imageLabel, LABELS, STOCK_RECIPE } from '../../platforms/machines/recipe.js';
 import { PORTS, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
@@ -94,9 +94,7 @@ export abstract class CloudPlatform implements Platform {
    * @internal
    */
   protected uniqueName(environment: string, where: readonly string[]): string {
-    const checksum = createHash('sha256')
-      .update(JSON.stringify([environment, where]))
-      .digest('hex');
+    const checksum = hexSha256(JSON.stringify([environment, where]));
     // Google forbids its own name in that of a bucket.
     const beginning = environment.slice(0, 13).replaceAll(/go+g/g, 'g');
     return this.#uniqueName ?? `${beginning}-${checksum.slice(0, 8)}`.replaceAll(/-+/g, '-');

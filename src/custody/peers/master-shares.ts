@@ -1,7 +1,7 @@
 import { combine, split } from 'shamir-secret-sharing';
 import * as z from 'zod';
 import { QuorateError } from '../../schema/index.js';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 import { encryptMessage } from '../pgp/key-pair.js';
 import type { Recipient } from '../pgp/recipient.js';
 import { MasterKey } from './master-key.js';
@@ -22,8 +22,7 @@ export async function readMasterShares(
   store: EnvironmentStore,
   fingerprint: string,
 ): Promise<MasterShares | undefined> {
-  const value = await store.get(keyOf(fingerprint));
-  return value && decodeJson(masterShares, value.body, keyOf(fingerprint));
+  return await readDocument(store, keyOf(fingerprint), masterShares);
 }
 
 /**

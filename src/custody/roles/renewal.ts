@@ -1,7 +1,7 @@
 import { machineIdOf, RENEWAL_MOUNT } from '../../schema/index.js';
 import { nodeNames } from '../node-names.js';
 import { type Authorities, bundle, type EnrolledIdentity } from '../signer.js';
-import { LIFETIME } from '../x509/validity.js';
+import { LIFETIME } from '../x509/keys.js';
 import type { CertificateRole } from './certificate-roles.js';
 import { UNITS } from './role.js';
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type * as z from 'zod';
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from '../../state/index.js';
 
 const FOLDER = 'working';
@@ -34,7 +34,7 @@ export class WorkingStore {
       await this.store.put(key, probe, { absent: true });
       const value = await this.store.get(key);
       await this.store.erase(key).catch((error: unknown) => {
-        if (erases || !(error instanceof QuorateError && error.code === 'QRT-STORE-VERSIONS')) throw error;
+        if (erases || !hasCode(error, 'QRT-STORE-VERSIONS')) throw error;
       });
       if (!value || !probe.equals(value.body)) throw new Error('reading it back gave other content');
       if (await this.store.get(key)) throw new Error('what was deleted is still there');

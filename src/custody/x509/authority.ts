@@ -6,12 +6,13 @@ import {
   ECDSA,
   exportPrivateKey,
   importKeyPair,
+  LIFETIME,
   loadX509,
   newKeyPair,
   newSerial,
   type SigningAuthority,
+  validity,
 } from './keys.js';
-import { LIFETIME, validity } from './validity.js';
 
 /** A CA's certificate and the certificates above it. PEM. */
 export const authorityCertificate = z.object({

@@ -1,9 +1,7 @@
 import type { webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Extension, JsonGeneralNames, JsonName } from '@peculiar/x509';
-import type { SigningAuthority } from './keys.js';
-import { ECDSA, loadX509, newSerial } from './keys.js';
-import { validity } from './validity.js';
+import { ECDSA, loadX509, newSerial, type SigningAuthority, validity } from './keys.js';
 
 /** A signed certificate (PEM), followed by its intermediate certificates if the CA is not a root. */
 export interface SignedCertificate {

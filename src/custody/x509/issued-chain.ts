@@ -1,10 +1,7 @@
-import type { webcrypto } from 'node:crypto';
-import { X509Certificate } from 'node:crypto';
+import { type webcrypto, X509Certificate } from 'node:crypto';
 import { textOf } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
-import type { AuthorityKind, SigningAuthority } from './keys.js';
-import { ECDSA, loadX509 } from './keys.js';
-import { LIFETIME } from './validity.js';
+import { type AuthorityKind, ECDSA, LIFETIME, loadX509, type SigningAuthority } from './keys.js';
 
 /** Extended key usages that nodes need: server and client. An external CA that limits usages has to allow both. */
 const NODE_USAGES = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];

@@ -16,7 +16,7 @@ export interface DistantKey {
  * Makes a key pair and a `crypto` object that sign with a key in a service. The X.509 library can only sign with keys
  * in memory.
  */
-export async function distantSigner(key: DistantKey): Promise<{ keys: KeyPair; crypto: webcrypto.Crypto }> {
+export async function remoteSigner(key: DistantKey): Promise<{ keys: KeyPair; crypto: webcrypto.Crypto }> {
   const publicKey = await importPublicKey(key.publicKey);
   const { subtle } = webcrypto;
   const sign = async (_algorithm: unknown, _key: unknown, data: webcrypto.BufferSource): Promise<ArrayBuffer> =>

@@ -1,7 +1,6 @@
-import { createHash } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
-import { socketPath } from '../../lib/index.js';
+import { hexSha256, socketPath } from '../../lib/index.js';
 import { environmentName } from '../../schema/index.js';
 import { readRecord } from '../machine-record.js';
 import { balancerOptions } from './options.js';
@@ -25,7 +24,7 @@ export function balancerFolder(root: string, environment: string): string {
 
 /** Path of the control socket of a balancer that is started from this store. */
 export function balancerSocket(root: string, environment: string): Promise<string> {
-  const checkout = createHash('sha256').update(resolve(root)).digest('hex').slice(0, 8);
+  const checkout = hexSha256(resolve(root)).slice(0, 8);
   return socketPath(`balancer-${environment}-${checkout}`);
 }
 

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { writeFileAtomically } from '../../lib/index.js';
+import { hasCode } from '../../schema/index.js';
 import { type TargetList, targetList } from './status.js';
 
 /** The file with the targets that a balancer attaches again after a restart. */
@@ -13,7 +14,7 @@ export class TargetStore {
     try {
       return targetList.parse(JSON.parse(await readFile(this.path, 'utf8')));
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+      if (hasCode(error, 'ENOENT')) return [];
       throw error;
     }
   }

@@ -1,5 +1,7 @@
-import { Agent, request } from 'node:https';
+import type { ClientRequest } from 'node:http';
+import { Agent } from 'node:https';
 import type { Socket } from 'node:net';
+import { httpText } from '../../lib/index.js';
 import { reasonOf } from '../../schema/index.js';
 import type { BalancerRules } from './options.js';
 import { Relay } from './relay.js';
@@ -188,20 +190,18 @@ class HealthCheck {
     this.#agent.destroy();
   }
 
-  #get(signal: AbortSignal): Promise<number> {
+  async #get(signal: AbortSignal): Promise<number> {
     const { health_port: port, health_path: path } = this.#options;
-    return new Promise((resolve, reject) => {
-      const outgoing = request({ host: this.address, port, path, agent: this.#agent, signal }, (incoming) => {
-        incoming.on('error', reject);
-        incoming.on('end', () => resolve(incoming.statusCode ?? 0));
-        incoming.resume();
-      });
-      outgoing.on('error', (error) => {
-        // The target may have closed a kept connection since the last check: that says nothing about its health.
-        if (outgoing.reusedSocket && !signal.aborted) this.#get(signal).then(resolve, reject);
-        else reject(error);
-      });
-      outgoing.end();
-    });
+    let sent: ClientRequest | undefined;
+    const onRequest = (request: ClientRequest) => (sent = request);
+    try {
+      return (
+        await httpText({ protocol: 'https:', host: this.address, port, path, agent: this.#agent, signal, onRequest })
+      ).status;
+    } catch (error) {
+      // The target may have closed a kept connection since the last check: that says nothing about its health.
+      if (sent?.reusedSocket && !signal.aborted) return await this.#get(signal);
+      throw error;
+    }
   }
 }

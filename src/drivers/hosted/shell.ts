@@ -1,11 +1,14 @@
+import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
+import { promisify } from 'node:util';
 import { SshSession, type SshTarget } from '../../channel/index.js';
 import { endOfOutput, quotedWord } from '../../lib/index.js';
-import { type Host, QuorateError, reasonOf } from '../../schema/index.js';
-import { hostKeysOf } from './known-hosts.js';
+import { type Host, hasCode, QuorateError, reasonOf } from '../../schema/index.js';
+
+const SSH_PORT = 22;
 
 /** The files that OpenSSH tries, below `~/.ssh`. */
 const USUAL_KEYS = ['id_ed25519', 'id_ecdsa', 'id_rsa'];
@@ -90,7 +93,7 @@ async function logIn(
         return await SshSession.connect({ host: address, port, user, hostKey, ...credential }, signal);
       } catch (error) {
         signal?.throwIfAborted();
-        if (error instanceof QuorateError && error.code === 'QRT-HOST-KEY') stranger = error;
+        if (hasCode(error, 'QRT-HOST-KEY')) stranger = error;
         else if (!isRefusal(error)) throw unreachable(host, error);
       }
       if (stranger) break;
@@ -137,4 +140,36 @@ async function credentialsOf({ identity_file: named }: Host, project: string): P
   const keys = await Promise.all(files.map((file) => readFile(file, 'utf8').catch(() => '')));
   const agent = process.env['SSH_AUTH_SOCK'];
   return [...keys.filter(Boolean).map((privateKey) => ({ privateKey })), ...(agent ? [{ privateKey: '', agent }] : [])];
+}
+
+/**
+ * The keys that a host may show: that of the stack, else those that OpenSSH knows for it. Whoever answers is never
+ * asked.
+ *
+ * @throws QuorateError `QRT-HOST-UNKNOWN` when there is none
+ */
+export async function hostKeysOf(
+  { address, port, host_key }: Host,
+  files: readonly string[] = [join(homedir(), '.ssh', 'known_hosts'), '/etc/ssh/ssh_known_hosts'],
+): Promise<readonly string[]> {
+  if (host_key !== null) return [host_key];
+  const name = port === SSH_PORT ? address : `[${address}]:${port}`;
+  const lines = (await Promise.all(files.map((file) => linesFor(name, file)))).flat();
+  const revoked = lines.filter(([marker]) => marker === '@revoked').map(([, , , key]) => key);
+  const keys = lines.filter(([, type, key]) => type === 'ssh-ed25519' && !revoked.includes(key));
+  if (keys.length > 0) return keys.map(([, type, key]) => `${type} ${key}`);
+  throw new QuorateError(
+    'QRT-HOST-UNKNOWN',
+    `the host ${address} has no hostKey in the stack, and no Ed25519 key in ${files.join(' or ')}`,
+    'Nothing was sent to it. Read /etc/ssh/ssh_host_ed25519_key.pub on its console, and put that line into the stack as its `hostKey`.',
+  );
+}
+
+/** The words of each line for this name. `ssh-keygen` knows hashed names and patterns, and fails when it finds none. */
+async function linesFor(name: string, file: string): Promise<string[][]> {
+  const { stdout } = await promisify(execFile)('ssh-keygen', ['-F', name, '-f', file]).catch(() => ({ stdout: '' }));
+  return stdout
+    .split('\n')
+    .filter((line) => line !== '' && !line.startsWith('#'))
+    .map((line) => line.trim().split(/\s+/));
 }

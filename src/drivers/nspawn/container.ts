@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { minimalEnvironment, spawnDetached, waitUntil } from '../../lib/index.js';
-import { DEFAULT_LIMITS, type MachineLimits } from '../../schema/index.js';
+import { DEFAULT_LIMITS, hasCode, type MachineLimits } from '../../schema/index.js';
 import { namespaceOfMachine } from './fabric.js';
 
 /** A machine that can be booted: its name on this host, its folder and its mounted root. */
@@ -77,7 +77,7 @@ async function killed(name: string): Promise<true | undefined> {
     try {
       process.kill(pid, 'SIGKILL');
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+      if (!hasCode(error, 'ESRCH')) throw error;
     }
   }
   return pids.length === 0 ? true : undefined;

@@ -5,8 +5,7 @@ import { identityOf, isAlive, promptly, waitUntil, writeFileAtomically } from '.
 import { AGENT_SOCKET, type IdentityDocument, MACHINE_USERS, machineId, QuorateError } from '../../schema/index.js';
 import type { MachineDriver, MachineState } from '../driver.js';
 import { logTail } from '../log-tail.js';
-import type { MachineSpec } from '../machine-record.js';
-import { type MachineRecord, machineFiles, machineRecord, newMachineId } from '../machine-record.js';
+import { type MachineRecord, type MachineSpec, machineFiles, machineRecord, newMachineId } from '../machine-record.js';
 import { agentAnswersOn } from '../process/agent-probe.js';
 import { InFlight } from '../process/in-flight.js';
 import {

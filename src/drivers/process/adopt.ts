@@ -1,6 +1,5 @@
 import { identityOf, isAlive, readLivePid, terminate, waitUntil } from '../../lib/index.js';
-import type { MachineSpec } from '../machine-record.js';
-import { type MachineRecord, machineFiles } from '../machine-record.js';
+import { type MachineRecord, type MachineSpec, machineFiles } from '../machine-record.js';
 import type { InFlight } from './in-flight.js';
 import { type FoundMachine, writeMachine } from './record-files.js';
 import { awaitAgent, startAgent } from './start.js';

@@ -2,8 +2,7 @@ import { mkdir, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { identityOf, socketPath, writeFileAtomically } from '../../lib/index.js';
 import { type IdentityDocument, identityDocument } from '../../schema/index.js';
-import type { MachineSpec } from '../machine-record.js';
-import { type MachineRecord, machineFiles, machineRecord, newMachineId } from '../machine-record.js';
+import { type MachineRecord, type MachineSpec, machineFiles, machineRecord, newMachineId } from '../machine-record.js';
 import { machinesFolder, writeMachine } from './record-files.js';
 import { releaseAddress, reserveAddress } from './reservation.js';
 

@@ -1,7 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { EngineRelease } from '../../schema/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { type EngineRelease, QuorateError } from '../../schema/index.js';
 import { cacheKey, engineCacheDir } from './cache/cache-dir.js';
 import { findCached } from './cache/find-cached.js';
 import { inTurn } from './cache/process-lock.js';

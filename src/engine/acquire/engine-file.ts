@@ -1,6 +1,6 @@
 import { access, constants } from 'node:fs/promises';
+import { sha256Of } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
-import { sha256Of } from './checksum.js';
 import { checksumMismatch } from './failures.js';
 import type { AcquiredEngine } from './options.js';
 

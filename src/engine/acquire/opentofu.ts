@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { sha256Of } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { engineCacheDir } from './cache/cache-dir.js';
 import { flush } from './cache/publish.js';
-import { sha256Of } from './checksum.js';
 import { checksumMismatch, orDiskFull, SourceUnavailable } from './failures.js';
 import type { AcquireOptions } from './options.js';
 import { enginePlatform } from './platform.js';

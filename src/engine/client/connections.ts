@@ -1,8 +1,8 @@
-import { Agent as PlainAgent, request as plainRequest } from 'node:http';
-import { Agent, type AgentOptions, request } from 'node:https';
+import { type ClientRequest, Agent as PlainAgent } from 'node:http';
+import { Agent, type AgentOptions } from 'node:https';
 import type { Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { type ConnectionOptions, connect, createSecureContext, type SecureContext } from 'node:tls';
+import { httpText } from '../../lib/index.js';
 import type { EngineAnswer } from './answer.js';
 import type { Dial, EngineTls } from './options.js';
 
@@ -34,10 +34,7 @@ export interface EngineWire {
   close(): void;
 }
 
-/**
- * Connections to one engine, reused between requests. Uses Node's own HTTPS client, which an agent has loaded anyway
- * for its servers. With undici, whose parser is a WebAssembly module, an agent needed 11 MB more memory.
- */
+/** Connections to one engine, reused between requests. */
 export class Connections implements EngineWire {
   readonly #agent: PlainAgent;
   readonly #isPlain: boolean;
@@ -62,41 +59,23 @@ export class Connections implements EngineWire {
         });
   }
 
-  send({ method, path, headers, body, signal }: WireRequest): Promise<EngineAnswer> {
-    if (this.#closed) return Promise.reject(failure(CLOSED, 'the client was closed'));
-    return new Promise((resolve, reject) => {
-      // For a DELETE, Node does not set the length of the body, and the engine would then ignore the body.
-      const length = typeof body === 'string' ? { 'content-length': Buffer.byteLength(body) } : {};
-      const sent = (this.#isPlain ? plainRequest : request)(`${this.origin}${path}`, {
-        method,
-        headers: { ...headers, ...length },
-        agent: this.#agent,
+  async send({ path, ...request }: WireRequest): Promise<EngineAnswer> {
+    if (this.#closed) throw failure(CLOSED, 'the client was closed');
+    const onRequest = (sent: ClientRequest) =>
+      sent.once('socket', (socket) => {
+        if (sent.reusedSocket) return;
+        const late = () => sent.destroy(failure(NOT_CONNECTED, `no connection within ${this.#connectMs} ms`));
+        const timer = setTimeout(late, this.#connectMs);
+        for (const event of [this.#isPlain ? 'connect' : 'secureConnect', 'close'])
+          socket.once(event, () => clearTimeout(timer));
       });
-      const end = () => void sent.destroy(signal.reason);
-      signal.addEventListener('abort', end, { once: true });
-      sent
-        .once('socket', (socket) => {
-          if (sent.reusedSocket) return;
-          const late = () => sent.destroy(failure(NOT_CONNECTED, `no connection within ${this.#connectMs} ms`));
-          const timer = setTimeout(late, this.#connectMs);
-          socket
-            .once(this.#isPlain ? 'connect' : 'secureConnect', () => clearTimeout(timer))
-            .once('close', () => clearTimeout(timer));
-        })
-        .once('response', (response) => {
-          const { statusCode: status = 0, headers } = response;
-          const { location = null } = headers;
-          text(response).then((answer) => resolve({ status, text: answer, location }), reject);
-        })
-        // Not `once`: while a stream is being sent, the engine may refuse it and the connection may end as well.
-        .on('error', reject)
-        .once('close', () => {
-          signal.removeEventListener('abort', end);
-          if (typeof body === 'object') body?.destroy();
-        });
-      if (typeof body === 'string' || body === null) sent.end(body ?? undefined);
-      else body.on('error', (error) => sent.destroy(error)).pipe(sent);
+    const { status, text, headers } = await httpText({
+      ...request,
+      url: `${this.origin}${path}`,
+      agent: this.#agent,
+      onRequest,
     });
+    return { status, text, location: headers.location ?? null };
   }
 
   /** Ends every connection at once. Running requests fail. */

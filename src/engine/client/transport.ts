@@ -2,14 +2,13 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import type * as z from 'zod';
-import { promptly } from '../../lib/index.js';
+import { httpRequest, promptly } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { type EngineAnswer, errorsOf, jsonOf } from './answer.js';
-import { CLOSED, Connections, type EngineWire, NOT_CONNECTED } from './connections.js';
+import { agentOf, CLOSED, Connections, type EngineWire, NOT_CONNECTED } from './connections.js';
 import { EngineError, EngineUnreachable, type UnreachableKind } from './errors.js';
 import { isLimited, LIMITED_PAUSES_MS, limited } from './limited.js';
 import type { CallOptions, EngineClientOptions } from './options.js';
-import { streamDownload } from './stream-download.js';
 
 type Method = 'GET' | 'POST' | 'PUT' | 'DELETE';
 
@@ -103,7 +102,9 @@ export class Transport {
       options?.signal?.throwIfAborted();
       const url = `${this.address}${pathOf(request)}`;
       const { tls = {}, dial } = this.way;
-      const response = await streamDownload({ url, headers: this.headers(), tls, dial, signal: deadline.signal });
+      // A separate connection, so that a slow reader delays no other request.
+      const agent = url.startsWith('https:') && agentOf(tls, dial, {});
+      const response = await httpRequest({ url, headers: this.headers(), agent, signal: deadline.signal });
       const { statusCode: status = 0 } = response;
       if (status === 200) return response.once('close', () => deadline[Symbol.dispose]());
       const answer = { status, text: await text(response) };

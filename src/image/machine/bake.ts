@@ -1,6 +1,7 @@
 import { chmod, mkdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { newSshKeyPair, type SshSession } from '../../channel/index.js';
+import { newSshKeyPair, type SshSession, type SshTarget } from '../../channel/index.js';
+import { hexSha256, sha256Of } from '../../lib/index.js';
 import {
   type ImageInputs,
   type ImageManifest,
@@ -13,18 +14,45 @@ import { architectureOf } from '../architecture.js';
 import { type AcquiredEngine, imageFolder } from '../process/bake.js';
 import { draftOf, removeAbandonedDrafts } from '../process/drafts.js';
 import { inspectImage } from '../process/verify.js';
-import { sha256Of } from '../sha256.js';
 import { type Base, debianBase, EPOCH, unpackedBase } from './base.js';
-import type { Builder, Builders } from './builder.js';
 import { customize } from './customize.js';
 import { clean, findings } from './hygiene.js';
 import { type NodeProgram, nodeProgram } from './node-runtime.js';
 import { program } from './program.js';
 import { manifestOf, programsOf } from './programs.js';
-import { provision, sha256 } from './provision.js';
+import { provision } from './provision.js';
 import { waitForSession } from './remote.js';
 import { billOfMaterials } from './sbom.js';
 import { runSteps, type Step } from './steps.js';
+
+/** What a builder is booted from. */
+export interface BuilderOrder {
+  /** Folder of the unpacked base; it stays as it is. */
+  readonly lower: string;
+  /** Folder of the builder, empty; all that it changes is kept below it. */
+  readonly home: string;
+  /** Private half of the builder's host key, in OpenSSH format. No other host key is accepted. */
+  readonly hostKey: string;
+  /** Public SSH key with which root can log in to this builder. */
+  readonly authorizedKey: string;
+}
+
+/** A running builder. */
+export interface Builder {
+  readonly host: string;
+  readonly user: SshTarget['user'];
+  /** Its root file system on this host, also after it was powered off. */
+  readonly root: string;
+  /** Shuts it down in an orderly way. */
+  powerOff(signal?: AbortSignal): Promise<void>;
+}
+
+/** Boots machines to make images on them, on this host or in a cloud. */
+export interface Builders {
+  boot(order: BuilderOrder, signal?: AbortSignal): Promise<Builder>;
+  /** Removes the builder of this folder, complete or not, running or not. Nothing happens when there is none. */
+  remove(home: string): Promise<void>;
+}
 
 /** Files in the folder of an image: the root file system and the bill of materials. */
 export const ROOT_FILE = 'root.squashfs';
@@ -175,7 +203,7 @@ class Bake {
     };
     const manifest: ImageManifest = { ...this.manifest(), machine };
     const bill = `${JSON.stringify(billOfMaterials(manifest, machine), null, 2)}\n`;
-    const files = { [ROOT_FILE]: content, [SBOM_FILE]: sha256(bill) };
+    const files = { [ROOT_FILE]: content, [SBOM_FILE]: hexSha256(bill) };
     await writeFile(join(this.draft, SBOM_FILE), bill);
     await writeFile(join(this.draft, 'manifest.json'), `${JSON.stringify({ ...manifest, files }, null, 2)}\n`);
     await chmod(root, 0o444);

@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
+import { sha256Of } from '../../lib/index.js';
 import { type Architecture, digestOf, type OwnBase, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
-import { sha256Of } from '../sha256.js';
 import { program } from './program.js';
 
 /** Packages that every machine has, wherever it runs. */

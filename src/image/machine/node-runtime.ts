@@ -3,8 +3,8 @@ import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { sha256Of } from '../../lib/index.js';
 import { type Architecture, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
-import { sha256Of } from '../sha256.js';
 import { program } from './program.js';
 
 /** The Node runtime for agents on machines: npm's packages of Node's own release. `program` is the sha256 of the file in one. */

@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { sha256Of } from '../../lib/index.js';
 import type { ImageInputs, ImageManifest } from '../../schema/index.js';
 import { agentOfInputs } from '../inputs.js';
 import { type AcquiredEngine, filesOf, manifestOfPlugins, pluginsIn } from '../process/bake.js';
-import { sha256Of } from '../sha256.js';
 import type { NodeProgram } from './node-runtime.js';
 import type { ProgramFile } from './provision.js';
 

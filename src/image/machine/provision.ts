@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import { hexSha256 } from '../../lib/index.js';
 import { MACHINE_HOME, MACHINE_PROGRAM, MACHINE_USERS } from '../../schema/index.js';
 import { installedFiles } from './installed-files.js';
 import { putOn, type Runner, runOn } from './remote.js';
@@ -72,7 +72,7 @@ export async function provision(
   await runOn(session, 'make the users', `${USERS}${FOLDERS}`, signal);
   const rendered = (await installedFiles(assets, engineFile)).map((file) => ({
     ...file,
-    sha256: sha256(file.content),
+    sha256: hexSha256(file.content),
   }));
   const copied = programs.map(({ file, from, ...rest }) => ({
     ...rest,
@@ -84,8 +84,4 @@ export async function provision(
   await runOn(session, 'set the services up', `${SERVICES}${quiet}`, signal);
   await runOn(session, 'check what was set up', CHECKS, signal);
   return Object.fromEntries([...copied, ...rendered].map(({ path, sha256: sum }) => [path, sum]));
-}
-
-export function sha256(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
 }

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import type { Readable } from 'node:stream';
 import { SshSession, type SshTarget } from '../../channel/index.js';
 import { endOfOutput, quotedWord, waitUntil } from '../../lib/index.js';
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { hasCode, reasonOf } from '../../schema/index.js';
 
 /** Runs commands as root on a builder, or on a server that is set up. */
 export type Runner = Pick<SshSession, 'run'>;
@@ -82,7 +82,7 @@ export async function waitForSession(target: SshTarget, signal?: AbortSignal): P
   const session = await waitUntil(
     () =>
       SshSession.connect(target, signal).catch((error: unknown) => {
-        if (error instanceof QuorateError && error.code === 'QRT-HOST-KEY') throw error;
+        if (hasCode(error, 'QRT-HOST-KEY')) throw error;
         last = error;
         return undefined;
       }),

@@ -2,8 +2,8 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { SshSession } from '../../channel/index.js';
 import { openHttp } from '../../engine/index.js';
+import { sha256Of } from '../../lib/index.js';
 import { type Architecture, QuorateError, reasonOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
-import { sha256Of } from '../sha256.js';
 import { BASE_PACKAGES } from './base.js';
 import { putOn, type Runner, runOn } from './remote.js';
 

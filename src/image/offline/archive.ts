@@ -6,8 +6,8 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import type { Extract, Pack } from 'tar-stream';
 import * as z from 'zod';
+import { sha256Of } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
-import { sha256Of } from '../sha256.js';
 
 /** A file of this computer's cache. Its name in the archive tells where it belongs in another cache. */
 export interface CarriedFile {

@@ -1,5 +1,6 @@
 import { chmod, mkdir, rename } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { sha256Of } from '../../lib/index.js';
 import {
   type Architecture,
   architecture as architectures,
@@ -10,7 +11,6 @@ import {
 import { packBase, packedBase, takeInBase } from '../machine/base.js';
 import { NODE_RUNTIME, nodeFile, nodeProgram } from '../machine/node-runtime.js';
 import { CARRIED, carriedPackages } from '../machine/stock-packages.js';
-import { sha256Of } from '../sha256.js';
 import type { CarriedFile } from './archive.js';
 
 /** Further packages in the bases of `Platform.hosts`, without and with a virtual IP address. */

@@ -1,6 +1,7 @@
 import { constants } from 'node:fs';
 import { chmod, copyFile, link, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { sha256Of } from '../../lib/index.js';
 import {
   commandOf,
   type ImageInputs,
@@ -10,7 +11,6 @@ import {
   QuorateError,
 } from '../../schema/index.js';
 import { agentOfInputs } from '../inputs.js';
-import { sha256Of } from '../sha256.js';
 import { draftOf, removeAbandonedDrafts } from './drafts.js';
 import { inspectImage } from './verify.js';
 

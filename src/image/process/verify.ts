@@ -2,9 +2,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { writeFileAtomically } from '../../lib/index.js';
+import { sha256Of, writeFileAtomically } from '../../lib/index.js';
 import { type ImageManifest, imageManifest } from '../../schema/index.js';
-import { sha256Of } from '../sha256.js';
 
 const MANIFEST = 'manifest.json';
 /** Size, time and inode of the files when they were last hashed. */

@@ -3,7 +3,7 @@ import { openS3, statusOf } from './client.js';
 const ATTEMPTS = 3;
 
 /** Whether a bucket exists in S3 and these credentials may use it. */
-export async function bucketThere({ region, bucket }: { region: string; bucket: string }): Promise<boolean> {
+export async function bucketExists({ region, bucket }: { region: string; bucket: string }): Promise<boolean> {
   const { HeadBucketCommand } = await import('@aws-sdk/client-s3');
   const client = await openS3({ region, endpoint: null, credentials_file: null }, ATTEMPTS);
   try {

@@ -2,7 +2,12 @@ import { Agent } from 'node:https';
 import type { S3Client } from '@aws-sdk/client-s3';
 import { proxyAgent } from '../../lib/index.js';
 import type { Credentials, S3Place } from '../bucket.js';
-import { accessKeyIn } from './access-key.js';
+
+/** What the SDK signs requests with. */
+interface AccessKey {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+}
 
 const CONNECT_MS = 5_000;
 /** How long a connection may go without a byte in either direction. */
@@ -57,4 +62,21 @@ export function encryptionOf(place: Pick<S3Place, 'kms_key_id' | 'server_side_en
   if (kms === undefined || !isAsked) return {};
   if (kms === null) return { ServerSideEncryption: 'AES256' } as const;
   return { ServerSideEncryption: 'aws:kms', SSEKMSKeyId: kms } as const;
+}
+
+/**
+ * The access key in the text of a credentials file of the AWS CLI. Nothing else of it is used: such a file can also name
+ * a program to run.
+ *
+ * @throws Error unless it has exactly one key; the message has nothing of the text
+ */
+export function accessKeyIn(text: string): AccessKey {
+  const only = (part: string): string => {
+    const name = `aws_${part}`;
+    const values = [...text.matchAll(new RegExp(`^[ \\t]*${name}[ \\t]*=[ \\t]*(\\S+)\\s*?$`, 'gim'))];
+    const value = values[0]?.[1];
+    if (values.length === 1 && value !== undefined) return value;
+    throw new Error(`expected one line "${name} = …" in the credentials, found ${values.length}`);
+  };
+  return { accessKeyId: only('access_key_id'), secretAccessKey: only('secret_access_key') };
 }

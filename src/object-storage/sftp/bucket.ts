@@ -1,6 +1,6 @@
-import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { posix } from 'node:path';
+import { hexSha256 } from '../../lib/index.js';
 import type { RemoteFolder } from '../../schema/index.js';
 import type { Bucket, Condition, Credentials, Refusal, UploadedFile } from '../bucket.js';
 import { SftpConnection, STATUS, statusOf } from './connection.js';
@@ -57,7 +57,7 @@ export class SftpBucket implements Bucket {
   }
 
   async put(key: string, body: Uint8Array, condition?: Condition): Promise<undefined> {
-    const sha256 = createHash('sha256').update(body).digest('hex');
+    const sha256 = hexSha256(body);
     await this.#write(key, { open: () => [body], sha256 }, condition);
   }
 

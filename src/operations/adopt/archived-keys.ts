@@ -1,8 +1,7 @@
 // Destroying a cluster archives its encrypted key shares in the store. A restore of its snapshot uses them again.
 import { type ClusterAccess, type ClusterSpec, generationOf } from '../../cluster/index.js';
 import { backInForce, decryptMessage, type EntryIn, readKeyPair, sealedEntry } from '../../custody/index.js';
-import type { Environment } from '../../environment/index.js';
-import { withCluster } from '../../environment/index.js';
+import { type Environment, withCluster } from '../../environment/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { readSnapshotFile, type SnapshotFile } from './snapshot-file.js';
 

@@ -13,12 +13,19 @@ import {
 } from '../../cluster/index.js';
 import { type EntryIn, findMasterKey, type MasterKey, masterKey } from '../../custody/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { destroyCommand, isRemoved, OUTSIDE, QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import {
+  destroyCommand,
+  hasCode,
+  isRemoved,
+  OUTSIDE,
+  QuorateError,
+  type SnapshotManifest,
+} from '../../schema/index.js';
 import { sealKeyOf } from '../../snapshots/index.js';
 import { newOperationId, who } from '../../state/index.js';
 import { takeOver } from '../failover/take-over.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
-import { letOthersJoin } from '../job/join-remaining.js';
+import { joinRemaining } from '../job/join-remaining.js';
 import { discardThrowaway, throwawayOn } from '../restore/throwaway.js';
 import { restoreAlone } from '../restore/total-loss.js';
 import { archivedKeysOf, labSharesOf } from './archived-keys.js';
@@ -72,7 +79,7 @@ export function adoptJob(path: string, ask: Ask): Preparation<Adopted> {
     };
     if (await hasAdopted(context)) {
       await assertSameFile(context, file);
-      return { steps: [letOthersJoin], conclude };
+      return { steps: [joinRemaining], conclude };
     }
     await assertWaits(context);
     const [founder = ''] = (await situationNow(context)).wanted;
@@ -206,13 +213,13 @@ async function rejected({ access }: Work, { file, founder, copy }: Adoption, cau
 function joinStep(adoption: Adoption): JobStep {
   const run = async (work: Work): Promise<void> => {
     try {
-      await letOthersJoin.run(work);
+      await joinRemaining.run(work);
     } catch (error) {
       if (!hasCode(error, 'QRT-UNSEAL-NEEDED') || !(await unsealWaiting(work, adoption.given.shares))) throw error;
       await run(work);
     }
   };
-  return { ...letOthersJoin, run };
+  return { ...joinRemaining, run };
 }
 
 /** @returns whether a node was unsealed */
@@ -226,10 +233,6 @@ async function unsealWaiting(work: Work, shares: readonly string[]): Promise<boo
     if (await opensItself(work, node)) isAnyOpen = true;
   }
   return isAnyOpen;
-}
-
-function hasCode(error: unknown, ...codes: readonly QuorateError['code'][]): boolean {
-  return error instanceof QuorateError && codes.includes(error.code);
 }
 
 /**

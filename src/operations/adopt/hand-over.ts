@@ -5,20 +5,19 @@ import {
   SNAPSHOT_MS,
   setUp,
   situationNow,
-  untilWhole,
+  untilIntact,
 } from '../../cluster/index.js';
 import { waitUntil } from '../../lib/index.js';
-import type { SnapshotManifest } from '../../schema/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
-import { letOthersJoin } from '../job/join-remaining.js';
+import { joinRemaining } from '../job/join-remaining.js';
 import type { Adopted } from './from-snapshot.js';
 import { remember, restoreSettings } from './join.js';
 import { hasAdopted, keepKeys } from './keys.js';
 import { joiningOf } from './leave.js';
 import { giveVotes, type Joint, takeOut, votesLast, type Work } from './members.js';
-import { type JointCluster, type JointView, votesAfter } from './mixed-cluster.js';
+import { type JointView, type MixedCluster, votesAfter } from './mixed-cluster.js';
 
 /** The result of taking a running cluster over. */
 export interface HandedOver extends Adopted {
@@ -33,7 +32,7 @@ export interface HandedOver extends Adopted {
  *
  * @throws QuorateError `QRT-ADOPT` when the machines are not all healthy voters; nothing was changed then
  */
-export function handOverJob(cluster: JointCluster): Preparation<HandedOver> {
+export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
   return async (context): Promise<Job<HandedOver>> => {
     const began = performance.now();
     const conclude = async (work: Work, stop: HandedOver['stop'] = []): Promise<HandedOver> => {
@@ -42,7 +41,7 @@ export function handOverJob(cluster: JointCluster): Preparation<HandedOver> {
       return { cluster_id: observed.cluster?.clusterId ?? '', leader, voters, took_ms, stop };
     };
     const isOurs = (await hasAdopted(context)) && (await joiningOf(context).catch(() => null)) === null;
-    if (isOurs) return { steps: [letOthersJoin], conclude };
+    if (isOurs) return { steps: [joinRemaining], conclude };
     const joining = await joiningOf(context);
     const joint: Joint = { cluster, joining };
     const nodes = membersOf(context.spec).map(({ machine_id }) => machine_id);
@@ -55,7 +54,7 @@ export function handOverJob(cluster: JointCluster): Preparation<HandedOver> {
         step: { type: 'take-foreign-snapshot', cluster: joining.clusterId },
         reason: 'it is the way back, and shows which shares are valid',
         run: async (work) => {
-          manifest = await untilWhole(work, () => taken(work, joint));
+          manifest = await untilIntact(work, () => taken(work, joint));
         },
       },
       ...(votesLast(context) ? [voting(joint, view, nodes)] : []),

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { specialPlugins } from '../../cluster/index.js';
-import { type EngineClient, EngineError } from '../../engine/index.js';
+import { type EngineClient, EngineError, repeatedAttributes } from '../../engine/index.js';
 import { toShamir } from './keys.js';
 import { neededPlugins, stackEntry } from './plugins.js';
 
@@ -27,7 +27,7 @@ export interface ForeignCluster {
 }
 
 /** Inspects a cluster with a token that only needs read access. Changes nothing, and reads no secret. */
-export async function lookAtForeign(engine: EngineClient): Promise<ForeignCluster> {
+export async function inspectExternal(engine: EngineClient): Promise<ForeignCluster> {
   const unseen: string[] = [];
   const seen = async <T>(what: string, look: Promise<T>, otherwise: T): Promise<T> =>
     look.catch((error: unknown) => {
@@ -91,21 +91,4 @@ function before(what: string): Obstacle {
 
 function image(what: string): Obstacle {
   return { when: 'image', what };
-}
-
-/** Attributes that one block of a policy sets twice. Older engines use the last value; Vault 2 refuses the policy. */
-export function repeatedAttributes(policy: string): string[] {
-  const found = new Set<string>();
-  const open: Set<string>[] = [new Set()];
-  const withoutTexts = policy.replaceAll(/#.*|\/\/.*|\/\*[\s\S]*?\*\//g, '').replaceAll(/"(?:[^"\\]|\\.)*"/g, '""');
-  for (const [token, name] of withoutTexts.matchAll(/([A-Za-z_]+)\s*=|[{}]/g)) {
-    if (token === '{') open.push(new Set());
-    else if (token === '}') open.pop();
-    else if (name !== undefined) {
-      const block = open.at(-1);
-      if (block?.has(name)) found.add(name);
-      block?.add(name);
-    }
-  }
-  return [...found];
 }

@@ -6,7 +6,7 @@ import { assertFits, identify, opensAnywhere } from './compatibility.js';
 import { assertWaits } from './from-snapshot.js';
 import { messagesOf } from './keys.js';
 import { bringIn, giveVotes, type Joint, votesLast, type Work } from './members.js';
-import { type JointCluster, type JointView, votesAfter } from './mixed-cluster.js';
+import { type JointView, type MixedCluster, votesAfter } from './mixed-cluster.js';
 
 /** A cluster that has members on both sides, after `--join` or `--leave`. */
 export interface JointReport {
@@ -28,7 +28,7 @@ export interface JointReport {
  * @throws QuorateError `QRT-ADOPT` when they cannot join; nothing was changed then
  */
 export function joinOutsideJob(
-  cluster: JointCluster,
+  cluster: MixedCluster,
   from: Pick<JoiningFact, 'address' | 'ca'>,
   ask: (threshold: number) => Promise<readonly string[]>,
 ): Preparation<JointReport> {

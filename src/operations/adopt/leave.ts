@@ -4,7 +4,7 @@ import { QuorateError } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { type JointReport, remember, reportOf, restoreSettings } from './join.js';
 import { type Joint, takeOut, votesLast, type Work } from './members.js';
-import { type JointCluster, votesAfter } from './mixed-cluster.js';
+import { type MixedCluster, votesAfter } from './mixed-cluster.js';
 
 /**
  * Autopilot of an engine that nobody tuned looks every 2 s and acts every 10 s. A member that is removed just after it
@@ -18,7 +18,7 @@ const RECONCILED_MS = 12_000;
  *
  * @throws QuorateError `QRT-ADOPT` when they join none, or when the cluster would lose its last own member
  */
-export function leaveOutsideJob(cluster: JointCluster): Preparation<JointReport> {
+export function leaveOutsideJob(cluster: MixedCluster): Preparation<JointReport> {
   return async (context): Promise<Job<JointReport>> => {
     const joining = await joiningOf(context);
     const joint: Joint = { cluster, joining };

@@ -4,13 +4,13 @@ import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine
 import { waitUntil } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import type { JobStep } from '../job/job.js';
-import type { JointCluster, JointView } from './mixed-cluster.js';
+import type { JointView, MixedCluster } from './mixed-cluster.js';
 
 export type Work = Parameters<JobStep['run']>[0];
 
 /** A foreign cluster under way into this environment, and how to reach its leader. */
 export interface Joint {
-  readonly cluster: JointCluster;
+  readonly cluster: MixedCluster;
   readonly joining: JoiningFact;
 }
 

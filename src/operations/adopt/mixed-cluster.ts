@@ -38,7 +38,7 @@ export interface JointView {
  * Finds and asks the leader of a cluster that has members outside of this environment. Its leader may be any of them:
  * ours are known by the platform and have certificates of our authority, the others are only known to their cluster.
  */
-export class JointCluster {
+export class MixedCluster {
   readonly #outside = new Map<string, EngineClient>();
 
   /** @param token a root token of that cluster; it stays in the memory of this process */

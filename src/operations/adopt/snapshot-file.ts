@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { type ClusterSpec, type PeerSealOrigin, peerStanzaOf, runtimeConfigurationOf } from '../../cluster/index.js';
-import { textOf } from '../../lib/index.js';
+import { sha256Of, textOf } from '../../lib/index.js';
 import {
   isOwnTransit,
   peerSealState,
@@ -10,13 +10,7 @@ import {
   type SnapshotManifest,
   snapshotManifest,
 } from '../../schema/index.js';
-import {
-  generationsIn,
-  peerFingerprintIn,
-  type SnapshotFacts,
-  sha256Of,
-  verifyArchive,
-} from '../../snapshots/index.js';
+import { generationsIn, peerFingerprintIn, type SnapshotFacts, verifyArchive } from '../../snapshots/index.js';
 import { canShare, toShamir } from './keys.js';
 
 /** A verified snapshot file with a seal that the machines can use. */

@@ -15,8 +15,7 @@ import {
   namesLacking,
   requestForNames,
 } from '../../custody/index.js';
-import type { Environment } from '../../environment/index.js';
-import { certifiedBy } from '../../environment/index.js';
+import { certifiedBy, type Environment } from '../../environment/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { decodeJson, encodeJson } from '../../state/index.js';
 

@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import type { Convergence, JobContext } from '../../cluster/index.js';
-import { converge, leaderAddress, membersOf, correctSettings } from '../../cluster/index.js';
+import { converge, correctSettings, leaderAddress, membersOf } from '../../cluster/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { certify, type RenewedCertificate } from './renew.js';
 
@@ -203,8 +203,7 @@ export type Rollover = z.infer<typeof rollover>;
 
 /** Undefined while none is under way. */
 export async function readRollover(store: EnvironmentStore): Promise<Rollover | undefined> {
-  const value = await store.get(KEY);
-  return value && decodeJson(rollover, value.body, KEY);
+  return await readDocument(store, KEY, rollover);
 }
 
 async function noteRollover(store: EnvironmentStore, state: Rollover['state']): Promise<void> {

@@ -11,12 +11,12 @@ import {
 } from '../../cluster/index.js';
 import { ensureStaticSealKey, sealCredentials, storageCredentials } from '../../custody/index.js';
 import { type Environment, tryPlanningAccess, untilVirtualIpIsHeld, withCluster } from '../../environment/index.js';
+import { isRemote } from '../../platforms/index.js';
 import { versionTrial } from '../../sandbox/index.js';
 import { credentialsIdOf, terraformToolOf } from '../../schema/index.js';
 import { renewNamesCertificate } from '../certificates/names-certificate.js';
 import { operate } from '../job/operate.js';
 import { measured } from '../measure/measured.js';
-import { startAfterOutage } from './after-outage.js';
 
 /**
  * Converges the cluster to what the stack declares, under the environment's lock.
@@ -41,7 +41,7 @@ export async function convergeCluster(
     await writeSpec(environment.store, spec, terraformToolOf(process.env));
     const { seal } = wanted;
     if (seal.type === 'static') await ensureStaticSealKey(environment.working, seal.key_id);
-    await takeUpAgain(environment);
+    await undoDissolution(environment);
     await startAfterOutage(environment, progress);
     const { lock, journal } = operation;
     const tryVersion = versionTrial(environment);
@@ -60,8 +60,34 @@ export async function convergeCluster(
 }
 
 /** A deploy of a dissolved cluster whose machines still exist keeps the cluster, unless it has moved elsewhere. */
-async function takeUpAgain({ store }: Environment): Promise<void> {
+async function undoDissolution({ store }: Environment): Promise<void> {
   const memory = new FactsStore(store);
   const facts = await memory.read();
   if (facts.dissolved && facts.movedTo === null) await memory.write({ ...facts, dissolved: false });
+}
+
+/**
+ * Starts the machines of the last voters when most of them have stopped, because only their disks have the cluster's
+ * data. Terraform does that itself, except for machines that the same deploy replaces: after a power cut and an upgrade
+ * of Quorate it would make new ones that find no cluster to join.
+ */
+export async function startAfterOutage(environment: Environment, progress: (line: string) => void): Promise<void> {
+  const { store } = environment;
+  // Elsewhere `quorate_member` starts machines.
+  if (await isRemote(environment)) return;
+  const { lastServers, declaredLost, movedTo, stale } = await new FactsStore(store).read();
+  // The cluster goes on in another environment, and must not run twice.
+  if (movedTo !== null) return;
+  const voters = lastServers.filter(({ voter }) => voter).map(({ id }) => id);
+  const site = await environment.site();
+  const states = await Promise.all(voters.map((id) => site.state(id)));
+  const stopped = voters.filter((_, index) => states[index] === 'stopped');
+  if (stopped.length <= voters.length / 2) return;
+  const data = stopped.filter((id) => !declaredLost.includes(id) && !stale.includes(id));
+  await Promise.all(
+    data.map(async (id) => {
+      await site.faults.start(id);
+      progress(`machine ${id} had stopped, and runs again with the cluster's data`);
+    }),
+  );
 }

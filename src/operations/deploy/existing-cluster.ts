@@ -1,13 +1,10 @@
-// A store without a cluster does not prove that there is none: the store may be on a colleague's computer.
-import { once } from 'node:events';
-import type { IncomingMessage } from 'node:http';
-import { get } from 'node:https';
 import { json } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
-import { isElsewhere, type Place } from '../../platforms/index.js';
+import { httpRequest } from '../../lib/index.js';
+import { isRemote, type Place } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { missingStore } from '../../state/index.js';
 
@@ -33,7 +30,7 @@ export async function assertNotRunning(environment: Environment, endpoint: Endpo
   const deployed = (await environment.driver.list(environment.name)).filter(({ identity }) => identity !== undefined);
   const running = [...deployed.map(({ id }) => id), ...((await (await environment.site()).unrecorded?.()) ?? [])];
   if (running.length > 0) {
-    const ifLost = (await isElsewhere(environment)) ? undefined : `\`quorate down ${environment.name}\` stops them`;
+    const ifLost = (await isRemote(environment)) ? undefined : `\`quorate down ${environment.name}\` stops them`;
     throw missingStore(environment, `its machines ${running.join(', ')} are running`, ifLost);
   }
   if (endpoint === null) return;
@@ -57,7 +54,7 @@ export async function assertNotRunning(environment: Environment, endpoint: Endpo
  * @throws QuorateError `QRT-STORE-MISSING`
  */
 export async function assertNoMachinesAt(environment: Environment, place: Place): Promise<void> {
-  if ((await isElsewhere(environment)) || (await readSpec(environment.store))) return;
+  if ((await isRemote(environment)) || (await readSpec(environment.store))) return;
   const machines = await environment
     .siteAt(place)
     .then((site) => site.machines())
@@ -71,16 +68,13 @@ export async function assertNoMachinesAt(environment: Environment, place: Place)
  * connections to any address, so only an engine's own health report counts. No credential is sent.
  */
 async function issuersAt({ host, port }: Endpoint): Promise<readonly string[] | null> {
-  const options = { host, port, path: '/v1/sys/health', rejectUnauthorized: false, agent: false };
-  const request = get({ ...options, signal: AbortSignal.timeout(ANSWER_MS) }).on('error', () => undefined);
+  const options = { protocol: 'https:', host, port, path: '/v1/sys/health', rejectUnauthorized: false, agent: false };
   try {
-    const [answer] = (await once(request, 'response')) as [IncomingMessage];
+    const answer = await httpRequest({ ...options, signal: AbortSignal.timeout(ANSWER_MS) });
     const chain = new Set([(answer.socket as TLSSocket).getPeerCertificate(true)]);
     for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate);
     return health.safeParse(await json(answer)).success ? [...chain].map(({ issuer }) => String(issuer?.CN)) : null;
   } catch {
     return null;
-  } finally {
-    request.destroy();
   }
 }

@@ -17,17 +17,17 @@ import type { Environment } from '../../environment/index.js';
 import {
   clusterPlatform,
   knownOperatorKey,
-  lookClosely,
   observerLogins,
+  observeWithSettings,
   type PlanningAccess,
   readPlanningAccess,
 } from '../../environment/index.js';
-import { isElsewhere } from '../../platforms/index.js';
+import { isRemote } from '../../platforms/index.js';
 import { isDenied } from '../../state/index.js';
 import { statusFromOutside } from './status-without-agent.js';
 
 /** What a plan sees of a cluster. */
-export interface PlanningLook {
+export interface PlanObservation {
   readonly spec: ClusterSpec;
   /** Null when there is no valid observer's login, and the current user may not read the keys of deploys. */
   readonly look: Look | null;
@@ -50,7 +50,7 @@ interface Special {
  * wrote. That login cannot change anything; the login of deploys is only used without a valid one. Undefined before the
  * first deploy.
  */
-export async function lookToPlan(environment: Environment): Promise<PlanningLook | undefined> {
+export async function observeForPlan(environment: Environment): Promise<PlanObservation | undefined> {
   const { store } = environment;
   const spec = await readSpec(store);
   if (!spec) return undefined;
@@ -62,7 +62,7 @@ export async function lookToPlan(environment: Environment): Promise<PlanningLook
   try {
     return {
       spec,
-      look: (await lookClosely({ ...environment, working: new UnsavedLogins(store) }))?.look ?? null,
+      look: (await observeWithSettings({ ...environment, working: new UnsavedLogins(store) }))?.look ?? null,
       as: 'deployer',
       special: null,
     };
@@ -82,9 +82,9 @@ async function lookAsObserver(
   environment: Environment,
   spec: ClusterSpec,
   access: PlanningAccess,
-): Promise<Pick<PlanningLook, 'look' | 'special'> | undefined> {
+): Promise<Pick<PlanObservation, 'look' | 'special'> | undefined> {
   const { store } = environment;
-  const view = await viewToPlan(environment, spec, access, { elsewhere: await isElsewhere(environment) });
+  const view = await viewToPlan(environment, spec, access, { elsewhere: await isRemote(environment) });
   const { logins } = view;
   try {
     const look = await observe(view, spec, await new FactsStore(store).read());

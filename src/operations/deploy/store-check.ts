@@ -3,9 +3,8 @@ import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import { SealedStore } from '../../custody/index.js';
-import type { Environment } from '../../environment/index.js';
-import { placesOf } from '../../environment/index.js';
-import { isElsewhere } from '../../platforms/index.js';
+import { type Environment, placesOf } from '../../environment/index.js';
+import { isRemote } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { DiskStore, isDenied } from '../../state/index.js';
 
@@ -90,12 +89,12 @@ async function isFounded({ store }: Pick<Environment, 'store'>): Promise<boolean
  * @returns a problem to warn about, if the cluster exists already
  * @throws QuorateError `QRT-STORE-FOLDER` or `QRT-KEYS-BESIDE-STATE` if no cluster exists yet
  */
-export async function checkStoreIsKept(
+export async function checkStoreIsDurable(
   environment: Environment,
   { elsewhere, known }: { readonly elsewhere: boolean; readonly known: boolean },
   surroundings: Surroundings = { backend: stateBackend(), env: process.env },
 ): Promise<QuorateError | null> {
-  if (!elsewhere && !(await isElsewhere(environment))) return null;
+  if (!elsewhere && !(await isRemote(environment))) return null;
   const problem = storeProblem(environment, surroundings);
   if (problem && !known && !(await isFounded(environment))) throw problem;
   return problem;

@@ -1,9 +1,8 @@
 // What a deploy may not change about a cluster that exists.
 import { readSpec } from '../../cluster/index.js';
 import { SealedStore } from '../../custody/index.js';
-import type { Environment } from '../../environment/index.js';
-import { readPlanningAccess } from '../../environment/index.js';
-import { isElsewhere, PLATFORMS, type Place, readPlatform } from '../../platforms/index.js';
+import { type Environment, readPlanningAccess } from '../../environment/index.js';
+import { isRemote, PLATFORMS, type Place, readPlatform } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
 
 /**
@@ -36,7 +35,7 @@ export async function assertSamePlatform(environment: Environment, wanted: Locat
   const present: Located = (await readPlatform(store, PLATFORMS)).place;
   const isSame = wanted
     ? present.type === wanted.type && (wanted.region === undefined || present.region === wanted.region)
-    : !(await isElsewhere(environment));
+    : !(await isRemote(environment));
   if (isSame) return;
   // A region that was mistyped in the first deploy cannot be asked for machines.
   const machines = async () => await (await environment.site()).machines().catch(() => []);

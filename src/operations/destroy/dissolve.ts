@@ -42,7 +42,7 @@ export async function concludeDissolution(environment: Environment, signal: Abor
   const spec = await readSpec(store);
   if (members.length > 0 || !spec) return;
   const sealed = new SealedStore(store, spec.name);
-  const isOver = (await new FactsStore(store).read()).dissolved || isUnborn(await sealed.read());
+  const isOver = (await new FactsStore(store).read()).dissolved || isUnconfirmed(await sealed.read());
   if (!isOver) return;
   const conclude = async () => {
     if (await sealed.read()) await sealed.apply({ event: 'archive', reason: 'the cluster was destroyed' });
@@ -59,10 +59,10 @@ export async function concludeDissolution(environment: Environment, signal: Abor
 export async function isInitializing({ store }: Environment, machineId: string): Promise<boolean> {
   const spec = await readSpec(store);
   const entry = spec && (await new SealedStore(store, spec.name).read());
-  return entry !== undefined && isUnborn(entry) && entry.node_id === machineId;
+  return entry !== undefined && isUnconfirmed(entry) && entry.node_id === machineId;
 }
 
 /** Whether the cluster of these keys is not confirmed yet: no client has ever had access to it. */
-function isUnborn(entry: SealedEntry | undefined): boolean {
+function isUnconfirmed(entry: SealedEntry | undefined): boolean {
   return entry?.state === 'intent' || entry?.state === 'reply';
 }

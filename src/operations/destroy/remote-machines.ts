@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { type ClusterSpec, membersOf } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
-import { isElsewhere } from '../../platforms/index.js';
+import { isRemote } from '../../platforms/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { DiskStore } from '../../state/index.js';
 
@@ -14,7 +14,7 @@ import { DiskStore } from '../../state/index.js';
  * @throws QuorateError `QRT-ELSEWHERE`, also when the cloud cannot be asked
  */
 export async function assertNoCloud(environment: Environment): Promise<void> {
-  if (!(await isElsewhere(environment))) return;
+  if (!(await isRemote(environment))) return;
   const { name } = environment;
   const machines = await machinesOf(environment);
   const left = machines.length > 0 ? machines : await resourcesIn(join(environment.paths.home, 'terraform.tfstate'));
@@ -32,7 +32,7 @@ export async function assertNoCloud(environment: Environment): Promise<void> {
  *
  * @throws QuorateError `QRT-ELSEWHERE`
  */
-export async function assertMadeHere({ name, driver, store }: Environment, spec: ClusterSpec): Promise<void> {
+export async function assertCreatedHere({ name, driver, store }: Environment, spec: ClusterSpec): Promise<void> {
   if (store instanceof DiskStore) return;
   const here = new Set((await driver.list(name)).map(({ id }) => id));
   const others = membersOf(spec).filter(({ machine_id }) => !here.has(machine_id));
@@ -46,7 +46,7 @@ export async function assertMadeHere({ name, driver, store }: Environment, spec:
 
 /** Whether both the store and the machines are in this project's directory, so that no other project can own them. */
 export async function isSelfContained(environment: Environment): Promise<boolean> {
-  return environment.store instanceof DiskStore && !(await isElsewhere(environment));
+  return environment.store instanceof DiskStore && !(await isRemote(environment));
 }
 
 async function machinesOf({ name, site }: Environment): Promise<readonly string[]> {

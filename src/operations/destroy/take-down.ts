@@ -1,12 +1,11 @@
 import { rm } from 'node:fs/promises';
 import { FactsStore, joiningProblem, problemError, readSpec } from '../../cluster/index.js';
 import { stopBalancer } from '../../drivers/index.js';
-import type { Environment } from '../../environment/index.js';
-import { assertOwnStore, forgetRefusal } from '../../environment/index.js';
+import { assertOwnStore, type Environment, forgetRefusal } from '../../environment/index.js';
 import { drillSockets } from '../../sandbox/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { DiskStore } from '../../state/index.js';
-import { assertMadeHere, assertNoCloud } from './remote-machines.js';
+import { assertCreatedHere, assertNoCloud } from './remote-machines.js';
 
 /**
  * Removes an environment of the local platform without Terraform: its processes, by their pid files and including those
@@ -25,7 +24,7 @@ export async function takeDown(environment: Environment, force: boolean): Promis
     // An unreadable document must not count as one that does not protect.
     const spec = await readSpec(store);
     if (spec?.deletion_protection) throw isProtected(name);
-    if (spec) await assertMadeHere(environment, spec);
+    if (spec) await assertCreatedHere(environment, spec);
     const { joining } = await new FactsStore(store).read();
     if (joining !== null) throw problemError(joiningProblem(joining, name));
   }

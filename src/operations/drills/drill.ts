@@ -1,9 +1,34 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Situation } from '../../cluster/index.js';
 import { assertSecretsSaved, awaitSituation, isInSync, nodeOf, whoServes } from '../../cluster/index.js';
+import type { Faults } from '../../platforms/index.js';
 import type { AnyStep } from '../../schema/index.js';
 import type { Job, JobStep } from '../job/job.js';
-import type { DrillTools, WritesSeen } from './tools.js';
+
+/** What was seen by a client that writes all the time through the load balancer, without retries. */
+export interface WritesSeen {
+  readonly writes: number;
+  readonly failed: number;
+  /** Writes that were acknowledged and could not be found later. */
+  readonly lost: number;
+  /** Longest time without an acknowledged write, milliseconds; null without any. */
+  readonly gap_ms: number | null;
+  /** Why there is no measurement, or why it is not complete. */
+  readonly problem: string | null;
+}
+
+/** The client that writes during a drill. */
+export interface Writes {
+  start(): void;
+  stop(): Promise<WritesSeen>;
+}
+
+/** What a drill uses to cause faults and to measure their effect. */
+export interface DrillTools {
+  readonly faults: Faults;
+  /** Null when there is no single address for clients to write to, or when the stack wants no measurement. */
+  readonly writes: Writes | null;
+}
 
 /** What a drill measured. */
 export interface DrillReport {

@@ -10,8 +10,7 @@ import {
 } from '../../cluster/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
 import type { Preparation } from '../job/job.js';
-import { type DrillReport, drillOf, type Fault, isWhole } from './drill.js';
-import type { DrillTools } from './tools.js';
+import { type DrillReport, type DrillTools, drillOf, type Fault, isWhole } from './drill.js';
 
 /** Long enough for a leader that is cut off to give up, and for clients to notice. */
 const PARTITION_MS = 5_000;
@@ -104,7 +103,7 @@ export function healJob({ faults }: Pick<DrillTools, 'faults'>): Preparation<rea
 function drill(tools: DrillTools, faultOf: (situation: Situation, leader: string) => Fault): Preparation<DrillReport> {
   return async (context) => {
     const situation = await situationOnceLed(context);
-    const leader = assertWhole(situation);
+    const leader = assertHealthy(situation);
     return drillOf(situation, leader, faultOf(situation, leader), tools);
   };
 }
@@ -129,7 +128,7 @@ function votersIn({ desired, voters }: Situation, zone: string): readonly string
  * @returns its leader
  * @throws QuorateError `QRT-NOT-WHOLE`; `QRT-UNATTENDED` when nodes that restart would wait for people with shares
  */
-export function assertWhole(situation: Situation): string {
+export function assertHealthy(situation: Situation): string {
   const { desired } = situation;
   const leader = assertLed(situation);
   assertOneVersion(situation);

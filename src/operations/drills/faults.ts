@@ -1,8 +1,9 @@
 import type { ClusterSpec } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
+import type { Faults } from '../../platforms/index.js';
 import { reportCanary } from '../../rollout-report/index.js';
 import { WriteMeasurement } from '../measure/write-measurement.js';
-import type { DrillTools, Faults, Writes } from './tools.js';
+import type { DrillTools, Writes } from './drill.js';
 
 /** The faults that drills cause in this environment, and the writes that they measure. */
 export function drillTools(environment: Environment, spec: ClusterSpec, signal: AbortSignal): DrillTools {

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+import { type EnvironmentStore, encodeJson, readDocument, readDocuments } from '../../state/index.js';
 
 const FOLDER = 'drills/restore';
 
@@ -29,17 +29,11 @@ export async function keepDrill(store: EnvironmentStore, drill: RestoreDrill): P
 
 /** All drills that found everything, oldest first. */
 export async function allDrills(store: EnvironmentStore): Promise<readonly RestoreDrill[]> {
-  const drills: RestoreDrill[] = [];
-  for (const key of (await store.list(`${FOLDER}/`)).toSorted()) {
-    const value = await store.get(key);
-    if (value) drills.push(decodeJson(restoreDrill, value.body, key));
-  }
-  return drills;
+  return await readDocuments(store, `${FOLDER}/`, restoreDrill);
 }
 
 /** The last drill that found everything, or null. */
 export async function lastDrill(store: EnvironmentStore): Promise<RestoreDrill | null> {
   const newest = (await store.list(`${FOLDER}/`)).toSorted().at(-1);
-  const value = newest === undefined ? undefined : await store.get(newest);
-  return value === undefined || newest === undefined ? null : decodeJson(restoreDrill, value.body, newest);
+  return (newest && (await readDocument(store, newest, restoreDrill))) || null;
 }

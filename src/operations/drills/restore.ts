@@ -5,21 +5,19 @@ import {
   assertLed,
   assertSecretsSaved,
   confirmedKeys,
-  generationOf,
   type JobContext,
-  keptSnapshots,
   situationNow,
   snapshot,
+  storedSnapshots,
 } from '../../cluster/index.js';
-import type { EngineClient } from '../../engine/index.js';
+import { type EngineClient, EngineError } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
-import type { FencedCopy } from '../../sandbox/index.js';
-import { type CopyOrder, ownShares, restoredCopy } from '../../sandbox/index.js';
+import { ClusterCopy, type CopyOrder, sharesForCopy } from '../../sandbox/index.js';
 import { CERTIFICATE_MOUNT, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { isOrdinary } from '../../snapshots/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
-import { unreadableIn } from './readable-secrets.js';
+import { placeOf } from '../secrets/stored.js';
 import { keepDrill, type RestoreDrill } from './restore-record.js';
 
 type Work = Parameters<Job<RestoreDrill>['steps'][number]['run']>[0];
@@ -35,15 +33,14 @@ export function restoreDrillJob(environment: Environment): Preparation<RestoreDr
     const { store } = environment;
     const entry = await confirmedKeys(access, spec);
     let canary = await plantedCanary(store, entry.cluster_id);
-    const { kept } = await keptSnapshots(access);
+    const { kept } = await storedSnapshots(access);
     let manifest = kept
       .map((one) => one.manifest)
       .filter(isOrdinary)
       .find(({ cluster_id, seal }) => cluster_id === entry.cluster_id && seal.type === entry.seal);
     const isOld = manifest === undefined || canary === null || Date.parse(manifest.taken) < Date.parse(canary.planted);
     // Get the shares first: a drill that cannot unseal must not begin. An older snapshot needs the shares of that time.
-    const generation = isOld ? entry.generation : ((manifest && generationOf(entry, manifest)) ?? entry.generation);
-    const shares = spec.seal.type === 'shamir' ? await ownShares(access, generation) : [];
+    const shares = await sharesForCopy({ access, spec }, isOld ? undefined : manifest);
     let drill: RestoreDrill | undefined;
     const planting: JobStep = {
       step: { type: 'plant-canary' },
@@ -90,7 +87,7 @@ async function exercise(
 ): Promise<RestoreDrill> {
   const lap = stopwatch();
   const phases = { founded: 0, restored: 0, checked: 0, removed: 0 };
-  const copy = await restoredCopy(work, environment, order, () => {
+  const copy = await ClusterCopy.restore(work, environment, order, () => {
     phases.founded = lap();
   });
   let found: Omit<RestoreDrill, 'when' | 'phases'>;
@@ -106,7 +103,7 @@ async function exercise(
 }
 
 async function check(
-  copy: FencedCopy,
+  copy: ClusterCopy,
   manifest: SnapshotManifest,
   canary: PlantedCanary,
 ): Promise<Omit<RestoreDrill, 'when' | 'phases'>> {
@@ -197,4 +194,34 @@ async function plantCanary(store: EnvironmentStore, engine: EngineClient, cluste
 /** Whether this copy holds the canary. */
 async function holdsCanary(engine: EngineClient, { value }: PlantedCanary): Promise<boolean> {
   return (await engine.policies.get(POLICY))?.includes(value) === true;
+}
+
+/**
+ * Key-value engines of version 2 with a secret that the copy lists and cannot read. One secret of each is tried, and nothing
+ * but the answer "readable" or not leaves this function.
+ */
+export async function unreadableIn(engine: EngineClient): Promise<readonly string[]> {
+  const mounts = await engine.mounts.list();
+  const versioned = Object.keys(mounts).filter((path) => placeOf(mounts, path).kind === 'kv2');
+  const answers = await Promise.all(versioned.map((path) => isReadable(engine, path)));
+  return versioned.filter((_, index) => answers[index] === false);
+}
+
+/** Whether the first secret can be read; so can an engine that has none. */
+async function isReadable(engine: EngineClient, mount: string): Promise<boolean> {
+  const kv = engine.kv2(mount);
+  try {
+    let path = '';
+    do {
+      const [first] = await kv.list(path);
+      if (first === undefined) return true;
+      path += first;
+    } while (path.endsWith('/'));
+    // A deleted secret is null, and no error.
+    await kv.get(path);
+    return true;
+  } catch (error) {
+    if (error instanceof EngineError) return false;
+    throw error;
+  }
 }

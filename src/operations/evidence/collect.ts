@@ -1,8 +1,7 @@
 import type { Environment } from '../../environment/index.js';
 import { readHistory, who } from '../../state/index.js';
 import { allDrills } from '../drills/restore-record.js';
-import { readLosses } from '../heal/losses.js';
-import { readPastLosses } from '../heal/past-losses.js';
+import { readLosses, readPastLosses } from '../heal/losses.js';
 import { type Evidence, evidenceOf } from './evidence.js';
 
 /**

@@ -1,6 +1,6 @@
 import { type JournalEntry, WHOLE } from '../../state/index.js';
 import type { RestoreDrill } from '../drills/restore-record.js';
-import type { PastLoss } from '../heal/past-losses.js';
+import type { PastLoss } from '../heal/losses.js';
 
 /** One operation, as its journal tells it. */
 export interface Deed {

@@ -1,7 +1,6 @@
 import { sign, X509Certificate } from 'node:crypto';
 import { operatorIdentityFor } from '../../custody/index.js';
-import type { Environment } from '../../environment/index.js';
-import { readPlanningAccess } from '../../environment/index.js';
+import { type Environment, readPlanningAccess } from '../../environment/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { isDenied } from '../../state/index.js';
 

@@ -25,10 +25,10 @@ export interface MovedBack {
  * @throws QuorateError `QRT-NOT-FAILED-OVER`, `QRT-NO-LEADER`, `QRT-NODE-UNREACHABLE` while a node of the first place
  * does not answer, `QRT-NODE-COUNT` when the stack has fewer nodes there than vote now
  */
-export const backJob: Preparation<MovedBack> = async (context, brokenOff): Promise<Job<MovedBack>> => {
+export const backJob: Preparation<MovedBack> = async (context, interrupted): Promise<Job<MovedBack>> => {
   const situation = await situationOnceLed(context);
   const { facts, following, voters } = situation;
-  const isBegun = !facts.secondLeads && (brokenOff.length > 0 || following.some((id) => voters.includes(id)));
+  const isBegun = !facts.secondLeads && (interrupted.length > 0 || following.some((id) => voters.includes(id)));
   if (!isBegun) assertMayMove(situation);
   return {
     steps: isBegun ? [MOVE] : [FOLLOW, TURN, MOVE],

@@ -10,7 +10,7 @@ import {
 import { type AgentStatus, deployCommand, QuorateError } from '../../schema/index.js';
 
 /** What is known of a failover before it begins. */
-export interface LostPlace extends Pick<TakeoverFact, 'node' | 'number' | 'loss'> {
+export interface LostSite extends Pick<TakeoverFact, 'node' | 'number' | 'loss'> {
   /** All other nodes that have, or may have, data of the cluster. */
   readonly stale: readonly string[];
 }
@@ -26,11 +26,11 @@ export const HEARD_MS = 4_000;
  * @throws QuorateError `QRT-NO-FOLLOWERS`, `QRT-FAILOVER-ALIVE` while a leader answers the operator or a follower,
  * `QRT-QUORUM-THERE`, `QRT-NODE-UNREACHABLE` while a voter is neither off nor declared lost, `QRT-NO-SURVIVOR`
  */
-export function lostPlace(
+export function lostSite(
   situation: Situation,
   statuses: ReadonlyMap<string, AgentStatus>,
   declaredLost: readonly string[],
-): LostPlace {
+): LostSite {
   const { observed, facts, desired } = situation;
   const { environment } = desired;
   const followers = observed.nodes.filter(({ id }) => isFollower(id, facts));

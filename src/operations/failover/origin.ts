@@ -1,7 +1,6 @@
 import { type ClusterSpec, type JobContext, list, type Situation, situationNow } from '../../cluster/index.js';
 import { type EntryIn, SealedStore } from '../../custody/index.js';
-import type { Environment } from '../../environment/index.js';
-import { withCluster } from '../../environment/index.js';
+import { type Environment, withCluster } from '../../environment/index.js';
 import { QuorateError } from '../../schema/index.js';
 
 /** The environment that the cluster moves away from, and what can be observed of the cluster. */

@@ -5,15 +5,17 @@ import {
   awaitActive,
   configure,
   FactsStore,
+  isFollower,
   isTakingOver,
   type JobContext,
   listAs,
   type OperationFacts,
   observeNodes,
-  proveEveryVoter,
+  remember,
   type StepContext,
   situationNow,
   type TakeoverFact,
+  verifyEveryVoter,
 } from '../../cluster/index.js';
 import { waitUntil } from '../../lib/index.js';
 import {
@@ -26,10 +28,9 @@ import {
 } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import { type Job, type JobStep, type Preparation, runJob } from '../job/job.js';
-import { letOthersJoin } from '../job/join-remaining.js';
+import { joinRemaining } from '../job/join-remaining.js';
 import { awaitUnsealed } from '../recover/single-node.js';
-import { abandon, isSurvivorLost } from './abandon.js';
-import { HEARD_MS, hearingALeader, type LostPlace, lossInWords, lostPlace } from './lost-site.js';
+import { HEARD_MS, hearingALeader, type LostSite, lossInWords, lostSite } from './lost-site.js';
 
 /** What a failover to the followers did. */
 export interface TakenOver {
@@ -53,15 +54,15 @@ export interface TakenOver {
 /** A failover that is about to begin, or one that an earlier run has begun. */
 type Course =
   | { readonly begun: TakeoverFact; readonly situation: Situation }
-  | { readonly begun: null; readonly place: LostPlace };
+  | { readonly begun: null; readonly place: LostSite };
 
-async function courseOf(context: JobContext, lost: readonly string[], brokenOff: readonly StepRecord[]) {
+async function courseOf(context: JobContext, lost: readonly string[], interrupted: readonly StepRecord[]) {
   const situation = await situationNow(context);
   const { facts } = situation;
-  const isEnding = brokenOff.some((step) => isStep(step, { type: 'lead-alone', node: facts.takeover?.node ?? '' }));
+  const isEnding = interrupted.some((step) => isStep(step, { type: 'lead-alone', node: facts.takeover?.node ?? '' }));
   if (facts.takeover && (isTakingOver(facts) || (isEnding && facts.takeover.state === 'done')))
     return { begun: facts.takeover, situation } satisfies Course;
-  return { begun: null, place: lostPlace(situation, await statusesOf(context, situation), lost) } satisfies Course;
+  return { begun: null, place: lostSite(situation, await statusesOf(context, situation), lost) } satisfies Course;
 }
 
 /** The followers' word on a leader counts only a few seconds after it fell silent. */
@@ -77,13 +78,13 @@ async function statusesOf({ access, spec, signal }: JobContext, { leader, facts 
   return statuses;
 }
 
-/** What a failover would lose, in words; null when an earlier run has begun it. @throws as {@link lostPlace} */
+/** What a failover would lose, in words; null when an earlier run has begun it. @throws as {@link lostSite} */
 export async function followersLoss(
   context: JobContext,
   lost: readonly string[],
-  brokenOff: readonly StepRecord[],
+  interrupted: readonly StepRecord[],
 ): Promise<string | null> {
-  const course = await courseOf(context, lost, brokenOff);
+  const course = await courseOf(context, lost, interrupted);
   return course.begun ? null : lossInWords(course.place);
 }
 
@@ -92,12 +93,12 @@ export async function followersLoss(
  * interrupted one stopped, with the same follower unless that is lost, too.
  *
  * @param lost nodes that do not run any more, as the operator says (law 9)
- * @throws QuorateError as {@link lostPlace}, and `QRT-SEAL-DOWN`, before anything is changed; `QRT-UNSEAL-NEEDED` when
+ * @throws QuorateError as {@link lostSite}, and `QRT-SEAL-DOWN`, before anything is changed; `QRT-UNSEAL-NEEDED` when
  * people have to unseal the follower
  */
 export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> {
-  return async (context, brokenOff): Promise<Job<TakenOver>> => {
-    const course = await courseOf(context, lost, brokenOff);
+  return async (context, interrupted): Promise<Job<TakenOver>> => {
+    const course = await courseOf(context, lost, interrupted);
     if (course.begun && course.begun.state !== 'done' && isSurvivorLost(course.situation, course.begun, lost)) {
       const steps = [abandon(course.situation.facts, course.begun)];
       return { steps, conclude: (work) => runJob(work, toFollowersJob(lost)) };
@@ -120,7 +121,7 @@ export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> 
         ...(course.begun ? [] : [announce(course.place)]),
         ...(state === 'chosen' ? [goApart(node, number)] : []),
         ...(state === 'done' ? [] : [serve]),
-        letOthersJoin,
+        joinRemaining,
       ],
       conclude: async (work) => {
         const { leader, voters, facts, observed } = await situationNow(work);
@@ -140,7 +141,7 @@ export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> 
   };
 }
 
-function announce({ stale, ...takeover }: LostPlace): JobStep {
+function announce({ stale, ...takeover }: LostSite): JobStep {
   return {
     step: { type: 'note-survivor', node: takeover.node },
     reason: 'it is the follower with the newest log, and an interrupted failover has to go on with the same one',
@@ -200,7 +201,7 @@ async function leadAlone(work: StepContext, node: string): Promise<void> {
   const { recovery, engine } = await agent.status();
   if (recovery === 'apart' || engine.process !== 'running') await agent.recover('off');
   await awaitLeading(work, node);
-  await proveEveryVoter(work, [node]);
+  await verifyEveryVoter(work, [node]);
   await agent.setAdmitted(true);
   await change(work, (facts) => aloneAfterTakeover(facts, node));
 }
@@ -219,4 +220,37 @@ async function awaitLeading(work: StepContext, node: string): Promise<string> {
 async function change({ access, lock }: StepContext, to: (facts: OperationFacts) => OperationFacts): Promise<void> {
   const memory = new FactsStore(access.store, () => lock.assertHeld());
   await memory.write(to(await memory.read()));
+}
+
+/** Whether the follower that an unfinished failover had chosen is lost as well. One that is only off can go on later. */
+export function isSurvivorLost({ observed }: Situation, { node }: TakeoverFact, declaredLost: readonly string[]) {
+  const found = observed.nodes.find(({ id }) => id === node);
+  return found === undefined || found.machine === 'gone' || (found.report === null && declaredLost.includes(node));
+}
+
+/**
+ * Takes back a failover whose follower never served, so that another one can be chosen. No node is wiped before that
+ * follower serves: the others still have their data.
+ */
+export function abandon(facts: OperationFacts, takeover: TakeoverFact): JobStep {
+  const members = facts.lastServers.map(({ id }) => id).filter((id) => id !== takeover.node);
+  const before = {
+    secondLeads: !facts.secondLeads,
+    stale: [...facts.stale.filter((id) => !members.includes(id)), takeover.node],
+    takeover: { ...takeover, state: 'abandoned' },
+  } as const;
+  return {
+    step: { type: 'declare-lost', node: takeover.node },
+    reason: 'it was to take the cluster over; the other followers start again, and the failover begins anew',
+    run: async (work) => {
+      const { platform } = work.access;
+      const answering = (await observeNodes(platform, work.spec)).filter(({ status }) => status !== null);
+      const others = answering.filter(({ machine: { id } }) => members.includes(id) && isFollower(id, before));
+      for (const { machine, status } of others) {
+        if (status?.engine.process !== 'running') await (await platform.agent(machine.id)).recover('off');
+        await awaitUnsealed(work, machine.id);
+      }
+      await remember(work, (present) => ({ ...present, ...before }));
+    },
+  };
 }

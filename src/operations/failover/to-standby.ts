@@ -1,28 +1,29 @@
 import {
   adoptPeerSeal,
+  availableShares,
   type ClusterSpec,
+  copyStored,
   FactsStore,
   formerShares,
   type JobContext,
   recordedWith,
   runtimeConfigurationOf,
   type Situation,
-  sharesAtHand,
+  type StoredSnapshot,
   situationNow,
   snapshot,
+  storedSnapshots,
 } from '../../cluster/index.js';
 import { adoptKeyPair, readKeyPair, SealedStore } from '../../custody/index.js';
-import type { Environment } from '../../environment/index.js';
-import { withCluster } from '../../environment/index.js';
+import { type Environment, fetchSnapshot, withCluster, withCopies } from '../../environment/index.js';
 import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
-import { assertFits, sealKeyOf } from '../../snapshots/index.js';
+import { assertFits, isOrdinary, newestCopy, sealKeyOf } from '../../snapshots/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
-import { letOthersJoin } from '../job/join-remaining.js';
+import { joinRemaining } from '../job/join-remaining.js';
 import { operate } from '../job/operate.js';
 import { lostCluster } from '../restore/lost-cluster.js';
 import { discardThrowaway, throwawayOn } from '../restore/throwaway.js';
 import { restoreAlone } from '../restore/total-loss.js';
-import { bringNewest, newestOf } from './newest-snapshot.js';
 import { type Origin, type OriginOptions, originOf } from './origin.js';
 import { takeOver } from './take-over.js';
 
@@ -93,10 +94,10 @@ export function failoverJob(
         run: async (work) => {
           await noteMoved(origin, to, work);
           if ((await situationNow(work)).observed.cluster?.membership != null) return;
-          await takeOver(work, founder, await sharesAtHand(work.access, share), 'failover');
+          await takeOver(work, founder, await availableShares(work.access, share), 'failover');
         },
       },
-      letOthersJoin,
+      joinRemaining,
     );
     return {
       steps,
@@ -227,4 +228,38 @@ function noSnapshot(name: string): QuorateError {
     `no snapshot of ${name} can be found, and it has no leader that could take one`,
     'Look where its snapshots are shipped to: `quorate snapshot copies`. Nothing was changed.',
   );
+}
+
+/** The newest snapshot of a cluster, from its own folder, its machines or its object storage; null without any. */
+export async function newestOf(origin: Origin): Promise<SnapshotManifest | null> {
+  const own = (await ownKept(origin))[0]?.manifest ?? null;
+  const shipped = await withShipped(origin, newestCopy);
+  if (own === null || shipped === null) return own ?? shipped;
+  return own.id >= shipped.id ? own : shipped;
+}
+
+/** Copies the newest snapshot into the folder of the environment that takes over, and verifies it there. */
+export async function bringNewest(origin: Origin, to: Environment): Promise<SnapshotManifest> {
+  const newest = await newestOf(origin);
+  if (newest === null) throw new Error('a failover begins with a snapshot that is there');
+  if ((await to.snapshots.list()).some(({ id }) => id === newest.id)) return newest;
+  const kept = (await ownKept(origin)).find(({ manifest }) => manifest.id === newest.id);
+  if (kept) {
+    await withCluster(origin.environment, origin.spec, (access) => copyStored(access, kept, to.snapshots));
+    return newest;
+  }
+  return await withCopies(origin.environment, origin.spec, (copies) => fetchSnapshot(to, copies, newest.id));
+}
+
+async function ownKept({ environment, spec, keys }: Origin): Promise<readonly StoredSnapshot[]> {
+  const { kept } = await withCluster(environment, spec, storedSnapshots);
+  return kept.filter(({ manifest }) => manifest.cluster_id === keys.cluster_id && isOrdinary(manifest));
+}
+
+async function withShipped<T>(
+  { environment, spec }: Origin,
+  use: Parameters<typeof withCopies<T | null>>[2],
+): Promise<T | null> {
+  if ((spec.snapshots?.storage ?? null) === null) return null;
+  return await withCopies(environment, spec, use);
 }

@@ -1,6 +1,22 @@
 import * as z from 'zod';
 import { type ClusterSpec, type Look, lostSlots, quorumOf, votingOf } from '../../cluster/index.js';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+import { type EnvironmentStore, encodeJson, readDocument, readDocuments } from '../../state/index.js';
+
+const FOLDER = 'history/losses/';
+
+/** A machine that was lost and is made up for. Both times are those of a look, which is taken every 30 s. */
+const pastLoss = z.object({
+  schema: z.literal(1),
+  machine: z.string(),
+  /** When it was first seen lost (ISO 8601). */
+  lost: z.iso.datetime(),
+  /** When it was back, or another machine voted in its place (ISO 8601). */
+  whole: z.iso.datetime(),
+});
+export type PastLoss = z.infer<typeof pastLoss>;
+
+/** When each lost machine was first seen lost, by its id. */
+type Lost = Readonly<Record<string, string>>;
 
 const KEY = 'heal';
 const HOUR_MS = 3_600_000;
@@ -20,8 +36,7 @@ const NOTHING: Memory = { schema: 1, lost: {}, replaced: [] };
 
 /** What is remembered from one look to the next, also when another computer takes the next one. */
 export async function readLosses(store: EnvironmentStore): Promise<Memory> {
-  const value = await store.get(KEY);
-  return value ? decodeJson(memory, value.body, KEY) : NOTHING;
+  return (await readDocument(store, KEY, memory)) ?? NOTHING;
 }
 
 export async function writeLosses(store: EnvironmentStore, losses: Memory): Promise<void> {
@@ -107,4 +122,22 @@ function isWithin({ from, to }: NonNullable<HealingRules['window']>, now: number
 
 function seconds(ms: number): string {
   return `${Math.ceil(ms / 1_000)} s`;
+}
+
+/** The machines that were lost at an earlier look and are not at this one. */
+export function endedSince(before: { readonly lost: Lost }, now: { readonly lost: Lost }): Lost {
+  return Object.fromEntries(Object.entries(before.lost).filter(([id]) => now.lost[id] === undefined));
+}
+
+/** Keeps the record of losses that have ended, for good. */
+export async function keepLosses(store: EnvironmentStore, ended: Lost, whole: string): Promise<void> {
+  for (const [machine, lost] of Object.entries(ended)) {
+    const loss: PastLoss = { schema: 1, machine, lost, whole };
+    await store.put(`${FOLDER}${lost.replace(/[:.]/g, '-')}-${machine}`, encodeJson(loss));
+  }
+}
+
+/** All losses that have ended, oldest first. */
+export async function readPastLosses(store: EnvironmentStore): Promise<readonly PastLoss[]> {
+  return await readDocuments(store, FOLDER, pastLoss);
 }

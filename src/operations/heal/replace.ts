@@ -1,12 +1,11 @@
 import { join } from 'node:path';
-import { LinesView } from '../../cli/index.js';
 import { readPause } from '../../cluster/index.js';
 import { providerPackage, writeImpliedMirror } from '../../distribution/index.js';
-import { type Environment, projectFolder, terraformAtWork } from '../../environment/index.js';
+import { type Environment, projectFolder, terraformLockHolder } from '../../environment/index.js';
 import { assetsFolder } from '../../image/index.js';
 import type { Shell } from '../../lib/index.js';
 import { currentHolder } from '../../state/index.js';
-import { applyPlan } from '../../terraform/apply.js';
+import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { chooseTerraform } from '../../terraform/choose-binary.js';
 import { planIn, type StackPlan } from '../../terraform/stack-plan.js';
 import { type SynthesisedStack, stackFolder } from '../../terraform/synthesis.js';
@@ -20,7 +19,7 @@ export interface LastStack {
 }
 
 /** @throws QuorateError `QRT-HEAL-NOTHING-KEPT` when no deploy has left its configuration */
-export async function lastStack({ cwd }: Shell, environment: Environment): Promise<LastStack> {
+export async function lastStack({ cwd }: Pick<Shell, 'cwd'>, environment: Environment): Promise<LastStack> {
   const { name } = environment;
   const last = await readLastDeploy(environment);
   await chooseTerraform(cwd, name);
@@ -37,7 +36,7 @@ export async function busyWith({ store, paths }: Environment): Promise<string | 
   if (pause !== null) return `paused by ${pause.by} since ${pause.since}`;
   const holder = await currentHolder(store);
   if (holder) return `${holder.operation} of ${holder.who} is under way`;
-  return (await terraformAtWork(paths)) === null ? null : 'Terraform is working on it';
+  return (await terraformLockHolder(paths)) === null ? null : 'Terraform is working on it';
 }
 
 /** How a replacement ended: `refused` when the plan would do anything else, and was not applied. */

@@ -18,18 +18,18 @@ export interface Job<R> {
  * Observes the cluster and decides on the steps, or refuses with a `QuorateError`. Called once to show the steps, and
  * again under the lock to run them. So a command that is repeated after an interruption finds what is left to do.
  *
- * @param brokenOff steps that an interrupted run of the same command had started, if nothing else was done since. The
+ * @param interrupted steps that an interrupted run of the same command had started, if nothing else was done since. The
  * last of them may have succeeded, so a cluster that is already as it should be is no reason to refuse
  */
-export type Preparation<R> = (context: JobContext, brokenOff: readonly StepRecord[]) => Promise<Job<R>>;
+export type Preparation<R> = (context: JobContext, interrupted: readonly StepRecord[]) => Promise<Job<R>>;
 
 /** Prepares under the lock, then runs step after step, each with its entries in the journal. */
 export async function runJob<R>(
   work: Convergence,
   prepare: Preparation<R>,
-  brokenOff: readonly StepRecord[] = [],
+  interrupted: readonly StepRecord[] = [],
 ): Promise<R> {
-  const job = await prepare(work, brokenOff);
+  const job = await prepare(work, interrupted);
   for (const one of job.steps) await runStep(work, one);
   return await job.conclude(work);
 }

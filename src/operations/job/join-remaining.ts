@@ -2,7 +2,7 @@ import { converge } from '../../cluster/index.js';
 import type { JobStep } from './job.js';
 
 /** The last step of commands that leave one node with the cluster's data: the others join as in any deploy. */
-export const letOthersJoin: JobStep = {
+export const joinRemaining: JobStep = {
   step: { type: 'let-others-join' },
   reason: 'they join empty, catch up, prove themselves, and get their votes and their traffic',
   run: async (work) => void (await converge(work)),

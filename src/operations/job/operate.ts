@@ -8,8 +8,8 @@ import {
   DiskStore,
   type EnvironmentStore,
   type HeldLock,
-  JointLock,
   Journal,
+  MultiStoreLock,
   newOperationId,
   pruneJournal,
   WHOLE,
@@ -44,7 +44,7 @@ export async function operate<T>(
   await assertCurrentStore(environment);
   const id = newOperationId(kind);
   const others = await copiedFrom(environment);
-  const lock = await JointLock.acquire(environment.store, others, { operation: id, signal, wait });
+  const lock = await MultiStoreLock.acquire(environment.store, others, { operation: id, signal, wait });
   const journal = new Journal(environment.store, { id, kind, token: lock.token });
   try {
     const approved = approval();

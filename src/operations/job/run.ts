@@ -1,9 +1,8 @@
 import type { ClusterSpec, JobContext } from '../../cluster/index.js';
-import type { Environment } from '../../environment/index.js';
-import { assertCurrentStore, withCluster } from '../../environment/index.js';
+import { assertCurrentStore, type Environment, withCluster } from '../../environment/index.js';
 import { versionTrial } from '../../sandbox/index.js';
 import { describeStep } from '../../schema/index.js';
-import { brokenOffSteps } from '../../state/index.js';
+import { interruptedSteps } from '../../state/index.js';
 import { type Preparation, runJob } from './job.js';
 import { type Operation, operate } from './operate.js';
 
@@ -16,15 +15,15 @@ export async function foresee(
   signal: AbortSignal,
 ): Promise<readonly { readonly step: string; readonly reason: string }[]> {
   await assertCurrentStore(environment);
-  const brokenOff = await brokenOffSteps(environment.store, kind);
+  const interrupted = await interruptedSteps(environment.store, kind);
   return await withCluster(environment, spec, async (access) => {
-    const { steps } = await prepare({ access, spec, signal }, brokenOff);
+    const { steps } = await prepare({ access, spec, signal }, interrupted);
     return steps.map(({ step, reason }) => ({ step: describeStep(step), reason }));
   });
 }
 
 /** Reads from the cluster for an operator's command. Takes no lock and changes nothing. */
-export async function lookInto<T>(
+export async function readCluster<T>(
   environment: Environment,
   spec: ClusterSpec,
   read: (context: JobContext) => Promise<T>,
@@ -39,7 +38,7 @@ export async function lookInto<T>(
  * @param kind name of the command in the journal
  * @throws QuorateError `QRT-LOCKED` while another operation holds the lock, and the errors of the command itself.
  */
-export async function carryOut<R>(
+export async function runOperation<R>(
   environment: Environment,
   spec: ClusterSpec,
   kind: string,
@@ -48,9 +47,9 @@ export async function carryOut<R>(
 ): Promise<R> {
   const tryVersion = versionTrial(environment);
   const work = async ({ lock, journal, signal: ending }: Operation) => {
-    const brokenOff = await brokenOffSteps(environment.store, kind, lock.token);
+    const interrupted = await interruptedSteps(environment.store, kind, lock.token);
     return await withCluster(environment, spec, (access) =>
-      runJob({ access, spec, lock, journal, signal: ending, progress, tryVersion }, prepare, brokenOff),
+      runJob({ access, spec, lock, journal, signal: ending, progress, tryVersion }, prepare, interrupted),
     );
   };
   return await operate(environment, kind, signal, work, { wait: 0 });

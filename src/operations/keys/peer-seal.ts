@@ -1,7 +1,6 @@
 import { type ClusterSpec, caughtUp, findPeerSeal, heardStates, keysOf, recordLost } from '../../cluster/index.js';
 import { findMasterKey, keepMasterKey, type MasterKey, masterKeyFrom, readMasterShares } from '../../custody/index.js';
-import type { Environment } from '../../environment/index.js';
-import { clusterPlatform } from '../../environment/index.js';
+import { clusterPlatform, type Environment } from '../../environment/index.js';
 import { waitUntil } from '../../lib/index.js';
 import {
   deployCommand,

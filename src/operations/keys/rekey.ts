@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { StepContext } from '../../cluster/index.js';
-import { BEGUN_ANEW, confirmedKeys, givingShares, shareHolders, sharesAtHand } from '../../cluster/index.js';
+import { availableShares, BEGUN_ANEW, confirmedKeys, givingShares, shareHolders } from '../../cluster/index.js';
 import type { Recipient, ShareSet } from '../../custody/index.js';
 import type { RekeyApi } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
@@ -28,17 +28,17 @@ export interface RekeyTurn {
  * @param share the share that a person gave; null where the lab's own key decrypts them
  */
 export function rekeyJob(share: string | null): Preparation<RekeyTurn> {
-  return async (context, brokenOff) => {
+  return async (context, interrupted) => {
     const { access, spec } = context;
     const entry = await confirmedKeys(access, spec);
     const { leader, ceremonies, caution } = await leaderWithoutToken(context);
     if ((await ceremonies.rekey(entry.kind).status()).verification_nonce !== '') {
       const { pending, threshold: required } = entry;
-      if (pending === null || brokenOff.length === 0) throw waiting(spec.environment);
+      if (pending === null || interrupted.length === 0) throw waiting(spec.environment);
       const holders = pending.recipients.map(({ name }) => name);
       return { steps: [], conclude: async () => ({ given: required, required, holders, made: true }) };
     }
-    const shares = await sharesAtHand(access, share);
+    const shares = await availableShares(access, share);
     // Every recipient's key is tried before the engine is asked: shares that nobody can open are worse than none.
     const holders = await shareHolders(spec, access.working);
     const { threshold } = spec.custody;

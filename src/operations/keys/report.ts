@@ -1,7 +1,6 @@
 import { type ClusterSpec, ceremonyEngine, confirmedKeys, FactsStore, leaderOf, observe } from '../../cluster/index.js';
 import { readKeyPair, SealedStore } from '../../custody/index.js';
-import type { Environment } from '../../environment/index.js';
-import { withCluster } from '../../environment/index.js';
+import { type Environment, withCluster } from '../../environment/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { peerSealShares } from './peer-seal.js';
 

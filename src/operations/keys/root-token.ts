@@ -1,4 +1,4 @@
-import { type CeremonyTurn, sharesAtHand, takeTurn } from '../../cluster/index.js';
+import { availableShares, type CeremonyTurn, takeTurn } from '../../cluster/index.js';
 import type { Preparation } from '../job/job.js';
 import { leaderWithoutToken, shareGiving } from './give-shares.js';
 
@@ -13,7 +13,7 @@ const ATTEMPT = 'root/attempt';
 export function rootTokenJob(share: string | null): Preparation<CeremonyTurn> {
   return async (context) => {
     const { leader, ceremonies, caution } = await leaderWithoutToken(context);
-    const shares = await sharesAtHand(context.access, share);
+    const shares = await availableShares(context.access, share);
     return shareGiving(
       shares,
       `${leader} generates a root token from a quorum of shares; revoke it after use${caution}`,

@@ -1,6 +1,5 @@
 import { newSshKeyPair } from '../../channel/index.js';
-import type { Environment } from '../../environment/index.js';
-import { CURRENT, operatorKey, sshKeyPair } from '../../environment/index.js';
+import { CURRENT, type Environment, operatorKey, sshKeyPair } from '../../environment/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import type { Preparation } from '../job/job.js';
 

@@ -1,8 +1,8 @@
 import type { StepContext } from '../../cluster/index.js';
-import { confirmedKeys, givingShares, revokeForGood, sharesAtHand, takeTurn } from '../../cluster/index.js';
+import { availableShares, confirmedKeys, givingShares, revokeForGood, takeTurn } from '../../cluster/index.js';
 import type { EntryIn } from '../../custody/index.js';
 import type { RekeyApi } from '../../engine/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { hasCode, QuorateError } from '../../schema/index.js';
 import type { Preparation } from '../job/job.js';
 import { type Leader, leaderWithoutToken, shareGiving } from './give-shares.js';
 
@@ -31,7 +31,7 @@ export function verifySharesJob(share: string | null): Preparation<ProofTurn> {
     const api = ceremonies.rekey(entry.kind);
     const waiting = (await api.status()).verification_nonce !== '';
     if (waiting && entry.pending === null) throw givenUp(spec.environment);
-    const shares = await sharesAtHand(access, share, entry.pending === null ? 'in force' : 'pending');
+    const shares = await availableShares(access, share, entry.pending === null ? 'in force' : 'pending');
     return shareGiving(
       shares,
       waiting
@@ -81,7 +81,7 @@ async function proveByToken(
 }
 
 function isWrong(error: unknown): boolean {
-  return error instanceof QuorateError && error.code === 'QRT-WRONG-SHARE';
+  return hasCode(error, 'QRT-WRONG-SHARE');
 }
 
 /** The leader keeps a rekeying only in its memory, so that it is lost when leadership moves. */

@@ -1,10 +1,8 @@
 import type { ClusterSpec } from '../../cluster/index.js';
 import { bundle, operatorIdentityFor } from '../../custody/index.js';
-import type { Environment } from '../../environment/index.js';
-import { entryOf } from '../../environment/index.js';
+import { type Environment, entryOf } from '../../environment/index.js';
 import { Canary, type CanaryRecord, clientsWith, loginProbe } from '../../rollout-report/index.js';
-import type { Step } from '../../schema/index.js';
-import { CERTIFICATE_MOUNT, reasonOf } from '../../schema/index.js';
+import { CERTIFICATE_MOUNT, reasonOf, type Step } from '../../schema/index.js';
 
 /** A login is two writes and a mutual TLS handshake: twenty a second used a third of a small machine. */
 const CALM_MS = 200;

@@ -9,7 +9,7 @@ import {
   remember,
   situationNow,
   situationOnceLed,
-  situationOnceWeighed,
+  situationOnceSettled,
 } from '../../cluster/index.js';
 import { deployCommand, isStep, QuorateError } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
@@ -26,13 +26,13 @@ export interface RejoinedMember {
  * data is damaged. An empty node only joins.
  */
 export function rejoinJob(node: string): Preparation<RejoinedMember> {
-  return async (context, brokenOff): Promise<Job<RejoinedMember>> => {
-    const situation = await situationOnceWeighed(context, node);
+  return async (context, interrupted): Promise<Job<RejoinedMember>> => {
+    const situation = await situationOnceSettled(context, node);
     assertLed(situation);
     assertOneVersion(situation);
     const { voters, live } = situation;
     const isIn = voters.includes(node) && live.has(node);
-    const hasComeAfresh = brokenOff.some((step) => isStep(step, joining(node).step)) || !isBack(situation, node);
+    const hasComeAfresh = interrupted.some((step) => isStep(step, joining(node).step)) || !isBack(situation, node);
     // An earlier run was interrupted after the node got its vote: at most its traffic is missing.
     if (isIn && hasComeAfresh) return { steps: [joining(node)], conclude: async (work) => await rejoined(work, node) };
     const report = assertMayRejoin(situation, node);

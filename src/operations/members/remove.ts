@@ -12,7 +12,7 @@ import {
   remember,
   remove,
   type Situation,
-  situationOnceWeighed,
+  situationOnceSettled,
   toleranceOf,
   whoServes,
 } from '../../cluster/index.js';
@@ -35,8 +35,8 @@ export interface RemovedMember {
  * @param lost whether the operator says that this node, which cannot be reached, will not come back (law 9)
  */
 export function removeJob(node: string, lost: boolean): Preparation<RemovedMember> {
-  return async (context, brokenOff): Promise<Job<RemovedMember>> => {
-    const seen = await situationOnceWeighed(context, node);
+  return async (context, interrupted): Promise<Job<RemovedMember>> => {
+    const seen = await situationOnceSettled(context, node);
     const facts = lost ? { ...seen.facts, declaredLost: [...seen.facts.declaredLost, node] } : seen.facts;
     const situation = { ...seen, facts, observed: { ...seen.observed, facts } };
     const leader = assertLed(situation);
@@ -44,7 +44,7 @@ export function removeJob(node: string, lost: boolean): Preparation<RemovedMembe
     const out = lost
       ? removal(node, 'the operator confirmed that it will not come back')
       : removal(node, 'a dead member still counts towards the quorum');
-    const isOut = !situation.members.has(node) && brokenOff.some((step) => isStep(step, out.step));
+    const isOut = !situation.members.has(node) && interrupted.some((step) => isStep(step, out.step));
     const after = isOut ? afterRemoval(situation, node) : assertMayBeRemoved(situation, node, leader);
     return {
       steps: lost ? [declareLost(node), out] : [out],

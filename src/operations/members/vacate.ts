@@ -1,5 +1,4 @@
-import type { Situation } from '../../cluster/index.js';
-import { assertLed, isInSync, situationOnceWeighed } from '../../cluster/index.js';
+import { assertLed, isInSync, type Situation, situationOnceSettled } from '../../cluster/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
 import type { Job, Preparation } from '../job/job.js';
 import { removal } from './remove.js';
@@ -11,7 +10,7 @@ import { leadershipMove } from './step-down.js';
  */
 export function vacateJob(node: string, address: string): Preparation<void> {
   return async (context): Promise<Job<void>> => {
-    const situation = await situationOnceWeighed(context, node);
+    const situation = await situationOnceSettled(context, node);
     const leader = assertLed(situation);
     const conclude = async () => undefined;
     if (!situation.members.has(node)) return { steps: [], conclude };

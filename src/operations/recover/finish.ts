@@ -1,9 +1,9 @@
-import { assertLed, forgetTheLost, isBack, situationNow } from '../../cluster/index.js';
+import { assertLed, forgetLostNodes, isBack, situationNow } from '../../cluster/index.js';
 import { isStep } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
-import { letOthersJoin } from '../job/join-remaining.js';
+import { joinRemaining } from '../job/join-remaining.js';
 import { forgetToken, recoveryUnderWay } from './recovery-mode.js';
-import { goOnAlone, wipe } from './single-node.js';
+import { continueAlone, wipe } from './single-node.js';
 
 /** A cluster that serves again after a recovery. */
 export interface FinishedRecovery {
@@ -23,13 +23,13 @@ export interface FinishedRecovery {
  */
 export const finishRecoveryJob: Preparation<FinishedRecovery> = async (
   context,
-  brokenOff,
+  interrupted,
 ): Promise<Job<FinishedRecovery>> => {
   const situation = await situationNow(context);
   const { observed, facts, leader, wanted } = situation;
   // An earlier run was interrupted while the other nodes joined: nothing else is left to do.
   const hasBegunToEnd =
-    brokenOff.some((step) => isStep(step, letOthersJoin.step)) || wanted.some((id) => !isBack(situation, id));
+    interrupted.some((step) => isStep(step, joinRemaining.step)) || wanted.some((id) => !isBack(situation, id));
   const isEnding = facts.recovery === null && leader !== null && hasBegunToEnd;
   const { node } = isEnding ? { node: leader } : await recoveryUnderWay(context);
   const others = observed.nodes.filter(({ id, report }) => id !== node && report !== null).map(({ id }) => id);
@@ -40,7 +40,7 @@ export const finishRecoveryJob: Preparation<FinishedRecovery> = async (
       step: { type: 'start-alone', node },
       reason: "the cluster continues with this node's repaired storage",
       run: async (work) => {
-        await goOnAlone(work, node);
+        await continueAlone(work, node);
         serving = performance.now() - began;
       },
     },
@@ -50,12 +50,12 @@ export const finishRecoveryJob: Preparation<FinishedRecovery> = async (
       reason: 'the recovery token and the recorded members are no longer valid',
       run: async (work) => {
         await forgetToken(work.access);
-        await forgetTheLost(work);
+        await forgetLostNodes(work);
       },
     },
   ];
   return {
-    steps: [...(isEnding ? [] : beforehand), letOthersJoin],
+    steps: [...(isEnding ? [] : beforehand), joinRemaining],
     conclude: async (work) => {
       const after = await situationNow(work);
       return {

@@ -1,9 +1,9 @@
 import type { JobContext } from '../../cluster/index.js';
-import { assertLed, forgetTheLost, remember, situationNow, situationOnceLed } from '../../cluster/index.js';
+import { assertLed, forgetLostNodes, remember, situationNow, situationOnceLed } from '../../cluster/index.js';
 import { isStep, type StepRecord } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
-import { goOnAlone, halt, wipe } from './single-node.js';
+import { continueAlone, halt, wipe } from './single-node.js';
 import { type LostQuorum, lostQuorum } from './survivors.js';
 
 /** A cluster with one node left, which grows again with the next deploy. */
@@ -24,11 +24,11 @@ const LAST_STEP = { type: 'forget-lost' } as const;
 export async function quorumLoss(
   context: JobContext,
   declaredLost: readonly string[],
-  brokenOff: readonly StepRecord[],
+  interrupted: readonly StepRecord[],
 ): Promise<LostQuorum | null> {
   const situation = await situationOnceLed(context);
   const begun = situation.facts.recovery?.quorum;
-  if (begun === undefined && situation.leader !== null && brokenOff.some((step) => isStep(step, LAST_STEP)))
+  if (begun === undefined && situation.leader !== null && interrupted.some((step) => isStep(step, LAST_STEP)))
     return null;
   return begun ?? lostQuorum(situation, declaredLost);
 }
@@ -39,8 +39,8 @@ export async function quorumLoss(
  * after the survivor has proven that it serves.
  */
 export function recoverQuorumJob(declaredLost: readonly string[]): Preparation<RecoveredQuorum> {
-  return async (context, brokenOff): Promise<Job<RecoveredQuorum>> => {
-    const loss = await quorumLoss(context, declaredLost, brokenOff);
+  return async (context, interrupted): Promise<Job<RecoveredQuorum>> => {
+    const loss = await quorumLoss(context, declaredLost, interrupted);
     if (loss === null) {
       const node = assertLed(await situationNow(context));
       return { steps: [], conclude: async () => ({ node, wiped: [], lost: declaredLost, recovery_ms: null }) };
@@ -56,7 +56,7 @@ export function recoverQuorumJob(declaredLost: readonly string[]): Preparation<R
           step: { type: 'go-on-alone', node },
           reason: loss.text,
           run: async (work) => {
-            await goOnAlone(work, node);
+            await continueAlone(work, node);
             recovered = performance.now() - began;
           },
         },
@@ -65,7 +65,7 @@ export function recoverQuorumJob(declaredLost: readonly string[]): Preparation<R
           step: LAST_STEP,
           reason: 'the next deploy makes new machines in their place and lets them join',
           // The lost nodes are a majority among themselves: started again, they would lead a second cluster.
-          run: (work) => forgetTheLost(work, lost),
+          run: (work) => forgetLostNodes(work, lost),
         },
       ],
       conclude: async () => ({ node, wiped: others, lost, recovery_ms: Math.round(recovered) }),

@@ -1,5 +1,4 @@
-import type { ClusterAccess, JobContext, RecoveryFact } from '../../cluster/index.js';
-import { addressOf, FactsStore } from '../../cluster/index.js';
+import { addressOf, type ClusterAccess, FactsStore, type JobContext, type RecoveryFact } from '../../cluster/index.js';
 import type { EngineClient } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
 

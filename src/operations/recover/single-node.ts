@@ -1,5 +1,5 @@
 import type { StepContext } from '../../cluster/index.js';
-import { awaitSituation, proveEveryVoter, situationOnceLed, unseal, whoServes } from '../../cluster/index.js';
+import { awaitSituation, situationOnceLed, unseal, verifyEveryVoter, whoServes } from '../../cluster/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import type { JobStep } from '../job/job.js';
@@ -31,7 +31,7 @@ export function wipe(node: string): JobStep {
  *
  * @throws QuorateError `QRT-UNSEAL-NEEDED` when people have to unseal the node
  */
-export async function goOnAlone(work: StepContext, node: string): Promise<void> {
+export async function continueAlone(work: StepContext, node: string): Promise<void> {
   if ((await situationOnceLed(work)).leader !== node) {
     const agent = await work.access.platform.agent(node);
     // A sealed node has been restarted already: another restart would lose the shares that were given since.
@@ -45,7 +45,7 @@ export async function goOnAlone(work: StepContext, node: string): Promise<void> 
     last: whoServes,
     seen: ({ leader, members }) => (leader === node && members.size === 1 ? true : undefined),
   });
-  await proveEveryVoter(work, [node]);
+  await verifyEveryVoter(work, [node]);
 }
 
 /** @throws QuorateError `QRT-UNSEAL-NEEDED` when people have to unseal the node, `QRT-NOT-REACHED` */

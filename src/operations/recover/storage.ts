@@ -1,6 +1,5 @@
 import * as z from 'zod';
-import type { JobContext } from '../../cluster/index.js';
-import { type CeremonyTurn, sharesAtHand, takeTurn } from '../../cluster/index.js';
+import { availableShares, type CeremonyTurn, type JobContext, takeTurn } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
 import type { Job, Preparation } from '../job/job.js';
@@ -87,7 +86,7 @@ export type RecoveryTokenTurn = Omit<CeremonyTurn, 'token'> & { readonly made: b
 export function recoveryTokenJob(share: string | null): Preparation<RecoveryTokenTurn> {
   return async (context) => {
     const recovery = await recoveryUnderWay(context);
-    const shares = await sharesAtHand(context.access, share);
+    const shares = await availableShares(context.access, share);
     return shareGiving(
       shares,
       `the engine of ${recovery.node} generates a recovery token from a quorum of shares; it is valid until the recovery ends`,

@@ -6,31 +6,30 @@ import {
   publishedChangelog,
   releaseName,
 } from '../../engine/index.js';
-import { Copy, Enclosure } from '../../sandbox/index.js';
+import { Isolation, type Program, Sandbox, temporaryPaths } from '../../sandbox/index.js';
 import { type EngineName, type EngineRelease, QuorateError, reasonOf } from '../../schema/index.js';
 import { refusal } from './input-files.js';
 import { changelogNotes, type Features, knownNotes, type Note, spansOf } from './notes.js';
-import { fenceLine, foreseenBreaks, type RehearsalReport, stepsOf, type Untried, verdictOf } from './report.js';
-import { type Program, programOf, routeOf, unrecordedRelease } from './route.js';
-import { endpointOf, type ServerSettings } from './server-settings.js';
+import { foreseenBreaks, isolationLine, type RehearsalReport, stepsOf, type Untried, verdictOf } from './report.js';
+import { programOf, routeOf, unrecordedRelease } from './route.js';
+import { endpointOf } from './server-settings.js';
 import { type ForeignSnapshot, inspectSnapshot, takeSnapshot } from './snapshot.js';
-import { Walk, type WalkOrder } from './upgrade-run.js';
+import { type RunOrder, UpgradeRun } from './upgrade-run.js';
 
 /** What to rehearse. */
-export interface RehearsalOrder extends WalkOrder {
+export interface RehearsalOrder extends RunOrder {
   readonly source: { readonly file: string } | { readonly from: string; connect(address: string): EngineClient };
   /** A release, or the newest one of an engine; without a name, of the engine that the cluster runs. */
   readonly to: EngineRelease | { readonly newest: EngineName | null };
   readonly via: readonly EngineRelease[];
   readonly programs: readonly Program[];
-  readonly settings: ServerSettings;
   /** The target's changelog as Markdown. @default the vendor's is fetched */
   readonly changelog: string | undefined;
   readonly env: NodeJS.ProcessEnv;
 }
 
 /** While it restores, an engine has the snapshot unpacked and as a database, whose pages are half full. */
-const ROOM_FACTOR = 4;
+const SPACE_FACTOR = 4;
 
 /**
  * Opens a snapshot in a fenced copy with the release that wrote it, then upgrades that copy. What works with the first
@@ -40,57 +39,57 @@ const ROOM_FACTOR = 4;
  */
 export async function rehearse(order: RehearsalOrder): Promise<RehearsalReport> {
   const { settings, progress, signal, env } = order;
-  const enclosure = await Enclosure.open(settings.endpoints, settings.plugins);
+  const isolation = await Isolation.open(await temporaryPaths(), settings.endpoints, settings);
   try {
-    const snapshot = await snapshotOf(order, enclosure);
+    const snapshot = await snapshotOf(order, isolation);
     const from = snapshot.release ?? unrecordedRelease(order.programs);
     const route = routeOf(from, await targetOf(order, from), order.via);
-    await enclosure.assertRoom(ROOM_FACTOR * snapshot.bytes);
+    await isolation.assertFree(SPACE_FACTOR * snapshot.bytes);
     const original = [...snapshot.members, ...('from' in order.source ? [order.source.from] : [])];
-    await enclosure.forbid(original.map(endpointOf));
-    const fence = { ...enclosure.proof, reaches: settings.endpoints.map(({ address, port }) => `${address}:${port}`) };
-    progress(fenceLine(fence));
+    await isolation.forbid(original.map(endpointOf));
+    const fence = { ...isolation.proof, reaches: settings.endpoints.map(({ address, port }) => `${address}:${port}`) };
+    progress(isolationLine(fence));
     const programs: Program[] = [];
     for (const release of route) {
       const onProgress = (event: Parameters<typeof describeProgress>[0]) =>
         progress(`${releaseName(release)}: ${describeProgress(event)}`);
       programs.push(await programOf(release, order.programs, { env, signal, onProgress }));
     }
-    const walk = new Walk(order, enclosure, await Copy.in(enclosure, settings, signal), snapshot);
-    const { features } = await walk.along(programs);
+    const run = new UpgradeRun(order, await Sandbox.in(isolation, signal), snapshot);
+    const { features } = await run.along(programs);
     features.set(`seal/${settings.seal}`, [`seal ${settings.seal}`]);
-    const changelog = await changelogFor(order, route, features, walk.untried);
+    const changelog = await changelogFor(order, route, features, run.untried);
     const { index, bytes, entries, seal, members } = snapshot;
     const foreseen = route
       .slice(1)
       .flatMap((to, at) => foreseenBreaks(route[at] ?? to, to, settings.traits, members.length));
     const found = {
       snapshot: { index, bytes, entries, nodes: members.length, seal },
-      runs: walk.runs,
-      breaks: [...foreseen, ...walk.breaks],
+      runs: run.runs,
+      breaks: [...foreseen, ...run.breaks],
     };
     return {
       schema: 1,
       when: new Date().toISOString(),
-      verdict: verdictOf(found.breaks, walk.untried),
+      verdict: verdictOf(found.breaks, run.untried),
       from: releaseName(from),
       to: releaseName(route.at(-1) ?? from),
       ...found,
       fence,
-      tried: walk.tried,
-      untried: walk.untried,
+      tried: run.tried,
+      untried: run.untried,
       notes: spansOf(route).flatMap((span) => knownNotes(span, features)),
       changelog,
       steps: stepsOf(route, found),
     };
   } finally {
-    await enclosure.close();
+    await isolation.close();
   }
 }
 
 async function snapshotOf(
   { source, settings, progress, signal }: RehearsalOrder,
-  { folder }: Enclosure,
+  { paths: { folder } }: Isolation,
 ): Promise<ForeignSnapshot> {
   const file = 'file' in source ? source.file : join(folder, 'taken.snap');
   let running: string | undefined;

@@ -2,7 +2,7 @@ import { escaped, htmlPage, tag } from '../../rollout-report/index.js';
 import type { CheckKind } from '../../sandbox/index.js';
 import { type Paint, seconds, visible } from '../../schema/index.js';
 import type { Note } from './notes.js';
-import { fenceLine, type RehearsalReport } from './report.js';
+import { isolationLine, type RehearsalReport } from './report.js';
 
 /** An item of a list: what it is about, and lines on it. Text between backticks is code. */
 type Item = readonly [head: string, ...lines: string[]];
@@ -151,7 +151,7 @@ export function rehearsalMarkdown(report: RehearsalReport): string {
       .join('\n'),
   ]);
   const table = [COLUMNS, COLUMNS.map(() => '---'), ...rowsOf(report).map(({ cells }) => cells)].map(row).join('\n');
-  return `${[`# ${headline(report)}`, summary(report), table, ...sections, fenceLine(report.fence)].join('\n\n')}\n`;
+  return `${[`# ${headline(report)}`, summary(report), table, ...sections, isolationLine(report.fence)].join('\n\n')}\n`;
 }
 
 const STYLE = `main { max-width: 860px; } li { margin: 8px 0; overflow-wrap: anywhere; } ul { padding: 0; list-style: none; }
@@ -189,6 +189,6 @@ export function rehearsalPage(report: RehearsalReport): string {
           .join(''),
     ),
     ...sections,
-    tag('footer', { class: 'meta' }, escaped(fenceLine(report.fence))),
+    tag('footer', { class: 'meta' }, escaped(isolationLine(report.fence))),
   ]);
 }

@@ -167,7 +167,7 @@ export function stepsOf(
 }
 
 /** The proof of the fence, in words. */
-export function fenceLine({ interfaces, reaches, refused }: RehearsalReport['fence']): string {
+export function isolationLine({ interfaces, reaches, refused }: RehearsalReport['fence']): string {
   const way = reaches.length === 0 ? 'nothing' : `only its seal, ${reaches.join(' and ')}`;
   return `Fenced: the copy reaches ${way}. Verified from inside: its only interface is ${interfaces.join(', ')}, and ${refused} ${refused === 1 ? 'address' : 'addresses'} of the cluster cannot be reached. It has a file system of its own.`;
 }

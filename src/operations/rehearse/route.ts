@@ -3,14 +3,9 @@ import { realpath } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import semver from 'semver';
 import { type AcquireOptions, acquireReleased, isUndelivered, releaseName } from '../../engine/index.js';
+import type { Program } from '../../sandbox/index.js';
 import { type EngineRelease, QuorateError } from '../../schema/index.js';
 import { refusal } from './input-files.js';
-
-/** The program of a release, on this computer. */
-export interface Program {
-  readonly release: EngineRelease;
-  readonly path: string;
-}
 
 const LAST_OF_VAULT_1: EngineRelease = { name: 'vault', version: '1.21.4' };
 /** OpenBao's guide for migrations begins here. */

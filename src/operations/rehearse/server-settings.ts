@@ -1,27 +1,17 @@
 import { dirname, resolve } from 'node:path';
-import { attributeSetTwice, type HclItem, hclString, parseHcl } from '../../engine/index.js';
+import { type HclItem, hclString, parseHcl, repeatedAttributes } from '../../engine/index.js';
 import { textOf } from '../../lib/index.js';
-import type { Endpoint } from '../../sandbox/index.js';
+import { type Endpoint, endpointIn, keyServicesOf, PLUGINS, type SandboxSettings } from '../../sandbox/index.js';
 import { reasonOf } from '../../schema/index.js';
 import { givenFile, givenText, refusal } from './input-files.js';
 
 /** What a copy takes from the configuration of the user's servers: seal, plugins and licence. */
-export interface ServerSettings {
-  /** Type of the seal; `shamir` without a stanza. */
-  readonly seal: string;
-  /** The addresses of its key service. */
+export interface ServerSettings extends SandboxSettings {
+  /** The addresses of the seal's key service. */
   readonly endpoints: readonly Endpoint[];
-  /** Lines for the copy's configuration. They hold secrets. */
-  readonly hcl: string;
-  /** Files that these lines name, by their path in the copy. */
-  readonly files: ReadonlyMap<string, Buffer>;
-  /** Folder on this computer, which the copy sees as {@link PLUGINS}. */
-  readonly plugins: string | null;
   /** What newer releases check in a configuration; null if none was given. */
   readonly traits: { readonly setTwice: string | null; readonly lacksMlock: boolean } | null;
 }
-
-export const PLUGINS = '/plugins';
 
 type Attributes = Readonly<Record<string, string>>;
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -32,38 +22,17 @@ interface SealKind {
   readonly credential: readonly [attribute: string, what: string];
   /** Other attributes that make `--credentials` needless. */
   readonly otherwise?: string;
-  /** @param need returns an attribute that has to be there */
-  urls(seal: Attributes, need: (name: string) => string): readonly string[];
 }
 
-/** Sign-in service and suffix of vaults, by Azure's environment. */
-const AZURE: Readonly<Record<string, readonly [string, string]>> = {
-  AZUREPUBLICCLOUD: ['login.microsoftonline.com', 'vault.azure.net'],
-  AZUREUSGOVERNMENTCLOUD: ['login.microsoftonline.us', 'vault.usgovcloudapi.net'],
-  AZURECHINACLOUD: ['login.chinacloudapi.cn', 'vault.azure.cn'],
-};
-
 const SEALS: Readonly<Record<string, SealKind>> = {
-  transit: { credential: ['token', 'a token that may use the key'], urls: (_, need) => [need('address')] },
-  static: { credential: ['current_key', 'the key'], urls: () => [] },
+  transit: { credential: ['token', 'a token that may use the key'] },
+  static: { credential: ['current_key', 'the key'] },
   awskms: {
     credential: ['shared_creds_filename', 'a [default] profile, as in ~/.aws/credentials'],
     otherwise: 'secret_key',
-    urls: (seal, need) => [
-      seal['endpoint'] ?? `kms.${need('region')}.amazonaws.com${need('region').startsWith('cn-') ? '.cn' : ''}`,
-    ],
   },
-  azurekeyvault: {
-    credential: ['client_secret', 'the client secret'],
-    urls: (seal, need) => {
-      const [signIn, vaults] = AZURE[(seal['environment'] ?? 'AzurePublicCloud').toUpperCase()] ?? [];
-      return [signIn ?? need('a known environment'), `${need('vault_name')}.${seal['resource'] ?? vaults}`];
-    },
-  },
-  gcpckms: {
-    credential: ['credentials', 'the JSON key of a service account'],
-    urls: () => ['oauth2.googleapis.com', 'cloudkms.googleapis.com'],
-  },
+  azurekeyvault: { credential: ['client_secret', 'the client secret'] },
+  gcpckms: { credential: ['credentials', 'the JSON key of a service account'] },
 };
 
 /** Attributes whose value is the path of a file. */
@@ -121,7 +90,7 @@ export async function serverSettings(
     traits:
       file === undefined
         ? null
-        : { setTwice: attributeSetTwice(text), lacksMlock: isRaft && !('disable_mlock' in top) },
+        : { setTwice: repeatedAttributes(text)[0] ?? null, lacksMlock: isRaft && !('disable_mlock' in top) },
   };
 }
 
@@ -167,24 +136,20 @@ async function sealIn(items: readonly HclItem[], credentials: string | undefined
       `Add --credentials FILE. That file holds ${what}.`,
     );
   }
-  const need = (name: string): string => {
-    const value = attributes[name];
-    if (value) return value;
+  const missing = (name: string): never => {
     throw refusal(
       `the stanza of the seal ${type} lacks ${name}`,
       'Write it into the stanza: the copy gets no environment variables.',
     );
   };
-  return { type, attributes, endpoints: kind.urls(attributes, need).map((url) => endpointOf(url)) };
+  return { type, attributes, endpoints: keyServicesOf(type, attributes, missing).map((url) => endpointOf(url)) };
 }
 
 /** Host and port of a URL, or of `host:port`. @throws QuorateError `QRT-REHEARSE` */
 export function endpointOf(url: string): Endpoint {
-  const whole = url.includes('://') ? url : `https://${url}`;
-  if (!URL.canParse(whole))
-    throw refusal('an address of the seal is not a URL', 'Write it like https://vault.example.com:8200.');
-  const { hostname, port, protocol } = new URL(whole);
-  return { address: hostname.replace(/^\[|\]$/g, ''), port: Number(port || (protocol === 'http:' ? 80 : 443)) };
+  const endpoint = endpointIn(url);
+  if (endpoint) return endpoint;
+  throw refusal('an address of the seal is not a URL', 'Write it like https://vault.example.com:8200.');
 }
 
 function attributesOf(items: readonly HclItem[]): Attributes {

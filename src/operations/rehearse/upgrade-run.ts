@@ -1,23 +1,24 @@
 import { type EngineClient, EngineError, EngineUnreachable, releaseName } from '../../engine/index.js';
-import type { Enclosure } from '../../sandbox/index.js';
+import type { Program } from '../../sandbox/index.js';
 import {
+  Baseline,
   type Check,
-  type Copy,
   type Inventory,
-  inventoryOf,
   NotServing,
   reasonForReport,
-  type Trial,
+  type Sandbox,
+  SERVING_MS,
 } from '../../sandbox/index.js';
-import { QuorateError, seconds } from '../../schema/index.js';
+import { hasCode, type QuorateError, seconds } from '../../schema/index.js';
 import { refusal } from './input-files.js';
 import { loginCheck, type NamedLogin } from './logins.js';
 import { type Break, cureOf, cureOfStart, type Run, type Untried } from './report.js';
-import type { Program } from './route.js';
+import type { ServerSettings } from './server-settings.js';
 import { archiveOf, type ForeignSnapshot } from './snapshot.js';
 
-/** What a walk needs of the user. */
-export interface WalkOrder {
+/** What the user provides for a run. */
+export interface RunOrder {
+  readonly settings: ServerSettings;
   readonly logins: readonly NamedLogin[];
   /** With an auto-seal: a token of the cluster, to use in the copy in the place of recovery shares. */
   readonly token: string | undefined;
@@ -27,15 +28,12 @@ export interface WalkOrder {
   readonly signal: AbortSignal;
 }
 
-const AT_ONCE = 4;
-
 /** One copy on its way through the releases, and what it meets. */
-export class Walk {
+export class UpgradeRun {
   readonly runs: Run[] = [];
   readonly breaks: Break[] = [];
   readonly untried: Untried[] = [];
   readonly tried: Partial<Record<Check['kind'], number>> = {};
-  readonly #trials = new Map<Check, Trial>();
   #shares: readonly string[] = [];
   #token = '';
   /** Milliseconds since the epoch. */
@@ -43,22 +41,21 @@ export class Walk {
   #memory = 0;
 
   constructor(
-    private readonly order: WalkOrder,
-    private readonly enclosure: Enclosure,
-    private readonly copy: Copy,
+    private readonly order: RunOrder,
+    private readonly copy: Sandbox,
     private readonly snapshot: ForeignSnapshot,
   ) {}
 
   async along([present, ...later]: readonly Program[]): Promise<Inventory> {
     if (present === undefined) throw new Error('a route begins with the present release');
     const watch = setInterval(() => {
-      this.#memory = Math.max(this.#memory, this.enclosure.memory());
+      this.#memory = Math.max(this.#memory, this.copy.isolation.memory());
     }, 100);
     try {
-      const inventory = await this.#control(present);
-      for (const program of later) if (!(await this.#upgrade(program))) break;
+      const baseline = await this.#control(present);
+      for (const program of later) if (!(await this.#upgrade(program, baseline))) break;
       // Everything fails with a token that has ended, which is no fault of a release.
-      if (Date.now() < this.#tokenEnds) return inventory;
+      if (Date.now() < this.#tokenEnds) return baseline.inventory;
       throw refusal(
         'the token in VAULT_TOKEN ended during the rehearsal',
         'Give one that lives longer, or recovery shares.',
@@ -73,7 +70,7 @@ export class Walk {
     return this.copy.engine.withToken(this.#token);
   }
 
-  async #control(program: Program): Promise<Inventory> {
+  async #control(program: Program): Promise<Baseline> {
     const { order, snapshot, untried } = this;
     const name = releaseName(program.release);
     if (snapshot.release === null) {
@@ -88,38 +85,17 @@ export class Walk {
     const took = await this.#openSomehow(program).catch((cause: unknown) => {
       throw cause instanceof NotServing ? notOpened(name, snapshot.seal.type, cause) : cause;
     });
-    const engine = this.#engine;
-    // The cluster's rate limits would refuse our many requests.
-    const quotas = await engine.list('sys/quotas/rate-limit').catch(() => []);
-    for (const quota of quotas) await engine.remove(`sys/quotas/rate-limit/${quota}`).catch(() => undefined);
-    const inventory = await inventoryOf(engine);
+    const logins = order.logins.map((login) => loginCheck(login, (tls) => this.copy.client(tls)));
+    const baseline = await Baseline.record(this.#engine, logins, order.signal);
+    const { inventory, passing, failing } = baseline;
+    order.progress(`${name} leads after ${seconds(took)}; ${passing.length + failing.size} checks`);
     untried.push(...inventory.unseen.map((list) => ({ kind: 'list' as const, ...list })));
-    const checks = [
-      ...inventory.checks,
-      ...order.logins.map((login) => loginCheck(login, (tls) => this.copy.client(tls))),
-    ];
-    order.progress(`${name} leads after ${seconds(took)}; ${checks.length} checks`);
-    const trials = new Map<Check, Trial>();
-    const failures = await this.#failures(checks, async (check) => {
-      const trial = await check.prepare(engine);
-      await trial(engine);
-      trials.set(check, trial);
-    });
-    for (const check of checks) {
-      const trial = trials.get(check);
-      if (trial === undefined)
-        untried.push({
-          kind: check.kind,
-          subject: check.subject,
-          reason: `it fails with ${name} in the copy: ${failures.get(check)}`,
-        });
-      else {
-        this.#trials.set(check, trial);
-        this.tried[check.kind] = (this.tried[check.kind] ?? 0) + 1;
-      }
+    for (const [{ kind, subject }, why] of failing) {
+      untried.push({ kind, subject, reason: `it fails with ${name} in the copy: ${why}` });
     }
-    this.#record(program, took, trials.size, 0);
-    return inventory;
+    for (const { kind } of passing) this.tried[kind] = (this.tried[kind] ?? 0) + 1;
+    this.#record(program, took, passing.length, 0);
+    return baseline;
   }
 
   /** An engine that cannot audit refuses every request, also the one that would disable the device. */
@@ -141,7 +117,9 @@ export class Walk {
     order.progress(
       `restoring ${Math.ceil(snapshot.bytes / 1e6)} MB into ${releaseName(program.release)}, the present release`,
     );
-    await copy.restore(program, () => archiveOf(snapshot, audit, order.signal));
+    const { raft } = await copy.initialize(program, order.settings);
+    const limits = { signal: order.signal, deadlineMs: SERVING_MS };
+    await copy.restore(() => raft.snapshotRestore(archiveOf(snapshot, audit, order.signal), { force: true }, limits));
     const took = await this.#restart(program);
     this.#token = this.#shares.length > 0 ? await copy.rootToken(this.#shares) : (order.token ?? '');
     const { ttl } = await this.#engine.token.lookupSelf().catch((cause: unknown) => {
@@ -156,15 +134,16 @@ export class Walk {
   }
 
   async #restart(program: Program): Promise<number> {
-    await this.enclosure.stop();
+    await this.copy.isolation.stop();
     this.#memory = 0;
-    return await this.copy.restart(program, this.#shares);
+    return await this.copy.restart(program, this.order.settings, this.#shares);
   }
 
   /** @returns whether the release serves */
-  async #upgrade(program: Program): Promise<boolean> {
+  async #upgrade(program: Program, baseline: Baseline): Promise<boolean> {
     const { release } = program;
     const name = releaseName(release);
+    const checks = baseline.passing.length;
     this.order.progress(`upgrading the copy to ${name}`);
     let took: number;
     try {
@@ -173,7 +152,7 @@ export class Walk {
     } catch (error) {
       this.order.signal.throwIfAborted();
       if (!isOfEngine(error)) throw error;
-      const reason = error instanceof NotServing ? error.message : reasonForReport(error);
+      const reason = error instanceof NotServing ? error.reason : reasonForReport(error);
       this.breaks.push({
         release: name,
         kind: 'start',
@@ -181,48 +160,29 @@ export class Walk {
         reason,
         cure: cureOfStart(release, this.snapshot.seal.type, reason),
       });
-      this.#record(program, null, 0, this.#trials.size);
+      this.#record(program, null, 0, checks);
       return false;
     }
-    this.order.progress(`${name} leads after ${seconds(took)}; ${this.#trials.size} checks`);
-    const failures = await this.#failures(
-      [...this.#trials.keys()],
-      async (check) => await this.#trials.get(check)?.(this.#engine),
-    );
-    for (const check of this.#trials.keys()) {
+    this.order.progress(`${name} leads after ${seconds(took)}; ${checks} checks`);
+    const failures = await baseline.regressions(this.#engine);
+    for (const [check, reason] of failures) {
       const { kind, subject } = check;
-      const reason = failures.get(check);
       // What is in a mount that does not answer fails for the same reason.
       const isTold = this.breaks.some(
         (one) =>
           (one.kind === kind && one.subject === subject) || (one.kind === 'mount' && subject.startsWith(one.subject)),
       );
-      if (reason !== undefined && !isTold)
-        this.breaks.push({ release: name, kind, subject, reason, cure: cureOf(check, reason, release) });
+      if (!isTold) this.breaks.push({ release: name, kind, subject, reason, cure: cureOf(check, reason, release) });
     }
-    this.#record(program, took, this.#trials.size - failures.size, failures.size);
+    this.#record(program, took, checks - failures.size, failures.size);
     return true;
-  }
-
-  /** Tries checks, some at a time. @returns the reasons of those that fail */
-  async #failures(checks: readonly Check[], attempt: (check: Check) => Promise<unknown>): Promise<Map<Check, string>> {
-    const failures = new Map<Check, string>();
-    const waiting = checks.values();
-    const work = async () => {
-      for (const check of waiting) {
-        this.order.signal.throwIfAborted();
-        await attempt(check).catch((error: unknown) => failures.set(check, reasonForReport(error)));
-      }
-    };
-    await Promise.all(Array.from({ length: AT_ONCE }, work));
-    return failures;
   }
 
   #record({ release }: Program, restart_ms: number | null, passed: number, failed: number): void {
     this.runs.push({
       release: releaseName(release),
       restart_ms,
-      memory_bytes: Math.max(this.#memory, this.enclosure.memory()),
+      memory_bytes: Math.max(this.#memory, this.copy.isolation.memory()),
       passed,
       failed,
     });
@@ -231,7 +191,7 @@ export class Walk {
 
 /** Whether the engine has failed, and not the fence or this computer. */
 function isOfEngine(error: unknown): boolean {
-  if (error instanceof QuorateError) return error.code === 'QRT-WRONG-SHARE';
+  if (hasCode(error, 'QRT-WRONG-SHARE')) return true;
   return [NotServing, EngineError, EngineUnreachable].some((kind) => error instanceof kind);
 }
 
@@ -239,7 +199,7 @@ function notOpened(release: string, seal: string, cause: NotServing): QuorateErr
   const key =
     "Check that the seal's stanza and credentials name the key of this cluster, and that this computer reaches it. ";
   return refusal(
-    `${release}, the present release, does not serve the copy:\n${cause.message}`,
+    `${release}, the present release, does not serve the copy:\n${cause.reason}`,
     `${seal === 'shamir' ? '' : key}If the servers run another build, such as Enterprise, give it with --program FILE.`,
     cause,
   );

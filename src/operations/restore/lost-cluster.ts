@@ -1,5 +1,4 @@
-import type { JobContext } from '../../cluster/index.js';
-import { list, nodeOf, type Situation } from '../../cluster/index.js';
+import { type JobContext, list, nodeOf, type Situation } from '../../cluster/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
 import { throwawayOn } from './throwaway.js';
 

@@ -1,5 +1,4 @@
-import type { JobContext, Loss } from '../../cluster/index.js';
-import { assertLed, situationNow } from '../../cluster/index.js';
+import { assertLed, type JobContext, type Loss, situationNow } from '../../cluster/index.js';
 import type { SnapshotManifest } from '../../schema/index.js';
 
 /** What a restore did. */

@@ -3,19 +3,18 @@ import {
   activeEngine,
   assertLed,
   assertOneVersion,
-  bringHere,
-  type FittingSnapshot,
-  fittingSnapshot,
+  type ChosenSnapshot,
+  chooseSnapshot,
+  ensureLocal,
   holdersOf,
-  keptSnapshots,
   listAs,
   lossOf,
   restoreSnapshot,
   situationOnceLed,
   snapshot,
+  storedSnapshots,
 } from '../../cluster/index.js';
-import type { SnapshotManifest } from '../../schema/index.js';
-import { hasSecondPlace, OUTSIDE, QuorateError, type StepRecord } from '../../schema/index.js';
+import { hasSecondPlace, OUTSIDE, QuorateError, type SnapshotManifest, type StepRecord } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { lostCluster } from './lost-cluster.js';
 import { type Restored, restoredReport } from './report.js';
@@ -29,18 +28,18 @@ import { endOfTotalLoss, isEndOfTotalLoss, totalLossJob } from './total-loss.js'
  * @param declaredLost machines that will not come back, as the operator says (law 9)
  */
 export function restoreJob(id: string, declaredLost: readonly string[] = []): Preparation<Restored> {
-  return async (context, brokenOff): Promise<Job<Restored>> => {
+  return async (context, interrupted): Promise<Job<Restored>> => {
     const situation = await situationOnceLed(context);
     assertNotWaiting(context.spec, situation);
-    const begunWith = id === 'latest' && brokenOff.length > 0 ? await namedIn(context.access, brokenOff) : null;
+    const begunWith = id === 'latest' && interrupted.length > 0 ? await namedIn(context.access, interrupted) : null;
     const wanted = begunWith ?? id;
     const gone = await lostCluster(context, situation, declaredLost);
     if (gone !== null) return await totalLossJob(context, situation, gone, wanted);
     const leader = assertLed(situation);
     assertOneVersion(situation);
-    const fitting = await fittingSnapshot(context, situation, wanted, situation.observed.cluster?.clusterId ?? '');
+    const fitting = await chooseSnapshot(context, situation, wanted, situation.observed.cluster?.clusterId ?? '');
     const { manifest } = fitting;
-    if (isEndOfTotalLoss(situation, manifest, brokenOff)) return endOfTotalLoss(situation, manifest, brokenOff);
+    if (isEndOfTotalLoss(situation, manifest, interrupted)) return endOfTotalLoss(situation, manifest, interrupted);
     return ofTheRunning(situation, leader, fitting, begunWith !== null);
   };
 }
@@ -55,7 +54,7 @@ function assertNotWaiting({ standby_of, environment }: ClusterSpec, { observed }
   );
 }
 
-function ofTheRunning(situation: Situation, leader: string, fitting: FittingSnapshot, isAgain: boolean): Job<Restored> {
+function ofTheRunning(situation: Situation, leader: string, fitting: ChosenSnapshot, isAgain: boolean): Job<Restored> {
   const { manifest, former } = fitting;
   const lost = lossOf(manifest, situation);
   const needs = former === null ? '' : `; ${holdersOf(former)}`;
@@ -67,7 +66,7 @@ function ofTheRunning(situation: Situation, leader: string, fitting: FittingSnap
       step: { type: 'take-safety-snapshot', before: manifest.id },
       reason: `what is there now is replaced: ${lost.text}`,
       run: async (work) => {
-        await bringHere(work.access, manifest);
+        await ensureLocal(work.access, manifest);
         safety = await snapshot(work, 'safety', `before the restore of ${manifest.id}`);
       },
     },
@@ -107,10 +106,10 @@ function listFollowers({ voting, following, members }: Situation): JobStep {
  * The snapshot that an interrupted run had begun to restore. `latest` would now mean another one: the safety snapshot
  * that this run took.
  */
-async function namedIn(access: ClusterAccess, brokenOff: readonly StepRecord[]): Promise<string | null> {
-  const { kept } = await keptSnapshots(access);
+async function namedIn(access: ClusterAccess, interrupted: readonly StepRecord[]): Promise<string | null> {
+  const { kept } = await storedSnapshots(access);
   const named = kept.find(({ manifest }) =>
-    brokenOff.some(({ snapshot, before }) => [snapshot, before].includes(manifest.id)),
+    interrupted.some(({ snapshot, before }) => [snapshot, before].includes(manifest.id)),
   );
   return named?.manifest.id ?? null;
 }

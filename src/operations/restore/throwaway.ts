@@ -1,5 +1,4 @@
-import type { JobContext } from '../../cluster/index.js';
-import { addressOf, awaitActive, type StepContext } from '../../cluster/index.js';
+import { addressOf, awaitActive, type JobContext, type StepContext } from '../../cluster/index.js';
 import { decryptMessage, generateKeyPair } from '../../custody/index.js';
 import type { EngineClient } from '../../engine/index.js';
 import { newOperationId } from '../../state/index.js';
@@ -29,7 +28,7 @@ export async function throwawayOn({ access }: JobContext, node: string): Promise
  * Initializes an empty node with keys that only this process ever has. This is the one exemption from law 8: afterwards
  * the cluster id is compared with the snapshot's.
  */
-export async function foundThrowaway(context: StepContext, node: string): Promise<Throwaway> {
+export async function initializeThrowaway(context: StepContext, node: string): Promise<Throwaway> {
   const { access, spec, lock } = context;
   const operation = newOperationId(KIND);
   const pair = await generateKeyPair('Quorate throwaway');

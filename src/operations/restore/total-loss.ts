@@ -1,9 +1,9 @@
 import type { JobContext, Situation, StepContext } from '../../cluster/index.js';
 import {
-  bringHere,
+  chooseSnapshot,
   configure,
-  fittingSnapshot,
-  forgetTheLost,
+  ensureLocal,
+  forgetLostNodes,
   giveKeyOfSnapshot,
   holdersOf,
   lossOf,
@@ -14,13 +14,12 @@ import {
 import type { CustodyEvent } from '../../custody/index.js';
 import { type EngineClient, EngineError, EngineUnreachable } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
-import type { SnapshotManifest } from '../../schema/index.js';
-import { isOfType, isStep, QuorateError, type StepRecord } from '../../schema/index.js';
+import { isOfType, isStep, QuorateError, type SnapshotManifest, type StepRecord } from '../../schema/index.js';
 import type { Job, JobStep } from '../job/job.js';
-import { letOthersJoin } from '../job/join-remaining.js';
+import { joinRemaining } from '../job/join-remaining.js';
 import type { LostCluster } from './lost-cluster.js';
 import { type Restored, restoredReport } from './report.js';
-import { discardThrowaway, foundThrowaway, type Throwaway } from './throwaway.js';
+import { discardThrowaway, initializeThrowaway, type Throwaway } from './throwaway.js';
 
 /**
  * Restores the snapshot into an empty node and restarts it. From then on this node alone is the cluster.
@@ -36,17 +35,17 @@ export async function restoreAlone(
   record: readonly CustodyEvent[],
   clusterId: string | null = manifest.cluster_id,
 ): Promise<void> {
-  await bringHere(work.access, manifest);
+  await ensureLocal(work.access, manifest);
   const isMixed = await giveKeyOfSnapshot(work, manifest, { empty: founder });
   await configure(work, founder);
-  const throwaway = await foundThrowaway(work, founder);
+  const throwaway = await initializeThrowaway(work, founder);
   await restoreInto(work, throwaway, manifest, clusterId, isMixed);
   for (const event of record) await work.access.sealed.apply(event);
   await work.access.snapshots.beginAnew();
   const agent = await work.access.platform.agent(founder);
   await agent.restart();
   await agent.forgetInitialization(throwaway.operation);
-  await forgetTheLost(work);
+  await forgetLostNodes(work);
   work.access.logins.forget();
 }
 
@@ -60,7 +59,7 @@ export async function totalLossJob(
   { clusterId, founder, leftovers, lost: given }: LostCluster,
   id: string,
 ): Promise<Job<Restored>> {
-  const fitting = await fittingSnapshot(context, situation, id, clusterId);
+  const fitting = await chooseSnapshot(context, situation, id, clusterId);
   const { manifest, former } = fitting;
   const lost = lossOf(manifest, situation);
   const needs = former === null ? '' : `; ${holdersOf(former)}`;
@@ -76,11 +75,11 @@ export async function totalLossJob(
       reason: `every node is empty and cluster ${clusterId} is only in its snapshots; ${lost.text}${needs}`,
       run: async (work) => {
         began = performance.now();
-        await forgetTheLost(work, given);
+        await forgetLostNodes(work, given);
         await restoreAlone(work, founder, manifest, recordedWith(fitting));
       },
     },
-    letOthersJoin,
+    joinRemaining,
   ];
   return {
     steps,
@@ -97,22 +96,22 @@ export async function totalLossJob(
 export function isEndOfTotalLoss(
   { leader }: Situation,
   manifest: SnapshotManifest,
-  brokenOff: readonly StepRecord[],
+  interrupted: readonly StepRecord[],
 ): boolean {
-  const begun = brokenOff.filter((step) => isOfType(step, 'restore-into') && step['snapshot'] === manifest.id);
-  return begun.length > 0 && (isJoining(brokenOff) || begun.some(({ node }) => node === leader));
+  const begun = interrupted.filter((step) => isOfType(step, 'restore-into') && step['snapshot'] === manifest.id);
+  return begun.length > 0 && (isJoining(interrupted) || begun.some(({ node }) => node === leader));
 }
 
 /** Finishes such an interrupted restore; what was written since is kept. */
 export function endOfTotalLoss(
   situation: Situation,
   manifest: SnapshotManifest,
-  brokenOff: readonly StepRecord[],
+  interrupted: readonly StepRecord[],
 ): Job<Restored> {
   const began = performance.now();
   const lost = lossOf(manifest, { ...situation, observed: { ...situation.observed, cluster: null } });
   return {
-    steps: isJoining(brokenOff) ? [letOthersJoin] : [forget, letOthersJoin],
+    steps: isJoining(interrupted) ? [joinRemaining] : [forget, joinRemaining],
     conclude: async (work) =>
       await restoredReport(work, manifest, { safety_snapshot: null, lost, recovery_ms: performance.now() - began }),
   };
@@ -121,11 +120,11 @@ export function endOfTotalLoss(
 const forget: JobStep = {
   step: { type: 'forget-cluster' },
   reason: 'the recorded members no longer exist',
-  run: async (work) => await forgetTheLost(work),
+  run: async (work) => await forgetLostNodes(work),
 };
 
-function isJoining(brokenOff: readonly StepRecord[]): boolean {
-  return brokenOff.some((step) => isStep(step, letOthersJoin.step));
+function isJoining(interrupted: readonly StepRecord[]): boolean {
+  return interrupted.some((step) => isStep(step, joinRemaining.step));
 }
 
 const RESTORED_MS = 10 * 60_000;

@@ -1,5 +1,5 @@
 import type { ReturnFact, Situation } from '../../cluster/index.js';
-import { assertLed, compareVersions, fittingSnapshot, lossOf, remember, situationNow } from '../../cluster/index.js';
+import { assertLed, chooseSnapshot, compareVersions, lossOf, remember, situationNow } from '../../cluster/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import type { Job, Preparation } from '../job/job.js';
@@ -15,7 +15,7 @@ export function returnJob(id: string): Preparation<ReturnFact> {
     const situation = await situationNow(context);
     assertLed(situation);
     assertHasLed(situation);
-    const { manifest } = await fittingSnapshot(context, situation, id, situation.observed.cluster?.clusterId ?? '');
+    const { manifest } = await chooseSnapshot(context, situation, id, situation.observed.cluster?.clusterId ?? '');
     const wanted: ReturnFact = { by: who(), snapshot: manifest.id, version: manifest.engine.version, done: false };
     return {
       steps: [

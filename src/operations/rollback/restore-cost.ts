@@ -8,10 +8,8 @@ import {
   type ReturnFact,
 } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
-import type { Environment } from '../../environment/index.js';
-import { withCluster } from '../../environment/index.js';
-import type { SnapshotManifest } from '../../schema/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { type Environment, withCluster } from '../../environment/index.js';
+import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
 
 /** At most this many leases are listed: nobody reads more of them before deciding. */
 const MOST_LEASES = 1_000;

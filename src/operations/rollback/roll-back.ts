@@ -12,10 +12,9 @@ import {
   problemError,
   type RollbackFact,
 } from '../../cluster/index.js';
-import type { Environment } from '../../environment/index.js';
-import { withCluster } from '../../environment/index.js';
+import { type Environment, withCluster } from '../../environment/index.js';
 import { versionTrial } from '../../sandbox/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { hasCode } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import { operate } from '../job/operate.js';
 
@@ -52,7 +51,7 @@ export async function rollBack(
           tryVersion: versionTrial(environment),
         });
       } catch (error) {
-        if (error instanceof QuorateError && error.code === 'QRT-ROLLED-BACK') return error.message;
+        if (hasCode(error, 'QRT-ROLLED-BACK')) return error.message;
         throw error;
       }
       throw new Error('a roll-back ends with the new nodes out, or says why not');

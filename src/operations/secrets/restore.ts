@@ -2,15 +2,14 @@ import {
   addressOf,
   assertLed,
   type Convergence,
+  chooseSnapshot,
   confirmedKeys,
-  fittingSnapshot,
-  generationOf,
   situationNow,
 } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
-import { ownShares, restoredCopy } from '../../sandbox/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { ClusterCopy, sharesForCopy } from '../../sandbox/index.js';
+import { hasCode, QuorateError } from '../../schema/index.js';
 import type { Job, Preparation } from '../job/job.js';
 import { enableAgain, isRefusal, lostIn, type Mounted, mountedAt, treesOf, writeInPart } from './mounted.js';
 import {
@@ -124,10 +123,9 @@ function secretJob<R>(
   return async (context): Promise<Job<R>> => {
     const { access, spec } = context;
     const entry = await confirmedKeys(access, spec);
-    const { manifest } = await fittingSnapshot(context, await situationNow(context), snapshot, entry.cluster_id);
+    const { manifest } = await chooseSnapshot(context, await situationNow(context), snapshot, entry.cluster_id);
     // Get the shares first: a job that cannot unseal the copy must not begin.
-    const generation = generationOf(entry, manifest) ?? entry.generation;
-    const shares = spec.seal.type === 'shamir' ? await ownShares(access, generation) : [];
+    const shares = await sharesForCopy(context, manifest);
     let result: R | undefined;
     return {
       steps: [
@@ -135,7 +133,7 @@ function secretJob<R>(
           step: { type: 'open-secrets', verb, path, snapshot: manifest.id },
           reason: 'it is opened in a copy that reaches nothing but the seal; nothing else of the cluster is touched',
           run: async (work) => {
-            const copy = await restoredCopy(work, environment, { manifest, shares });
+            const copy = await ClusterCopy.restore(work, environment, { manifest, shares });
             try {
               const cluster = await clientOf(work, token);
               result = await copy.asReader(async (restored) => {
@@ -199,7 +197,7 @@ async function comparedAll(
     try {
       return await compared(restored, cluster, place, asked);
     } catch (error) {
-      if (mayLack && error instanceof QuorateError && error.code === 'QRT-SECRET-UNKNOWN') return [];
+      if (mayLack && hasCode(error, 'QRT-SECRET-UNKNOWN')) return [];
       throw error;
     }
   });

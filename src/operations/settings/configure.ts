@@ -1,5 +1,5 @@
 import type { JobContext } from '../../cluster/index.js';
-import { keepSettings, leaderAddress, lookAtSettings, refused, revokeForGood } from '../../cluster/index.js';
+import { compareSettings, keepSettings, leaderAddress, refused, revokeForGood } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 
@@ -17,7 +17,7 @@ export interface MendedSettings {
 export function configureJob(root: string | null): Preparation<MendedSettings> {
   return async (context): Promise<Job<MendedSettings>> => {
     const engine = await client(context, root);
-    const differences = await lookAtSettings(context, engine);
+    const differences = await compareSettings(context, engine);
     const mended: string[] = [];
     const steps: JobStep[] = [
       {

@@ -1,20 +1,20 @@
 import {
   assertLed,
+  availableShares,
   type ClusterAccess,
   type ClusterSpec,
   confirmedKeys,
   runtimeConfigurationOf,
   SNAPSHOT_MS,
   type StepContext,
-  sharesAtHand,
   situationOnceLed,
   snapshot,
-  untilWhole,
+  untilIntact,
 } from '../../cluster/index.js';
 import type { EngineClient } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
-import { assertUsable, restoredCopy } from '../../sandbox/index.js';
-import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import { assertUsable, ClusterCopy } from '../../sandbox/index.js';
+import { onCode, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { sealKeyOf } from '../../snapshots/index.js';
 import { who } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
@@ -77,12 +77,7 @@ export function escrowJob(
 
 /** The shares of a lab; null where people hold them. */
 async function sharesOfLab(access: ClusterAccess): Promise<readonly string[] | null> {
-  try {
-    return await sharesAtHand(access, null);
-  } catch (error) {
-    if (error instanceof QuorateError && error.code === 'QRT-SHARE-NEEDED') return null;
-    throw error;
-  }
+  return await availableShares(access, null).catch(onCode(null, 'QRT-SHARE-NEEDED'));
 }
 
 async function movedToShamir(
@@ -91,10 +86,10 @@ async function movedToShamir(
   source: SnapshotManifest,
   shares: readonly string[],
 ): Promise<SnapshotManifest> {
-  const copy = await restoredCopy(work, environment, { manifest: source, shares: [] });
+  const copy = await ClusterCopy.restore(work, environment, { manifest: source, shares: [] });
   try {
-    await copy.moveToShamir(shares, work.signal);
-    return await copy.as('operator', (engine) => untilWhole(work, () => keep(work, engine, source)));
+    await copy.moveToShamir(shares);
+    return await copy.as('operator', (engine) => untilIntact(work, () => keep(work, engine, source)));
   } finally {
     await copy.close();
   }

@@ -1,9 +1,6 @@
-import type { Retention, SnapshotManifest } from '../../schema/index.js';
+import { DEFAULT_RETENTION, type Retention, type SnapshotManifest } from '../../schema/index.js';
 import { isOrdinary, superfluous } from '../../snapshots/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
-
-/** For stacks that take no snapshots on schedule, and so declare no retention. */
-const WITHOUT_SCHEDULE: Retention = { hourly: 24, daily: 7, weekly: 4 };
 
 /**
  * Deletes the snapshots that the stack's retention does not keep; with object storage, only those that have a copy
@@ -15,7 +12,7 @@ export function pruneSnapshotsJob(
   asked: Partial<Retention> = {},
 ): Preparation<{ readonly deleted: readonly string[] }> {
   return async ({ access: { snapshots }, spec }): Promise<Job<{ readonly deleted: readonly string[] }>> => {
-    const declared = spec.snapshots?.keep ?? WITHOUT_SCHEDULE;
+    const declared = spec.snapshots?.keep ?? DEFAULT_RETENTION;
     const retention = { ...declared, ...asked };
     const now = Date.now();
     const found = superfluous(await snapshots.list(), retention, now);

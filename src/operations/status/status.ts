@@ -6,10 +6,10 @@ import {
   assertOwnStore,
   findSealServer,
   lastRefusal,
-  lookClosely,
+  observeWithSettings,
 } from '../../environment/index.js';
-import { isElsewhere } from '../../platforms/index.js';
-import { deployCommand, QuorateError, type StatusReport, safetyOf, supportGap } from '../../schema/index.js';
+import { isRemote } from '../../platforms/index.js';
+import { deployCommand, hasCode, type StatusReport, safetyOf, supportGap } from '../../schema/index.js';
 import { lastDrill } from '../drills/restore-record.js';
 
 /** An attribute that was added with the last change of Quorate's own policies and roles. `e2e/released` checks that. */
@@ -27,7 +27,7 @@ export async function readStatus(environment: Environment): Promise<Status | und
   const isOlder = await deployedBefore(environment.store, SINCE_CURRENT_SETTINGS);
   const [seen, balancer, sealServer, drill, snapshots, last_refusal] = await Promise.all([
     // Drift is a problem. Settings that only a newer Quorate wants are not.
-    lookClosely(environment, isOlder ? 'stack' : 'all'),
+    observeWithSettings(environment, isOlder ? 'stack' : 'all'),
     environment.site().then((site) => site.balancer()),
     sealServerOf(environment),
     lastDrill(environment.store),
@@ -43,7 +43,7 @@ export async function readStatus(environment: Environment): Promise<Status | und
   const releases = await knownReleaseData(process.env, now);
   return {
     ...report,
-    ...((await isElsewhere(environment)) && { problems: withDoubt(report.problems) }),
+    ...((await isRemote(environment)) && { problems: withDoubt(report.problems) }),
     ...(await ifOutdated(environment, seen.look)),
     engine_support: supportGap(seen.spec.engine, releases),
     engine_safety: safetyOf(seen.spec.engine, releases, now),
@@ -72,7 +72,7 @@ async function ifOutdated(environment: Environment, look: Look): Promise<Partial
     await assertCurrentStore(environment, look);
     return {};
   } catch (error) {
-    if (!(error instanceof QuorateError && error.code === 'QRT-STORE-OUTDATED')) throw error;
+    if (!hasCode(error, 'QRT-STORE-OUTDATED')) throw error;
     return { healthy: false, problems: [{ code: error.code, message: error.message, fix: error.cure }] };
   }
 }

@@ -10,7 +10,7 @@ import {
   MOVED,
   openStore,
   placesOf,
-  terraformAtWork,
+  terraformLockHolder,
   writeStorePlace,
 } from '../../environment/index.js';
 import { QuorateError, type StorePlace, storePlace } from '../../schema/index.js';
@@ -106,7 +106,7 @@ interface Copying extends Pick<StoreMove, 'name' | 'signal' | 'progress'> {
 }
 
 async function copyAll({ paths, name, from, here, target, place, signal, progress }: Copying): Promise<void> {
-  const terraform = await terraformAtWork(paths);
+  const terraform = await terraformLockHolder(paths);
   if (terraform !== null) throw atWork(name, terraform);
   await new WorkingStore(target).check({ erases: true });
   const stays = (key: string) => isSamePlace(here, place, key);

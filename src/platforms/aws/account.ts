@@ -1,5 +1,5 @@
 import { openAccount, openEc2 } from '../../cloud-clients/aws/index.js';
-import { bucketThere } from '../../object-storage/index.js';
+import { bucketExists } from '../../object-storage/index.js';
 import type { ImageAccount, StoredObject } from '../platform.js';
 import { retireImages } from './image/images.js';
 import { needsOf, POLICY_SIZE } from './permissions/index.js';
@@ -23,7 +23,7 @@ export const awsAccount: ImageAccount = {
 
 /** Knows the objects that stacks protect: buckets and keys. */
 export async function isWhole({ type, id, region }: StoredObject): Promise<boolean> {
-  if (type === 'aws_s3_bucket') return await bucketThere({ region, bucket: id });
+  if (type === 'aws_s3_bucket') return await bucketExists({ region, bucket: id });
   if (type !== 'aws_kms_key' && type !== 'aws_kms_replica_key') return false;
   return (await (await openAccount({ region })).keyState(id)) === 'Enabled';
 }

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { openEc2, openTunnel } from '../../cloud-clients/aws/index.js';
-import { architectureOf, bakeCache } from '../../image/index.js';
+import { architectureOf } from '../../image/index.js';
+import { cacheDirectory } from '../../lib/index.js';
 import type { BakePlace } from '../../schema/index.js';
 import type { Bake, DeclaredImage, Images, ReadyImage } from '../platform.js';
 import { bakeOnEc2 } from './image/bake.js';
@@ -44,7 +45,7 @@ async function bake({ ec2, base_image_id, provision }: DeclaredImage, work: Bake
     base: baseOf(base_image_id, architectureOf(work.inputs)),
     staging: bakeBucketFor(place, work.store),
     images: join(work.images, 'ec2'),
-    cache: bakeCache(),
+    cache: cacheDirectory(),
     provision,
   };
   const { imageId, baked } = await bakeOnEc2(order);

@@ -1,11 +1,18 @@
 import { dirname, join } from 'node:path';
-import { assertHostFit, HostedMachine, HostShell, newMachineId } from '../../drivers/index.js';
+import {
+  assertHostFit,
+  HostedMachine,
+  HostShell,
+  type NodeOnHost,
+  newMachineId,
+  nodesOnHost,
+} from '../../drivers/index.js';
 import { ROOT_FILE, readManifest } from '../../image/index.js';
 import { type Host, identityDocument, QuorateError } from '../../schema/index.js';
-import type { Pin, Pins } from '../pins.js';
+import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
+import { hasRecordOf, type Pin, type Pins } from '../pins.js';
 import type { SiteOwner } from '../platform.js';
-import type { HostedOrder, Hosting } from '../site.js';
-import { assertNoOtherNodes } from './other-nodes.js';
+import type { HostAddresses, HostedOrder, Hosting } from '../site.js';
 
 /** Makes machines in hosts and removes them. The store has a machine before its host has more than a key of it. */
 export function hostingOf(owner: SiteOwner, pins: Pins, start: Hosting['start']): Hosting {
@@ -95,3 +102,38 @@ export function hostingOf(owner: SiteOwner, pins: Pins, start: Hosting['start'])
 
 /** Errors that say that the host is not there any more, or is another one now. */
 const ABSENT = ['QRT-HOST-UNREACHABLE', 'QRT-HOST-KEY', 'QRT-HOST-UNKNOWN', 'QRT-HOST-LOGIN'];
+
+/**
+ * Checks that a host has no node of this environment that its store does not list, and no node of another environment
+ * on its addresses. Changes nothing.
+ *
+ * @throws QuorateError `QRT-STORE-MISSING`, `QRT-STORE-OUTDATED` or `QRT-ADDRESS-IN-USE`; also those of the login
+ */
+export async function assertNoOtherNodes(
+  shell: HostShell,
+  owner: Pick<SiteOwner, 'name' | 'store'>,
+  addresses: HostAddresses,
+): Promise<void> {
+  const { name, store } = owner;
+  const host = shell.host.address;
+  for (const node of await nodesOnHost(shell)) {
+    if (node.environment === name) {
+      if (await hasRecordOf(store, node.id)) continue;
+      const isOurs = node.identity !== null && node.identity === (await readIdentity(store))?.id;
+      const evidence = `${host} has its node ${node.id}`;
+      throw isOurs ? outdatedStore(owner, evidence) : missingStore(owner, evidence);
+    }
+    const taken = takenBy(node, addresses);
+    if (taken === undefined) continue;
+    throw new QuorateError(
+      'QRT-ADDRESS-IN-USE',
+      `${taken} belongs to the environment ${node.environment}, whose node ${node.id} is on ${host}`,
+      `Nothing was changed. To rename ${node.environment}, run \`quorate rename ${node.environment} ${name}\`. A new environment needs its own \`nodeAddresses\` and its own virtual IP address.`,
+    );
+  }
+}
+
+function takenBy({ address, virtualIp }: NodeOnHost, { nodes, virtual }: HostAddresses): string | undefined {
+  if (nodes.includes(address)) return address;
+  return virtualIp === virtual ? virtual : undefined;
+}

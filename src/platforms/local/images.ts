@@ -4,12 +4,12 @@ import {
   architectureOf,
   assertRunsHere,
   assertSigned,
-  bakeCache,
   bakeMachineImage,
   bakeProcessImage,
   imageFolder,
   inspectImage,
 } from '../../image/index.js';
+import { cacheDirectory } from '../../lib/index.js';
 import { type ImageForm, QuorateError } from '../../schema/index.js';
 import type { Images, SiteOwner } from '../platform.js';
 
@@ -31,7 +31,7 @@ export const localImages: Images = {
       base: own,
       packages,
       provision,
-      cache: bakeCache(),
+      cache: cacheDirectory(),
       builders: nspawnBuilders,
     });
   },

@@ -2,8 +2,8 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import { SshSession } from '../../channel/index.js';
 import { hostKeyOnConsole } from '../../image/index.js';
 import { endOfOutput, quotedWord, waitUntil } from '../../lib/index.js';
-import { QuorateError, reasonOf } from '../../schema/index.js';
-import { SET_UP_USER, WORD_FILE } from './recipe.js';
+import { hasCode, QuorateError, reasonOf } from '../../schema/index.js';
+import { BOOTSTRAP_TOKEN_FILE, SET_UP_USER } from './recipe.js';
 import type { Generation } from './records.js';
 import type { ServerProvider } from './state-command.js';
 
@@ -26,7 +26,7 @@ export function userData(operatorKey: string, word: string | null): string {
     ssh: { emit_keys_to_console: true },
     package_update: false,
     package_upgrade: false,
-    ...(word !== null && { write_files: [{ path: WORD_FILE, permissions: '0600', content: word }] }),
+    ...(word !== null && { write_files: [{ path: BOOTSTRAP_TOKEN_FILE, permissions: '0600', content: word }] }),
   };
   return `#cloud-config\n${JSON.stringify(config)}\n`;
 }
@@ -34,7 +34,7 @@ export function userData(operatorKey: string, word: string | null): string {
 /** Prints the server's own host key, signed with the word. Every system with cloud-init has Python. */
 const VOUCH = `import hmac
 key = " ".join(open("/etc/ssh/ssh_host_ed25519_key.pub").read().split()[:2])
-print(hmac.new(open("${WORD_FILE}", "rb").read(), key.encode(), "sha256").hexdigest())`;
+print(hmac.new(open("${BOOTSTRAP_TOKEN_FILE}", "rb").read(), key.encode(), "sha256").hexdigest())`;
 
 /** Its exit code also reports warnings about the provider's own data. */
 export const AFTER_CLOUD_INIT = 'cloud-init status --wait >/dev/null 2>&1 || true';
@@ -57,7 +57,7 @@ export interface Meeting {
  * @throws QuorateError `QRT-NOT-VOUCHED` when another server answers; `QRT-MACHINE-START` when none does;
  *   `QRT-CONSOLE-SILENT`
  */
-export async function provenHostKey(meeting: Meeting): Promise<string> {
+export async function verifiedHostKey(meeting: Meeting): Promise<string> {
   const { word } = meeting.generation;
   return word === null ? await shownKey(meeting) : await vouchedKey(meeting, word);
 }
@@ -111,13 +111,13 @@ export async function onceBooted<T>(meeting: Meeting, connect: () => Promise<T>)
   let last: unknown;
   const attempt = () =>
     connect().catch((error: unknown) => {
-      if (error instanceof QuorateError && error.code === 'QRT-HOST-KEY') throw error;
+      if (hasCode(error, 'QRT-HOST-KEY')) throw error;
       last = error;
       return undefined;
     });
   const connected = await waitUntil(attempt, { deadlineMs, intervalMs: POLL_MS, signal });
   if (connected !== undefined) return connected;
-  const isRefused = last instanceof QuorateError && last.code === 'QRT-SSH-REFUSED';
+  const isRefused = hasCode(last, 'QRT-SSH-REFUSED');
   throw new QuorateError(
     'QRT-MACHINE-START',
     `${generation.name} (${address}) ${isRefused ? `has no login for ${SET_UP_USER}` : `does not answer over SSH: ${reasonOf(last)}`}`,

@@ -2,12 +2,12 @@ import { join } from 'node:path';
 import {
   architectureOf,
   assertSigned,
-  bakeCache,
   bakeProcessImage,
   imageFolder,
   inspectImage,
   nodeProgram,
 } from '../../image/index.js';
+import { cacheDirectory } from '../../lib/index.js';
 import type { Images } from '../platform.js';
 import { STOCK_RECIPE } from './recipe.js';
 
@@ -17,7 +17,7 @@ export const stockImages: Images = {
   recipe: () => STOCK_RECIPE,
   bake: async (_, work) => {
     // Now, so that no server is created that could not be set up.
-    await nodeProgram(join(bakeCache(), 'node'), work.signal, architectureOf(work.inputs));
+    await nodeProgram(join(cacheDirectory(), 'node'), work.signal, architectureOf(work.inputs));
     return await bakeProcessImage(work);
   },
   find: async (image, folder) => {

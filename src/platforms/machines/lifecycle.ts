@@ -13,7 +13,7 @@ import {
 import type { ConfigOf, quorateGeneration, quorateStockMachine } from '../../schema/resources/index.js';
 import type { SiteOwner } from '../platform.js';
 import type { Site } from '../site.js';
-import { AFTER_CLOUD_INIT, type Meeting, onceBooted, provenHostKey, userData } from './host-key-verification.js';
+import { AFTER_CLOUD_INIT, type Meeting, onceBooted, userData, verifiedHostKey } from './host-key-verification.js';
 import { SET_UP_USER } from './recipe.js';
 import { type Generation, Generations } from './records.js';
 import { assertAddress, assertFit, lookAt } from './requirements.js';
@@ -111,7 +111,7 @@ export async function takeOn(owner: Owner, declared: DeclaredMachine, work: Work
   progress(`wait for it on ${address}`);
   const { console, isClosed } = (await siteOf(owner)).provider;
   const meeting: Meeting = { generation, address, privateKey, console, signal };
-  const hostKey = generation.host_key ?? (await provenHostKey(meeting));
+  const hostKey = generation.host_key ?? (await verifiedHostKey(meeting));
   await records.change(id, { host_key: hostKey, word: null });
 
   const target = { host: address, user: SET_UP_USER, privateKey, hostKey };

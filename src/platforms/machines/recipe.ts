@@ -4,7 +4,7 @@ import { digestOf } from '../../schema/index.js';
 /** Account through which a server is set up. The last step removes it. */
 export const SET_UP_USER = 'quorate-set-up';
 /** File with the one-time word, which only root can read. */
-export const WORD_FILE = '/root/quorate-word';
+export const BOOTSTRAP_TOKEN_FILE = '/root/quorate-word';
 
 /** Labels of a machine in a cloud. Reviews count a machine with its slot as a label, so that it has none. */
 export const LABELS = {
@@ -51,7 +51,7 @@ passwd --quiet --lock root`;
 
 /** Starts what a baked machine starts when it boots, and closes the way by which the server was set up. */
 export const START = `
-rm -rf ${WORD_FILE} /var/lib/cloud/instance /var/lib/cloud/instances /var/lib/cloud/seed /run/cloud-init/*sensitive* /run/cloud-init/combined-cloud-config.json
+rm -rf ${BOOTSTRAP_TOKEN_FILE} /var/lib/cloud/instance /var/lib/cloud/instances /var/lib/cloud/seed /run/cloud-init/*sensitive* /run/cloud-init/combined-cloud-config.json
 systemd-tmpfiles --create quorate.conf
 systemctl restart systemd-sysctl.service 2>/dev/null || true
 systemctl restart nftables.service

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import {
   BASE_PACKAGES,
-  bakeCache,
   bringPackages,
   missingPackages,
   nodeProgram,
@@ -10,9 +9,8 @@ import {
   putOn,
   type Runner,
   runOn,
-  sha256,
 } from '../../image/index.js';
-import { quotedWord } from '../../lib/index.js';
+import { cacheDirectory, hexSha256, quotedWord } from '../../lib/index.js';
 import {
   type Architecture,
   type IdentityDocument,
@@ -52,7 +50,7 @@ export async function installMissing(
   let missing = await lacking();
   if (work.carried && missing.includes('nftables')) {
     work.progress('bring nftables');
-    await bringPackages(root, join(bakeCache(), 'packages'), work.signal, work.carried).catch((cause: unknown) => {
+    await bringPackages(root, join(cacheDirectory(), 'packages'), work.signal, work.carried).catch((cause: unknown) => {
       work.signal.throwIfAborted();
       const cure =
         'This computer fetches it from deb.debian.org, or from the mirror in QUORATE_DEBIAN_MIRROR: see that it reaches one, then deploy again.';
@@ -137,7 +135,7 @@ export async function programsIn({
   architecture,
   signal,
 }: Pick<Order, 'folder' | 'manifest' | 'architecture' | 'signal'>): Promise<ProgramFile[]> {
-  const node = await nodeProgram(join(bakeCache(), 'node'), signal, architecture);
+  const node = await nodeProgram(join(cacheDirectory(), 'node'), signal, architecture);
   const own = Object.entries(manifest.files).filter(([file]) => !file.startsWith('templates/machine/'));
   return [
     { file: 'bin/node', from: node.path, sha256: node.sha256, mode: 0o755 },
@@ -154,5 +152,5 @@ function filesOf(programs: readonly ProgramFile[]): Record<string, string> {
 
 async function putJson(root: Runner, path: string, value: unknown, signal: AbortSignal): Promise<void> {
   const content = `${JSON.stringify(value, null, 2)}\n`;
-  await putOn(root, { path, mode: 0o644, sha256: sha256(content), content }, signal);
+  await putOn(root, { path, mode: 0o644, sha256: hexSha256(content), content }, signal);
 }

@@ -1,9 +1,9 @@
 import { type AgentChannel, AgentClient, SshPool } from '../../channel/index.js';
 import type { MachineState } from '../../cluster/index.js';
-import type { Faults } from '../../operations/drills/tools.js';
 import { AGENT_SOCKET, MACHINE_USERS, QuorateError, type StatusReport } from '../../schema/index.js';
 import { entryAsBalancer, type Health, healthAt, silenceOf } from '../ask-agent.js';
 import type { SiteOwner } from '../platform.js';
+import type { Faults } from '../site.js';
 import { type ListedMachine, type Machine, noMachine, type Site } from '../site.js';
 import { Generations, type SetUp } from './records.js';
 import type { ServerProvider, Told } from './state-command.js';

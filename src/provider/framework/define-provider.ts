@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Attributes, ConfigOf } from '../../schema/resources/index.js';
-import { resourceSchema } from '../../schema/resources/index.js';
+import { type Attributes, type ConfigOf, resourceSchema } from '../../schema/resources/index.js';
 import { type CallContext, type Diagnostic, Interrupted, type ProviderService } from '../protocol/index.js';
 import { failureDiagnostic } from './failure.js';
 import type { Resource } from './handlers.js';

@@ -3,7 +3,7 @@ import { type ClusterSpec, describeHolders, FactsStore, type Look, lostSlots } f
 import { assertCurrentStore, type Environment } from '../../environment/index.js';
 import { namesCertificateDue } from '../../operations/certificates/names-certificate.js';
 import { convergeCluster } from '../../operations/deploy/converge.js';
-import { lookToPlan, type PlanningLook } from '../../operations/deploy/plan-observation.js';
+import { observeForPlan, type PlanObservation } from '../../operations/deploy/plan-observation.js';
 import { assertSameName } from '../../operations/deploy/unchangeable.js';
 import { dissolveCluster } from '../../operations/destroy/dissolve.js';
 import { keepLastDeploy } from '../../operations/heal/last-deploy.js';
@@ -65,7 +65,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
   create: async (work) => ({ id: work.config.environment, ...(await apply(work, null)) }),
   update: async (work) => await apply(work, work.prior),
   read: async ({ provider, prior, warn }) => {
-    const seen = await lookToPlan(provider.environment(prior.environment));
+    const seen = await observeForPlan(provider.environment(prior.environment));
     await assertCurrentStore(provider.environment(prior.environment), seen?.look ?? undefined);
     // A state from before the protection was switched on must not get around it.
     const protection = seen?.spec.deletion_protection ? { deletion_protection: true } : {};
@@ -106,7 +106,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     };
   },
   import: async ({ provider, id }) => {
-    const seen = await lookToPlan(provider.environment(id));
+    const seen = await observeForPlan(provider.environment(id));
     if (!seen?.look?.observed.cluster) throw notFound(id);
     const { spec, look } = seen;
     // Not converged until the next deploy has compared it with the stack, which is not known here.
@@ -154,7 +154,7 @@ async function keepFor(environment: Environment, progress: (line: string) => voi
   if (!isKept) progress('the configuration is too large to be kept: `quorate heal` will not replace lost machines');
 }
 
-function whyUnseen(seen: PlanningLook | undefined): string {
+function whyUnseen(seen: PlanObservation | undefined): string {
   if (seen?.look === null) {
     return "Its state is kept as it was. There is no valid login for plans, and this identity may not use the deployer's. The next deploy creates one.";
   }

@@ -1,7 +1,7 @@
 import { FactsStore, readPause } from '../../cluster/index.js';
 import { drain, type Environment, enrol } from '../../environment/index.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
-import { isElsewhere } from '../../platforms/index.js';
+import { isRemote } from '../../platforms/index.js';
 import { quorateMember } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 import { assertMayStop, isStillWanted } from '../stop-guard.js';
@@ -47,7 +47,7 @@ export const member = defineResource(quorateMember).handledBy({
     }
     if (state !== 'running') return {};
     // Agents on other computers accept only the operator's key, which plans never read.
-    if (await isElsewhere(environment)) return {};
+    if (await isRemote(environment)) return {};
     try {
       return { enrolled: (await (await environment.agent(prior.machine_id)).status()).enrolled };
     } catch {

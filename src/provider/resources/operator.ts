@@ -1,6 +1,6 @@
 import { assertNoMachinesAt } from '../../operations/deploy/existing-cluster.js';
 import { operatorKeyToPlan } from '../../operations/deploy/plan-observation.js';
-import { checkStoreIsKept } from '../../operations/deploy/store-check.js';
+import { checkStoreIsDurable } from '../../operations/deploy/store-check.js';
 import { assertSamePlatform } from '../../operations/deploy/unchangeable.js';
 import { quorateOperator } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
@@ -30,7 +30,7 @@ export const operator = defineResource(quorateOperator).handledBy({
       await assertSamePlatform(environment, place);
       if (prior === null) await assertNoMachinesAt(environment, place);
     }
-    const problem = await checkStoreIsKept(environment, { elsewhere: true, known: prior !== null });
+    const problem = await checkStoreIsDurable(environment, { elsewhere: true, known: prior !== null });
     if (problem) warn(`${problem.code}: ${problem.message}`, problem.cure);
   },
   create: async ({ provider, config }) => {

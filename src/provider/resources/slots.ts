@@ -1,9 +1,23 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Environment } from '../../environment/index.js';
+import { FOLLOWER_SLOTS, isInSecondPlace } from '../../schema/index.js';
 import { quorateSlots, type StateOf } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
-import { assignSlots, type ListedHost, type SlotHolder } from '../host-slots.js';
 import { isWhollyKnown } from '../protocol/index.js';
+
+const VOTER_SLOTS = [...'abcdefg'];
+
+/** A server that a stack lists. */
+export interface ListedHost {
+  readonly address: string;
+  readonly node_addresses: readonly string[];
+  readonly follower: boolean;
+}
+
+/** A server that has a slot already. */
+export interface SlotHolder extends Omit<ListedHost, 'follower'> {
+  readonly slot: string;
+}
 
 type State = StateOf<(typeof quorateSlots)['attributes']>;
 
@@ -43,4 +57,59 @@ async function runningIn({ site }: Environment): Promise<readonly SlotHolder[]> 
   return machines.flatMap(({ host, slot, address }) =>
     host ? [{ address: host, slot, node_addresses: [address] }] : [],
   );
+}
+
+/**
+ * The slot of each host, by address. A host keeps the slot that it has. A new one takes that of a host that has left
+ * the list, and so replaces it; otherwise the first unused one. Slots may have gaps afterwards.
+ *
+ * @param recorded the last assignment, from Terraform's state
+ * @param running the machines in the store; they count for hosts that the state does not list
+ * @throws Error when a site has more hosts than slots
+ */
+export function assignSlots(
+  hosts: readonly ListedHost[],
+  recorded: readonly SlotHolder[],
+  running: readonly SlotHolder[],
+): Record<string, string> {
+  const assigned = [false, true].flatMap((follower) => {
+    const here = ({ slot }: SlotHolder) => isInSecondPlace(slot) === follower;
+    const own = hosts.filter((host) => host.follower === follower);
+    return assignInSite(own, follower ? FOLLOWER_SLOTS : VOTER_SLOTS, recorded.filter(here), running.filter(here));
+  });
+  return Object.fromEntries(assigned);
+}
+
+function assignInSite(
+  hosts: readonly ListedHost[],
+  slots: readonly string[],
+  recorded: readonly SlotHolder[],
+  running: readonly SlotHolder[],
+): (readonly [address: string, slot: string])[] {
+  if (hosts.length > slots.length)
+    throw new Error(`A site has at most ${slots.length} hosts, received ${hosts.length}`);
+  const known = [...recorded, ...running];
+  const heldBy = (host: ListedHost, holders: readonly SlotHolder[]) =>
+    holders.filter(({ address }) => address === host.address).map(({ slot }) => slot);
+  const sharesAddress = (host: ListedHost, { node_addresses }: SlotHolder) =>
+    node_addresses.some((address) => host.node_addresses.includes(address));
+  /** The slots that a host may take, strongest claim first. */
+  const claims: ((host: ListedHost, index: number) => readonly string[])[] = [
+    (host) => heldBy(host, recorded),
+    // Earlier releases assigned by position. If one was interrupted after a swap, a host has machines in two slots.
+    (host, index) => heldBy(host, running).filter((slot) => slot === slots[index]),
+    (host) => heldBy(host, running),
+    // The same server under another name, or a successor that took over its node addresses.
+    (host) => known.filter((holder) => sharesAddress(host, holder)).map(({ slot }) => slot),
+    () => slots.filter((slot) => known.some((holder) => holder.slot === slot)),
+    () => slots,
+  ];
+  const assigned = new Map<string, string>();
+  for (const claim of claims) {
+    for (const [index, host] of hosts.entries()) {
+      const slot = claim(host, index).find((one) => ![...assigned.values()].includes(one));
+      if (slot !== undefined && !assigned.has(host.address)) assigned.set(host.address, slot);
+    }
+  }
+  return [...assigned];
 }

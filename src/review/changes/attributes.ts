@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Masker } from '../mask/masker.js';
-import { SENSITIVE } from '../mask/patterns.js';
-import { type SafeText, say } from '../mask/safe-text.js';
+import { type SafeText, SENSITIVE, say } from '../mask/safe-text.js';
 import { holdsSecret, isSensitiveAttribute, soundsSecret } from '../mask/sensitive-attributes.js';
 import type { AttributeChange, Change } from '../model.js';
 import type { PlannedChange } from '../plan/format.js';

@@ -1,4 +1,5 @@
-import { createHash, createHmac } from 'node:crypto';
+import { createHmac } from 'node:crypto';
+import { hexSha256 } from '../../lib/index.js';
 import type { Reviewed } from '../changes/resource-change.js';
 import type { SafeText } from '../mask/safe-text.js';
 import type { Approval, AttributeChange, Review } from '../model.js';
@@ -15,7 +16,7 @@ const GENERATION = 3;
 const JUDGED = Object.entries(CATALOGUE).map(([code, { severity }]) => `${code} ${severity}`);
 
 /** Version of the rules. After a change, plans need a new approval: the new rules may find something undecided. */
-export const RULES = `${GENERATION}-${createHash('sha256').update(JUDGED.sort().join()).digest('hex').slice(0, 8)}`;
+export const RULES = `${GENERATION}-${hexSha256(JUDGED.sort().join()).slice(0, 8)}`;
 
 /**
  * What an approval covers besides the readable changes: masked values, as digests that only holders of the key can

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { hexSha256 } from '../../lib/index.js';
 import type { Approval, AttributeChange, Change, Review } from '../model.js';
 import { inOrder } from '../value/json.js';
 
@@ -48,7 +49,7 @@ export function fingerprintOf(changes: readonly CanonicalChange[], approval: App
   for (const { key, body } of changes) hash.update(`${key}\n${body()}\n`);
   const open = `${FINGERPRINT}${hash.digest('hex')}`;
   if (approval === null || approval.key === null || approval.masked.length === 0) return open;
-  const masked = createHash('sha256').update(JSON.stringify(approval.masked)).digest('hex');
+  const masked = hexSha256(JSON.stringify(approval.masked));
   return `${open}-${masked.slice(0, 32)}`;
 }
 

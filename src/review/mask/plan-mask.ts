@@ -4,8 +4,7 @@ import { toPlan } from '../plan/parse.js';
 import { isRecord, isUnset } from '../value/json.js';
 import { maskerOf } from './harvest/harvest.js';
 import type { Masker } from './masker.js';
-import { SENSITIVE } from './patterns.js';
-import type { SafeText } from './safe-text.js';
+import { type SafeText, SENSITIVE } from './safe-text.js';
 import { secretNameBeside, soundsSecret } from './sensitive-attributes.js';
 
 /** Masks the secrets of one plan in what is said about it later: errors of its apply, and outputs. */

@@ -33,3 +33,6 @@ export function listed(parts: readonly SafeText[], limit = 5): SafeText {
   if (parts.length <= limit) return joined(parts, ', ');
   return say`${joined(parts.slice(0, limit), ', ')} and ${parts.length - limit} more`;
 }
+
+/** Shown instead of a value that is sensitive as a whole. */
+export const SENSITIVE = '(sensitive value)';

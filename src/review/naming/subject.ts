@@ -1,3 +1,5 @@
+import type { Holding } from '../changes/holdings.js';
+import { holdingIn, refusesDeletion } from '../changes/protection.js';
 import type { Reviewed } from '../changes/resource-change.js';
 import type { Masker } from '../mask/masker.js';
 import { joined, listed, type SafeText, say } from '../mask/safe-text.js';
@@ -10,7 +12,15 @@ import { isRecord, listField, stringField } from '../value/json.js';
 import { type Mark, markOf } from '../value/marks.js';
 import { Surroundings } from '../verdict/security/surroundings.js';
 import { grantText } from './grant.js';
-import { stakeOf } from './stake.js';
+
+const HOLDS: Readonly<Partial<Record<Holding, SafeText>>> = {
+  key: say`holds a key`,
+  secret: say`holds a secret`,
+  accounts: say`holds accounts`,
+  names: say`holds names`,
+  workloads: say`holds workloads`,
+  group: say`holds other objects`,
+};
 
 /** Attributes with the name that people know an object by, best first. */
 const NAMES = [
@@ -117,4 +127,11 @@ function textIn(places: ReturnType<typeof placesIn>, name: string): string | und
     if (text !== undefined && text !== '' && text.length <= LONGEST && markOf(marks, name) !== true) return text;
   }
   return undefined;
+}
+
+/** Why the destruction of an object cannot be undone, for a badge: it is protected, or it holds something. */
+export function stakeOf({ type, change: { before } }: ResourceChange): SafeText {
+  if (refusesDeletion(before)) return say`protected`;
+  const holding = holdingIn(type, before);
+  return (holding === null ? undefined : HOLDS[holding]) ?? say`holds data`;
 }

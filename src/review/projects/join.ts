@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hexSha256 } from '../../lib/index.js';
 import { FINGERPRINT } from '../fingerprint/canonical.js';
 import { Masker } from '../mask/masker.js';
 import { counted, joined, type SafeText, say } from '../mask/safe-text.js';
@@ -120,7 +120,7 @@ function originOf(reviews: readonly Review[]): Review['plan'] {
 /** Does not depend on the order in which the projects were named. */
 function fingerprintOf(projects: readonly ProjectReview[]): string {
   const lines = projects.map(({ name, review }) => JSON.stringify([name, review.fingerprint])).sort();
-  return `${FINGERPRINT}${createHash('sha256').update(lines.join('\n')).digest('hex')}`;
+  return `${FINGERPRINT}${hexSha256(lines.join('\n'))}`;
 }
 
 /** The reviews that a review of several projects consists of; undefined for the review of one plan. */

@@ -1,8 +1,7 @@
-import { createHash } from 'node:crypto';
+import { hexSha256 } from '../../lib/index.js';
 import { MASKED } from '../../schema/index.js';
 import type { Masker } from '../mask/masker.js';
-import { SENSITIVE } from '../mask/patterns.js';
-import type { SafeText } from '../mask/safe-text.js';
+import { type SafeText, SENSITIVE } from '../mask/safe-text.js';
 import { holdsSecret, isSecretOption, secretNameBeside } from '../mask/sensitive-attributes.js';
 import { decoded, isDocument, isPlain, parseEmbedded } from './embedded.js';
 import { ExactNumber } from './exact.js';
@@ -44,7 +43,7 @@ function wholeUntil(text: string, limit: number): number {
 
 /** A digest that tells long texts apart without showing them. Pass only text that is already masked. */
 function digestOf(text: string): string {
-  const digest = createHash('sha256').update(text).digest('hex').slice(0, 12);
+  const digest = hexSha256(text).slice(0, 12);
   return `${hides(text) ? PARTLY_MASKED : ''}masked text ${digest}`;
 }
 

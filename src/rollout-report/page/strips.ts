@@ -1,6 +1,6 @@
 import { type StepType, stepOf } from '../../schema/index.js';
 import { type MembershipMoment, type NodeMoment, quorumOf } from '../membership.js';
-import { isReturn } from '../return.js';
+import { isReturn } from '../rollout-report.js';
 import type { ReportedCanary, ReportedStep, RolloutReport } from '../schema.js';
 import { seconds } from '../summary-line.js';
 import { escaped, type Frame, hint, label, type Strip, tag } from './frame.js';

@@ -4,18 +4,18 @@ import { appendFileSync, closeSync, openSync, readFileSync, rmSync } from 'node:
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream';
-import { ENDED, type Endpoint, type FenceOrder, type FenceTurn, fenceOrder, fenceTurn } from './protocol.js';
+import { ENDED, type Endpoint, type NetworkOrder, type NextProgram, networkOrder, nextProgram } from './protocol.js';
 
 const TRY_MS = 1_000;
 
 /**
  * Runs in a network of its own: verifies that nothing can be reached from there, opens the ways to the seal and to the
- * engine, and runs the engine until standard input ends. Every line on standard input is a {@link FenceTurn}.
+ * engine, and runs the engine until standard input ends. Every line on standard input is a {@link NextProgram}.
  *
  * However it ends, unless it is killed itself, it deletes what is left: whoever started it may have been killed.
  */
 async function main(file: string): Promise<void> {
-  const order = fenceOrder.parse(JSON.parse(readFileSync(file, 'utf8')));
+  const order = networkOrder.parse(JSON.parse(readFileSync(file, 'utf8')));
   process.once('exit', () => {
     for (const path of order.leftovers) rmSync(path, { recursive: true, force: true, maxRetries: 5 });
   });
@@ -27,7 +27,7 @@ async function main(file: string): Promise<void> {
   await relay({ path: order.engine.socket }, () => connect({ host: order.engine.address, port: order.engine.port }));
   let engine: ChildProcess | undefined;
   let refused = 0;
-  const take = async ({ command, graceMs, forbidden }: FenceTurn): Promise<void> => {
+  const take = async ({ command, graceMs, forbidden }: NextProgram): Promise<void> => {
     await stop(engine, graceMs);
     for (const target of forbidden) await assertUnreachable(target);
     refused += forbidden.length;
@@ -35,7 +35,7 @@ async function main(file: string): Promise<void> {
     process.stdout.write(`${JSON.stringify({ interfaces, refused })}\n`);
   };
   await take({ ...order, graceMs: 0 });
-  for await (const line of createInterface(process.stdin)) await take(fenceTurn.parse(JSON.parse(line)));
+  for await (const line of createInterface(process.stdin)) await take(nextProgram.parse(JSON.parse(line)));
   await stop(engine, 0);
   process.exit(0);
 }
@@ -67,7 +67,7 @@ async function relay(at: { path: string } | Endpoint, onward: () => Socket): Pro
 }
 
 /** Starts the engine. It cannot outlive this program, which is the first process of its own process namespace. */
-function run({ command: [program = '', ...args], home, log }: FenceOrder): ChildProcess {
+function run({ command: [program = '', ...args], home, log }: NetworkOrder): ChildProcess {
   const output = openSync(log, 'a', 0o600);
   const child = spawn(program, args, {
     cwd: home,

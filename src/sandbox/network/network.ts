@@ -6,19 +6,23 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { terminate, writePidFile } from '../../lib/index.js';
+import { proxyFor, terminate, throughProxy, writePidFile } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
-import { type Endpoint, type FenceOrder, type FenceProof, type FenceTurn, fenceProof } from './protocol.js';
+import {
+  type Endpoint,
+  type IsolationReport,
+  isolationReport,
+  type NetworkOrder,
+  type NextProgram,
+} from './protocol.js';
 
 /** A program in a network of its own, from which it can only reach its seal. */
-export interface Fence {
-  readonly proof: FenceProof;
+export interface IsolatedNetwork {
+  readonly proof: IsolationReport;
   /** Connects to the engine. No port of this computer leads there, so other users cannot reach it. */
   dial(): Promise<Socket>;
-  /** Kills the first program and starts it again. */
-  restart(): Promise<void>;
   /** Stops the program that runs, and starts another one. */
-  run(turn: FenceTurn): Promise<FenceProof>;
+  run(turn: NextProgram): Promise<IsolationReport>;
   /** Stops everything behind the fence and waits for its end. */
   close(): Promise<void>;
 }
@@ -32,11 +36,16 @@ for at in $SEAL; do case $at in 127.* | ::1) ;; *) ip address replace "$at" dev 
 [ -z "$HOSTS" ] || mount --bind "$HOSTS" /etc/hosts || exit
 exec "$0" "$@"`;
 
+/** An address that is reachable from inside. Connections go to `server`, or else to the same address outside. */
+export interface Opening extends Endpoint {
+  readonly server?: Server;
+}
+
 /** What to run behind the fence. `sockets` is a folder with a short path, for the sockets and the order. */
-export interface FenceSpec extends Omit<FenceOrder, 'seal' | 'engine'> {
+export interface NetworkSpec extends Omit<NetworkOrder, 'seal' | 'engine'> {
   readonly program: string;
   readonly sockets: string;
-  readonly seal: readonly Endpoint[];
+  readonly seal: readonly Opening[];
   readonly engine: Endpoint;
 }
 
@@ -46,13 +55,13 @@ export interface FenceSpec extends Omit<FenceOrder, 'seal' | 'engine'> {
  *
  * @throws QuorateError `QRT-FENCE` when there can be no such network, or when it has a way out.
  */
-export async function openFence(spec: FenceSpec): Promise<Fence> {
+export async function openNetwork(spec: NetworkSpec): Promise<IsolatedNetwork> {
   const { program, sockets, seal, engine } = spec;
   const engineSocket = join(sockets, 'engine');
   const file = join(sockets, 'order.json');
   const holes = seal.map((outside, index) => ({ outside, ...insideOf(outside, index, sockets) }));
   const hosts = await hostsFile(holes, sockets);
-  const order: FenceOrder = {
+  const order: NetworkOrder = {
     command: spec.command,
     home: spec.home,
     log: spec.log,
@@ -100,26 +109,25 @@ export async function openFence(spec: FenceSpec): Promise<Fence> {
     // If it has ended by now, what it said tells why.
     if (child.pid !== undefined) await writePidFile(pidFileIn(sockets), child.pid).catch(() => undefined);
     const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-    const next = async (): Promise<FenceProof> => {
+    const next = async (): Promise<IsolationReport> => {
       const line = await lines.next();
       if (line.done) throw new Error((await said).trim() || 'it ended without a word');
-      return fenceProof.parse(JSON.parse(line.value));
+      return isolationReport.parse(JSON.parse(line.value));
     };
-    const run = (turn: FenceTurn): Promise<FenceProof> => {
+    const run = (turn: NextProgram): Promise<IsolationReport> => {
       child.stdin.write(`${JSON.stringify(turn)}\n`);
-      return next().catch((error: unknown) => Promise.reject(unfenced(error)));
+      return next().catch((error: unknown) => Promise.reject(notIsolated(error)));
     };
     child.stdin.on('error', () => undefined);
     return {
       proof: await next(),
       dial: async () => connect({ path: engineSocket }),
-      restart: async () => void (await run({ command: spec.command, graceMs: 0, forbidden: [] })),
       run,
       close,
     };
   } catch (error) {
     await close();
-    throw unfenced(error);
+    throw notIsolated(error);
   }
 }
 
@@ -138,7 +146,7 @@ async function hostsFile(holes: readonly (Endpoint & { readonly outside: Endpoin
 }
 
 /** Ends the fence that a killed run has left, if it is still cleaning up. @param sockets folder of its sockets */
-export async function endLeftFence(sockets: string): Promise<void> {
+export async function stopLeftoverNetwork(sockets: string): Promise<void> {
   await terminate(pidFileIn(sockets), { graceMs: 0 });
 }
 
@@ -146,18 +154,26 @@ function pidFileIn(sockets: string): string {
   return join(sockets, 'fence.pid');
 }
 
-async function relay(path: string, { address, port }: Endpoint): Promise<Server> {
-  const server = createServer((client) => {
-    const upstream = connect({ host: address, port });
-    pipeline(client, upstream, () => undefined);
-    pipeline(upstream, client, () => undefined);
-  });
-  server.listen({ path });
-  await once(server, 'listening');
+async function relay(path: string, { address, port, server: own }: Opening): Promise<Server> {
+  // The key services of clouds may only be reachable through the operator's proxy.
+  const proxy = port === 443 && !isIP(address) ? proxyFor(address) : undefined;
+  const server =
+    own ??
+    createServer((client) => {
+      client.on('error', () => undefined);
+      (proxy ? throughProxy(proxy, address, port) : Promise.resolve(connect({ host: address, port }))).then(
+        (upstream) => {
+          pipeline(client, upstream, () => undefined);
+          pipeline(upstream, client, () => undefined);
+        },
+        () => client.destroy(),
+      );
+    });
+  await once(server.listen({ path }), 'listening');
   return server;
 }
 
-function unfenced(cause: unknown): QuorateError {
+function notIsolated(cause: unknown): QuorateError {
   return new QuorateError(
     'QRT-FENCE',
     `the copy cannot get an isolated network: ${reasonOf(cause)}`,

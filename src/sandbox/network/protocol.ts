@@ -4,7 +4,7 @@ const endpoint = z.object({ address: z.string(), port: z.number().int() });
 export type Endpoint = z.infer<typeof endpoint>;
 
 /** What runs behind the fence, and its holes: unix sockets, which belong to no network. */
-export const fenceOrder = z.object({
+export const networkOrder = z.object({
   /** The first program and its arguments. */
   command: z.array(z.string()).min(1),
   home: z.string(),
@@ -19,10 +19,10 @@ export const fenceOrder = z.object({
   /** What must not be reachable: this is verified before anything is started. */
   forbidden: z.array(endpoint),
 });
-export type FenceOrder = z.infer<typeof fenceOrder>;
+export type NetworkOrder = z.infer<typeof networkOrder>;
 
 /** A line on the fence's standard input: stop the program that runs, and start this one. */
-export const fenceTurn = z.object({
+export const nextProgram = z.object({
   /** Empty to start none. */
   command: z.array(z.string()),
   /** Milliseconds that the running program gets to end by itself. */
@@ -30,11 +30,11 @@ export const fenceTurn = z.object({
   /** More addresses that must not be reachable. */
   forbidden: z.array(endpoint),
 });
-export type FenceTurn = z.infer<typeof fenceTurn>;
+export type NextProgram = z.infer<typeof nextProgram>;
 
 /** What the fence reports each time it is verified and has started a program. */
-export const fenceProof = z.object({ interfaces: z.array(z.string()), refused: z.number().int() });
-export type FenceProof = z.infer<typeof fenceProof>;
+export const isolationReport = z.object({ interfaces: z.array(z.string()), refused: z.number().int() });
+export type IsolationReport = z.infer<typeof isolationReport>;
 
 /** Beginning of the line in the log for a program that has ended by itself. Its exit code or signal follows. */
 export const ENDED = 'the program behind the fence ended with ';

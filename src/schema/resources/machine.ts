@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { machineLimits } from '../machine-limits.js';
+import { machineLimits } from '../machine-paths.js';
 import { environmentName, imageDigest, machineId } from '../names.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 

@@ -1,5 +1,4 @@
-import type { SnapshotManifest } from '../../schema/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import type { SnapshotFolder } from '../folder.js';
 import type { SnapshotCopies } from './snapshot-copies.js';
 

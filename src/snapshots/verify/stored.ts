@@ -1,10 +1,8 @@
-import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { open, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
+import { sha256Of } from '../../lib/index.js';
 import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { verifyArchive } from './archive.js';
-
-const PIECE_BYTES = 256 * 1024;
 
 const CURE = 'Use another snapshot: `quorate snapshot list` shows them. Nothing on the cluster was changed.';
 
@@ -15,7 +13,7 @@ const CURE = 'Use another snapshot: `quorate snapshot list` shows them. Nothing 
  * @throws QuorateError `QRT-SNAPSHOT-MISSING`, `QRT-SNAPSHOT-EMPTY`, `QRT-SNAPSHOT-TRUNCATED`, `QRT-SNAPSHOT-ALTERED`
  * or `QRT-SNAPSHOT-BROKEN`
  */
-export async function verifyKept(file: string, { id, size, sha256, index }: SnapshotManifest): Promise<void> {
+export async function verifyStored(file: string, { id, size, sha256, index }: SnapshotManifest): Promise<void> {
   const found = (await stat(file).catch(() => undefined))?.size;
   if (found === undefined) throw missing(id);
   if (found === 0) throw new QuorateError('QRT-SNAPSHOT-EMPTY', `the archive of snapshot ${id} is empty`, CURE);
@@ -49,21 +47,4 @@ export function missing(id: string): QuorateError {
     `the archive of snapshot ${id} is not there, only its manifest`,
     CURE,
   );
-}
-
-/** Checksum of a file, hexadecimal. The file is streamed. */
-export async function sha256Of(file: string): Promise<string> {
-  const hash = createHash('sha256');
-  // One buffer for the whole file: a new one for every piece would stay in memory until it is collected.
-  const buffer = Buffer.allocUnsafe(PIECE_BYTES);
-  const handle = await open(file);
-  try {
-    for (;;) {
-      const { bytesRead } = await handle.read(buffer, 0, buffer.length, null);
-      if (bytesRead === 0) return hash.digest('hex');
-      hash.update(buffer.subarray(0, bytesRead));
-    }
-  } finally {
-    await handle.close();
-  }
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { type Bucket, openBucket } from '../../../src/object-storage/index.js';
-import { accessKeyIn } from '../../../src/object-storage/s3/access-key.js';
+import { accessKeyIn } from '../../../src/object-storage/s3/client.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { Trouble } from '../../support/aws/trouble.js';
 import { bucketContract } from '../../support/object-storage/bucket-contract.js';

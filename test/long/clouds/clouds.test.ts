@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { bakeCache } from '../../../src/image/index.js';
 import { carriedPackages } from '../../../src/image/machine/stock-packages.js';
+import { cacheDirectory } from '../../../src/lib/cache-directory.js';
 import type { StatusReport } from '../../../src/schema/index.js';
+import type { Json } from '../../support/clouds/front.js';
 import { startGround } from '../../support/clouds/ground.js';
 import { TYPED } from '../../support/clouds/guide.js';
 import { HAS_CLOUD_PROVIDERS, offerCloudProviders } from '../../support/clouds/providers.js';
@@ -64,7 +65,7 @@ for (const { name, play, place, zones, seal, left } of CLOUDS) {
 
     beforeAll(async () => {
       // The proxy of the commands leads to no mirror.
-      await carriedPackages(join(bakeCache(), 'packages'), AbortSignal.timeout(timeout));
+      await carriedPackages(join(cacheDirectory(), 'packages'), AbortSignal.timeout(timeout));
       if (name === 'google') await stockRoot('google-debian-12');
       rig = await startRig({ kind: 'nspawn' });
       cloud = play(rig);
@@ -122,6 +123,20 @@ for (const { name, play, place, zones, seal, left } of CLOUDS) {
       const copies = async () => JSON.stringify(JSON.parse((await quorate(['snapshot copies', '--json'])).stdout));
       await expect.poll(copies, { timeout: 90_000, interval: 3_000 }).toMatch(/\d{8}T\d{6}Z/);
       await quorate(['snapshot fetch', 'latest']);
+    });
+
+    test('is drilled in the sandbox by an operator who may use the key, and by no other', async () => {
+      expect((await quorate(['drill restore'], {}, 1)).text).toMatch(/QRT-FENCE[\s\S]*You need .*on the key/);
+      const deployer: Json = cloud.world.role;
+      const keys = ['read', 'wrap/action', 'unwrap/action'].map((action) => `Microsoft.KeyVault/vaults/keys/${action}`);
+      const versions = ['useToEncrypt', 'useToDecrypt'].map((use) => `cloudkms.cryptoKeyVersions.${use}`);
+      cloud.world.role =
+        name === 'azure'
+          ? { ...deployer, DataActions: [...deployer.DataActions, ...keys] }
+          : { ...deployer, includedPermissions: [...deployer.includedPermissions, ...versions] };
+      const drilled = JSON.parse((await quorate(['drill restore', '--json'])).stdout);
+      expect(drilled).toMatchObject({ cluster_id: status.cluster_id, fence: { interfaces: ['lo'], refused: 10 } });
+      cloud.world.role = deployer;
     });
 
     test('is upgraded blue/green while a client writes through the balancer, and loses no write', async () => {

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { drillSockets } from '../../../src/sandbox/old-copy.js';
+import { drillSockets } from '../../../src/sandbox/cluster-copy.js';
 import { snapshotManifest } from '../../../src/schema/index.js';
 import { EmulatedAws } from '../../support/labs/emulated-aws.js';
 import { Lab } from '../../support/labs/lab.js';
@@ -94,8 +94,8 @@ describe.each(CASES)('a snapshot in escrow, $engine sealed by $auto', ({ engine,
   ])('leaves nothing behind when it is killed: %s', async (_, isThen) => {
     const program = path.join(lab.folder, 'bin/quorate.mjs');
     const killed = lab.start(process.execPath, [program, 'snapshot', 'escrow', lab.environment]);
-    const file = path.join(lab.store, 'drill/copy.hcl');
-    const isRunning = () => existsSync(file) && processesBelow(path.dirname(file)).length > 0;
+    const file = path.join(lab.store, 'drill/root/copy/copy.hcl');
+    const isRunning = () => existsSync(file) && processesBelow(path.join(lab.store, 'drill')).length > 0;
     await until('it is that far', async () => (isRunning() && isThen(file)) || { not: 'yet' }, 60_000);
     process.kill(-killed.pid, 'SIGKILL');
     await killed.ended;

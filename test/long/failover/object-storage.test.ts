@@ -8,7 +8,7 @@ import * as z from 'zod';
 import { readSpec } from '../../../src/cluster/index.js';
 import { type Environment, withCopies } from '../../../src/environment/index.js';
 import type { Preparation } from '../../../src/operations/job/job.js';
-import { carryOut } from '../../../src/operations/job/run.js';
+import { runOperation } from '../../../src/operations/job/run.js';
 import { restoreJob } from '../../../src/operations/restore/restore.js';
 import { takeSnapshotJob } from '../../../src/operations/snapshots/take.js';
 import { PORTS } from '../../../src/schema/index.js';
@@ -115,7 +115,7 @@ describe('copies in object storage', () => {
       const lines: string[] = [];
       tunnels.length = 0;
       const options = { signal: AbortSignal.timeout(CATCH_UP_MS), progress: (line: string) => lines.push(line) };
-      const result = await carryOut(afar, await spec(), 'test', job, options);
+      const result = await runOperation(afar, await spec(), 'test', job, options);
       return { result, said: lines.join('\n') };
     };
     const kv = async () => (await access.admin(await access.balancer())).kv2(MOUNT);

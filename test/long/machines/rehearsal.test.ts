@@ -31,7 +31,7 @@ describe.runIf(HAS_MACHINES)('the stack prod, rehearsed on this computer', () =>
   beforeAll(async () => {
     ({ lab } = prodLab('prod'));
     rehearsal = `${lab.environment}-rehearsal`;
-    await lab.deploy({ QUORATE_REHEARSE: '1' });
+    expect(await lab.quorate(['deploy', lab.environment, '--local', '--auto-approve'])).toMatchObject({ exitCode: 0 });
     before = await status();
   });
   afterAll(async () => {

@@ -7,7 +7,8 @@ import { AgentClient, newSshKeyPair } from '../../../src/channel/index.js';
 import { userData } from '../../../src/constructs/aws/machines.js';
 import { bundle, decryptMessage, ensureKeyPair, FileSigner, WorkingStore } from '../../../src/custody/index.js';
 import { acquireEngine, EngineClient } from '../../../src/engine/index.js';
-import { bakeCache, readImageInputs } from '../../../src/image/index.js';
+import { readImageInputs } from '../../../src/image/index.js';
+import { cacheDirectory } from '../../../src/lib/cache-directory.js';
 import { bakeOnEc2 } from '../../../src/platforms/aws/image/bake.js';
 import { REAL_TIME, type Time } from '../../../src/platforms/aws/image/time.js';
 import { Ec2Site } from '../../../src/platforms/aws/site/site.js';
@@ -150,7 +151,7 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
       place: { ...PLACE, dial },
       base: PINNED,
       images: join(folder, 'images'),
-      cache: bakeCache(),
+      cache: cacheDirectory(),
       assets: ASSETS,
       inputs: readImageInputs(ASSETS, 'ami', { ...ENGINE, sha256: null }, { base: null, provision }),
       provision,

@@ -1,7 +1,7 @@
 import { existsSync, truncateSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { drillSockets } from '../../../src/sandbox/old-copy.js';
+import { drillSockets } from '../../../src/sandbox/cluster-copy.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { labOf, sealed } from '../../support/labs/openbao.js';

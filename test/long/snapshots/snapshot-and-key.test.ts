@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { sharesAtHand } from '../../../src/cluster/index.js';
+import { availableShares } from '../../../src/cluster/index.js';
 import { type Founded, founded } from '../../support/agent/founded.js';
 import { asTransitServer } from '../../support/agent/transit-server.js';
 import { testEngine } from '../../support/engine/test-engine.js';
@@ -57,9 +57,9 @@ describe.each(['static', 'transit'])('a snapshot of a %s seal, with its key', (t
     await succeeds(origin, ['snapshot', 'take', origin.environment]);
     file = await succeeds(origin, ['snapshot', 'pull', origin.environment, 'latest', '--to', 'safe']);
     await succeeds(origin, ['keys', 'rekey', origin.environment]);
-    shares = await sharesAtHand(access.cluster, null);
+    shares = await availableShares(access.cluster, null);
     await succeeds(origin, ['keys', 'verify', origin.environment]);
-    expect(await sharesAtHand(access.cluster, null)).not.toEqual(shares);
+    expect(await availableShares(access.cluster, null)).not.toEqual(shares);
     await access.close();
     await destroy(origin);
   });

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { bakeCache } from '../../../src/image/index.js';
+import { cacheDirectory } from '../../../src/lib/cache-directory.js';
 import type { ImagePlugin } from '../../../src/schema/index.js';
 import { go } from './go.js';
 
@@ -22,7 +22,7 @@ export async function sealPlugin(name: 'awskms' | 'azurekeyvault'): Promise<Imag
   const added = ADDED[name] ?? {};
   const state = createHash('sha256').update(JSON.stringify(added));
   for (const part of ['main.go', 'go.mod', 'go.sum']) state.update(readFileSync(path.join(source, part)));
-  const file = path.join(bakeCache(), `${name}-plugin-${state.digest('hex').slice(0, 12)}`);
+  const file = path.join(cacheDirectory(), `${name}-plugin-${state.digest('hex').slice(0, 12)}`);
   if (!existsSync(file)) await build(source, added, file);
   const sha256 = createHash('sha256').update(readFileSync(file)).digest('hex');
   return { name, file, sha256 };

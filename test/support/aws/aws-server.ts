@@ -4,7 +4,7 @@ import { createServer as createSocket } from 'node:net';
 import path from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, vi } from 'vitest';
-import { bakeCache } from '../../../src/image/index.js';
+import { cacheDirectory } from '../../../src/lib/cache-directory.js';
 import { until } from '../until.js';
 
 const VERSION = '5.2.5';
@@ -61,7 +61,7 @@ export function emulator(): Promise<string> {
 
 /** Folder of a package from Python's registry and of all that it needs. It stays in the cache: a download takes half a minute. */
 export async function pythonPackages(name: string, version: string, wanted = name): Promise<string> {
-  const folder = path.join(bakeCache(), `${name}-${version}`);
+  const folder = path.join(cacheDirectory(), `${name}-${version}`);
   if (existsSync(folder)) return folder;
   const draft = `${folder}.draft-${process.pid}`;
   mkdirSync(draft, { recursive: true });

@@ -2,12 +2,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import * as z from 'zod';
-import { bakeCache } from '../../../src/image/index.js';
+import { cacheDirectory } from '../../../src/lib/cache-directory.js';
 
 const BINDINGS = path.resolve('node_modules/@cdktf/provider-aws/package.json');
 const about = z.object({ cdktf: z.object({ provider: z.object({ version: z.string() }) }) });
 const { version } = about.parse(JSON.parse(readFileSync(BINDINGS, 'utf8'))).cdktf.provider;
-const FOLDER = path.join(bakeCache(), `terraform-provider-aws-${version}`);
+const FOLDER = path.join(cacheDirectory(), `terraform-provider-aws-${version}`);
 const TARGET = `${process.platform}_${process.arch === 'x64' ? 'amd64' : process.arch}`;
 const PROGRAM = `plugins/registry.terraform.io/hashicorp/aws/${version}/${TARGET}/terraform-provider-aws_v${version}`;
 

@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { CONFIGURATION } from '../../../src/cli/init/configuration.js';
-import { bakeCache } from '../../../src/image/index.js';
+import { cacheDirectory } from '../../../src/lib/cache-directory.js';
 
 const [, VERSION] = /providerVersionConstraint: '(.+?)'/.exec(CONFIGURATION) ?? [];
-const PLUGINS = path.join(bakeCache(), `terraform-provider-vault-${VERSION}`, 'plugins');
+const PLUGINS = path.join(cacheDirectory(), `terraform-provider-vault-${VERSION}`, 'plugins');
 
 /** Whether Terraform's real provider `vault` is there: `npm run test:long` installs it. */
 export const HAS_VAULT_PROVIDER = existsSync(PLUGINS);

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import path from 'node:path';
-import { bakeCache } from '../../../src/image/index.js';
+import { cacheDirectory } from '../../../src/lib/cache-directory.js';
 import { go } from '../agent/go.js';
 
 /** Has the checksums of every module. OpenBao's plugins are forks of these, and it speaks the same protocol. */
@@ -18,7 +18,7 @@ const PACKAGES = {
  * @param build another text gives a program with another checksum, as the next release has
  */
 export async function realPlugin(name: keyof typeof PACKAGES, build = '1'): Promise<{ path: string; sha256: string }> {
-  const file = path.join(bakeCache(), `${MODULE}-plugin-${name}-${build}`);
+  const file = path.join(cacheDirectory(), `${MODULE}-plugin-${name}-${build}`);
   if (!existsSync(file)) {
     mkdirSync(path.dirname(file), { recursive: true });
     const draft = `${file}.draft-${process.pid}`;

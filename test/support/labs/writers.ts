@@ -1,6 +1,6 @@
 import { bundle, operatorIdentityFor } from '../../../src/custody/index.js';
 import { EngineClient } from '../../../src/engine/index.js';
-import { POLICIES, type RetryPolicy } from '../../../src/rollout-report/canary/policy.js';
+import { POLICIES, type RetryPolicy } from '../../../src/rollout-report/canary/canary.js';
 import { valueProbe } from '../../../src/rollout-report/canary/probe.js';
 import type { Sample } from '../../../src/rollout-report/canary/sample.js';
 import { Canary } from '../../../src/rollout-report/index.js';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type Environment, openEnvironment } from '../../../src/environment/index.js';
-import { isElsewhere, PLATFORMS, type Place } from '../../../src/platforms/index.js';
+import { isRemote, PLATFORMS, type Place } from '../../../src/platforms/index.js';
 import type { Platform } from '../../../src/platforms/platform.js';
 import { machineId } from '../../../src/schema/index.js';
 
@@ -43,7 +43,7 @@ export function platformContract(name: string, begin: () => Promise<Trial>): voi
       expect(await site.machines()).toMatchObject([machine]);
       expect(await site.machine(id)).toMatchObject(machine);
       await expect.poll(() => site.state(id)).toBe('running');
-      expect(await isElsewhere(environment)).toBe(place !== undefined);
+      expect(await isRemote(environment)).toBe(place !== undefined);
       const other = open('other');
       if (place) await other.moveSite(place);
       expect(await (await other.site()).machines()).toEqual([]);

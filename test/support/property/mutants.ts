@@ -11,7 +11,7 @@ export interface Mutant {
 
 export const MUTANTS: readonly Mutant[] = [
   { law: '1', mistake: 'removes nodes without counting voters', stages: before('promote', removeAnything) },
-  { law: '2', mistake: 'restarts joiners before their first log', stages: before('letArrive', openAtOnce) },
+  { law: '2', mistake: 'restarts joiners before their first log', stages: before('openJoined', openAtOnce) },
   { law: '2', mistake: 'sweeps machines that are still voters', stages: before('complete', sweepVoters) },
   { law: '3', mistake: 'removes before every wanted node votes', stages: before('prepareOutsiders', removeDead) },
   { law: '4', mistake: 'does not hold joiners back', stages: without('holdJoiners') },

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { copyFile, mkdir, readdir, rename, rm, symlink, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
-import { bakeCache } from '../../../src/image/machine/cache.js';
 import { draftOf, removeAbandonedDrafts } from '../../../src/image/process/drafts.js';
+import { cacheDirectory } from '../../../src/lib/cache-directory.js';
 import { digestOf } from '../../../src/schema/index.js';
 
 /** What Debian's image for one cloud has beyond those for all clouds. */
@@ -45,7 +45,7 @@ const CLOUD = {
 
 /** The stock disk of a cloud. It is made from Debian's packages once, as root, and kept in the user's cache. */
 export async function debianDisk(flavour: Flavour): Promise<BootDisk> {
-  const disks = join(bakeCache(), 'test-disks');
+  const disks = join(cacheDirectory(), 'test-disks');
   const folder = join(disks, digestOf({ CLOUD, flavour }).slice(-16));
   if (existsSync(folder)) return diskIn(folder);
   process.stdout.write("Making a disk of Debian's cloud image (some minutes, once)\n");

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { bakeCache } from '../../../src/image/machine/cache.js';
 import { draftOf, removeAbandonedDrafts } from '../../../src/image/process/drafts.js';
+import { cacheDirectory } from '../../../src/lib/cache-directory.js';
 import { digestOf } from '../../../src/schema/index.js';
 import { type BootDisk, debianDisk } from '../qemu/debian-disk.js';
 
@@ -48,7 +48,7 @@ export const stockDisk = (): Promise<BootDisk> =>
 
 /** The folder with a stock system that was never booted. It is made once, as root, and kept in the user's cache. */
 export async function stockRoot(image: Image): Promise<string> {
-  const roots = join(bakeCache(), 'test-roots');
+  const roots = join(cacheDirectory(), 'test-roots');
   const made = image === 'google-debian-12' ? OF_GOOGLE : { PACKAGES, HOOKS };
   const root = join(roots, `${image}-${digestOf({ system: SYSTEMS[image], ...made }).slice(-16)}`);
   if (existsSync(root)) return root;

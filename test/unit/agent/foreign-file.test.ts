@@ -17,10 +17,10 @@ import { build } from 'esbuild';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { nextBatch } from '../../../src/agent/audit/backlog.js';
 import { rotateAudit } from '../../../src/agent/audit/rotate.js';
-import { writeDurably } from '../../../src/agent/durable-file.js';
 import { lastErrorLine, rotateLog } from '../../../src/agent/engine/log-file.js';
 import { withForeignFile } from '../../../src/agent/foreign-file.js';
 import { identityKeptIn } from '../../../src/agent/prepare/prepare.js';
+import { writeDurably } from '../../../src/lib/atomic-file.js';
 import { folder } from '../../support/agent/folder.js';
 import { IDENTITY } from '../../support/agent/machine.js';
 

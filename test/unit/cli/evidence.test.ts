@@ -4,7 +4,7 @@ import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import { evidenceCommand } from '../../../src/cli/evidence.js';
 import type { Environment } from '../../../src/environment/index.js';
-import { keepLosses } from '../../../src/operations/heal/past-losses.js';
+import { keepLosses } from '../../../src/operations/heal/losses.js';
 import { operate } from '../../../src/operations/job/operate.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject, emptyProject } from '../../support/cli/project.js';

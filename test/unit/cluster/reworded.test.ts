@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { renderReport, rolloutReport } from '../../../src/rollout-report/index.js';
 import { type AnyStep, describeStep } from '../../../src/schema/index.js';
-import { brokenOffSteps, Journal } from '../../../src/state/index.js';
+import { interruptedSteps, Journal } from '../../../src/state/index.js';
 import { MemoryStore } from '../../support/state/memory-store.js';
 import { BEGIN, upgrade } from '../rollout-report/builders.js';
 
@@ -33,7 +33,7 @@ describe('when every step has other words', () => {
       const journal = new Journal(store, { id: `rejoin-${token}`, kind: 'rejoin', token });
       for (const step of begun) await journal.record({ step, state: 'started' });
     }
-    expect(await brokenOffSteps(store, 'rejoin')).toEqual(begun);
+    expect(await interruptedSteps(store, 'rejoin')).toEqual(begun);
   });
 
   test('a report measures the same, and draws the same rows', () => {

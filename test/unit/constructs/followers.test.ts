@@ -4,7 +4,7 @@ import { Custody, Engine, HaCluster, type HaClusterProps, Platform } from '../..
 import { assetsWith, locked } from '../../support/image/assets.js';
 
 const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.assets }));
+vi.mock('../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
 
 const followers = { zones: ['dc-2'] };
 

@@ -15,7 +15,7 @@ import { imageDigestOf } from '../../../src/schema/index.js';
 import { assetsWith } from '../../support/image/assets.js';
 
 const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.assets }));
+vi.mock('../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
 
 type Block = Readonly<Record<string, unknown>>;
 

@@ -8,7 +8,7 @@ import { Custody, Engine, HaCluster, Platform, Seal, Snapshots } from '../../../
 import { assetsWith } from '../../support/image/assets.js';
 
 const { folder } = vi.hoisted(() => ({ folder: { assets: '', out: '' } }));
-vi.mock('../../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.assets }));
+vi.mock('../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
 
 const configuration = z.object({
   terraform: z.object({ backend: z.record(z.string(), z.unknown()) }),

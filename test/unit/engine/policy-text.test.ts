@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { attributeSetTwice } from '../../../src/engine/index.js';
+import { repeatedAttributes } from '../../../src/engine/index.js';
 
 test.each([
   ['path "a" {\n  capabilities = ["read"]\n  capabilities = ["list"]\n}', 'capabilities'],
@@ -8,7 +8,7 @@ test.each([
   ['path "a" { allowed_parameters = { "k" = [] "k" = ["v"] } }', '"k"'],
   ['path "a" { policy = <<EOF\npolicy = 1\nEOF\n policy = "read" }', 'policy'],
 ])('names the attribute that is set twice in one block: %j', (policy, name) => {
-  expect(attributeSetTwice(policy)).toBe(name);
+  expect(repeatedAttributes(policy)).toEqual([name]);
 });
 
 test.each([
@@ -22,5 +22,16 @@ test.each([
   '{"path": {"a": {"policy": "read", "policy": "write"}}}',
   '',
 ])('finds nothing in a policy that sets each once: %j', (policy) => {
-  expect(attributeSetTwice(policy)).toBeNull();
+  expect(repeatedAttributes(policy)).toEqual([]);
+});
+
+test.each([
+  ['path "a" { capabilities = ["read"] }\npath "b" { capabilities = ["read"] }', []],
+  ['path "a" { capabilities = ["read"] capabilities = ["list"] }', ['capabilities']],
+  ['path "a" {\n  capabilities = ["read"] # capabilities = []\n}', []],
+  ['path "a = a =" { capabilities = ["read"] }', []],
+  ['path "a" { capabilities = ["read"] allowed_parameters = { "x" = [] "y" = [] } }', []],
+  ['name = "a"\nname = "b"', ['name']],
+])('the attributes that one block of %j sets twice are %j', (policy, repeated) => {
+  expect(repeatedAttributes(policy)).toEqual(repeated);
 });

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { keptToken, webJson } from '../../../src/lib/index.js';
+import { cachedToken, webJson } from '../../../src/lib/index.js';
 
 /** A server that gives these answers in turn, and then `{}`. */
 async function answering(...answers: ((response: ServerResponse) => unknown)[]) {
@@ -61,7 +61,7 @@ test('a token is kept, renewed before it expires, and used up when no new one ca
     if (isDown) throw new Error('down');
     return { token: `token ${++fetched}`, expires: (minutes + 60) * 60_000 };
   };
-  const current = keptToken(fetch, () => minutes * 60_000);
+  const current = cachedToken(fetch, () => minutes * 60_000);
   const at = async (now: number) => {
     minutes = now;
     return (await current()).token;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { type ClusterSpec, writeSpec } from '../../../src/cluster/index.js';
 import { openEnvironment } from '../../../src/environment/index.js';
 import type { PreflightOrder } from '../../../src/platforms/index.js';
-import { checkDeployed } from '../../../src/provider/deployed-cloud.js';
+import { checkDeployed } from '../../../src/provider/resources/preflight.js';
 import { spec, THREE } from '../../support/cluster/spec/example.js';
 import { ORDER } from '../../support/platforms/aws/preflight/told-account.js';
 import { temporaryFolder } from '../../support/state/temporary-folder.js';

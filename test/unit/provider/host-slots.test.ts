@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { assignSlots } from '../../../src/provider/host-slots.js';
+import { assignSlots } from '../../../src/provider/resources/slots.js';
 
 const host = (address: string, follower = false) => ({ address, node_addresses: [`node-${address}`], follower });
 const holders = (slots: Record<string, string>) =>

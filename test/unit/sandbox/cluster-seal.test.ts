@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { assertUsable, type CopySeal, copyConfiguration, sealEndpoint } from '../../../src/sandbox/cluster-seal.js';
+import { assertUsable, type CopySeal, sealEndpoints, settingsOf } from '../../../src/sandbox/cluster-seal.js';
 import type { SealConfiguration } from '../../../src/schema/index.js';
 
 const HERE = import.meta.filename;
-const FILES = { data: '/copy/data', certificate: '/copy/crt', key: '/copy/key', serverCa: '/copy/ca' };
+const ACCESS = { secrets: { token: 'a token', keys: [] } };
 const TRANSIT: SealConfiguration = {
   type: 'transit',
   address: 'https://127.64.205.9:8200',
@@ -13,9 +13,7 @@ const TRANSIT: SealConfiguration = {
 const KMS: SealConfiguration = { type: 'awskms', region: 'eu-west-1', kms_key_id: 'k', credentials_file: HERE };
 
 const sealIn = (seal: SealConfiguration, state: CopySeal) =>
-  /^seal [\s\S]*?^}/m.exec(
-    copyConfiguration(seal, { token: 'a token', keys: [] }, { api: 1, cluster: 2 }, FILES, state),
-  )?.[0] ?? null;
+  /^seal [\s\S]*?^}/m.exec(settingsOf(seal, ACCESS, [], state).hcl)?.[0] ?? null;
 
 test('a copy has the seal of the original, disabled while it leaves it for Shamir, and none afterwards', () => {
   for (const seal of [TRANSIT, KMS]) {
@@ -29,13 +27,14 @@ test('a copy has the seal of the original, disabled while it leaves it for Shami
 
 test('a copy has the plugins that its engine needs', () => {
   const plugins = [{ name: 'awskms', file: '/image/plugins/awskms', sha256: 'a'.repeat(64) } as const];
-  const text = (more: object) =>
-    copyConfiguration(KMS, { token: '', keys: [], ...more }, { api: 1, cluster: 2 }, FILES);
-  expect(text({ plugins })).toContain('plugin_directory = "/image/plugins"\nplugin "kms" "awskms" {');
-  expect(text({})).not.toContain('plugin_directory');
+  expect(settingsOf(KMS, ACCESS, plugins)).toMatchObject({
+    hcl: expect.stringContaining('plugin_directory = "/plugins"\nplugin "kms" "awskms" {'),
+    plugins: '/image/plugins',
+  });
+  expect(settingsOf(KMS, ACCESS, []).hcl).not.toContain('plugin_directory');
 });
 
-test.each<[SealConfiguration, ReturnType<typeof sealEndpoint>]>([
+test.each<[SealConfiguration, { address: string; port: number } | null]>([
   [{ type: 'shamir' }, null],
   [TRANSIT, { address: '127.64.205.9', port: 8200 }],
   [KMS, { address: 'kms.eu-west-1.amazonaws.com', port: 443 }],
@@ -44,7 +43,7 @@ test.each<[SealConfiguration, ReturnType<typeof sealEndpoint>]>([
     { address: '127.0.0.1', port: 5000 },
   ],
 ])('%j is the only thing outside of the fence that a copy reaches: %j', (seal, endpoint) => {
-  expect(sealEndpoint(seal)).toEqual(endpoint);
+  expect(sealEndpoints(seal)).toEqual(endpoint ? [endpoint] : []);
 });
 
 test('a seal that only the machines may use is refused before anything is made', () => {
@@ -52,7 +51,7 @@ test('a seal that only the machines may use is refused before anything is made',
   const refused: readonly SealConfiguration[] = [
     { type: 'awskms', region: 'eu-west-1', kms_key_id: 'k' },
     { ...KMS, credentials_file: `${HERE}.not-here` },
-    { type: 'azurekeyvault', tenant_id: 't', vault_name: 'v', key_name: 'k' },
+    { type: 'pkcs11', lib: '/lib.so', token_label: 't', key_label: 'k' },
   ];
   for (const seal of refused) expect(() => assertUsable(seal)).toThrow(expect.objectContaining({ code: 'QRT-FENCE' }));
 });

@@ -8,12 +8,7 @@ import { ownArchitecture, QuorateError } from '../../../src/schema/index.js';
 
 const copy = vi.hoisted(() => ({ fails: 'QRT-FENCE' as `QRT-${string}` }));
 vi.mock('../../../src/sandbox/cluster-copy.js', () => ({
-  restoredCopy: () => Promise.reject(new QuorateError(copy.fails, 'only the machines have the key', '')),
-}));
-vi.mock('../../../src/cluster/index.js', async (original) => ({
-  ...(await original<object>()),
-  confirmedKeys: async () => ({ generation: 1 }),
-  generationOf: () => 1,
+  sharesForCopy: () => Promise.reject(new QuorateError(copy.fails, 'only the machines have the key', '')),
 }));
 
 /** Tries OpenBao 90.1.1 where the copy fails with this code, and returns the progress. */

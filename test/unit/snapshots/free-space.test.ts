@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { makeRoom, SnapshotFolder } from '../../../src/snapshots/index.js';
+import { freeSpace, SnapshotFolder } from '../../../src/snapshots/index.js';
 import { archiveOf } from '../../support/snapshots/archive.js';
 import { folder, ORIGIN } from '../../support/snapshots/kept.js';
 
@@ -23,7 +23,7 @@ test('snapshots with a copy make room first, then expired ones, then the others'
   const { snapshots, ids } = await folderOf(['manual', 'scheduled', 'manual', 'scheduled', 'scheduled']);
   const [first, second, third, fourth, newest] = ids;
   await snapshots.markCopied(third ?? '', 'a place');
-  const removed = await makeRoom(snapshots, KEEP, Date.now() - DAY_MS, async () => true);
+  const removed = await freeSpace(snapshots, KEEP, Date.now() - DAY_MS, async () => true);
   expect(removed).toEqual([third, second, fourth, first]);
   expect((await snapshots.list()).map(({ id }) => id)).toEqual([newest]);
 });
@@ -32,9 +32,9 @@ test('no more snapshots are deleted than it takes, and none that is read or in e
   const { snapshots, ids } = await folderOf(['escrow', 'scheduled', 'scheduled', 'scheduled']);
   const [escrow, held = '', old, newest] = ids;
   await snapshots.hold({ id: held });
-  expect(await makeRoom(snapshots, KEEP, Date.now(), async () => false)).toEqual([]);
+  expect(await freeSpace(snapshots, KEEP, Date.now(), async () => false)).toEqual([]);
   const lacksRoom = async () => (await snapshots.list()).length > 3;
-  expect(await makeRoom(snapshots, KEEP, Date.now(), lacksRoom)).toEqual([old]);
-  expect(await makeRoom(snapshots, KEEP, Date.now(), async () => true)).toEqual([]);
+  expect(await freeSpace(snapshots, KEEP, Date.now(), lacksRoom)).toEqual([old]);
+  expect(await freeSpace(snapshots, KEEP, Date.now(), async () => true)).toEqual([]);
   expect((await snapshots.list()).map(({ id }) => id)).toEqual([newest, held, escrow]);
 });

@@ -3,7 +3,7 @@ import { ProdStack } from '../../../stacks/prod.js';
 import { assets, RECIPIENTS, removeAssets, synthesise } from './synth.js';
 
 const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.assets }));
+vi.mock('../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
 
 describe('the stack prod', () => {
   afterAll(() => removeAssets(folder.assets));

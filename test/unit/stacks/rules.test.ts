@@ -6,7 +6,7 @@ import { StagingStack } from '../../../stacks/staging.js';
 import { assets, type Block, RECIPIENTS, removeAssets, type Synthesised, synthesise } from './synth.js';
 
 const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.assets }));
+vi.mock('../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
 
 /** Maximum size of user data on EC2. */
 const USER_DATA_LIMIT = 16 * 1024;

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { AnyStep } from '../../../src/schema/index.js';
-import { brokenOffSteps, Journal, type JournalEntry } from '../../../src/state/index.js';
+import { interruptedSteps, Journal, type JournalEntry } from '../../../src/state/index.js';
 import { MemoryStore } from '../../support/state/memory-store.js';
 
 const REMOVE = { type: 'remove', node: 'b' } as const;
@@ -21,43 +21,43 @@ async function run(token: number, kind: string, steps: readonly AnyStep[], end?:
 }
 
 test('no steps are left before the first run', async () => {
-  expect(await brokenOffSteps(store, 'rejoin')).toEqual([]);
+  expect(await interruptedSteps(store, 'rejoin')).toEqual([]);
 });
 
 test.each([undefined, 'failed'] as const)('a run that ended as %s leaves its steps', async (end) => {
   await run(1, 'rejoin', [REMOVE, WIPE], end);
-  expect(await brokenOffSteps(store, 'rejoin')).toEqual([REMOVE, WIPE]);
+  expect(await interruptedSteps(store, 'rejoin')).toEqual([REMOVE, WIPE]);
 });
 
 test('a run that succeeded leaves none', async () => {
   await run(1, 'rejoin', [REMOVE]);
   await run(2, 'rejoin', [LET_JOIN], 'done');
-  expect(await brokenOffSteps(store, 'rejoin')).toEqual([]);
+  expect(await interruptedSteps(store, 'rejoin')).toEqual([]);
 });
 
 test('several runs leave all their steps, each once, whatever the last one did', async () => {
   await run(1, 'rejoin', [REMOVE]);
   await run(2, 'rejoin', [REMOVE, WIPE]);
   await run(3, 'rejoin', [], 'failed');
-  expect(await brokenOffSteps(store, 'rejoin')).toEqual([REMOVE, WIPE]);
+  expect(await interruptedSteps(store, 'rejoin')).toEqual([REMOVE, WIPE]);
 });
 
 test.each(['done', 'failed'] as const)('none are left after an operation of another kind (%s)', async (end) => {
   await run(1, 'rejoin', [REMOVE]);
   await run(2, 'deploy', [LET_JOIN], end);
-  expect(await brokenOffSteps(store, 'rejoin')).toEqual([]);
+  expect(await interruptedSteps(store, 'rejoin')).toEqual([]);
 });
 
 test('the steps of the run that asks are left out', async () => {
   await run(1, 'rejoin', [REMOVE]);
   await run(2, 'rejoin', [LET_JOIN]);
-  expect(await brokenOffSteps(store, 'rejoin', 2)).toEqual([REMOVE]);
+  expect(await interruptedSteps(store, 'rejoin', 2)).toEqual([REMOVE]);
 });
 
 test('an entry that cannot be parsed leaves no steps, and makes no command fail', async () => {
   await run(1, 'rejoin', [REMOVE]);
   await store.put('journal/00000002/000001', Buffer.from('{'));
-  expect(await brokenOffSteps(store, 'rejoin')).toEqual([]);
+  expect(await interruptedSteps(store, 'rejoin')).toEqual([]);
 });
 
 test('the words of released versions are read as the steps that they meant', async () => {
@@ -78,7 +78,7 @@ test('the words of released versions are read as the steps that they meant', asy
     const body = Buffer.from(JSON.stringify({ ...entry, token: 1, step, state: 'started' }));
     await store.put(`journal/00000001/00000${index + 1}`, body);
   }
-  expect(await brokenOffSteps(store, 'restore')).toEqual([
+  expect(await interruptedSteps(store, 'restore')).toEqual([
     { type: 'take-safety-snapshot', before: 's-1' },
     { type: 'restore-into', snapshot: 's-1', node: 'a' },
     { type: 'let-others-join' },

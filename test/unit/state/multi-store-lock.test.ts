@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { currentHolder, DiskStore, JointLock, OperationLock } from '../../../src/state/index.js';
+import { currentHolder, DiskStore, MultiStoreLock, OperationLock } from '../../../src/state/index.js';
 import { temporaryFolder } from '../../support/state/temporary-folder.js';
 
 const operation = 'deploy-1';
@@ -11,7 +11,7 @@ async function original() {
 test('locks every store, has the fencing token of its own one, and releases all', async () => {
   const { own, copy } = await original();
   await (await OperationLock.acquire(copy, { operation: 'earlier' })).release();
-  const lock = await JointLock.acquire(copy, [own], { operation });
+  const lock = await MultiStoreLock.acquire(copy, [own], { operation });
   expect(lock.token).toBe(2);
   for (const store of [own, copy]) expect(await currentHolder(store)).toMatchObject({ operation });
   await lock.assertHeld();
@@ -22,7 +22,7 @@ test('locks every store, has the fencing token of its own one, and releases all'
 test('is refused when one of the stores is locked, and then keeps no other lock', async () => {
   const { own, copy } = await original();
   const holder = await OperationLock.acquire(own, { operation: 'from the original' });
-  await expect(JointLock.acquire(copy, [own], { operation })).rejects.toMatchObject({
+  await expect(MultiStoreLock.acquire(copy, [own], { operation })).rejects.toMatchObject({
     code: 'QRT-LOCKED',
     message: expect.stringContaining(own.location),
   });
@@ -32,7 +32,7 @@ test('is refused when one of the stores is locked, and then keeps no other lock'
 
 test('is lost as soon as one of the locks is lost', async () => {
   const { own, copy } = await original();
-  const lock = await JointLock.acquire(copy, [own], { operation });
+  const lock = await MultiStoreLock.acquire(copy, [own], { operation });
   await own.delete('lock');
   await OperationLock.acquire(own, { operation: 'another' });
   await expect(lock.assertHeld()).rejects.toMatchObject({ code: 'QRT-LOCK-LOST' });
@@ -43,8 +43,8 @@ test('is lost as soon as one of the locks is lost', async () => {
 test('one of two callers who want the same stores gets all, in whatever order they name them', async () => {
   const { own, copy } = await original();
   const both = await Promise.allSettled([
-    JointLock.acquire(own, [copy], { operation: 'one' }),
-    JointLock.acquire(copy, [own], { operation: 'two' }),
+    MultiStoreLock.acquire(own, [copy], { operation: 'one' }),
+    MultiStoreLock.acquire(copy, [own], { operation: 'two' }),
   ]);
   expect(both.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
 });

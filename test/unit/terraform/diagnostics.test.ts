@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ownErrors } from '../../../src/terraform/diagnostics.js';
+import { ownErrors } from '../../../src/terraform/stack-plan.js';
 
 const REFRESH = `quorate_image.image: Refreshing state... [id=sha256:ccb3]
 

@@ -17,7 +17,7 @@ const FIRST_LOG_LATE = 15_000;
 const UNSEAL_LATE = 7_000;
 
 /** Brings joined nodes from their first log to a public listener and an unsealed engine. */
-export const letArrive: Stage = (situation) => {
+export const openJoined: Stage = (situation) => {
   const arriving = situation.wanted.filter((id) => situation.members.has(id) && nodeOf(situation, id).report !== null);
   const report = (id: string) => nodeOf(situation, id).report;
   const hanging = awaitDisks(situation, arriving);

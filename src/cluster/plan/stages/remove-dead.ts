@@ -8,7 +8,7 @@ import { confirmRemovals } from './confirm.js';
  * Removes dead voters as soon as every wanted voter votes, even if new ones are not trusted yet. Dead voters count in
  * the quorum, which has to bear the restart that a new node may need before it can be trusted.
  */
-export const buryDead: Stage = (situation) => {
+export const removeDead: Stage = (situation) => {
   const { voting, voters, live, retirees, observed } = situation;
   if (!voting.every((id) => voters.includes(id) && live.has(id))) return null;
   const dead = retirees.find((id) => voters.includes(id) && isProvenDead(nodeOf(situation, id), observed));

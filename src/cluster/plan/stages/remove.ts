@@ -2,7 +2,7 @@ import { type Decision, held, type Stage, step, waitedFor, waitFor } from '../de
 import { isLedByOther } from '../downgrade.js';
 import { factsOf, nodeOf, type Situation } from '../situation.js';
 import { canLoseVote } from '../tally.js';
-import { isStillborn, resetStillborn } from './failed-join.js';
+import { hasFailedJoin, resetFailedJoin } from './failed-join.js';
 import { RECONCILE_TIME } from './promote.js';
 
 /**
@@ -11,8 +11,8 @@ import { RECONCILE_TIME } from './promote.js';
  */
 export const remove: Stage = (situation) => {
   const { retirees, outgoing, live, voters, leader, capabilities } = situation;
-  const stillborn = retirees.find((id) => isStillborn(situation, id));
-  if (stillborn !== undefined) return resetStillborn(stillborn);
+  const stillborn = retirees.find((id) => hasFailedJoin(situation, id));
+  if (stillborn !== undefined) return resetFailedJoin(stillborn);
   const dead = retirees.find((id) => !live.has(id));
   if (dead !== undefined) {
     return awaitSentOn(situation, dead) ?? takeOut(situation, dead, `${dead} is not wanted and does not serve`);

@@ -8,7 +8,7 @@ import { unsealOrHold } from './unseal.js';
 import { hasFault, wakeDeaf } from './wake.js';
 
 /** Starts or unseals members that need nothing else. A member that lost its data cannot come back. */
-export const careForMembers: Stage = (situation) => {
+export const reviveMembers: Stage = (situation) => {
   const { members, desired, wanted, voters } = situation;
   const leaving = (id: string) => factsOf(situation, id).removeAskedAt !== null && !wanted.includes(id);
   const useful = [...members].filter((id) => (wanted.includes(id) || voters.includes(id)) && !leaving(id));

@@ -2,7 +2,7 @@ import { held, type Stage, step, together, waitFor } from '../decision.js';
 import { isProvenDead } from '../node-state.js';
 import { list, nodeOf } from '../situation.js';
 import { confirmRemovals } from './confirm.js';
-import { isStillborn, resetStillborn } from './failed-join.js';
+import { hasFailedJoin, resetFailedJoin } from './failed-join.js';
 
 /**
  * Removes joiners of an earlier attempt that are not wanted any more and never got a vote. They go before any other
@@ -26,7 +26,7 @@ export const dropSuperseded: Stage = (situation) => {
     (id) => nodeOf(situation, id).report !== null || isProvenDead(nodeOf(situation, id), observed),
   );
   if (node !== undefined) {
-    if (isStillborn(situation, node)) return resetStillborn(node);
+    if (hasFailedJoin(situation, node)) return resetFailedJoin(node);
     return step(
       'retire',
       { type: 'remove', node },

@@ -1,12 +1,11 @@
-import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { cacheDirectory } from '../../../lib/index.js';
 import type { Artefact, LockEntry } from '../lock/lock-file.js';
 import { programName } from '../release.js';
 
 /** `quorate/engines` in the user's cache folder. */
 export function engineCacheDir(env: NodeJS.ProcessEnv = process.env): string {
-  const cache = env['XDG_CACHE_HOME'];
-  return join(cache?.startsWith('/') ? cache : join(env['HOME'] ?? homedir(), '.cache'), 'quorate', 'engines');
+  return join(cacheDirectory(env), 'engines');
 }
 
 /** Name of a release in the cache. */

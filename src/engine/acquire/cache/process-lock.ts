@@ -2,6 +2,7 @@ import { readFile, rename, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import { createFileExclusively, identityOf, isAlive, processIdentity } from '../../../lib/index.js';
+import { hasCode, onCode } from '../../../schema/index.js';
 import type { OnProgress } from '../progress.js';
 
 const LOOK_AGAIN_MS = 100;
@@ -60,7 +61,7 @@ async function discard(path: string, dead: string): Promise<void> {
   try {
     await rename(path, aside);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
+    if (hasCode(error, 'ENOENT')) return;
     throw error;
   }
   // Another process was faster, and the moved file is its new turn: put it back, unless there is yet another one.
@@ -70,12 +71,7 @@ async function discard(path: string, dead: string): Promise<void> {
 }
 
 async function read(path: string): Promise<string | null> {
-  try {
-    return await readFile(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
+  return await readFile(path, 'utf8').catch(onCode(null, 'ENOENT'));
 }
 
 function parse(content: string): Turn | null {

@@ -1,7 +1,6 @@
 import { chmod, mkdtemp, open, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { terminate } from '../../../lib/index.js';
-import { sha256Of } from '../checksum.js';
+import { sha256Of, terminate } from '../../../lib/index.js';
 import { checksumMismatch } from '../failures.js';
 import { type Artefact, type LockEntry, programSum } from '../lock/lock-file.js';
 import type { AcquiredEngine } from '../options.js';

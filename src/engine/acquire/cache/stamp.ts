@@ -1,7 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import * as z from 'zod';
-import { writeFileAtomically } from '../../../lib/index.js';
-import { sha256Of } from '../checksum.js';
+import { sha256Of, writeFileAtomically } from '../../../lib/index.js';
 import { type Artefact, programSum } from '../lock/lock-file.js';
 import type { CachePlace } from './cache-dir.js';
 

@@ -1,7 +1,7 @@
 // The release data in the user's cache. Reading it needs no network and never fails.
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { writeFileAtomically } from '../../../lib/index.js';
+import { cacheDirectory, writeFileAtomically } from '../../../lib/index.js';
 import {
   ageInDays,
   type EngineName,
@@ -11,12 +11,11 @@ import {
   releaseData,
   shippedReleaseData,
 } from '../../../schema/index.js';
-import { engineCacheDir } from '../cache/cache-dir.js';
 import { missedBy, withKnownFixes } from './digest.js';
 
 /** `quorate/release-data.json` in the user's cache folder. It has the format of the package's file. */
 export function releaseDataFile(env: NodeJS.ProcessEnv): string {
-  return join(dirname(engineCacheDir(env)), 'release-data.json');
+  return join(cacheDirectory(env), 'release-data.json');
 }
 
 /**

@@ -1,10 +1,8 @@
-// Downloads, verifies and caches the plugins that the OpenBao project releases.
-import { createHash } from 'node:crypto';
 import { chmod, mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { hexSha256, sha256Of } from '../../../lib/index.js';
 import { type Architecture, architecture as architectures, platformOf, QuorateError } from '../../../schema/index.js';
 import { engineCacheDir } from '../cache/cache-dir.js';
-import { sha256Of } from '../checksum.js';
 import { asQuorateError, checksumMismatch, isNotFound, orDiskFull } from '../failures.js';
 import { knownEnginesDir } from '../lock/engines-dir.js';
 import { vendorOf } from '../lock/lock-file.js';
@@ -103,7 +101,7 @@ async function download(release: PluginRelease, architecture: Architecture, opti
   ]).finally(() => http.close());
   await requireSignature(file, archive, signature, vendorOf('openbao', enginesDir), enginesDir);
   const locked = lockedPlugin(release, architecture, options.projectDir);
-  const sha256 = createHash('sha256').update(archive).digest('hex');
+  const sha256 = hexSha256(archive);
   requireSame(file, locked?.sha256, sha256);
   const plugin_sha256 = await unpackIntoCache(archive, program, options);
   requireSame(program, locked?.plugin_sha256, plugin_sha256);

@@ -1,9 +1,9 @@
 import { constants } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
+import { sha256Of } from '../../../lib/index.js';
 import { QuorateError } from '../../../schema/index.js';
 import type { CachePlace } from '../cache/cache-dir.js';
 import { publish } from '../cache/publish.js';
-import { sha256Of } from '../checksum.js';
 import { orDiskFull, SourceUnavailable } from '../failures.js';
 import { type Artefact, programSum } from '../lock/lock-file.js';
 import type { AcquiredEngine } from '../options.js';

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { writePidFile } from '../../../lib/index.js';
+import { hasCode } from '../../../schema/index.js';
 
 /** Lines of output kept for an error message. */
 const TAIL_LINES = 12;
@@ -89,6 +90,6 @@ function killGroup({ pid, exitCode, signalCode }: ChildProcess, name: NodeJS.Sig
   try {
     process.kill(-pid, name);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+    if (!hasCode(error, 'ESRCH')) throw error;
   }
 }

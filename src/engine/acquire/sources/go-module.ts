@@ -1,9 +1,8 @@
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
-import { endOfOutput } from '../../../lib/index.js';
+import { endOfOutput, sha256Of } from '../../../lib/index.js';
 import { QuorateError } from '../../../schema/index.js';
 import { BUILD_PID_FILE } from '../cache/publish.js';
-import { sha256Of } from '../checksum.js';
 import { checksumMismatch, MAKE_ROOM, SAYS_DISK_FULL, SourceUnavailable } from '../failures.js';
 import type { GoModuleArtefact } from '../lock/lock-file.js';
 import { releaseName } from '../release.js';

@@ -16,10 +16,11 @@ import {
   provision,
   putOn,
   type Step,
-  sha256,
   waitForSession,
 } from '../../../image/index.js';
+import { hexSha256, type WaitOptions, waitUntil } from '../../../lib/index.js';
 import {
+  hasCode,
   type ImageInputs,
   type ImageManifest,
   MACHINE_PROGRAM,
@@ -35,7 +36,7 @@ import { builderData } from './builder-data.js';
 import { available, finishedImage, imageName, madeOnce } from './images.js';
 import { StagedFiles, type Staging } from './staging.js';
 import { IMAGE_TAG, LEASE_MS, leaseTags } from './tags.js';
-import { type Patience, patiently, type Time } from './time.js';
+import type { Time } from './time.js';
 
 export interface Ec2Bake {
   readonly ec2: Ec2;
@@ -61,8 +62,8 @@ export interface Ec2Bake {
 
 const SLOWLY =
   'large files go through the Instance Connect endpoint, which Amazon slows down: it is faster with a store in a bucket of this region (`quorate store move`)';
-const BOOTED: Patience = { deadlineMs: 10 * 60_000, firstMs: 1_000, longestMs: 10_000 };
-const STOPPED: Patience = { deadlineMs: 10 * 60_000, firstMs: 1_000, longestMs: 10_000 };
+const BOOTED: WaitOptions = { deadlineMs: 10 * 60_000, intervalMs: 1_000, longestMs: 10_000 };
+const STOPPED: WaitOptions = { deadlineMs: 10 * 60_000, intervalMs: 1_000, longestMs: 10_000 };
 
 /** What an AMI of the user's own needs, and what else may be wrong. */
 const TO_BE_REACHED =
@@ -177,21 +178,28 @@ export class BuilderBake {
   /** Names an AMI of the user's own as a possible reason why its builder cannot be reached. */
   #explained(error: unknown): unknown {
     const { base } = this.bake;
-    const isOther = error instanceof QuorateError && error.code === 'QRT-HOST-KEY';
+    const isOther = hasCode(error, 'QRT-HOST-KEY');
     return 'id' in base && !isOther ? unfitBase(base.id, reasonOf(error), TO_BE_REACHED, error) : error;
   }
 
   async #connect(id: string, operator: SshKeyPair, signal: AbortSignal): Promise<SshSession> {
     const { ec2, time, place, progress } = this.bake;
-    const running = await patiently(time, signal, BOOTED, async () => {
-      const seen = await ec2.instance(id);
-      if (seen?.state === 'terminated' || seen?.state === 'shutting-down') throw ended(id, seen.state);
-      return seen?.state === 'running' ? seen : undefined;
-    });
+    const running = await waitUntil(
+      async () => {
+        const seen = await ec2.instance(id);
+        if (seen?.state === 'terminated' || seen?.state === 'shutting-down') throw ended(id, seen.state);
+        return seen?.state === 'running' ? seen : undefined;
+      },
+      { ...BOOTED, time, signal },
+    );
     const host = place.publicAddress ? running?.publicAddress : running?.privateAddress;
     if (!host) throw ended(id, running ? 'without the address that it should have' : 'not running after ten minutes');
     progress('wait for its host key');
-    const hostKey = await patiently(time, signal, BOOTED, async () => hostKeyOnConsole(await ec2.consoleOutput(id)));
+    const hostKey = await waitUntil(async () => hostKeyOnConsole(await ec2.consoleOutput(id)), {
+      ...BOOTED,
+      time,
+      signal,
+    });
     if (hostKey === undefined) throw ended(id, 'without a host key on its console after ten minutes');
     const dial = place.dial && (() => has(place.dial)(host));
     return await waitForSession({ host, user: 'root', privateKey: operator.privateKey, hostKey, dial }, signal);
@@ -208,7 +216,7 @@ export class BuilderBake {
     await provision(session, order, signal);
     await prepareForAmazon(session, signal);
     const bill = `${JSON.stringify(billOfMaterials(manifest, { packages, node }), null, 2)}\n`;
-    const file = { path: join(MACHINE_PROGRAM, 'sbom.cdx.json'), mode: 0o644, sha256: sha256(bill), content: bill };
+    const file = { path: join(MACHINE_PROGRAM, 'sbom.cdx.json'), mode: 0o644, sha256: hexSha256(bill), content: bill };
     await putOn(session, file, signal);
   }
 
@@ -217,11 +225,14 @@ export class BuilderBake {
     const { id } = has(this.#builder);
     has(this.#session).close();
     await ec2.stop(id);
-    const stopped = await patiently(time, signal, STOPPED, async () => {
-      const state = (await ec2.instance(id))?.state;
-      if (state === 'terminated' || state === 'shutting-down') throw ended(id, state);
-      return state === 'stopped' ? true : undefined;
-    });
+    const stopped = await waitUntil(
+      async () => {
+        const state = (await ec2.instance(id))?.state;
+        if (state === 'terminated' || state === 'shutting-down') throw ended(id, state);
+        return state === 'stopped' ? true : undefined;
+      },
+      { ...STOPPED, time, signal },
+    );
     if (!stopped) throw ended(id, 'not stopped after ten minutes');
   }
 

@@ -1,9 +1,9 @@
-import { createHash } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { awsCodeOf, type Ec2, type Ec2Image, type Ec2Instance, type Tags } from '../../../cloud-clients/aws/index.js';
+import { hexSha256, type WaitOptions, waitUntil } from '../../../lib/index.js';
 import { QuorateError } from '../../../schema/index.js';
 import { BUILDER_TAG, builderTags, isExpired, RUN_TAG } from './tags.js';
-import { type Patience, patiently, type Time } from './time.js';
+import type { Time } from './time.js';
 
 /** Where builders run. */
 export interface BuilderPlace {
@@ -39,10 +39,10 @@ export interface BuilderWish {
 const ROOT_SIZE = 8;
 const ALIVE = ['pending', 'running', 'stopping', 'stopped'];
 /** EC2 may take this long to list what was just created. */
-export const CONSISTENT: Patience = { deadlineMs: 60_000, firstMs: 500, longestMs: 5_000 };
-const CAPACITY: Patience = { deadlineMs: 150_000, firstMs: 30_000, longestMs: 60_000 };
-const TERMINATED: Patience = { deadlineMs: 10 * 60_000, firstMs: 1_000, longestMs: 10_000 };
-const OTHER_RUN: Patience = { deadlineMs: 2 * 3_600_000, firstMs: 1_000, longestMs: 15_000 };
+export const CONSISTENT: WaitOptions = { deadlineMs: 60_000, intervalMs: 500, longestMs: 5_000 };
+const CAPACITY: WaitOptions = { deadlineMs: 150_000, intervalMs: 30_000, longestMs: 60_000 };
+const TERMINATED: WaitOptions = { deadlineMs: 10 * 60_000, intervalMs: 1_000, longestMs: 10_000 };
+const OTHER_RUN: WaitOptions = { deadlineMs: 2 * 3_600_000, intervalMs: 1_000, longestMs: 15_000 };
 const NO_CAPACITY = ['InsufficientInstanceCapacity', 'InsufficientHostCapacity'];
 
 /**
@@ -68,12 +68,15 @@ export async function removeBuilders(
   const find = async () => await ec2.instancesTagged({ [RUN_TAG]: run });
   // The reply to a launch may have been lost, and EC2 may not list the instance yet.
   const seen = launched === 'for sure' ? CONSISTENT : { ...CONSISTENT, deadlineMs: 15_000 };
-  await patiently(time, signal, seen, async () => ((await find()).length > 0 ? true : undefined));
-  await patiently(time, signal, TERMINATED, async () => {
-    const alive = (await find()).filter(({ state }) => state !== 'terminated');
-    for (const { id, state } of alive) if (state !== 'shutting-down') await ec2.terminate(id);
-    return alive.length === 0 ? true : undefined;
-  });
+  await waitUntil(async () => ((await find()).length > 0 ? true : undefined), { ...seen, time, signal });
+  await waitUntil(
+    async () => {
+      const alive = (await find()).filter(({ state }) => state !== 'terminated');
+      for (const { id, state } of alive) if (state !== 'shutting-down') await ec2.terminate(id);
+      return alive.length === 0 ? true : undefined;
+    },
+    { ...TERMINATED, time, signal },
+  );
 }
 
 /** Terminates the builders of any image whose lease has expired. Returns their ids. */
@@ -94,7 +97,7 @@ async function launch(wish: BuilderWish, generation: number): Promise<Ec2Instanc
   const { ec2, time, signal, digest, run, place, base, progress } = wish;
   const order = {
     ...place,
-    clientToken: createHash('sha256').update(`${digest} ${base.id} ${generation}`).digest('hex'),
+    clientToken: hexSha256(`${digest} ${base.id} ${generation}`),
     imageId: base.id,
     rootDevice: base.rootDevice,
     rootSize: Math.max(ROOT_SIZE, base.rootSize),
@@ -102,19 +105,22 @@ async function launch(wish: BuilderWish, generation: number): Promise<Ec2Instanc
     tags: { ...place.tags, ...builderTags(digest, run, time.now()) },
   };
   let refusal: unknown;
-  const started = await patiently(time, signal, CAPACITY, async () => {
-    try {
-      const instance = await ec2.launch(order);
-      return ALIVE.includes(instance.state) ? instance : ('taken' as const);
-    } catch (error) {
-      const code = awsCodeOf(error);
-      if (code === 'IdempotentParameterMismatch') return 'taken' as const;
-      if (!NO_CAPACITY.includes(code ?? '')) throw error;
-      refusal = error;
-      progress('no capacity for a builder: waiting');
-      return undefined;
-    }
-  });
+  const started = await waitUntil(
+    async () => {
+      try {
+        const instance = await ec2.launch(order);
+        return ALIVE.includes(instance.state) ? instance : ('taken' as const);
+      } catch (error) {
+        const code = awsCodeOf(error);
+        if (code === 'IdempotentParameterMismatch') return 'taken' as const;
+        if (!NO_CAPACITY.includes(code ?? '')) throw error;
+        refusal = error;
+        progress('no capacity for a builder: waiting');
+        return undefined;
+      }
+    },
+    { ...CAPACITY, time, signal },
+  );
   if (started === undefined) throw refusal;
   return started;
 }
@@ -123,14 +129,17 @@ async function launch(wish: BuilderWish, generation: number): Promise<Ec2Instanc
 async function othersImage(wish: BuilderWish): Promise<Ec2Image | undefined> {
   const { ec2, time, signal, digest, elsewhere, progress } = wish;
   const builders = async () => await ec2.instancesTagged({ [BUILDER_TAG]: digest });
-  await patiently(time, signal, CONSISTENT, async () => ((await builders()).length > 0 ? true : undefined));
+  await waitUntil(async () => ((await builders()).length > 0 ? true : undefined), { ...CONSISTENT, time, signal });
   progress('another run bakes this image: waiting for it');
-  const ended = await patiently(time, signal, OTHER_RUN, async () => {
-    const image = await elsewhere();
-    if (image) return image;
-    await sweepBuilders({ ec2, time });
-    return (await builders()).some(({ state }) => state !== 'terminated') ? undefined : ('gone' as const);
-  });
+  const ended = await waitUntil(
+    async () => {
+      const image = await elsewhere();
+      if (image) return image;
+      await sweepBuilders({ ec2, time });
+      return (await builders()).some(({ state }) => state !== 'terminated') ? undefined : ('gone' as const);
+    },
+    { ...OTHER_RUN, time, signal },
+  );
   if (ended === undefined) throw stillBaking(digest);
   return ended === 'gone' ? await elsewhere() : ended;
 }

@@ -1,11 +1,12 @@
 import { awsCodeOf, type Ec2, type Ec2Image } from '../../../cloud-clients/aws/index.js';
-import { QuorateError } from '../../../schema/index.js';
+import { type WaitOptions, waitUntil } from '../../../lib/index.js';
+import { onCode, QuorateError } from '../../../schema/index.js';
 import { CONSISTENT } from './builder.js';
 import { IMAGE_TAG } from './tags.js';
-import { type Patience, patiently, type Time } from './time.js';
+import type { Time } from './time.js';
 
 /** Amazon copies the disk, which usually takes minutes, and sometimes an hour. */
-const AVAILABLE: Patience = { deadlineMs: 3 * 3_600_000, firstMs: 2_000, longestMs: 30_000 };
+const AVAILABLE: WaitOptions = { deadlineMs: 3 * 3_600_000, intervalMs: 2_000, longestMs: 30_000 };
 
 interface Context {
   readonly ec2: Ec2;
@@ -38,25 +39,25 @@ export async function finishedImage(context: Context, digest: string): Promise<E
 }
 
 async function unlessFailed(waiting: Promise<Ec2Image>): Promise<Ec2Image | undefined> {
-  return await waiting.catch((error: unknown) => {
-    if (error instanceof QuorateError && error.code === 'QRT-BAKE-IMAGE') return undefined;
-    throw error;
-  });
+  return await waiting.catch(onCode(undefined, 'QRT-BAKE-IMAGE'));
 }
 
 /** Waits until Amazon has finished the image. @throws QuorateError `QRT-BAKE-IMAGE` when it failed or never came. */
 export async function available({ ec2, time, signal, progress }: Context, id: string, digest: string) {
   const began = time.now();
   let told = 0;
-  const ended = await patiently(time, signal, AVAILABLE, async () => {
-    const image = (await imagesOf(ec2, digest)).find((one) => one.id === id);
-    const minutes = Math.floor((time.now() - began) / 60_000);
-    if (minutes >= told + 5) {
-      told = minutes;
-      progress(`${id} is ${image?.state ?? 'not told of'} after ${minutes} minutes`);
-    }
-    return image?.state === 'available' || image?.state === 'failed' ? image : undefined;
-  });
+  const ended = await waitUntil(
+    async () => {
+      const image = (await imagesOf(ec2, digest)).find((one) => one.id === id);
+      const minutes = Math.floor((time.now() - began) / 60_000);
+      if (minutes >= told + 5) {
+        told = minutes;
+        progress(`${id} is ${image?.state ?? 'not told of'} after ${minutes} minutes`);
+      }
+      return image?.state === 'available' || image?.state === 'failed' ? image : undefined;
+    },
+    { ...AVAILABLE, time, signal },
+  );
   if (ended?.state === 'available') return ended;
   throw new QuorateError(
     'QRT-BAKE-IMAGE',
@@ -83,7 +84,7 @@ export async function madeOnce(
     return await asked;
   } catch (error) {
     if (awsCodeOf(error) !== 'InvalidAMIName.Duplicate') throw error;
-    const made = await patiently(time, signal, CONSISTENT, () => ec2.imageNamed(imageName(digest), 'self'));
+    const made = await waitUntil(() => ec2.imageNamed(imageName(digest), 'self'), { ...CONSISTENT, time, signal });
     if (made?.tags[IMAGE_TAG] === digest) return made.id;
     throw error;
   }

@@ -1,5 +1,5 @@
 import type { Tags } from '../../../cloud-clients/aws/index.js';
-import { QuorateError, USUAL_ARCHITECTURE } from '../../../schema/index.js';
+import { hasCode, USUAL_ARCHITECTURE } from '../../../schema/index.js';
 import { baseAmi, ON_EC2 } from '../image/base-ami.js';
 import { findOnEc2 } from '../image/images.js';
 import { debianAmi } from '../recipe.js';
@@ -41,7 +41,7 @@ export const checkBase: AccountCheck = async ({ order, ec2, missing }) => {
     await baseAmi(ec2, { id }, architectureOf(order));
     return [];
   } catch (error) {
-    if (!(error instanceof QuorateError) || error.code !== 'QRT-BASE-IMAGE') throw error;
+    if (!hasCode(error, 'QRT-BASE-IMAGE')) throw error;
     return [{ severity: 'error', code: error.code, message: error.message, cure: error.cure }];
   }
 };

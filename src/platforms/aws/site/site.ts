@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type AgentChannel, SshPool, type SshTarget, straightTo } from '../../../channel/index.js';
+import { type AgentChannel, connectDirectly, SshPool, type SshTarget } from '../../../channel/index.js';
 import {
   awsCodeOf,
   type Ec2,
@@ -11,10 +11,10 @@ import {
 } from '../../../cloud-clients/aws/index.js';
 import type { MachineState, TargetState } from '../../../cluster/index.js';
 import { waitUntil } from '../../../lib/index.js';
-import type { Faults } from '../../../operations/drills/tools.js';
 import {
   AGENT_SOCKET,
   HOST_KEY_ON_CONSOLE,
+  hasCode,
   MACHINE_USERS,
   type MachineSite,
   PORTS,
@@ -25,6 +25,7 @@ import { isDenied } from '../../../state/index.js';
 import { silenceOf } from '../../ask-agent.js';
 import { Pins } from '../../pins.js';
 import type { SiteOwner } from '../../platform.js';
+import type { Faults } from '../../site.js';
 import { type ListedMachine, type Machine, noMachine, type Site } from '../../site.js';
 import { type SeenMachine, SeenMachines } from './instances.js';
 
@@ -235,14 +236,14 @@ export class Ec2Site implements Site {
   /** Connects through the machine's agent. An agent of an earlier version cannot relay: then the network has to do. */
   async #engineAt(address: string): Promise<Duplex> {
     const pin = (await this.#seen.all()).find((machine) => machine.address === address)?.pin;
-    if (!pin) return await straightTo(address, PORTS.api);
+    if (!pin) return await connectDirectly(address, PORTS.api);
     try {
       return await this.#pool.engine(await this.#target(pin.address, pin.host_key), AGENT_SOCKET);
     } catch (error) {
-      const isOwn = error instanceof QuorateError && error.code === 'QRT-NO-RELAY';
+      const isOwn = hasCode(error, 'QRT-NO-RELAY');
       // A user who may only plan cannot read the SSH key.
       if (!isOwn && !isDenied(error)) throw error;
-      return await straightTo(address, PORTS.api).catch(() => Promise.reject(error));
+      return await connectDirectly(address, PORTS.api).catch(() => Promise.reject(error));
     }
   }
 

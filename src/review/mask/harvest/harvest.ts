@@ -4,7 +4,6 @@ import { Masker } from '../masker.js';
 import { Collector } from './collector.js';
 import { harvestMarked, harvestNamed } from './named.js';
 import { setOrdinaryWordsApart } from './ordinary.js';
-import { harvestVariables } from './variables.js';
 
 /**
  * A masker that knows every secret of the plan, collected from all places where a plan holds values.
@@ -69,4 +68,50 @@ function harvestModule(module: unknown, known: ReadonlySet<string>, into: Collec
     if (!isKnown) harvestNamed(type, values, into);
   }
   for (const child of listField(module, 'child_modules')) harvestModule(child, known, into);
+}
+
+/**
+ * Collects the values of variables that are declared sensitive.
+ *
+ * The plan's list of variables does not say which are sensitive, but the declarations in the configuration do. A
+ * sensitive variable of a module gets its value from a literal or from variables of the caller; those variables then
+ * count as sensitive, too.
+ */
+export function harvestVariables(plan: PlanDocument, into: Collector): void {
+  const root = field(plan.configuration, 'root_module');
+  const sensitive = new Set<string>();
+  harvestCalls(root, sensitive, into);
+  for (const name of sensitive) {
+    const value = plan.variables !== null && plan.variables !== undefined ? field(plan.variables, name) : undefined;
+    into.add(field(value, 'value'), true);
+  }
+}
+
+/** Adds literals to `into`, and the names of this module's variables that hold a secret to `sensitive`. */
+function harvestCalls(module: unknown, sensitive: Set<string>, into: Collector): void {
+  const variables = field(module, 'variables');
+  if (isRecord(variables)) {
+    for (const name of Object.keys(variables)) {
+      if (field(variables[name], 'sensitive') !== true) continue;
+      sensitive.add(name);
+      into.add(field(variables[name], 'default'), true);
+    }
+  }
+  const calls = field(module, 'module_calls');
+  if (!isRecord(calls)) return;
+  for (const call of Object.values(calls)) {
+    const inner = new Set<string>();
+    harvestCalls(field(call, 'module'), inner, into);
+    const expressions = field(call, 'expressions');
+    for (const name of inner) followUp(field(expressions, name), sensitive, into);
+  }
+}
+
+function followUp(expression: unknown, sensitive: Set<string>, into: Collector): void {
+  into.add(field(expression, 'constant_value'), true);
+  for (const reference of listField(expression, 'references')) {
+    if (typeof reference !== 'string') continue;
+    const name = /^var\.([^.[]+)$/.exec(reference)?.[1];
+    if (name !== undefined) sensitive.add(name);
+  }
 }

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hexSha256 } from '../../../lib/index.js';
 import { visible } from '../../../schema/index.js';
 import type { Finding, Review, Severity } from '../../model.js';
 import { CATALOGUE } from '../../verdict/catalogue.js';
@@ -101,10 +101,7 @@ function resultOf(finding: Finding, names: readonly string[]) {
 
 function identityOf({ code, project, address }: Finding, environment: string | null): string {
   const of = [environment, code, address];
-  return createHash('sha256')
-    .update(JSON.stringify(project === undefined ? of : [...of, project]))
-    .digest('hex')
-    .slice(0, 32);
+  return hexSha256(JSON.stringify(project === undefined ? of : [...of, project])).slice(0, 32);
 }
 
 /** Messages may contain links, `[text](target)`. Foreign text must not become one, nor hide or reorder other text. */

@@ -1,7 +1,6 @@
 import { diffArrays } from 'diff';
 import type { Masker } from '../../mask/masker.js';
-import { SENSITIVE } from '../../mask/patterns.js';
-import { joined, type SafeText, say } from '../../mask/safe-text.js';
+import { joined, type SafeText, SENSITIVE, say } from '../../mask/safe-text.js';
 import { holdsSecret } from '../../mask/sensitive-attributes.js';
 import type { DifferenceLine, Meaning } from '../../model.js';
 import { type Difference, differences, type Side } from '../../value/difference.js';

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hexSha256 } from '../../../lib/index.js';
 import { remembered } from '../../value/remembered.js';
 import { type AddressRange, parseRange } from './address.js';
 
@@ -15,9 +15,7 @@ export interface Span {
 export type Box = readonly Span[];
 
 /** A point for each name: groups, tags, prefix lists. Nobody can find two names with the same point. */
-const pointOf = remembered((name): bigint =>
-  BigInt(`0x${createHash('sha256').update(name).digest('hex').slice(0, 40)}`),
-);
+const pointOf = remembered((name): bigint => BigInt(`0x${hexSha256(name).slice(0, 40)}`));
 
 /** Behind all names come the addresses of both families: `0.0.0.0/0` covers every name, as groups have such addresses. */
 const V4 = 1n << 160n;

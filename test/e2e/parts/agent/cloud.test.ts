@@ -1,13 +1,18 @@
 import { writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { execa } from 'execa';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { onAzure } from '../../../../src/agent/azure/identities.js';
 import { giveEngineItsTokens } from '../../../../src/agent/cloud.js';
 import { onGoogle } from '../../../../src/agent/google/identities.js';
-import { BalancerChecks } from '../../../../src/agent/http/balancer-checks.js';
+import { BalancerChecks } from '../../../../src/agent/http/probe.js';
 import { sealStanza } from '../../../../src/engine/index.js';
+import { deniedToOperator, sealAccess, sealEndpoints, settingsOf } from '../../../../src/sandbox/cluster-seal.js';
+import { Isolation, temporaryPaths } from '../../../../src/sandbox/isolation.js';
+import { Sandbox } from '../../../../src/sandbox/sandbox.js';
 import { CREDENTIALS_PORT } from '../../../../src/schema/index.js';
 import { playAzure } from '../../../support/clouds/azure/azure.js';
 import { completed } from '../../../support/clouds/azure/objects.js';
@@ -63,6 +68,14 @@ const CLOUDS = [
   {
     cloud: azure,
     make: makeAzure,
+    /** The operator's data actions or permissions. */
+    grant: (may: boolean) => {
+      const actions = ['keys/read', 'keys/wrap/action', 'keys/unwrap/action'];
+      azure.world.role = {
+        Actions: [],
+        DataActions: may ? actions.map((action) => `Microsoft.KeyVault/vaults/${action}`) : [],
+      };
+    },
     identities: (service: string) => onAzure({ agent: 'agent', engine: 'engine' }, service),
     seal: { type: 'azurekeyvault', tenant_id: TENANT, vault_name: 'acme', key_name: 'seal', client_id: 'engine' },
     forbidden: [
@@ -73,6 +86,10 @@ const CLOUDS = [
   {
     cloud: google,
     make: makeGoogle,
+    grant: (may: boolean) => {
+      const names = ['cryptoKeys.get', 'cryptoKeyVersions.useToEncrypt', 'cryptoKeyVersions.useToDecrypt'];
+      google.world.role = { includedPermissions: may ? names.map((name) => `cloudkms.${name}`) : [] };
+    },
     identities: (service: string) => onGoogle({ project: PROJECT, engine: 'engine' }, service),
     seal: { type: 'gcpckms', project: PROJECT, region: REGION, key_ring: 'acme', crypto_key: 'seal' },
     forbidden: [
@@ -89,7 +106,7 @@ const ENGINES = [
 
 describe.each(CLOUDS)(
   'an agent that gives its engine the tokens for $seal.type',
-  ({ cloud, make, identities, seal, forbidden }) => {
+  ({ cloud, make, grant, identities, seal, forbidden }) => {
     const front = reachedHere(cloud);
 
     async function serving() {
@@ -140,6 +157,31 @@ describe.each(CLOUDS)(
       );
       await run(async () => expect(JSON.parse((await answers('health')).stdout)).toMatchObject({ sealed: false }));
       expect(cloud.complaints).toEqual([]);
+    });
+
+    test.each(ENGINES)("is not needed in the sandbox, where %s %s uses the operator's login", async (name, version) => {
+      await make();
+      const program = { release: { name, version }, path: await testEngine(version, name) };
+      const access = await sealAccess({} as never, seal, {} as never, '');
+      const settings = settingsOf(seal, access, []);
+      const openings = [...sealEndpoints(seal), ...(access.servers ?? [])];
+      const isolation = await Isolation.open(await temporaryPaths(), openings, settings);
+      onTestFinished(() => isolation.close());
+      const sandbox = await Sandbox.in(isolation, AbortSignal.timeout(120_000));
+
+      grant(false);
+      const denied = await sandbox.initialize(program, settings).catch((error) => deniedToOperator(seal, error));
+      expect(denied).toMatchObject({ code: 'QRT-FENCE', cure: expect.stringMatching(/You need .*on the key/) });
+
+      grant(true);
+      const root = await sandbox.initialize(program, settings);
+      await root.policies.put('kept', 'path "kept" { capabilities = ["read"] }');
+      const [token, archive] = [root.tokenInUse ?? '', await buffer(await root.raft.snapshot())];
+      const { raft } = await sandbox.initialize(program, settings);
+      await sandbox.restore(() => raft.snapshotRestore(Readable.from([archive]), { force: false }));
+      await sandbox.restart(program, settings, []);
+      expect(await sandbox.engine.withToken(token).policies.get('kept')).toContain('"kept"');
+      await sandbox.engine.close();
     });
 
     test("gives nothing to a request without the library's header, and nothing of the machine's own", async () => {

@@ -15,7 +15,7 @@ import { assetsWith } from '../../../support/image/assets.js';
 import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.assets }));
+vi.mock('../../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
 
 const COMMON = {
   peers: [],

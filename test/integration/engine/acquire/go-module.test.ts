@@ -1,9 +1,9 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { sha256Of } from '../../../../src/engine/acquire/checksum.js';
 import type { GoModuleArtefact } from '../../../../src/engine/acquire/lock/lock-file.js';
 import { acquireEngine } from '../../../../src/engine/index.js';
+import { sha256Of } from '../../../../src/lib/checksum.js';
 import { HAS_GO } from '../../../support/agent/go.js';
 import { lockedRecipe, writeRecipe } from '../../../support/engine/acquire/recipe.js';
 import { Workspace } from '../../../support/engine/acquire/workspace.js';

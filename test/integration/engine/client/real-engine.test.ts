@@ -2,13 +2,8 @@ import { randomInt } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import {
-  attributeSetTwice,
-  decodeRootToken,
-  EngineClient,
-  EngineError,
-  type EngineInitReply,
-} from '../../../../src/engine/index.js';
+import { repeatedAttributes } from '../../../../src/engine/hcl.js';
+import { decodeRootToken, EngineClient, EngineError, type EngineInitReply } from '../../../../src/engine/index.js';
 import { Authority } from '../../../support/engine/authority.js';
 import { RunningEngine } from '../../../support/engine/running-engine.js';
 import { HAS_VAULT } from '../../../support/engine/test-engine.js';
@@ -64,7 +59,7 @@ describe.runIf(HAS_VAULT)('EngineClient with a real single node', () => {
       () => false,
       (error: unknown) => error instanceof EngineError && error.says('can only be defined once'),
     );
-    expect(isRefused).toBe(attributeSetTwice(policy) !== null);
+    expect(isRefused).toBe(repeatedAttributes(policy).length > 0);
   });
 
   test('without a token the engine refuses the request, and the error names the call', async () => {

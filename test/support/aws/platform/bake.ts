@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { nspawnBuilders } from '../../../../src/drivers/index.js';
 import { acquireEngine } from '../../../../src/engine/index.js';
-import { bakeCache, bakeMachineImage, ROOT_FILE, readImageInputs } from '../../../../src/image/index.js';
+import { bakeMachineImage, ROOT_FILE, readImageInputs } from '../../../../src/image/index.js';
+import { cacheDirectory } from '../../../../src/lib/cache-directory.js';
 
 /** Bakes a machine image on this host from the assets of a checkout. Returns its digest and its root file system. */
 export async function bakeHere(
@@ -13,7 +14,7 @@ export async function bakeHere(
   const release = { name: 'vault', version } as const;
   const baked = await bakeMachineImage({
     images: join(home, 'images'),
-    cache: bakeCache(),
+    cache: cacheDirectory(),
     assets,
     inputs: readImageInputs(assets, 'machine', { ...release, sha256: null }),
     acquire: () => acquireEngine(release, { enginesDir: join(assets, 'engines'), policy: 'lab' }),

@@ -26,9 +26,9 @@ import { S3Client } from '@aws-sdk/client-s3';
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 import { execa } from 'execa';
 import { type Environment, openEnvironment } from '../../../../src/environment/index.js';
-import { bakeCache } from '../../../../src/image/index.js';
 import { nodeProgram } from '../../../../src/image/machine/node-runtime.js';
 import { carriedPackages } from '../../../../src/image/machine/stock-packages.js';
+import { cacheDirectory } from '../../../../src/lib/cache-directory.js';
 import { debianAmi } from '../../../../src/platforms/aws/recipe.js';
 import { FIGURES_DIMENSION, FIGURES_NAMESPACE } from '../../../../src/schema/index.js';
 import type { Lab, Outcome, RunOptions } from '../../labs/lab.js';
@@ -78,8 +78,8 @@ export class World {
     const packages = await emulator();
     const debian = await stockDebian();
     // Deploys cannot reach the internet from their network, so everything that a bake downloads is fetched before.
-    await nodeProgram(join(bakeCache(), 'node'));
-    await carriedPackages(join(bakeCache(), 'packages'), AbortSignal.timeout(START_MS));
+    await nodeProgram(join(cacheDirectory(), 'node'));
+    await carriedPackages(join(cacheDirectory(), 'packages'), AbortSignal.timeout(START_MS));
     const folder = await mkdtemp(join(tmpdir(), 'quorate-aws-'));
     const network = await CloudNetwork.open(props.firstSubnet, [BALANCER_NAME]);
     const world = new World(folder, network, props, await providerVariables(folder));

@@ -3,10 +3,10 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { sha256Of } from '../../../../src/engine/acquire/checksum.js';
 import type { GoModuleArtefact } from '../../../../src/engine/acquire/lock/lock-file.js';
 import { goBuildArguments, goEnvironment } from '../../../../src/engine/acquire/sources/go-module.js';
 import { enginePlatform } from '../../../../src/engine/index.js';
+import { sha256Of } from '../../../../src/lib/checksum.js';
 
 const run = promisify(execFile);
 const MAIN = 'package main\n\nimport "os"\n\nfunc main() { os.Stdout.WriteString("hello\\n") }\n';

@@ -2,7 +2,7 @@ import { closeSync, ftruncateSync, openSync, readFileSync, statSync, writeFileSy
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { lastErrorLine, rotateLog, tailOf } from '../../../../src/agent/engine/log-file.js';
-import { dataDamage } from '../../../../src/agent/watch/data-damage.js';
+import { dataDamage } from '../../../../src/agent/watch/data-watch.js';
 import { folder } from '../../../support/agent/folder.js';
 
 const LIMIT = 16 * 1024 * 1024;

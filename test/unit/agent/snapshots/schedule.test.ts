@@ -86,7 +86,7 @@ function member(storage: Storage, beside?: { readonly node: Node }) {
   const dutyOf = async () => (state.leads ? duty : null);
   const take = async () => {
     const whole = await archiveOf(Math.floor((Date.now() - BEGINNING) / 1000) + 1);
-    const archive = state.cut ? brokenOff(whole) : Readable.from([whole]);
+    const archive = state.cut ? interrupted(whole) : Readable.from([whole]);
     if (state.cut) state.leads = false;
     return await folder.keep(archive, { ...ORIGIN, kind: 'scheduled' });
   };
@@ -97,7 +97,7 @@ function member(storage: Storage, beside?: { readonly node: Node }) {
 }
 
 /** The part of an archive that arrives when the node stops leading in the middle. */
-function brokenOff(whole: Buffer): Readable {
+function interrupted(whole: Buffer): Readable {
   return Readable.from(
     (async function* () {
       yield whole.subarray(0, whole.length / 2);

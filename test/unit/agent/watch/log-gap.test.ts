@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LogGap } from '../../../../src/agent/watch/log-gap.js';
+import { LogGap } from '../../../../src/agent/watch/log-watch.js';
 
 const S = 1_000;
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { isHeldByOther, listening } from '../../../../src/agent/watch/port-holder.js';
+import { isHeldByOther, listening } from '../../../../src/agent/watch/port-watch.js';
 import { PORTS } from '../../../../src/schema/index.js';
 
 const ADDRESS = '127.64.206.9';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { headOf } from '../../../../src/cluster/model/index.js';
-import { explain } from '../../../../src/cluster/plan/explain.js';
 import { plan } from '../../../../src/cluster/plan/index.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
+import { explain } from '../../../support/cluster/explain.js';
 import { desired, EMPTY, NOW, node, plus, running, withNode } from '../builders.js';
 
 const OLD = ['a-1', 'b-1', 'c-1'];

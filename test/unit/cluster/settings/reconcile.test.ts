@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { keepSettings, lookAtSettings, lookAtStackSettings } from '../../../../src/cluster/settings/reconcile.js';
+import { compareSettings, compareStackSettings, keepSettings } from '../../../../src/cluster/settings/reconcile.js';
 import { EngineError } from '../../../../src/engine/index.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 import { context } from '../steps/support/context.js';
@@ -31,7 +31,7 @@ it('settings that are as declared are not written again', async () => {
   engine.writes.length = 0;
   await keepSettings(context, engine.client(), () => undefined);
   expect(engine.writes).toEqual([]);
-  expect(await lookAtSettings(context, engine.client())).toEqual([]);
+  expect(await compareSettings(context, engine.client())).toEqual([]);
 });
 
 it('a role that has to trust other authorities, as in every roll-over, raises no alarm', async () => {
@@ -39,7 +39,7 @@ it('a role that has to trust other authorities, as in every roll-over, raises no
   const context = work({});
   await keepSettings(context, engine.client(), () => undefined);
   engine.roles.set('operator', { ...engine.roles.get('operator'), certificate: 'the former authority' });
-  expect(await lookAtSettings(context, engine.client())).toEqual(['role operator needs an update']);
+  expect(await compareSettings(context, engine.client())).toEqual(['role operator needs an update']);
 });
 
 it("the stack's settings can be compared without Quorate's own", async () => {
@@ -47,10 +47,10 @@ it("the stack's settings can be compared without Quorate's own", async () => {
   const context = work(DECLARED);
   await keepSettings(context, engine.client(), () => undefined);
   engine.policies.delete('quorate-operator');
-  expect(await lookAtStackSettings(context, engine.client())).toEqual([]);
+  expect(await compareStackSettings(context, engine.client())).toEqual([]);
   engine.policies.delete('app');
-  expect(await lookAtStackSettings(context, engine.client())).toEqual(['policy app is missing']);
-  expect(await lookAtSettings(context, engine.client())).toHaveLength(2);
+  expect(await compareStackSettings(context, engine.client())).toEqual(['policy app is missing']);
+  expect(await compareSettings(context, engine.client())).toHaveLength(2);
 });
 
 it('nodes can log in while they are wanted or members, and their role is written only for new nodes', async () => {
@@ -62,11 +62,11 @@ it('nodes can log in while they are wanted or members, and their role is written
   expect(allowed()).toEqual([...THREE]);
   engine.members = THREE;
   const after = { ...before, spec: spec(replaced) };
-  expect(await lookAtSettings(after, engine.client())).toEqual(['role agent does not know all nodes by their names']);
+  expect(await compareSettings(after, engine.client())).toEqual(['role agent does not know all nodes by their names']);
   await keepSettings(after, engine.client(), () => undefined);
   expect(allowed()).toEqual([...THREE, ...replaced].toSorted());
   engine.members = replaced;
-  expect(await lookAtSettings(after, engine.client())).toEqual([]);
+  expect(await compareSettings(after, engine.client())).toEqual([]);
   const next = { ...before, spec: spec(['a-20000001']) };
   await keepSettings(next, engine.client(), () => undefined);
   expect(allowed()).toEqual(['a-20000001', ...replaced].toSorted());
@@ -78,7 +78,7 @@ it('settings that leave the stack are removed from the engine, and others stay',
   await keepSettings(before, engine.client(), () => undefined);
   engine.policies.set('by-hand', 'x');
   const after = { ...before, spec: spec(THREE) };
-  expect(await lookAtSettings(after, engine.client())).toEqual([
+  expect(await compareSettings(after, engine.client())).toEqual([
     'policy app is not declared any more',
     'auth method approle is not declared any more',
   ]);

@@ -6,7 +6,13 @@ import { dispatch } from '../../../../src/agent/http/router.js';
 import { verbs } from '../../../../src/agent/http/verbs.js';
 import { AgentClient, unixChannel } from '../../../../src/channel/index.js';
 import type { ClusterPlatform, MachineView } from '../../../../src/cluster/access.js';
-import { bringHere, copyKept, findKept, keptSnapshots, verifyKept } from '../../../../src/cluster/snapshots/stored.js';
+import {
+  copyStored,
+  ensureLocal,
+  findStored,
+  storedSnapshots,
+  verifyStored,
+} from '../../../../src/cluster/snapshots/stored.js';
 import { type SnapshotCopies, SnapshotFolder } from '../../../../src/snapshots/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 import { serve } from '../../../support/agent/socket-server.js';
@@ -56,7 +62,7 @@ test('snapshots on machines and in the environment’s folder are listed togethe
   const middle = await keepIn(a.disk, 20);
   const newest = await keepIn(b.disk, 30);
   await all.snapshots.adopt(middle, Readable.from([await archiveOf(20)]));
-  expect(await keptSnapshots(all)).toEqual({
+  expect(await storedSnapshots(all)).toEqual({
     kept: [
       { manifest: newest, machine: 'b-1' },
       { manifest: middle, machine: null },
@@ -64,24 +70,24 @@ test('snapshots on machines and in the environment’s folder are listed togethe
     ],
     silent: [],
   });
-  expect(await findKept(all, 'latest')).toMatchObject({ machine: 'b-1' });
+  expect(await findStored(all, 'latest')).toMatchObject({ machine: 'b-1' });
 });
 
 test('latest is never a snapshot in escrow', async () => {
   const all = access({});
   const ordinary = await keepIn(all.snapshots, 10);
   const escrow = await all.snapshots.keep(Readable.from([await archiveOf(20)]), { ...ORIGIN, kind: 'escrow' });
-  expect((await findKept(all, 'latest')).manifest).toEqual(ordinary);
-  expect((await findKept(all, escrow.id)).manifest).toEqual(escrow);
-  await expect(findKept(all, 'none')).rejects.toThrow(`newest is ${ordinary.id}`);
+  expect((await findStored(all, 'latest')).manifest).toEqual(ordinary);
+  expect((await findStored(all, escrow.id)).manifest).toEqual(escrow);
+  await expect(findStored(all, 'none')).rejects.toThrow(`newest is ${ordinary.id}`);
 });
 
 test('a machine that does not answer is named, and the snapshots of the others are listed', async () => {
   const a = await machine();
   const all = access({ 'a-1': a, 'b-1': null });
   const manifest = await keepIn(a.disk, 20);
-  expect(await keptSnapshots(all)).toEqual({ kept: [{ manifest, machine: 'a-1' }], silent: ['b-1'] });
-  await expect(findKept(all, '20200101T000000Z-1')).rejects.toThrow(`newest is ${manifest.id}; b-1 did not answer`);
+  expect(await storedSnapshots(all)).toEqual({ kept: [{ manifest, machine: 'a-1' }], silent: ['b-1'] });
+  await expect(findStored(all, '20200101T000000Z-1')).rejects.toThrow(`newest is ${manifest.id}; b-1 did not answer`);
 });
 
 test('a snapshot of many pieces arrives complete, and is not deleted while it is read', async () => {
@@ -89,7 +95,7 @@ test('a snapshot of many pieces arrives complete, and is not deleted while it is
   const all = access({ 'a-1': a });
   const manifest = await keepIn(a.disk, 20, LARGE);
   const copies = new SnapshotFolder(folder());
-  await copyKept(all, { manifest, machine: 'a-1' }, copies);
+  await copyStored(all, { manifest, machine: 'a-1' }, copies);
   await copies.verify(manifest);
   expect(await copies.list()).toEqual([manifest]);
   expect(await a.disk.isHeld(manifest.id, Date.now())).toBe(true);
@@ -99,9 +105,9 @@ test('a snapshot is copied to the environment’s folder only once', async () =>
   const a = await machine();
   const all = access({ 'a-1': a });
   const manifest = await keepIn(a.disk, 20);
-  await bringHere(all, manifest);
+  await ensureLocal(all, manifest);
   await a.disk.remove(manifest.id);
-  await bringHere(all, manifest);
+  await ensureLocal(all, manifest);
   await all.snapshots.verify(manifest);
   expect(await all.snapshots.isHeld(manifest.id, Date.now())).toBe(true);
 });
@@ -112,8 +118,8 @@ test('a broken snapshot is found on the machine that has it, and is not copied f
   const manifest = await keepIn(a.disk, 20);
   truncateSync(a.disk.archiveOf(manifest.id), 100);
   const there = { manifest, machine: 'a-1' };
-  await expect(verifyKept(all, there)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-TRUNCATED' });
-  await expect(bringHere(all, manifest)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-TRUNCATED' });
+  await expect(verifyStored(all, there)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-TRUNCATED' });
+  await expect(ensureLocal(all, manifest)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-TRUNCATED' });
   expect(await all.snapshots.list()).toEqual([]);
 });
 
@@ -123,8 +129,8 @@ test('a snapshot of a machine comes from its copy where snapshots go through obj
   const copied = await keepIn(a.disk, 20);
   await storage.put(copied, a.disk.archiveOf(copied.id));
   // This machine does not answer, and is not asked.
-  await copyKept(all, { manifest: copied, machine: 'b-1' }, all.snapshots);
+  await copyStored(all, { manifest: copied, machine: 'b-1' }, all.snapshots);
   const uncopied = await keepIn(a.disk, 30);
-  await copyKept(all, { manifest: uncopied, machine: 'a-1' }, all.snapshots);
+  await copyStored(all, { manifest: uncopied, machine: 'a-1' }, all.snapshots);
   expect(await all.snapshots.list()).toEqual([uncopied, copied]);
 });

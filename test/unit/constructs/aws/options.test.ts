@@ -13,7 +13,7 @@ import {
 import { assets, RECIPIENTS, removeAssets, type Synthesised, synthesise } from '../../stacks/synth.js';
 
 const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.assets }));
+vi.mock('../../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
 
 const BASE = { region: 'eu-west-1', operators: ['10.1.0.0/24'], breakGlassRole: 'break-glass' };
 const NETWORK = {

@@ -5,7 +5,7 @@ import { Custody, Engine, HaCluster, Platform } from '../../../../src/constructs
 import { assets, RECIPIENTS, removeAssets } from '../../stacks/synth.js';
 
 const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.assets }));
+vi.mock('../../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
 beforeAll(() => {
   folder.assets = assets();
 });

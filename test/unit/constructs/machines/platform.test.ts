@@ -7,7 +7,7 @@ import { Custody, Engine, Entry, HaCluster, Platform, Seal } from '../../../../s
 import { assetsWith } from '../../../support/image/assets.js';
 
 const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.assets }));
+vi.mock('../../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
 
 type Props = Parameters<typeof Platform.machines>[0];
 

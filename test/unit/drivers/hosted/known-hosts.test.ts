@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { newSshKeyPair } from '../../../../src/channel/index.js';
-import { hostKeysOf } from '../../../../src/drivers/hosted/known-hosts.js';
+import { hostKeysOf } from '../../../../src/drivers/hosted/shell.js';
 
 const newKey = async () => (await newSshKeyPair('')).publicKey.trim();
 const [one, other] = [await newKey(), await newKey()];

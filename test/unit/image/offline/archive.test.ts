@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type CarriedFile, readArchive, writeArchive } from '../../../../src/image/offline/archive.js';
-import { sha256Of } from '../../../../src/image/sha256.js';
+import { sha256Of } from '../../../../src/lib/checksum.js';
 
 /** Longer than one piece of a stream, and no multiple of tar's blocks. */
 const LARGE = Buffer.alloc(300_001, 'engine');

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { FactsStore, NO_FACTS } from '../../../../src/cluster/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
 import { imageFolder } from '../../../../src/image/index.js';
-import { startAfterOutage } from '../../../../src/operations/deploy/after-outage.js';
+import { startAfterOutage } from '../../../../src/operations/deploy/converge.js';
 import { checkout, DIGEST } from '../../../support/drivers/checkout.js';
 
 /** Three voters, of which so many have stopped. */

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { writeSpec } from '../../../../src/cluster/index.js';
 import { SealedStore } from '../../../../src/custody/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
-import { checkStoreIsKept, stateBackend } from '../../../../src/operations/deploy/store-check.js';
+import { checkStoreIsDurable, stateBackend } from '../../../../src/operations/deploy/store-check.js';
 import { writePlace } from '../../../../src/platforms/index.js';
 import { spec } from '../../../support/cluster/spec/example.js';
 import { intent } from '../../../support/custody/initialization.js';
@@ -29,25 +29,25 @@ describe('the first deploy', () => {
     ['one whose state is with HCP Terraform', { type: 'cloud', bucket: null }, {}],
   ])('on %s is refused while its store is a folder', async (_, backend, env) => {
     const refused = { code: 'QRT-STORE-FOLDER', cure: expect.stringContaining('quorate store move prod') };
-    await expect(checkStoreIsKept(await environment(), AWS, { backend, env })).rejects.toMatchObject(refused);
+    await expect(checkStoreIsDurable(await environment(), AWS, { backend, env })).rejects.toMatchObject(refused);
   });
 
   test.each([
     ['machines of this computer', { elsewhere: false, known: false }, S3, { CI: '1' }],
     ['a state and a store that are both here', AWS, LOCAL, { CI: 'false' }],
   ])('with %s is allowed', async (_, who, backend, env) => {
-    expect(await checkStoreIsKept(await environment(), who, { backend, env })).toBeNull();
+    expect(await checkStoreIsDurable(await environment(), who, { backend, env })).toBeNull();
   });
 
   test('must not keep keys as objects beside the Terraform state, but may keep them as secrets there', async () => {
     const beside = { bucket: S3.bucket, region: 'eu-west-1' };
     const surroundings = { backend: S3, env: { CI: '1' } };
     const plain = await environment(store(beside));
-    expect(await checkStoreIsKept(plain, { ...AWS, known: true }, surroundings)).toMatchObject({
+    expect(await checkStoreIsDurable(plain, { ...AWS, known: true }, surroundings)).toMatchObject({
       code: 'QRT-KEYS-BESIDE-STATE',
     });
     const secret = await environment(store({ ...beside, secrets_prefix: 'quorate/prod/' }));
-    expect(await checkStoreIsKept(secret, AWS, surroundings)).toBeNull();
+    expect(await checkStoreIsDurable(secret, AWS, surroundings)).toBeNull();
   });
 });
 
@@ -55,12 +55,14 @@ test('an existing cluster only causes a warning, whether the caller or the store
   const surroundings = { backend: S3, env: { CI: '1' } };
   const warned = { code: 'QRT-STORE-FOLDER' };
   const one = await environment();
-  expect(await checkStoreIsKept(one, { ...AWS, known: true }, surroundings)).toMatchObject(warned);
+  expect(await checkStoreIsDurable(one, { ...AWS, known: true }, surroundings)).toMatchObject(warned);
   await writePlace(one.store, { type: 'ec2', region: 'eu-west-1' });
   await writeSpec(one.store, spec(['a-1a2b3c4d']));
-  await expect(checkStoreIsKept(one, { elsewhere: false, known: false }, surroundings)).rejects.toMatchObject(warned);
+  await expect(checkStoreIsDurable(one, { elsewhere: false, known: false }, surroundings)).rejects.toMatchObject(
+    warned,
+  );
   await new SealedStore(one.store, 'vault').apply({ event: 'intend', intent });
-  expect(await checkStoreIsKept(one, { elsewhere: false, known: false }, surroundings)).toMatchObject(warned);
+  expect(await checkStoreIsDurable(one, { elsewhere: false, known: false }, surroundings)).toMatchObject(warned);
 });
 
 test('the backend is the one that the folder was initialised with', async () => {

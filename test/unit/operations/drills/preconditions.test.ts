@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Desired, Observed } from '../../../../src/cluster/model/index.js';
 import { situationOf } from '../../../../src/cluster/plan/index.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
-import { assertQuorumOutside, assertWhole } from '../../../../src/operations/drills/drills.js';
+import { assertHealthy, assertQuorumOutside } from '../../../../src/operations/drills/drills.js';
 import { desired, NOW, running, withNode, withReport } from '../../cluster/builders.js';
 
 const IDS = ['a-1', 'b-1', 'c-1'];
@@ -12,20 +12,20 @@ const situation = (observed: Observed, change: Partial<Desired> = {}) => {
 };
 
 test('a drill needs a healthy cluster, and is told its leader', () => {
-  expect(assertWhole(situation(running(IDS)))).toBe('a-1');
+  expect(assertHealthy(situation(running(IDS)))).toBe('a-1');
 });
 
 test.each([
   ['a voter that does not serve', withNode(running(IDS), 'c-1', { machine: 'stopped', report: null })],
   ['a voter that lags', withReport(running(IDS), 'c-1', { appliedIndex: 10 })],
 ])('a drill is refused with %s', (_, observed) => {
-  expect(() => assertWhole(situation(observed))).toThrow(expect.objectContaining({ code: 'QRT-NOT-WHOLE' }));
+  expect(() => assertHealthy(situation(observed))).toThrow(expect.objectContaining({ code: 'QRT-NOT-WHOLE' }));
 });
 
 test('a drill is refused where restarted nodes would wait for people with shares', () => {
   const shamir = (unattendedUnseal: boolean) => situation(running(IDS), { seal: 'shamir', unattendedUnseal });
-  expect(() => assertWhole(shamir(false))).toThrow(expect.objectContaining({ code: 'QRT-UNATTENDED' }));
-  expect(assertWhole(shamir(true))).toBe('a-1');
+  expect(() => assertHealthy(shamir(false))).toThrow(expect.objectContaining({ code: 'QRT-UNATTENDED' }));
+  expect(assertHealthy(shamir(true))).toBe('a-1');
 });
 
 test('a drill has to leave a majority of the voters alone', () => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Observed } from '../../../../src/cluster/model/index.js';
 import { situationOf } from '../../../../src/cluster/plan/index.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
-import { lossInWords, lostPlace } from '../../../../src/operations/failover/lost-site.js';
+import { lossInWords, lostSite } from '../../../../src/operations/failover/lost-site.js';
 import type { AgentStatus } from '../../../../src/schema/index.js';
 import { desired, NOW, running, withNode, withReport } from '../../cluster/builders.js';
 
@@ -28,7 +28,7 @@ function heard(leader_index: number, seconds: number): AgentStatus {
 
 function judge(observed: Observed, lost: string[] = [], statuses: Record<string, AgentStatus> = {}, ids = ALL) {
   const situation = situationOf(desired(ids, { engine }), observed, engineCapabilities(engine), NOW);
-  return lostPlace(situation, new Map(Object.entries(statuses)), lost);
+  return lostSite(situation, new Map(Object.entries(statuses)), lost);
 }
 
 const refusedWith = (code: string) => expect.objectContaining({ code });

@@ -11,7 +11,7 @@ import { judge } from '../../../support/aws/judge/judge.js';
 import { assets, RECIPIENTS, removeAssets, synthesise } from '../../stacks/synth.js';
 
 const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../../src/constructs/assets.js', () => ({ assetsFolder: () => folder.assets }));
+vi.mock('../../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
 
 const PROD: object = JSON.parse(readFileSync(new URL('../../stacks/golden/prod.json', import.meta.url), 'utf8'));
 const STORE = storePlace.parse({

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { SafeText } from '../../../../src/review/mask/safe-text.js';
-import { chartOf } from '../../../../src/review/render/html/chart.js';
+import { chartOf } from '../../../../src/review/render/html/quorum.js';
 import { phasesOf } from '../../../../src/review/render/phases.js';
 import { votesText } from '../../../../src/review/render/votes.js';
 import { reviewReal } from '../../../support/review/review.js';

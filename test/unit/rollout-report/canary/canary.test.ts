@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { CanaryOptions } from '../../../../src/rollout-report/canary/canary.js';
-import { POLICIES } from '../../../../src/rollout-report/canary/policy.js';
+import { POLICIES } from '../../../../src/rollout-report/canary/canary.js';
 import { valueProbe } from '../../../../src/rollout-report/canary/probe.js';
 import { Canary, loginProbe } from '../../../../src/rollout-report/index.js';
 import { until } from '../../../support/until.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { backOff, POLICIES } from '../../../../src/rollout-report/canary/policy.js';
+import { backOff, POLICIES } from '../../../../src/rollout-report/canary/canary.js';
 
 describe('the policy of the stock Go client', () => {
   test('waits 1 to 1.5 s before the first retry and twice that before the second', () => {

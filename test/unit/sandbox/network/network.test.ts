@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { isAlive, readLivePid } from '../../../../src/lib/index.js';
-import { type Fence, openFence } from '../../../../src/sandbox/network/network.js';
+import { type IsolatedNetwork, openNetwork } from '../../../../src/sandbox/network/network.js';
 import { ENDED } from '../../../../src/sandbox/network/protocol.js';
 import { until } from '../../../support/until.js';
 
@@ -26,7 +26,7 @@ const bundled = (source: string, outfile: string) =>
     banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
   });
 
-async function ask(fence: Fence): Promise<string> {
+async function ask(fence: IsolatedNetwork): Promise<string> {
   const socket = await fence.dial();
   const [answer] = await once(get({ createConnection: () => socket, signal: AbortSignal.timeout(5_000) }), 'response');
   return await text(answer);
@@ -43,7 +43,8 @@ describe.runIf(ROOT)('a fence', () => {
   const portOf = (server: ReturnType<typeof createServer>) => (server.address() as AddressInfo).port;
   let seal: ReturnType<typeof createServer>;
   let outside: ReturnType<typeof createServer>;
-  let fence: Fence;
+  let fence: IsolatedNetwork;
+  let command: string[];
 
   beforeAll(async () => {
     await bundled('src/sandbox/network/main.ts', program);
@@ -54,10 +55,11 @@ describe.runIf(ROOT)('a fence', () => {
       `Promise.all([tell('http://127.0.0.1:${portOf(seal)}'), tell('http://127.0.0.1:${portOf(outside)}')]).then((said) =>`,
       "require('node:http').createServer((_, answer) => answer.end(said.join(', '))).listen(8200, '127.0.0.1'));",
     ].join('\n');
-    fence = await openFence({
+    command = [process.execPath, '-e', script];
+    fence = await openNetwork({
       program,
       sockets: folder,
-      command: [process.execPath, '-e', script],
+      command,
       home: folder,
       log: join(folder, 'log'),
       seal: [{ address: '127.0.0.1', port: portOf(seal) }],
@@ -78,8 +80,8 @@ describe.runIf(ROOT)('a fence', () => {
   });
 
   test('restarts the program behind it on demand, and nothing else', async () => {
-    await fence.restart();
-    await fence.restart();
+    await fence.run({ command, graceMs: 0, forbidden: [] });
+    await fence.run({ command, graceMs: 0, forbidden: [] });
     expect(fence.proof.interfaces).toEqual(['lo']);
   });
 
@@ -97,7 +99,7 @@ describe.runIf(ROOT)('a fence', () => {
       "require('node:http').createServer(async (_, answer) => answer.end(",
       `await fetch('http://localhost:${portOf(seal)}').then((r) => r.text(), String))).listen(8200, '127.0.0.1');`,
     ].join('\n');
-    const named = await openFence({
+    const named = await openNetwork({
       program,
       sockets,
       command: [process.execPath, '-e', script],
@@ -131,7 +133,7 @@ describe.runIf(ROOT)('a fence', () => {
     for (const path of [home, sockets]) mkdirSync(path);
     const starter = join(folder, 'starter.mjs');
     await bundled('test/unit/sandbox/network/fixtures/starter.ts', starter);
-    const spec: Parameters<typeof openFence>[0] = {
+    const spec: Parameters<typeof openNetwork>[0] = {
       program,
       sockets,
       command: [process.execPath, '-e', 'setInterval(() => undefined, 1000)'],
@@ -158,7 +160,7 @@ test('nothing is started when no fence is possible', async () => {
   const path = process.env['PATH'];
   process.env['PATH'] = '/nonexistent';
   try {
-    const opened = openFence({
+    const opened = openNetwork({
       program: join(folder, 'none.mjs'),
       sockets: folder,
       command: ['none'],

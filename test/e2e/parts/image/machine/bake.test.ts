@@ -25,7 +25,7 @@ import {
 } from '../../../../../src/image/index.js';
 import { debianBase } from '../../../../../src/image/machine/base.js';
 import { findings } from '../../../../../src/image/machine/hygiene.js';
-import { sha256Of } from '../../../../../src/image/sha256.js';
+import { sha256Of } from '../../../../../src/lib/checksum.js';
 import { CACHE, HAS_MACHINES } from '../../../../support/drivers/nspawn/has-machines.js';
 import { EVERYTHING } from '../../../../support/everything.js';
 import { assetsInto, sha256 } from '../../../../support/image/assets.js';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { newSshKeyPair } from '../../../../../src/channel/index.js';
-import { provenHostKey, userData } from '../../../../../src/platforms/machines/host-key-verification.js';
+import { userData, verifiedHostKey } from '../../../../../src/platforms/machines/host-key-verification.js';
 import type { Generation } from '../../../../../src/platforms/machines/records.js';
 import { askedBy } from '../../../../../src/platforms/machines/state-command.js';
 import { HAS_RIG, type Rig, startRig } from '../../../../support/stock/rig.js';
@@ -20,7 +20,14 @@ describe.runIf(HAS_RIG)('the first meeting with a stock server', { timeout: 600_
     const { console } = askedBy({ console_command: `${rig.command} console "$QUORATE_MACHINE_NAME"` }, rig.folder);
     meet = (word, more) => {
       const generation = { name: 'new', zone: '', server: null, word } as Generation;
-      return provenHostKey({ generation, address, privateKey, console, signal: new AbortController().signal, ...more });
+      return verifiedHostKey({
+        generation,
+        address,
+        privateKey,
+        console,
+        signal: new AbortController().signal,
+        ...more,
+      });
     };
   }, 600_000);
   afterAll(() => rig.stop(), 600_000);

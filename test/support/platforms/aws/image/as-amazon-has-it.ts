@@ -3,9 +3,9 @@ import { cp, mkdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { command } from '../../../../../src/drivers/nspawn/command.js';
 import { mountRoot, unmountRoot } from '../../../../../src/drivers/nspawn/root.js';
-import { bakeCache } from '../../../../../src/image/index.js';
 import { seal } from '../../../../../src/image/machine/bake.js';
 import { debianBase } from '../../../../../src/image/machine/base.js';
+import { cacheDirectory } from '../../../../../src/lib/cache-directory.js';
 
 /** Packages that the tests' base has, but not Debian's image for EC2. */
 const LACKING = ['nftables', 'libnftables1', 'libnftnl11', 'libjansson4'];
@@ -20,8 +20,8 @@ export async function asAmazonHasIt(root: string): Promise<void> {
  * {@link asAmazonHasIt} removes. It stays in the cache, because installing Python takes a while.
  */
 export async function stockDebian(): Promise<string> {
-  const { root: lower } = await debianBase(join(bakeCache(), 'bases'));
-  const file = join(bakeCache(), `stock-debian-${basename(dirname(lower))}.squashfs`);
+  const { root: lower } = await debianBase(join(cacheDirectory(), 'bases'));
+  const file = join(cacheDirectory(), `stock-debian-${basename(dirname(lower))}.squashfs`);
   const home = `${file}.draft-${process.pid}`;
   if (existsSync(file)) return file;
   try {

@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { newSshKeyPair } from '../../../../../src/channel/index.js';
 import { nspawnBuilders } from '../../../../../src/drivers/index.js';
-import type { Builder } from '../../../../../src/image/machine/builder.js';
+import type { Builder } from '../../../../../src/image/machine/bake.js';
 import { findings } from '../../../../../src/image/machine/hygiene.js';
 import { ImageNames, refusal } from '../../../aws/image-names.js';
 import { type Answer, type Question, Trouble } from '../../../aws/trouble.js';

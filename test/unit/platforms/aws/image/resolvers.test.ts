@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { WRITE_RESOLVERS } from '../../../../../src/platforms/aws/image/resolvers.js';
+import { WRITE_RESOLVERS } from '../../../../../src/platforms/aws/image/amazon-machine.js';
 
 test.each([
   ['none', '', 'nameserver 169.254.169.253\n'],

@@ -1,1 +1,0 @@
-export { assetsFolder } from '../image/index.js';

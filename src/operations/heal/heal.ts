@@ -1,0 +1,101 @@
+// One pass of `quorate heal`. `decideHealing` in losses.ts decides; this file observes, and acts on the decision.
+
+import type { ClusterSpec } from '../../cluster/index.js';
+import { type Environment, notDeployed, observeCluster, observeWithSettings } from '../../environment/index.js';
+import { interruptible, type Shell } from '../../lib/index.js';
+import { deployCommand, QuorateError } from '../../schema/index.js';
+import { foresee, runOperation } from '../job/run.js';
+import { repairJob } from '../members/repair.js';
+import {
+  decideHealing,
+  endedSince,
+  type HealingRules,
+  keepLosses,
+  notStarted,
+  readLosses,
+  writeLosses,
+} from './losses.js';
+import { addressesOf, busyWith, lastStack, type Replaced, replaceMachines } from './replace.js';
+
+/** Replaces lost machines, or repairs members whose machines run. `refused` means that a person has to decide. */
+export async function heal(
+  shell: Pick<Shell, 'cwd' | 'note'>,
+  environment: Environment,
+  rules: HealingRules,
+): Promise<Replaced> {
+  const { name, store } = environment;
+  const busy = await busyWith(environment);
+  if (busy !== null) {
+    shell.note(`${name}: ${busy}`);
+    return 'done';
+  }
+  const seen = await observeCluster(environment);
+  if (!seen) throw notDeployed(environment);
+  const before = await readLosses(store);
+  const { decision, losses } = decideHealing(seen, before, rules, Date.now());
+  if (JSON.stringify(losses) !== JSON.stringify(before)) {
+    await keepLosses(store, endedSince(before, losses), new Date().toISOString());
+    await writeLosses(store, losses);
+  }
+  if (decision.kind === 'nothing') return await repair(shell, environment, seen.spec);
+  if (decision.kind !== 'replace') {
+    shell.note(`${name}: ${decision.reason}`);
+    return decision.kind === 'refuse' ? 'refused' : 'done';
+  }
+  const { slots } = decision;
+  shell.note(`${name}: replacing ${slots.join(', ')}`);
+  await writeLosses(store, { ...losses, begun: [...slots] });
+  const last = await lastStack(shell, environment);
+  // A machine that has only stopped is started. One that did not start is replaced.
+  const asked = await addressesOf(last, notStarted(seen, before));
+  const ended = await replaceMachines(shell, last, slots, asked);
+  if (ended === 'failed') return 'failed';
+  if (ended === 'refused') {
+    await writeLosses(store, losses);
+    return 'refused';
+  }
+  const now = new Date().toISOString();
+  await keepLosses(store, losses.lost, now);
+  const replaced = [...losses.replaced, ...slots.map(() => now)];
+  await writeLosses(store, { schema: 1, lost: {}, replaced });
+  return 'done';
+}
+
+/** Every machine runs: repairs the engines that take no part. */
+async function repair({ note }: Pick<Shell, 'note'>, environment: Environment, spec: ClusterSpec): Promise<Replaced> {
+  const { name } = environment;
+  try {
+    const repaired = await interruptible((signal) => repairMembers(environment, spec, { signal, progress: note }));
+    note(`${name}: ${repaired === null ? 'no machine is lost' : `whole again: ${repaired}`}`);
+    return 'done';
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    note(`${name}: ${error}`);
+    return 'refused';
+  }
+}
+
+/**
+ * Repairs members whose machines run and that take no part in the cluster. Takes the environment's lock only if there is
+ * something to do.
+ *
+ * @returns what was repaired; null when nothing had to be
+ * @throws QuorateError `QRT-HEAL-MORE` when a deploy would also do something else, and why a repair is held
+ */
+async function repairMembers(
+  environment: Environment,
+  spec: ClusterSpec,
+  run: { readonly signal: AbortSignal; readonly progress: (line: string) => void },
+): Promise<string | null> {
+  const steps = await foresee(environment, spec, 'heal', repairJob, run.signal);
+  if (steps.length === 0) return null;
+  const differences = (await observeWithSettings(environment))?.look.observed.differences ?? [];
+  if (differences.length > 0) {
+    throw new QuorateError(
+      'QRT-HEAL-MORE',
+      `settings of the engine were changed by hand, and a repair would put them back: ${differences.join('; ')}`,
+      `Deploy from the project, where you see the whole plan: ${deployCommand(environment.name)}.`,
+    );
+  }
+  return (await runOperation(environment, spec, 'heal', repairJob, run)).repaired;
+}
