@@ -25,7 +25,7 @@ const PURPOSES = [
   [/systemd\/system\//, 'unit'],
   [/nftables/, 'packet filter: nothing gets in but what is named'],
   [/sshd_config/, 'the only way in: the operator’s key, and nothing behind it but the agent’s socket'],
-  [/tmpfiles/, 'folders of a boot'],
+  [/tmpfiles/, 'directories created at boot'],
   [/limits\.d/, 'no core dumps'],
   [/sysctl/, 'no core dumps, no swapping'],
 ];

@@ -25,7 +25,7 @@ const commands = [
   [`eval "$(npx quorate env ${environment})"`, 'where it is, for vault and its libraries'],
   [`export VAULT_TOKEN=$(npx quorate login ${environment})`, 'a token for them'],
   [`npx quorate deploy ${environment}`, 'after a change of stacks/, or to repair'],
-  [environment === 'lab' ? 'npm run down' : `npm run down -- ${environment}`, 'all of it gone'],
+  [environment === 'lab' ? 'npm run down' : `npm run down -- ${environment}`, 'remove the lab'],
 ];
 const width = Math.max(...commands.map(([command]) => command.length));
 process.stdout.write(`\nNext:\n${commands.map(([command, what]) => `  ${command.padEnd(width)}  ${what}\n`).join('')}`);

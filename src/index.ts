@@ -1,5 +1,5 @@
 // What `import … from 'quorate'` gives.
-import { printErrorsPlainly } from './constructs/index.js';
+import { printErrorsPlainly } from './constructs/plain-errors.js';
 
 export * from './constructs/index.js';
 

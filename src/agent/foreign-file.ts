@@ -7,7 +7,7 @@ const { O_NOFOLLOW, O_NONBLOCK } = constants;
 const NOT_A_FILE = ['ENOENT', 'ELOOP', 'ENXIO', 'EISDIR', 'EACCES', 'ENODEV'];
 
 /**
- * Uses a file in a folder where another user can write too: on a real machine the engine's user owns the logs, and
+ * Uses a file in a directory where another user can write too: on an nspawn machine the engine's user owns the logs, and
  * could put anything there under the expected name. These count as missing: a symbolic link, which could lead to a file
  * that only the agent may touch; a pipe, which would block the agent; and a file that has a second name elsewhere.
  *

@@ -3,7 +3,7 @@ import { MACHINE_HOME, MACHINE_IDENTITY } from '../schema/index.js';
 
 /**
  * The socket on which the engine takes the ceremonies of share holders (generate-root, rekey) from its agent, relative
- * to the engine's working folder. It is in the only folder to which both write.
+ * to the engine's working directory. It is in the only directory to which both write.
  */
 export const CEREMONY_SOCKET = 'logs/engine.sock';
 
@@ -13,7 +13,7 @@ export const CEREMONY_SOCKET = 'logs/engine.sock';
  */
 export const REDIRECTED_FROM = '127.0.0.2';
 
-/** Paths in the folder of one machine. Secret files are 0600, folders 0700. */
+/** Paths in the directory of one machine. Secret files are 0600, directories 0700. */
 export interface AgentHome {
   readonly root: string;
   readonly identity: string;
@@ -34,7 +34,7 @@ export interface AgentHome {
   /** File that is written to try the disk. */
   readonly diskCheck: string;
   readonly configuration: string;
-  /** Variables with which the engine is started on a real machine. Root must not take them on: see its unit. */
+  /** Variables with which the engine is started on an nspawn machine. Root must not take them on: see its unit. */
   readonly variables: string;
   /** This file exists while the engine is to start in its recovery mode. */
   readonly recoveryFlag: string;
@@ -42,16 +42,16 @@ export interface AgentHome {
   readonly peers: string;
   readonly enginePid: string;
   readonly engineLog: string;
-  /** Where the node keeps snapshots. Machines that are processes of one computer share this folder. */
+  /** Where the node keeps snapshots. Machines that are processes of one computer share this directory. */
   readonly snapshots: string;
-  /** Mode of the files that the engine reads; on a real machine it runs as another user than the agent. */
+  /** Mode of the files that the engine reads; on an nspawn machine it runs as another user than the agent. */
   readonly engineReads: number;
   readonly tls: {
     readonly key: string;
     readonly certificate: string;
     readonly serverCa: string;
     readonly clientCa: string;
-    /** Authorities of an existing transit server. */
+    /** CAs of an existing transit server. */
     readonly sealCa: string;
     /** Private key and certificate of the stack's own names, in one file. */
     readonly names: string;
@@ -61,7 +61,7 @@ export interface AgentHome {
   };
 }
 
-/** The layout of a machine's folder when agent and engine run as the same user. */
+/** The layout of a machine's directory when agent and engine run as the same user. */
 export function agentHome(root: string): AgentHome {
   return {
     root,
@@ -99,7 +99,7 @@ export function agentHome(root: string): AgentHome {
 }
 
 /**
- * The layout on a real machine, where the engine runs as its own user. The files that it reads are in a folder that
+ * The layout on an nspawn machine, where the engine runs as its own user. The files that it reads are in a directory that
  * gives them the engine's group; it can read nothing else.
  */
 export function machineHome(): AgentHome {

@@ -99,7 +99,7 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
   const ports = new PeerPorts(node);
   peerKeys.onArrival = () => ports.open();
   const { socket, showCertificate } = await serve(node, ports, ownSocket);
-  const refused = (reason: string) => log.warn({ reason }, 'the engine was not given its permissions');
+  const refused = (reason: string) => log.warn({ reason }, 'the engine did not get its cloud credentials');
   const cloud = cloudOf(identity);
   if (cloud) await giveEngineItsTokens(cloud, refused);
   process.once('SIGTERM', () => void shutDown(node, socket));
@@ -141,7 +141,7 @@ async function serve(node: Node, ports: PeerPorts, ownSocket?: string) {
   const socket = ownSocket ?? (await socketPath(node.identity.machine_id));
   rmSync(socket, { force: true });
   await new Promise<void>((listening, failed) => api.once('error', failed).listen(socket, listening));
-  // The operators' group gets access: the socket has it from its folder.
+  // The operators' group gets access: the socket has it from its directory.
   if (ownSocket) chmodSync(ownSocket, 0o660);
   node.log.info({ socket }, 'agent answers');
   return { socket, showCertificate };

@@ -38,10 +38,10 @@ export interface Node {
   readonly version: string;
   /** State of the scheduled snapshots; null while this node does not lead. */
   snapshots: SnapshotState | null;
-  /** Runs whatever starts, stops or changes the engine, one after the other. */
+  /** Runs whatever starts, stops or changes the engine, one at a time. */
   readonly changes: Serializer;
   readonly faults: NodeFaults;
-  /** Copies snapshots to object storage one after the other, so that none is sent twice. */
+  /** Copies snapshots to object storage one at a time, so that none is sent twice. */
   readonly copying: Serializer;
   /** Why the last renewal of the certificate failed; null after one that succeeded. */
   renewalFailure: string | null;

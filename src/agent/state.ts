@@ -58,7 +58,7 @@ const FIRST: AgentState = {
 export function startSignature({ configuration, listener }: AgentState, trusted = ''): string {
   return digestOf({
     listener,
-    // The engine reads the authorities for its connection to the seal server only when it starts.
+    // The engine reads the CAs for its connection to the seal server only when it starts.
     ...(configuration?.seal.type === 'transit' && trusted !== '' && { trusted }),
     configuration: readAtStart(configuration),
   });
@@ -83,7 +83,7 @@ export function inForce(state: AgentState): AgentState {
   return configuration && kept ? { ...state, configuration: { ...configuration, additions: kept.additions } } : state;
 }
 
-/** The authorities whose servers this node trusts (PEM); empty before it is enrolled. */
+/** The CAs whose servers this node trusts (PEM); empty before it is enrolled. */
 function trustedOf({ tls }: AgentHome): string {
   return existsSync(tls.serverCa) ? readFileSync(tls.serverCa, 'utf8') : '';
 }

@@ -97,7 +97,7 @@ export class AgentClient {
     await this.call({ method: 'DELETE', path: `/v1/init?operation=${encodeURIComponent(operation)}` });
   }
 
-  /** Withdraws an initialization that the engine has not received yet. Once this returns, none is under way. */
+  /** Withdraws an initialization that the engine has not received yet. Once this returns, none is in progress. */
   async withdrawInitialization(operation: string): Promise<void> {
     const body = { operation };
     await this.call({ method: 'POST', path: '/v1/init/withdraw', body, timeoutMs: RESTART_TIMEOUT_MS });
@@ -108,7 +108,7 @@ export class AgentClient {
   }
 
   /**
-   * Opens the API listener to clients. Refused while the restart that it takes would leave the engine sealed for ever.
+   * Opens the API listener to clients. Refused while the restart that it takes would leave the engine sealed forever.
    */
   async open(): Promise<void> {
     await this.call({ method: 'POST', path: '/v1/open', timeoutMs: RESTART_TIMEOUT_MS });
@@ -152,7 +152,7 @@ export class AgentClient {
     await this.call({ method: 'POST', path: '/v1/restart', timeoutMs: RESTART_TIMEOUT_MS });
   }
 
-  /** Stops the engine for good, after it has handed over leadership. The agent keeps running and reports `stopped`. */
+  /** Stops the engine permanently, after it has handed over leadership. The agent keeps running and reports `stopped`. */
   async leave(): Promise<void> {
     await this.call({ method: 'POST', path: '/v1/leave', timeoutMs: RESTART_TIMEOUT_MS });
   }
@@ -178,7 +178,7 @@ export class AgentClient {
     return known === null ? [] : snapshotList.parse(known.answer).snapshots;
   }
 
-  /** Makes the node check a whole snapshot on its disk. @throws QuorateError that says what is wrong with it */
+  /** Makes the node check a whole snapshot on its disk. @throws QuorateError that shows what is wrong with it */
   async verifySnapshot(id: string): Promise<void> {
     await this.call({ method: 'POST', path: '/v1/snapshots/verify', body: { id }, timeoutMs: VERIFY_TIMEOUT_MS });
   }
@@ -229,7 +229,7 @@ export class AgentClient {
     await this.call({ method: 'POST', path: '/v1/snapshots/restore', body, timeoutMs: TRANSFER_TIMEOUT_MS, signal });
   }
 
-  /** Stops the engine and wipes its data, so that the node can join afresh. */
+  /** Stops the engine and wipes its data, so that the node can join again. */
   async wipe(): Promise<void> {
     await this.call({ method: 'POST', path: '/v1/wipe', timeoutMs: RESTART_TIMEOUT_MS });
   }
@@ -267,7 +267,7 @@ export class AgentClient {
     throw new QuorateError(
       'QRT-AGENT',
       `the agent answered ${request.method} ${request.path} with HTTP ${reply.status}`,
-      'Look at logs/agent.log in the folder of this machine.',
+      'Check logs/agent.log in the directory of this machine.',
     );
   }
 }

@@ -12,11 +12,13 @@ const ANSWER_MS = 5_000;
  */
 export function throughAgent(stream: Duplex, machine: string): Promise<Duplex> {
   const asked = { createConnection: () => stream, path: ENGINE_RELAY, signal: AbortSignal.timeout(ANSWER_MS) };
-  return httpTunnel(asked, () => new Error(`the engine of ${machine} takes no connections`)).catch((error: unknown) => {
-    stream.destroy();
-    // An agent that does not know this request closes the connection without an answer.
-    throw hasCode(error, 'ECONNRESET') ? noRelay(machine) : error;
-  });
+  return httpTunnel(asked, () => new Error(`the engine of ${machine} accepts no connections`)).catch(
+    (error: unknown) => {
+      stream.destroy();
+      // An agent that does not know this request closes the connection without an answer.
+      throw hasCode(error, 'ECONNRESET') ? noRelay(machine) : error;
+    },
+  );
 }
 
 function noRelay(machine: string): QuorateError {

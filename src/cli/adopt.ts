@@ -40,7 +40,7 @@ interface Options {
 export function adoptCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
   const command = new Command('adopt')
     .description(
-      'bring a cluster into waiting machines: from a snapshot file (also after the store was lost or the cluster destroyed), or by joining it while it serves',
+      'import a cluster into standby machines: from a snapshot file (also after the store was lost or the cluster destroyed), or by joining it while it runs',
     )
     .argument('[environment]', "environment whose stack has standbyOf: 'outside'")
     .option('--snapshot <file>', 'snapshot that Quorate took, or that `vault operator raft snapshot save` wrote')
@@ -48,20 +48,20 @@ export function adoptCommand(shell: Shell = processShell, input: ShareInput = ow
       '--export-shares <directory>',
       "with --snapshot: only write the destroyed cluster's archived shares to files, encrypted to their holders",
     )
-    .option('--join <url>', 'have the machines join this running cluster, by the root token in VAULT_TOKEN')
+    .option('--join <url>', 'join the machines to this running cluster, using the root token in VAULT_TOKEN')
     .option(
       '--take-over',
       'after --join, once clients use the new machines: remove the other members, and move leadership once',
       false,
     )
-    .option('--leave', 'after --join: take the machines out again', false)
+    .option('--leave', 'after --join: remove the machines from that cluster again', false)
     .option(
       '--from <url>',
-      'with --plan: inspect this cluster with the token in VAULT_TOKEN, and say what its adoption needs',
+      'with --plan: inspect this cluster with the token in VAULT_TOKEN, and list what adopting it requires',
     )
     .option(
       '--ca-file <file>',
-      'with --from and --join: PEM file of the authority that issued its certificate (default: VAULT_CACERT)',
+      'with --from and --join: PEM file of the CA that issued its certificate (default: VAULT_CACERT)',
     )
     .option(
       '--allow-http <host>',
@@ -69,7 +69,7 @@ export function adoptCommand(shell: Shell = processShell, input: ShareInput = ow
     )
     .addHelpText(
       'after',
-      '\nThe unseal keys are asked for one by one and not shown, or read from a pipe, one a line.' +
+      '\nThe unseal keys are asked for one by one and not shown, or read from a pipe, one per line.' +
         '\nA snapshot of the peer seal needs seal shares and recovery shares; a pipe may have them in any order.' +
         '\nWith --snapshot the original is neither contacted nor changed: stop it before clients use the new one.',
     );
@@ -111,7 +111,7 @@ function exportArchived(shell: Shell, name: string, file: string, to: string, { 
 function incomplete(): QuorateError {
   return new QuorateError(
     'QRT-ADOPT',
-    'it takes an environment and one of --snapshot FILE, --join URL, --take-over and --leave; or --plan and --from URL',
+    'expected an environment and one of --snapshot FILE, --join URL, --take-over and --leave; or --plan and --from URL',
     'See what a cluster needs first: VAULT_TOKEN=… quorate adopt --plan --from https://vault.example.com:8200.',
   );
 }
@@ -158,21 +158,21 @@ function addressOf(url: string, option: string): string {
   );
 }
 
-/** The authority of a foreign cluster, which our machines have to know as well. */
+/** The CA of a foreign cluster, which our machines have to know as well. */
 function authorityOf(shell: Shell, { caFile = shell.env['VAULT_CACERT'] }: Options): string {
   try {
     if (caFile) return readFileSync(resolve(shell.cwd, caFile), 'utf8');
   } catch (cause) {
     throw noAuthority(reasonOf(cause));
   }
-  throw noAuthority('no authority was given');
+  throw noAuthority('no CA certificate was given');
 }
 
 function noAuthority(what: string): QuorateError {
   return new QuorateError(
     'QRT-ADOPT',
-    `${what}: the machines need the authority that issued the cluster's certificate`,
-    'Name its PEM file with --ca-file, or in VAULT_CACERT. Nothing was changed.',
+    `${what}: the machines need the CA that issued the cluster's certificate`,
+    'Specify its PEM file with --ca-file, or in VAULT_CACERT. Nothing was changed.',
   );
 }
 
@@ -211,9 +211,9 @@ export function renderLook(from: string, seen: ForeignCluster): string {
     `auth methods: ${auth_methods.join(', ')}; ${policies} policies`,
     ...listed('Before you take the snapshot:', 'before'),
     ...listed('The image of the new machines needs:', 'image'),
-    ...(unseen.length === 0 ? [] : ['', `Not looked at, because the token may not read it: ${unseen.join(', ')}`]),
+    ...(unseen.length === 0 ? [] : ['', `Not checked, because the token may not read it: ${unseen.join(', ')}`]),
     '',
-    'To bring it here, stop its clients and run:',
+    'To import it, stop its clients and run:',
     '  vault operator raft snapshot save vault.snap',
     '  quorate adopt ENV --snapshot vault.snap',
     'Writes after the snapshot are not copied.',
@@ -221,7 +221,7 @@ export function renderLook(from: string, seen: ForeignCluster): string {
 }
 
 function render({ cluster_id, leader, voters, took_ms }: Adopted): string {
-  return `cluster ${cluster_id} is here after ${seconds(took_ms)}: ${leader ?? 'nobody'} leads ${voters.length} voters`;
+  return `cluster ${cluster_id} was imported in ${seconds(took_ms)}: ${leader ?? 'nobody'} is the leader of ${voters.length} voters`;
 }
 
 function renderRestored(name: string, result: Adopted, hasPeerSeal: boolean): string {
@@ -231,21 +231,21 @@ function renderRestored(name: string, result: Adopted, hasPeerSeal: boolean): st
 
 function renderJoined(name: string, { cluster_id, leader, votes }: JointReport): string {
   return [
-    `the machines of ${name} are in cluster ${cluster_id}, which ${leader} leads: ${votes}`,
-    `Now move its clients: \`quorate env ${name}\` prints the new address and authority.`,
-    `Then: quorate adopt ${name} --take-over. Or back: quorate adopt ${name} --leave.`,
+    `the machines of ${name} are in cluster ${cluster_id}, whose leader is ${leader}: ${votes}`,
+    `Now move its clients: \`quorate env ${name}\` prints the new address and CA.`,
+    `Then: quorate adopt ${name} --take-over. To undo: quorate adopt ${name} --leave.`,
   ].join('\n');
 }
 
 function renderLeft({ cluster_id, leader, votes }: JointReport): string {
-  return `these machines have left cluster ${cluster_id}, and ${leader} leads it: ${votes}`;
+  return `these machines have left cluster ${cluster_id}, and ${leader} is its leader: ${votes}`;
 }
 
 function renderHandedOver(result: HandedOver): string {
   const machines = result.stop.map(({ id, address }) => `  ${id} (${address})`);
   return [
     render(result),
-    ...(machines.length === 0 ? [] : ['These left it, and their owner can stop them:', ...machines]),
+    ...(machines.length === 0 ? [] : ['These nodes were removed from it and can be stopped:', ...machines]),
     'Revoke the root token in VAULT_TOKEN: `vault token revoke -self`.',
   ].join('\n');
 }

@@ -22,9 +22,7 @@ export function certsCommand(shell: Shell = processShell): Command {
 
 function statusCommand(shell: Shell): Command {
   const command = new Command('status')
-    .description(
-      'show when the certificate of each node and each authority expires, and the state of a roll-over of the authorities',
-    )
+    .description('show when the certificate of each node and each CA expires, and the state of a rollover of the CAs')
     .argument('<environment>', 'environment, for example lab')
     .option('--json', 'print it as JSON', false)
     .action((name: string, { json }: { json: boolean }) =>
@@ -38,7 +36,7 @@ function statusCommand(shell: Shell): Command {
         const shownToo = named ? [{ node: spec?.names?.[0] ?? '', ...named }] : [];
         const { server, client } = await environment.signer.authorities();
         const authorities = [...server.map(endOf('nodes')), ...client.map(endOf('operators'))];
-        const issuers = authorities.map(({ of, ...end }) => ({ node: `authority of ${of}`, ...end }));
+        const issuers = authorities.map(({ of, ...end }) => ({ node: `CA of ${of}`, ...end }));
         const rows = [...all, ...shownToo, ...issuers].map(({ node, serial, not_after }) => [
           node,
           serial ?? '-',
@@ -59,7 +57,7 @@ function renewCommand(shell: Shell): Command {
     .description('renew the certificates of the nodes without a restart, also when they have expired')
     .argument('<environment>', 'environment, for example lab')
     .argument('[node]', 'renew only this node (default: all)')
-    .option('--reissue', 'get a new certificate for the names of the stack even if the present one is not due', false);
+    .option('--reissue', 'get a new certificate for the names of the stack even if the current one is not due', false);
   return dayTwoOptions(command).action(
     (name: string, node: string | undefined, options: { plan: boolean; json: boolean; reissue: boolean }) =>
       runDayTwo(shell, name, options, {
@@ -68,7 +66,7 @@ function renewCommand(shell: Shell): Command {
           renewCertificatesJob(node ?? null, (spec, progress) =>
             renewNamesCertificate(environment, spec, progress, options.reissue),
           ),
-        render: (all) => all.map(({ node: id, not_after }) => `${id} is certified until ${not_after}`).join('\n'),
+        render: (all) => all.map(({ node: id, not_after }) => `${id} has a certificate until ${not_after}`).join('\n'),
       }),
   );
 }
@@ -76,9 +74,9 @@ function renewCommand(shell: Shell): Command {
 function rolloverCommand(shell: Shell): Command {
   const command = new Command('rollover')
     .description(
-      'replace the certificate authorities in two runs: the first makes all nodes trust the new ones as well, the second renews all certificates and removes the old ones. An interrupted run can be repeated',
+      'replace the CAs in two runs: the first makes all nodes trust the new ones as well, the second renews all certificates and removes the old ones. An interrupted run can be repeated',
     )
-    .summary('replace the authorities, in two turns')
+    .summary('replace the CAs, in two runs')
     .argument('<environment>', 'environment, for example lab');
   return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
     runDayTwo(shell, name, options, {
@@ -90,21 +88,22 @@ function rolloverCommand(shell: Shell): Command {
         }),
       render: ({ state }) =>
         state === 'done'
-          ? `only the new authorities are trusted; give clients elsewhere what \`quorate env ${name}\` names`
-          : `both authorities are trusted: give clients elsewhere the file that \`quorate env ${name}\` names, then run \`quorate certs rollover ${name}\` again`,
+          ? `only the new CAs are trusted; give clients on other hosts the CA file that \`quorate env ${name}\` prints`
+          : `both CAs are trusted: give clients on other hosts the CA file that \`quorate env ${name}\` prints, then run \`quorate certs rollover ${name}\` again`,
     }),
   );
 }
 
-/** Says which phase an unfinished roll-over of the authorities is in, and how to continue it. */
+/** Says which phase an unfinished rollover of the CAs is in, and how to continue it. */
 function phase(name: string, { state, since }: Rollover): string {
   const turns = {
-    trusting: 'first turn: nodes are receiving the new authorities; the old ones still sign',
-    trusted: 'between its turns: all trust both, the old ones sign; tell clients elsewhere before the second turn',
-    reissuing: 'second turn: nodes are being certified by the new authorities; both are trusted',
-    dropping: 'second turn: the old authorities are being removed',
+    trusting: 'first run: nodes are receiving the new CAs; the old ones still sign',
+    trusted:
+      'between its two runs: nodes trust both CAs, the old ones sign; update clients on other hosts before the second run',
+    reissuing: 'second run: nodes are getting certificates from the new CAs; both are trusted',
+    dropping: 'second run: the old CAs are being removed',
   };
-  return `roll-over since ${since}, ${turns[state]}; go on with: quorate certs rollover ${name}`;
+  return `rollover since ${since}, ${turns[state]}; continue with: quorate certs rollover ${name}`;
 }
 
 const endOf = (of: 'nodes' | 'operators') => (pem: string) => {

@@ -14,17 +14,17 @@ interface Options {
 }
 
 const HELP = `
-The engine's data file keeps its size when data is deleted. A new node copies only what is there, so that each machine
-is replaced by a new one, one after the other: followers first, the leader last, and each only while all nodes vote. The
-new node votes before the old one leaves. Nothing else of the last deploy is changed.
+The engine's data file keeps its size when data is deleted, and a new node copies only live data. So the machines are
+replaced one at a time, the leader last, and only while all nodes vote. Each new node votes before the old one leaves.
+Nothing else of the last deploy is changed.
 
-Nodes with less than a tenth of their file to give back (or less than 16 MiB) are left as they are, except with --all.
-After an interruption the command goes on with the nodes that are left.`;
+Nodes that would free less than a tenth of their file, or less than 16 MiB, are skipped unless you add --all.
+After an interruption, the command continues with the remaining nodes.`;
 
 /** `quorate compact ENV`: gives the room of deleted data back to the disks. */
 export function compactCommand(shell: Shell = processShell): Command {
   const command = new Command('compact')
-    .description('replace one node after the other, to free the disk space of deleted data')
+    .description('reclaim disk space by replacing one node at a time')
     .argument('<environment>', 'environment, for example prod')
     .option('--all', 'also replace nodes that would free little or nothing', false);
   return dayTwoOptions(command)

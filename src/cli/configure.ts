@@ -15,7 +15,7 @@ interface ConfigureOptions {
 export function configureCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
   const command = new Command('configure')
     .description(
-      "set audit devices, policies and auth methods to what was deployed last, as a deploy does. With --root this works even if Quorate's own logins are gone",
+      "reset audit devices, policies and auth methods to those of the last deploy, as a deploy does. With --root this works even if Quorate's own logins are gone",
     )
     .argument('<environment>', 'environment, for example lab')
     .option('--root', 'read a root token from standard input; it is revoked at the end', false);
@@ -24,7 +24,7 @@ export function configureCommand(shell: Shell = processShell, input: ShareInput 
       kind: 'configure',
       prepare: async () => configureJob(root && !options.plan ? await readRootToken(input) : null),
       render: ({ mended }) =>
-        mended.length === 0 ? 'nothing differed' : mended.map((one) => `mended: ${one}`).join('\n'),
+        mended.length === 0 ? 'nothing differed' : mended.map((one) => `corrected: ${one}`).join('\n'),
     }),
   );
 }
@@ -36,6 +36,6 @@ async function readRootToken(input: ShareInput): Promise<string> {
   throw new QuorateError(
     'QRT-NO-TOKEN',
     token === '' ? 'no root token was given on standard input' : `the input is not a token: ${token.length} characters`,
-    'Give the token that the last turn of `quorate keys root ENVIRONMENT` printed: type it when asked, or pipe it.',
+    'Enter the token that the last run of `quorate keys root ENVIRONMENT` printed: type it when asked, or pipe it.',
   );
 }

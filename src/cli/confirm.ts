@@ -11,7 +11,7 @@ export async function confirm({ interactive }: Pick<Shell, 'interactive'>, name:
   if (!interactive) {
     throw new QuorateError('QRT-CONFIRM', `${what} was not confirmed: there is no terminal to ask on`, 'Add --yes.');
   }
-  if ((await ask(`Type ${name} to go on: `)) === name) return;
+  if ((await ask(`Type ${name} to continue: `)) === name) return;
   throw new QuorateError('QRT-CONFIRM', `${what} was not confirmed`, 'Nothing was changed.');
 }
 

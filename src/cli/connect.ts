@@ -15,11 +15,9 @@ const HERE = '127.0.0.1';
 /** `quorate connect ENV`: forwards a local port to a private cluster, for `vault`, `bao` and browsers. */
 export function connectCommand(shell: Shell = processShell): Command {
   const command = new Command('connect')
-    .description(
-      'open a port of this computer that leads to the cluster, until Ctrl-C; TLS stays between client and node',
-    )
+    .description('forward a local port to the cluster until Ctrl-C; TLS stays between client and node')
     .argument('<environment>', 'environment, for example prod')
-    .option('--port <port>', `port on ${HERE}; 0 takes a free one`, portOf, PORTS.api)
+    .option('--port <port>', `port on ${HERE}; 0 picks a free one`, portOf, PORTS.api)
     .addHelpText('after', '\nIt prints the variables that `vault` and `bao` need in another terminal.')
     .action((name: string, { port }: { port: number }) =>
       ending(shell, EXIT.failed, async () => {
@@ -35,7 +33,7 @@ export function connectCommand(shell: Shell = processShell): Command {
             lead(client, { environment, entry }, shell);
           });
           const address = `https://${HERE}:${portIn(server)}`;
-          // The nodes' own certificate has this address. One of another authority has the names alone.
+          // The nodes' own certificate has this address. One of another CA has the names alone.
           const servername = spec.names_certificate && entry.by === 'balancer' ? entry.servername : undefined;
           shell.print(renderExports(clientVariables(spec.engine.name, { address, servername }, file), 'sh'));
           shell.note(`${name} answers on ${address} until this command ends`);
@@ -46,7 +44,7 @@ export function connectCommand(shell: Shell = processShell): Command {
         return EXIT.done;
       }),
     );
-  return withExitCodes(command, { 0: 'ended by Ctrl-C', 1: 'not deployed, not reached, or the port is taken' });
+  return withExitCodes(command, { 0: 'ended by Ctrl-C', 1: 'not deployed, unreachable, or the port is in use' });
 }
 
 function portOf(text: string): number {
@@ -69,7 +67,7 @@ async function open(port: number, connected: (client: Socket) => void): Promise<
     throw new QuorateError(
       'QRT-PORT-TAKEN',
       `port ${port} of ${HERE} cannot be opened: ${reasonOf(cause)}`,
-      'Choose another one with --port; 0 takes a free one.',
+      'Choose another one with --port; 0 picks a free one.',
       { cause },
     );
   }

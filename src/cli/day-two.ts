@@ -25,7 +25,7 @@ export interface DayTwoCommand<R> {
 /** Adds `--plan`, `--json` and the exit codes to a command that changes a running cluster. */
 export function dayTwoOptions(command: Command): Command {
   command.option('--plan', 'show the steps, change nothing', false).option('--json', 'print the result as JSON', false);
-  return withExitCodes(command, { 0: 'done, or shown', 1: 'refused or failed' });
+  return withExitCodes(command, { 0: 'done, or plan shown', 1: 'refused or failed' });
 }
 
 /**

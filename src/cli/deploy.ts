@@ -40,13 +40,13 @@ interface Options {
 }
 
 const HELP = `
-The stack is synthesised and planned, and the plan is reviewed as \`quorate diff\` does. What the review blocks is not
+The stack is synthesized and planned, and the plan is reviewed as \`quorate diff\` does. What the review blocks is not
 applied; anything else is applied after a "yes" on the terminal, or at once with --auto-approve.
 
 With --approved FILE only what was approved is applied: FILE is the review, written by \`quorate review --stack ENV
 --format json\`. If the new plan does the same, that very plan is applied, else nothing is, and the difference is shown.
 
-Ctrl-C asks Terraform to stop: it finishes or undoes what it is doing and saves the state. Deploy again to go on.
+Ctrl-C asks Terraform to stop: it finishes or undoes what it is doing and saves the state. Deploy again to continue.
 
 Exit codes: 0 applied or nothing to do, 1 failed, 4 refused, 64 wrong usage.`;
 
@@ -57,7 +57,7 @@ export function deployCommand(shell: Shell = processShell): Command {
     .option('--auto-approve', 'apply without asking', false)
     .option('--approved <file>', 'apply only if the changes are those of this approved review (JSON)')
     .option('--ack <file>', 'acknowledged findings (default: review-acknowledgements.json, where there is one)')
-    .option('--rebuild-state', "Terraform's state is lost for good: move the cluster to new machines", false)
+    .option('--rebuild-state', "Terraform's state is lost permanently: move the cluster to new machines", false)
     .addOption(localOption())
     .addOption(new Option('--post <where>', 'post the result to the pull request').choices(['github']))
     .option('--json', 'print the result as JSON; needs --auto-approve or --approved', false)
@@ -182,7 +182,7 @@ async function apply(shell: Shell, plan: StackPlan, quiet: boolean, approved?: s
     view,
     () => {
       if (!told)
-        shell.note('\nTerraform was asked to stop. It ends what it is doing and saves the state: wait for it.');
+        shell.note('\nTerraform was asked to stop. It finishes what it is doing and saves the state: wait for it.');
       told = true;
     },
     approved,
@@ -219,14 +219,18 @@ function readApproved(file: string, environment: string): Review {
   try {
     text = readFileSync(file, 'utf8');
   } catch (error) {
-    throw new QuorateError('QRT-REVIEW-INPUT', `cannot read ${file}: ${reasonOf(error)}`, 'Name the approved review.');
+    throw new QuorateError(
+      'QRT-REVIEW-INPUT',
+      `cannot read ${file}: ${reasonOf(error)}`,
+      'Specify the approved review.',
+    );
   }
   const json = parseJson(text);
   if (!isReviewJson(json)) {
     throw new QuorateError(
       'QRT-REVIEW-FILE',
-      `${file} is no review`,
-      `Make it with \`quorate review --stack ${environment} --out approved.json\` and have it approved.`,
+      `${file} is not a review`,
+      `Create it with \`quorate review --stack ${environment} --out approved.json\` and have it approved.`,
     );
   }
   const review = toReview(json);
@@ -234,7 +238,7 @@ function readApproved(file: string, environment: string): Review {
   throw new QuorateError(
     'QRT-REVIEW-FILE',
     `${file} is a review of ${review.environment ?? 'no environment'}, not of ${environment}`,
-    'Name the review that was approved for this environment.',
+    'Specify the review that was approved for this environment.',
   );
 }
 
@@ -242,7 +246,7 @@ function readApproved(file: string, environment: string): Review {
  * Plans and reviews a deploy, and locks the releases that are used for the first time. Not in CI, where nobody would
  * review or commit the lock, and not for a destroy.
  */
-export function reviewDeploy(
+function reviewDeploy(
   name: string,
   options: ReportOptions,
   planning: PlanOptions & Pick<Shell, 'env'>,

@@ -12,7 +12,7 @@ interface DoctorOptions {
   readonly quiet: boolean;
 }
 
-/** `quorate doctor [ENV]`: whether this computer has what a deploy needs. Changes nothing but the release data in the cache. */
+/** `quorate doctor [ENV]`: whether this host has what a deploy needs. Changes nothing but the release data in the cache. */
 export function doctorCommand(shell: Shell = processShell): Command {
   const command = new Command('doctor')
     .argument('[environment]', 'check its stack, its address and the release of its engine as well')
@@ -34,7 +34,7 @@ export function doctorCommand(shell: Shell = processShell): Command {
   return withExitCodes(command, { 0: 'nothing is missing', 1: 'something is missing' });
 }
 
-/** Synthesises the stack of an environment, and says why where that fails. */
+/** Synthesizes the stack of an environment, and says why where that fails. */
 async function lookAtStack(
   { cwd }: Shell,
   environment: string | null,
@@ -42,7 +42,7 @@ async function lookAtStack(
   try {
     if (environment === null || !hasStacks(cwd)) return { findings: [] };
     const configuration = await configurationOf(cwd, environment, { note: () => undefined });
-    return { findings: [ok('stack', `${environment} can be synthesised`)], configuration };
+    return { findings: [ok('stack', `${environment} can be synthesized`)], configuration };
   } catch (error) {
     if (error instanceof QuorateError) return { findings: [fail('stack', error.message, error.cure)] };
     throw error;

@@ -32,7 +32,7 @@ export function downCommand(shell: Shell = processShell): Command {
         if (!force) await refuseDuringOperation(environment);
         const what = await inventory(environment);
         if (shell.interactive && process.stdin.isTTY && !shell.env['CI'] && !force && !yes && what !== '') {
-          shell.note(`This deletes ${name} and its snapshots on this computer: ${what}.`);
+          shell.note(`This deletes ${name} and its snapshots on this host: ${what}.`);
           await confirm(shell, name, `removing ${name}`);
           // A deploy may have begun while the question was open.
           await refuseDuringOperation(environment);
@@ -44,7 +44,7 @@ export function downCommand(shell: Shell = processShell): Command {
         return EXIT.done;
       }),
     );
-  return withExitCodes(command, { 0: 'gone, or was not there', 1: 'refused or failed; run it again' });
+  return withExitCodes(command, { 0: 'removed, or did not exist', 1: 'refused or failed; run it again' });
 }
 
 /** Refuses while an operation runs: a running deploy would go on creating machines after the removal. */
@@ -69,10 +69,10 @@ function atWork(name: string, message: string): QuorateError {
 }
 
 async function inventory({ driver, name, paths, store }: Environment): Promise<string> {
-  // An unreadable record must not stop the removal, which goes on with the records that it can read.
+  // An unreadable record must not stop the removal, which continues with the records that it can read.
   const machines = (await driver.list(name).catch(() => [])).length;
   const balancer = await findBalancer(paths.root, name).catch(() => null);
-  // A clone of the project has no folder of the environment, and deletes the store that operators share all the same.
+  // A clone of the project has no directory of the environment, and deletes the store that operators share all the same.
   const isShared = !(store instanceof DiskStore) && (await store.list('working/')).length > 0;
   return [
     ...(machines > 0 ? [`${machines} machine${machines === 1 ? '' : 's'}`] : []),
@@ -82,7 +82,7 @@ async function inventory({ driver, name, paths, store }: Environment): Promise<s
   ].join(', ');
 }
 
-/** The backend settings that `terraform init` saves in a stack's folder. */
+/** The backend settings that `terraform init` saves in a stack's directory. */
 const initialised = z.object({
   backend: z.object({ type: z.string(), config: z.looseObject({ path: z.string().nullish() }) }),
 });
@@ -94,17 +94,17 @@ const state = z.object({
 });
 
 /**
- * Deletes the Terraform state of a removed environment if it is not in the environment's own folder: the next deploy
+ * Deletes the Terraform state of a removed environment if it is not in the environment's own directory: the next deploy
  * would expect machines that no longer exist. A state that holds other providers' resources as well is kept.
  *
- * @param root - folder of the project
- * @returns what the user still has to do by hand, or null
+ * @param root - directory of the project
+ * @returns what the user still has to do manually, or null
  */
 function removeState(root: string, name: string): string | null {
   const folder = stackFolder(root, name);
   const backend = backendOf(folder);
   if (backend !== null && backend.type !== 'local') {
-    return `The state of ${name} is kept elsewhere (${backend.type}). Unless the stack was destroyed before, it still lists what is gone. ${forget(root, folder, [])}`;
+    return `The state of ${name} is in a remote backend (${backend.type}). Unless the stack was destroyed before, it still lists what is gone. ${forget(root, folder, [])}`;
   }
   const file = resolve(folder, backend?.path ?? join(root, `terraform.${name}.tfstate`));
   if (!existsSync(file)) return null;
@@ -138,5 +138,5 @@ function backendOf(folder: string): { readonly type: string; readonly path?: str
 
 function forget(root: string, folder: string, addresses: readonly string[]): string {
   const what = addresses.length === 0 ? 'ADDRESS … (each one that begins with quorate_)' : addresses.join(' ');
-  return `Take that out with \`${terraformBinary()} -chdir=${relative(root, folder)} state rm ${what}\`.`;
+  return `Remove the cluster from it with \`${terraformBinary()} -chdir=${relative(root, folder)} state rm ${what}\`.`;
 }

@@ -73,7 +73,7 @@ function render({
     leader_ms === 0
       ? `${before} leads on`
       : `${after} led ${after === before ? 'again ' : ''}after ${seconds(leader_ms)}`;
-  const lines = [`${drill} of ${struck.join(', ')}: ${led}, whole again ${seconds(whole_ms)} after its end`];
+  const lines = [`${drill} of ${struck.join(', ')}: ${led}, healthy again ${seconds(whole_ms)} after the fault ended`];
   if (writes?.problem != null) lines.push(writes.problem);
   else if (writes) {
     lines.push(
@@ -87,7 +87,7 @@ function render({
 function restoreDrillCommand(shell: Shell): Command {
   const command = new Command('restore')
     .description('restore the newest snapshot into an isolated copy, check that all data is there, and remove the copy')
-    .summary('prove that the newest snapshot can be restored')
+    .summary('verify that the newest snapshot can be restored')
     .argument('<environment>', 'environment, for example lab');
   return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
     runDayTwo(shell, name, options, {
@@ -102,7 +102,7 @@ function renderDrill({ snapshot, mounts, policies, applied_index, fence, phases 
   const { founded, restored, checked, removed } = phases;
   return [
     `${snapshot} can be restored: canary found, ${mounts.length} mounts, ${policies} policies, entries up to ${applied_index}`,
-    `${seconds(founded + restored + checked + removed)}: copy founded ${seconds(founded)}, restored ${seconds(restored)}, checked ${seconds(checked)}, removed ${seconds(removed)}`,
-    `fenced: only ${fence.interfaces.join(', ')}, ${fence.refused} addresses of the cluster out of reach`,
+    `${seconds(founded + restored + checked + removed)}: copy initialized ${seconds(founded)}, restored ${seconds(restored)}, checked ${seconds(checked)}, removed ${seconds(removed)}`,
+    `isolated: only ${fence.interfaces.join(', ')}, ${fence.refused} addresses of the cluster unreachable`,
   ].join('\n');
 }

@@ -82,13 +82,13 @@ function addCommand({
         for (const name of names) if (!parsePlugin(name)) parseRelease(name);
         for (const name of names) {
           const { lock, ...added } = await add(name, { ...places, architecture }, json ? undefined : note);
-          const what = added.changed ? `is now in ${lock}: commit it` : 'is locked already';
+          const what = added.changed ? `is now in ${lock}: commit it` : 'is already locked';
           print(json ? JSON.stringify(added, null, 2) : `${name} ${what}\n${added.path}`);
         }
         return EXIT.done;
       }),
     );
-  return withExitCodes(command, { 0: 'recorded, or recorded before', 1: 'failed; that release is not recorded' });
+  return withExitCodes(command, { 0: 'recorded, or already recorded', 1: 'failed; that release is not recorded' });
 }
 
 /** In a checkout of Quorate an engine goes into the package's own lock. */
@@ -108,7 +108,7 @@ async function add(name: string, options: Omit<AcquireOptions, 'policy'>, note: 
 function fetchCommand({ note = processShell.note, ...places }: EngineCommandContext): Command {
   const command = new Command('fetch')
     .description('download or build locked releases into the cache, so that a deploy does not wait for them')
-    .argument('[releases...]', 'for example vault@1.21.4; all of the lock when none is named')
+    .argument('[releases...]', 'for example vault@1.21.4; default: all in the lock file')
     .addOption(architectureOption())
     .action((texts: readonly string[], { architecture }: ForMachines) =>
       ending({ note }, EXIT.failed, async () => {
@@ -156,10 +156,11 @@ function verifyCommand({
 /** One line per release: name, platform, and its path in the cache or the sources to get it from. */
 function renderListed(engines: readonly ListedEngine[]): string {
   const lines = engines.map(({ name, version, platform, sources, cached }) => {
-    const place = cached === null ? `not here yet; from ${sources.join(' or ')}` : `${cached.path} (${cached.source})`;
+    const place =
+      cached === null ? `not cached yet; from ${sources.join(' or ')}` : `${cached.path} (${cached.source})`;
     return `${`${name}@${version}`.padEnd(18)} ${platform.padEnd(12)} ${place}`;
   });
-  return lines.join('\n') || 'the lock names no engine';
+  return lines.join('\n') || 'the lock file lists no engine';
 }
 
 /** One line per engine in the cache, the verdict first. */

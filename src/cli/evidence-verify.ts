@@ -20,10 +20,10 @@ export function verifyCommand(shell: Shell): Command {
       'verify that an operator of the environment signed a document of `quorate evidence --out`; a signature by the planning role is refused',
     )
     .summary('verify a signed document')
-    .argument('<file>', 'the page or the data, beside the files that were written with it')
+    .argument('<file>', 'the page or the data, next to the files that were written with it')
     .option(
       '--authority <fingerprint>',
-      'SHA-256 fingerprint of the authority of operators, from a source that you trust (default: as this project knows it)',
+      'SHA-256 fingerprint of the CA of operators, from a source that you trust (default: as this project knows it)',
     )
     .option('--json', 'print the result as JSON', false)
     .action((file: string, { authority, ...options }: Options, { parent }: Command) =>
@@ -42,8 +42,8 @@ export function verifyCommand(shell: Shell): Command {
     );
   return withExitCodes(command, {
     0: 'signed by an operator of the environment',
-    1: 'not, or it was changed',
-    2: 'signed by an operator of an authority that is not known here',
+    1: 'not signed by an operator, or modified',
+    2: 'signed by an operator of a CA that is not known here',
   });
 }
 
@@ -60,12 +60,12 @@ function read(file: string) {
     throw new QuorateError(
       'QRT-EVIDENCE-SIGNATURE',
       `the document cannot be verified: ${reasonOf(error)}`,
-      'Put the files that `quorate evidence --out` wrote beside it: its signature (.sig), signer.pem and authority.pem.',
+      'Put the files that `quorate evidence --out` wrote next to it: its signature (.sig), signer.pem and authority.pem.',
     );
   }
 }
 
-/** Fingerprints of the environment's authorities; none where the project or its store does not tell them. */
+/** Fingerprints of the environment's CAs; none where the project or its store does not tell them. */
 async function knownHere(cwd: string, environment: string): Promise<readonly string[]> {
   return await operatorAuthorities(environmentOf(cwd, environment)).catch(() => []);
 }
@@ -79,17 +79,17 @@ function bare(fingerprint: string): string {
 }
 
 function sentence({ environment, year, collected, collector, authority }: VerifiedEvidence): string {
-  return `evidence of ${environment} for ${year}, signed by its operator ${collector} on ${collected}\nauthority of operators: ${authority}`;
+  return `evidence of ${environment} for ${year}, signed by its operator ${collector} on ${collected}\nCA of operators: ${authority}`;
 }
 
 function unproven({ environment }: VerifiedEvidence): string {
-  return `This project does not know the authorities of ${environment}, so this authority could be forged. Compare its fingerprint with that of the certificate in the engine (vault read -field=certificate auth/quorate/certs/operator), or give that one with --authority.`;
+  return `This project does not know the CAs of ${environment}, so this CA could be forged. Compare its fingerprint with that of the certificate in the engine (vault read -field=certificate auth/quorate/certs/operator), or give that one with --authority.`;
 }
 
 function otherAuthority({ environment, authority }: VerifiedEvidence): QuorateError {
   return new QuorateError(
     'QRT-EVIDENCE-SIGNATURE',
-    `the document proves nothing: the authority of ${environment} (${authority}) did not certify its signer`,
-    'If the authorities were replaced since (`quorate certs rollover`), give the fingerprint that was noted before with --authority.',
+    `the document proves nothing: the CA of ${environment} (${authority}) did not certify its signer`,
+    'If the CAs were replaced since (`quorate certs rollover`), give the fingerprint that was noted before with --authority.',
   );
 }

@@ -13,7 +13,7 @@ import { EXIT, ending, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
 
 const HELP = `
-It is collected from the journal of the environment. What is not on record there is named as missing.
+It is collected from the journal of the environment. Anything that is not recorded there is listed as missing.
 
 With --out it writes a page and its data, each with a signature of the environment's operator, and the certificates that
 \`quorate evidence verify\` needs: signer.pem and authority.pem.`;
@@ -28,14 +28,14 @@ interface Options {
 export function evidenceCommand(shell: Shell = processShell): Command {
   const command = new Command('evidence')
     .description(
-      'report who deployed what with whose approval, ceremonies, restore drills, renewed certificates and keys, and lost machines of one year, as a signed page',
+      'report who deployed what with whose approval, key ceremonies, restore drills, renewed certificates and keys, and lost machines of one year, as a signed page',
     )
     .argument('<environment>', 'environment, for example prod')
     // Required, but not for the command below, which has options of its own.
     .option('--year <year>', 'year (UTC)', yearOf)
     .enablePositionalOptions()
     .addCommand(verifyCommand(shell))
-    .option('--out <folder>', 'folder for the signed page and its data')
+    .option('--out <folder>', 'directory for the signed page and its data')
     .option('--json', 'print the data as JSON', false)
     .addHelpText('after', HELP)
     .action((name: string, { year, out, json }: Options, command: Command) => {
@@ -82,7 +82,7 @@ function write(folder: string, files: Readonly<Record<string, string | Uint8Arra
     throw new QuorateError(
       'QRT-EVIDENCE-FOLDER',
       `the evidence cannot be written to ${folder}: ${reasonOf(error)}`,
-      'Name another folder with --out, or get the right to write to it.',
+      'Specify another directory with --out, or get write permission.',
     );
   }
 }

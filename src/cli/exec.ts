@@ -19,13 +19,13 @@ const NOT_RUN = 127;
 export function execCommand(shell: Shell = processShell): Command {
   const command = new Command('exec')
     .description(
-      "run a command with the cluster's address and authority; in a lab also with a token, which is revoked afterwards",
+      "run a command with the cluster's address and CA; in a lab also with a token, which is revoked afterwards",
     )
     .argument('<environment>', 'environment, for example lab')
-    .argument('<command...>', "after --; the engine's own program stands in for a missing vault or bao")
+    .argument('<command...>', "after --; the engine's binary is used if vault or bao is not installed")
     .action((name: string, words: string[]) => ending(shell, FAILED, () => exec(shell, name, words)));
   return withExitCodes(command, {
-    0: 'or any other, that of the command',
+    0: 'or any other: the exit code of the command',
     [FAILED]: 'not deployed, or no login',
     [NOT_RUN]: 'the command cannot be run',
   });
@@ -52,7 +52,7 @@ async function exec(shell: Shell, name: string, [program = '', ...args]: readonl
     await client.token
       .revokeSelf()
       .catch((error: unknown) =>
-        shell.note(`The token ends within an hour; it could not be revoked: ${reasonOf(error)}`),
+        shell.note(`The token expires within an hour; it could not be revoked: ${reasonOf(error)}`),
       );
     await client.close();
   }

@@ -40,11 +40,11 @@ export function back(shell: Shell, name: string, { yes, ...options }: Options): 
   return runDayTwo(shell, name, options, {
     kind: 'failover back',
     prepare: async () => {
-      if (!options.plan && !yes) await confirm(shell, name, `the move of ${name} back to its first place`);
+      if (!options.plan && !yes) await confirm(shell, name, `the move of ${name} back to its primary site`);
       return backJob;
     },
     render: ({ leader, voters, followers }: MovedBack) =>
-      `the first place of ${name} leads again: leader ${leader}, voters ${voters.length}, followers ${followers.length}`,
+      `the primary site of ${name} is active again: leader ${leader}, voters ${voters.length}, followers ${followers.length}`,
   });
 }
 
@@ -54,10 +54,10 @@ function renderTakeover(name: string, { node, leader, voters, stale, loss, servi
     `${node} has taken over the cluster of ${name}${after}: leader ${leader ?? 'none'}, voters ${voters.length}`,
     loss,
     ...(voters.length < 3
-      ? ['The cluster tolerates no loss now. For more voters raise followers.count and deploy.']
+      ? ['The cluster cannot survive the loss of a node now. For more voters raise followers.count and deploy.']
       : []),
     ...(stale.length === 0
       ? []
-      : [`When the other place is back, \`${deployCommand(name)}\` wipes its nodes and lets them follow.`]),
+      : [`When the other site is back, \`${deployCommand(name)}\` wipes its nodes and joins them as non-voters.`]),
   ].join('\n');
 }

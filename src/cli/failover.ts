@@ -22,18 +22,18 @@ interface Options {
 export function failoverCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
   const command = new Command('failover')
     .description(
-      'move a cluster to another place: to standby machines, which loses what was written after the newest snapshot, or to its followers, which loses what had not reached them',
+      'move a cluster to another site: to standby machines, losing what was written after the newest snapshot, or to its non-voters (followers), losing what they had not replicated',
     )
     .argument('<environment>', 'environment whose cluster is lost, or is to move')
     .option('--to <environment>', 'environment of the standby machines')
     .addOption(
-      new Option('--to-followers', 'make the followers the cluster: the place of its voters is lost').conflicts([
+      new Option('--to-followers', 'promote the non-voters (followers) after losing the primary site').conflicts([
         'to',
         'stop',
       ]),
     )
     .addOption(
-      new Option('--back', 'after --to-followers: let the first place lead again').conflicts([
+      new Option('--back', 'after --to-followers: fail back to the primary site').conflicts([
         'to',
         'toFollowers',
         'stop',
@@ -41,7 +41,11 @@ export function failoverCommand(shell: Shell = processShell, input: ShareInput =
       ]),
     )
     .option('--stop', 'with --to, if the cluster still serves: take a last snapshot, then stop it', false)
-    .option('--lost <nodes...>', 'machines of the failed cluster that cannot be reached and do not serve any more', [])
+    .option(
+      '--lost <nodes...>',
+      'machines of the failed cluster that cannot be reached and no longer serve clients',
+      [],
+    )
     .option('--yes', 'do not ask', false);
   return dayTwoOptions(command).action((name: string, options: Options) => {
     if (options.toFollowers) return toFollowers(shell, name, options);
@@ -72,7 +76,7 @@ function toStandby(
 
 function render({ from, to, snapshot, leader, voters, rpo_seconds, rto_ms }: FailedOver): string {
   return [
-    `${to} has taken over the cluster of ${from}: ${leader ?? 'nobody'} leads ${voters.length} voters after ${seconds(rto_ms)}`,
-    `restored from ${snapshot}: what was written in the ${rpo_seconds} s before the failover is not in it`,
+    `${to} has taken over the cluster of ${from}: ${leader ?? 'nobody'} is the leader of ${voters.length} voters after ${seconds(rto_ms)}`,
+    `restored from ${snapshot}: writes of the last ${rpo_seconds} s before the failover are lost`,
   ].join('\n');
 }

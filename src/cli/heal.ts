@@ -22,12 +22,12 @@ interface Options {
 }
 
 const HELP = `
-It applies the configuration of the last deploy once more, and only if the plan does nothing but replace machines that
-their platform reports as stopped or gone. While all machines run, it repairs members that take no part: engines that
-stopped, get no log, or cannot use their data. Anything else (drift, half a rollout, a pause, a lost quorum) is left alone
-and told. It needs no checkout of the project: a \`cdktf.json\` that names the environment's store is enough.
+Applies the configuration of the last deploy again, but only if the plan does nothing except replace machines that their
+platform reports as stopped or gone. While all machines run, it repairs members whose engines have stopped, do not
+replicate, or cannot use their data. Anything else (drift, an unfinished rollout, a pause, a lost quorum) is only
+reported. It needs no checkout of the project: a \`cdktf.json\` that specifies the environment's store is enough.
 
-Run it as a service, which --install writes for systemd, or every few minutes as a scheduled job.`;
+Run it as a systemd service, which --install writes, or every few minutes as a scheduled job.`;
 
 /** `quorate heal ENV`: replaces lost machines without a person. */
 export function healCommand(shell: Shell = processShell): Command {
@@ -35,13 +35,13 @@ export function healCommand(shell: Shell = processShell): Command {
     .description('replace machines of the last deploy that are lost, repair members, and change nothing else')
     .argument('<environment>', 'environment, for example prod')
     .option('--patience <minutes>', 'how long a machine has to be lost before it is replaced', minutes, 5)
-    .option('--most <number>', 'most machines that are replaced within an hour', count, 3)
+    .option('--most <number>', 'maximum number of machines to replace within an hour', count, 3)
     .option(
       '--window <from-to>',
       'replace only in this window (UTC, 22:00-05:00), as long as the cluster can survive another loss',
       windowOf,
     )
-    .option('--watch', 'look every 30 seconds until Ctrl-C', false)
+    .option('--watch', 'check every 30 seconds until Ctrl-C', false)
     .option('--install', 'write a systemd service that does this with --watch, and say how to start it', false)
     .addHelpText('after', HELP)
     .action((name: string, options: Options) =>
@@ -69,7 +69,7 @@ export function healCommand(shell: Shell = processShell): Command {
   return withExitCodes(command, {
     0: 'healthy, repaired, or still waiting for a machine to come back',
     1: 'failed',
-    [REFUSED]: 'a person has to look',
+    [REFUSED]: 'an operator has to decide',
   });
 }
 
@@ -90,7 +90,7 @@ function install({ cwd, env, note }: Shell, { name }: Environment, { patience, m
   const before = writeService(service);
   if (before !== null) note(`the previous file is now ${before}`);
   note(
-    [`${service.file} is written. It gets nothing of your shell but PATH. Start it:`, ...service.start].join('\n  '),
+    [`${service.file} was written. It inherits only PATH from your shell. Start it:`, ...service.start].join('\n  '),
   );
   return EXIT.done;
 }

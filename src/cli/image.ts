@@ -54,7 +54,7 @@ function listCommand(shell: Shell): Command {
 function inspectCommand(shell: Shell): Command {
   const command = new Command('inspect')
     .description('print the manifest of an image: files, packages and checksums')
-    .argument('<digest>', 'as list shows it, or its beginning')
+    .argument('<digest>', 'its id as `image list` shows it, or a prefix')
     .action((digest: string) =>
       ending(shell, EXIT.failed, async () => {
         const found = await theOne(shell, digest);
@@ -76,7 +76,7 @@ function verifyCommand(shell: Shell): Command {
       return damaged.length === 0 ? EXIT.done : EXIT.failed;
     }),
   );
-  return withExitCodes(command, { 0: 'all are intact', 1: 'one is not' });
+  return withExitCodes(command, { 0: 'all are intact', 1: 'at least one is damaged' });
 }
 
 function pruneCommand(shell: Shell): Command {
@@ -103,7 +103,7 @@ function pruneCommand(shell: Shell): Command {
 function signCommand(shell: Shell): Command {
   const command = new Command('sign')
     .description('verify an image and sign its manifest, which holds the checksums of everything in it')
-    .argument('<digest>', 'as list shows it, or its beginning')
+    .argument('<digest>', 'its id as `image list` shows it, or a prefix')
     .requiredOption('--key <file>', 'Ed25519 private key in PEM')
     .action((digest: string, { key }: { key: string }) =>
       ending(shell, EXIT.failed, async () => {
@@ -140,7 +140,7 @@ async function theOne(shell: Shell, wanted: string): Promise<StoredImage> {
 function notIntact(digest: string, state: StoredImage['state']): QuorateError {
   return new QuorateError(
     'QRT-IMAGE-DAMAGED',
-    `image ${digest.slice(0, SHORT)} is not what was baked: ${state.condition === 'damaged' ? state.reason : state.condition}`,
+    `image ${digest.slice(0, SHORT)} was modified after it was baked: ${state.condition === 'damaged' ? state.reason : state.condition}`,
     'Deploy again: a damaged image is rebuilt.',
   );
 }
@@ -163,7 +163,7 @@ const plugin = declaredPlugin.extend({
   version: version.default(null),
   command: command.default(null),
 });
-/** The part of a synthesised stack that declares its image. */
+/** The part of a synthesized stack that declares its image. */
 const synthesised = z.object({
   resource: z.object({
     quorate_image: z.object({
@@ -185,22 +185,22 @@ function buildCommand(shell: Shell): Command {
         const { path, baked } = await interruptible((signal) =>
           bakeImage(declared, { projectDir, assets: assetsFolder(), signal, progress: (line) => shell.note(line) }),
         );
-        shell.note(baked ? `baked: ${path}` : `it is there: ${path}`);
+        shell.note(baked ? `baked: ${path}` : `already baked: ${path}`);
         shell.print(declared.digest);
         return EXIT.done;
       }),
     );
-  return withExitCodes(command, { 0: 'baked, or it was there', 1: 'failed; nothing of the bake is left' });
+  return withExitCodes(command, { 0: 'baked, or already baked', 1: 'failed; no partial image is left' });
 }
 
 /** `quorate image disk ENV FILE`: a disk for the servers of `Platform.machines`. */
 function diskCommand(shell: Shell): Command {
   const command = new Command('disk')
     .description(
-      'bake a disk for the servers of Platform.machines, azure or google, whose set-up then needs no mirror and no upload',
+      'bake a disk for the servers of Platform.machines, azure or google, whose setup then needs no mirror and no upload',
     )
     .argument('<environment>', 'stack of the project, for example prod')
-    .argument('<file>', 'to write; it ends with .qcow2, .raw, .vhd (Azure) or .tar.gz (Google Cloud)')
+    .argument('<file>', 'file to write: .qcow2, .raw, .vhd (Azure) or .tar.gz (Google Cloud)')
     .action((name: string, given: string) =>
       ending(shell, EXIT.failed, async () => {
         environmentOf(shell.cwd, name);
@@ -213,7 +213,7 @@ function diskCommand(shell: Shell): Command {
         return EXIT.done;
       }),
     );
-  return withExitCodes(command, { 0: 'baked', 1: 'failed; nothing of the bake is left' });
+  return withExitCodes(command, { 0: 'baked', 1: 'failed; no partial image is left' });
 }
 
 async function programsFor(shell: Shell, name: string, work: { signal: AbortSignal; progress(line: string): void }) {
@@ -221,8 +221,8 @@ async function programsFor(shell: Shell, name: string, work: { signal: AbortSign
   if (declared.form !== 'stock' || (declared.architecture ?? 'amd64') !== 'amd64') {
     throw new QuorateError(
       'QRT-IMAGE-DISK',
-      `a disk is for servers of Platform.machines with amd64, and the stack ${name} has none`,
-      'Its machines need no disk: a deploy makes their image.',
+      `a disk can only be baked for servers of Platform.machines with amd64, and the stack ${name} has none`,
+      'Its machines need no disk: a deploy bakes their image.',
     );
   }
   const projectDir = projectFolder(shell.cwd);
@@ -237,7 +237,7 @@ async function declaredImage({ cwd, note }: Shell, name: string): Promise<Declar
     throw new QuorateError(
       'QRT-IMAGE-STACK',
       `there is no stack ${name} to bake an image for: ${reasonOf(error)}`,
-      'Name a stack of the project, and correct what synthesis says.',
+      'Specify a stack of the project, and correct the synthesis errors.',
     );
   });
   const found = synthesised.safeParse(configuration);
@@ -245,6 +245,6 @@ async function declaredImage({ cwd, note }: Shell, name: string): Promise<Declar
   throw new QuorateError(
     'QRT-IMAGE-STACK',
     `the stack ${name} declares no Quorate image: ${z.prettifyError(found.error)}`,
-    'Name a stack that holds an HaCluster.',
+    'Specify a stack that contains an HaCluster.',
   );
 }

@@ -43,7 +43,7 @@ export function initCommand(shell: Shell = processShell): Command {
     .option('--with-configuration', 'also write a stack for secrets engines, logins and their policies', false)
     .option('--no-install', 'list missing packages instead of installing them')
     .action((options: InitOptions) => ending(shell, EXIT.failed, () => initialize(shell, options)));
-  return withExitCodes(command, { 0: 'done', 1: 'failed; it can be run again' });
+  return withExitCodes(command, { 0: 'done', 1: 'failed; it can be repeated' });
 }
 
 async function initialize(shell: Shell, options: InitOptions): Promise<number> {
@@ -88,9 +88,9 @@ function nextOf({ manager: { run }, withConfiguration }: ProjectStyle): string {
   ];
   return [
     '\nNext:',
-    `  ${run} quorate deploy lab    three nodes of OpenBao on this computer; stacks/lab.ts says how to have Vault`,
+    `  ${run} quorate deploy lab    three nodes of OpenBao on this host; stacks/lab.ts shows how to use Vault`,
     ...(withConfiguration ? configure : []),
-    `  ${run} quorate down lab      all of it gone`,
+    `  ${run} quorate down lab      remove the lab`,
   ].join('\n');
 }
 
@@ -106,7 +106,7 @@ function readPackage(cwd: string): z.output<typeof packageFile> {
   try {
     return packageFile.parse(JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, '')));
   } catch (error) {
-    throw new QuorateError('QRT-PROJECT', `${file} cannot be read: ${reasonOf(error)}`, 'Mend the file.');
+    throw new QuorateError('QRT-PROJECT', `${file} cannot be read: ${reasonOf(error)}`, 'Correct the file.');
   }
 }
 
@@ -121,7 +121,7 @@ function toAdd(cwd: string, isProject: boolean, style: ProjectStyle): readonly s
   if (style.withConfiguration && program?.includes('new ConfigurationStack(') === false)
     lacking.push(...configurationLines(style));
   return [
-    ...(lacking.length > 0 ? ['\nAdd to the program that cdktf.json names, before app.synth():', ...lacking] : []),
+    ...(lacking.length > 0 ? ['\nAdd to the program that cdktf.json runs, before app.synth():', ...lacking] : []),
     ...(unignored.length > 0 ? ['\nAdd to .gitignore:', ...unignored] : []),
   ];
 }
@@ -163,7 +163,7 @@ async function install(
  * The version of OpenBao for new stacks: the newest patch release of the tested minor version, or of the newest one if
  * that gets no more fixes. Without the vendor it is the tested release, which needs no entry in the project's lock.
  */
-export async function startingVersion({ env, note }: Pick<Shell, 'env' | 'note'>): Promise<string> {
+async function startingVersion({ env, note }: Pick<Shell, 'env' | 'note'>): Promise<string> {
   const tested = NEWEST_TESTED.openbao;
   const fallBack = (why: string) => {
     note(

@@ -40,7 +40,7 @@ function statusCommand(shell: Shell): Command {
         return EXIT.done;
       }),
     );
-  return withExitCodes(command, { 0: 'shown', 1: 'failed, or there are none' });
+  return withExitCodes(command, { 0: 'shown', 1: 'failed, or there are no keys' });
 }
 
 function rotateCommand(shell: Shell): Command {
@@ -52,7 +52,7 @@ function rotateCommand(shell: Shell): Command {
     runDayTwo(shell, name, options, {
       kind: 'keys-rotate',
       prepare: () => rotateKeyJob,
-      render: ({ term, term_before }) => `key ${term} encrypts from now on, key ${term_before} did before`,
+      render: ({ term, term_before }) => `encryption key ${term} is now in use; it replaces key ${term_before}`,
     }),
   );
 }
@@ -77,9 +77,9 @@ function renderKeys({
     `held by ${names.join(', ')}`,
     ...(pending === null
       ? []
-      : [`${pending.length} new shares wait for ${[...new Set(pending)].join(', ')} to prove them`]),
+      : [`${pending.length} new shares wait for ${[...new Set(pending)].join(', ')} to verify them`]),
     ...(awaits_proof === false
-      ? ['the engine dropped them when leadership moved; make new ones with quorate keys rekey']
+      ? ['the engine dropped them when leadership moved; generate new ones with quorate keys rekey']
       : []),
     ...(former.length === 0 ? [] : [`earlier shares are kept for older snapshots: ${former.join(', ')}`]),
     root_revoked === null
@@ -87,7 +87,7 @@ function renderKeys({
       : `the first root token was revoked ${root_revoked}`,
     encryption_key === null
       ? 'the encryption key in use is unknown: no node is active'
-      : `key ${encryption_key.term} encrypts since ${encryption_key.installed}`,
+      : `encryption key ${encryption_key.term} is in use since ${encryption_key.installed}`,
     ...(peers === undefined
       ? []
       : [
@@ -109,8 +109,8 @@ function exportCommand(shell: Shell): Command {
   const command = new Command('export')
     .description('write the encrypted shares to files, one for each holder, for `gpg --decrypt`')
     .argument('<environment>', 'environment, for example lab')
-    .requiredOption('--to <folder>', 'folder for the files')
-    .option('--new', 'the new shares that their holders have yet to prove', false)
+    .requiredOption('--to <folder>', 'directory for the files')
+    .option('--new', 'the new shares that their holders have not verified yet', false)
     .option('--json', 'print the files as JSON', false)
     .action((name: string, options: { to: string; new: boolean; json: boolean }) =>
       ending(shell, EXIT.failed, async () => {
@@ -127,7 +127,7 @@ function exportCommand(shell: Shell): Command {
         return EXIT.done;
       }),
     );
-  return withExitCodes(command, { 0: 'written', 1: 'there are none, or failed' });
+  return withExitCodes(command, { 0: 'written', 1: 'there are no shares, or failed' });
 }
 
 /** `quorate keys ssh ENV` */

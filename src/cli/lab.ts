@@ -47,7 +47,7 @@ interface Shown {
   readonly seen: string;
 }
 
-/** Does the steps one after the other: on a terminal as a live list, else as lines. */
+/** Does the steps one at a time: on a terminal as a live list, else as lines. */
 async function show(shell: Shell, exercises: readonly Exercise[], quiet: boolean): Promise<readonly Shown[]> {
   const shown: Shown[] = [];
   const done = async (exercise: Exercise, step: ExerciseStep): Promise<string> => {

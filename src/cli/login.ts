@@ -58,7 +58,7 @@ export function envCommand(shell: Shell = processShell): Command {
         return EXIT.done;
       }),
     );
-  return withExitCodes(command, { 0: 'printed', 1: 'not deployed, or its authorities cannot be read' });
+  return withExitCodes(command, { 0: 'printed', 1: 'not deployed, or its CAs cannot be read' });
 }
 
 /** Where clients reach the cluster, and the name that its certificate has there. */
@@ -84,7 +84,7 @@ export async function requestToken(environment: Environment, spec: ClusterSpec, 
       if (error instanceof EngineUnreachable) throw unreachable(environment.name, error);
       // The engine answers the same when a role does not exist as when it does not accept the certificate.
       if (error instanceof EngineError && (error.status === 400 || error.status === 403)) {
-        throw noSuchRole(environment.name, role, 'its cluster does not accept this role; there may be');
+        throw noSuchRole(environment.name, role, 'its cluster does not accept this role; available roles may be');
       }
       throw error;
     }
@@ -99,15 +99,15 @@ function noSuchRole(environment: string, role: string, what: string): QuorateErr
   return new QuorateError(
     'QRT-ROLE',
     `there is no role "${role}" in ${environment}: ${what} ${ROLES.join(', ')}`,
-    'Choose one with --role. The role admin exists by default only in a lab: elsewhere administration starts with a ceremony of the share holders.',
+    'Choose one with --role. The role admin exists by default only in a lab: elsewhere administration starts with a root token that the share holders generate (`quorate keys root`).',
   );
 }
 
 function unreachable(environment: string, cause: EngineUnreachable): QuorateError {
   return new QuorateError(
     'QRT-UNREACHABLE',
-    `nothing answers where clients reach ${environment}: ${cause.message}`,
-    `\`quorate status ${environment}\` says what is wrong.`,
+    `the endpoint of ${environment} does not respond: ${cause.message}`,
+    `\`quorate status ${environment}\` shows what is wrong.`,
     { cause },
   );
 }

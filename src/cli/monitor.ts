@@ -18,13 +18,13 @@ const INSTALLED = 'node_modules/quorate/docs';
 export function monitorCommand(shell: Shell = processShell): Command {
   const command = new Command('monitor')
     .description(
-      'write a scrape configuration and alerts for Prometheus, and a dashboard for Grafana. Operations keep the list of machines in that folder up to date',
+      'write a scrape configuration and alerts for Prometheus, and a dashboard for Grafana. Operations keep the list of machines in that directory up to date',
     )
     .argument('<environment>', 'environment, for example lab')
-    .requiredOption('--out <folder>', 'folder for the files; existing ones are replaced')
+    .requiredOption('--out <folder>', 'directory for the files; existing ones are replaced')
     .option(
       '--manual <url>',
-      'where your people read the folder docs; alerts link to its guides (default: its path in the project)',
+      'URL at which your team reads the docs directory; alerts link to its guides (default: its path in the project)',
       urlOf,
     )
     .option('--json', 'print the names of the files as JSON', false)
@@ -46,7 +46,7 @@ export function monitorCommand(shell: Shell = processShell): Command {
         return EXIT.done;
       }),
     );
-  return withExitCodes(command, { 0: 'written', 1: 'not deployed, or the folder cannot be written' });
+  return withExitCodes(command, { 0: 'written', 1: 'not deployed, or the directory cannot be written' });
 }
 
 function urlOf(text: string): string {

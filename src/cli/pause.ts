@@ -9,7 +9,7 @@ import { EXIT, ending, withExitCodes } from './exit.js';
 /** `quorate pause ENV`: stops all changes to the cluster until `quorate resume ENV`. */
 export function pauseCommand(shell: Shell = processShell): Command {
   const command = new Command('pause')
-    .description('stop a running deploy before its next change, and refuse new ones; the cluster goes on serving')
+    .description('stop a running deploy before its next change, and refuse new ones; the cluster continues serving')
     .argument('<environment>', 'environment, for example lab')
     .action((name: string) =>
       ending(shell, EXIT.failed, async () => {
@@ -19,9 +19,9 @@ export function pauseCommand(shell: Shell = processShell): Command {
         shell.note(
           holder
             ? `${name} is paused: ${holder.operation} of ${holder.who} stops before its next change`
-            : `${name} is paused: nothing was under way`,
+            : `${name} is paused: nothing was in progress`,
         );
-        shell.note(`go on with: quorate resume ${name}`);
+        shell.note(`continue with: quorate resume ${name}`);
         return EXIT.done;
       }),
     );
@@ -40,7 +40,7 @@ export function resumeCommand(shell: Shell = processShell): Command {
         shell.note(
           pause === null
             ? `${name} was not paused`
-            : `${name} is no longer paused (${pause.by}, since ${pause.since}); go on with: ${deployCommand(name)}`,
+            : `${name} is no longer paused (${pause.by}, since ${pause.since}); continue with: ${deployCommand(name)}`,
         );
         return EXIT.done;
       }),

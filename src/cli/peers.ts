@@ -107,11 +107,11 @@ function noLeader(environment: string): QuorateError {
   return new QuorateError(
     'QRT-NO-LEADER',
     'no node is active, and only the active node knows the peers',
-    `\`quorate status ${environment}\` says what is wrong with the nodes.`,
+    `\`quorate status ${environment}\` shows what is wrong with the nodes.`,
   );
 }
 
-/** The raft configuration as a table. */
+/** The Raft configuration as a table. */
 export function renderPeers({ peers }: PeersReport, paint: Paint = plain): string {
   const rows = peers.map((peer) => [
     peer.id,

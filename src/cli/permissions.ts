@@ -31,7 +31,7 @@ export function permissionsCommand(shell: Shell = processShell): Command {
         for (const note of notes) shell.note(note);
         if (!place) {
           shell.note(
-            `The store of ${name} is a folder. Print the policies again after \`quorate store move ${name}\`, and before \`${deployCommand(name)}\`.`,
+            `The store of ${name} is a directory. Print the policies again after \`quorate store move ${name}\`, and before \`${deployCommand(name)}\`.`,
           );
         }
         if (unknown.length === 0) return EXIT.done;
@@ -43,7 +43,7 @@ export function permissionsCommand(shell: Shell = processShell): Command {
     );
   return withExitCodes(command, {
     0: 'printed',
-    1: 'no such stack, or it is in no cloud',
-    2: 'printed, without the permissions for some resources of your own',
+    1: 'no such stack, or it is not in a cloud',
+    2: 'printed, without the permissions for some custom resources',
   });
 }

@@ -8,7 +8,7 @@ type Listed = readonly [summary: string, load: (shell: Shell) => Promise<Command
 const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
   'Begin here:': {
     init: [
-      'create a project in this folder, or add what an existing one lacks; no file is overwritten',
+      'create a project in this directory, or add what an existing one lacks; no file is overwritten',
       async (shell) => (await import('./init.js')).initCommand(shell),
     ],
     deploy: [
@@ -16,7 +16,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       async (shell) => (await import('./deploy.js')).deployCommand(shell),
     ],
     status: [
-      'show the cluster: leader, voters, tolerance, problems and their cure',
+      'show the cluster: leader, voters, tolerance, problems and their fixes',
       async (shell) => (await import('./status.js')).statusCommand(shell),
     ],
     env: [
@@ -60,21 +60,18 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       'cause a fault, measure its effect, and undo it',
       async (shell) => (await import('./drill.js')).drillCommand(shell),
     ],
-    compact: [
-      'free the disk space of deleted data',
-      async (shell) => (await import('./compact.js')).compactCommand(shell),
-    ],
+    compact: ['reclaim disk space', async (shell) => (await import('./compact.js')).compactCommand(shell)],
     connect: [
-      'reach a private cluster from here',
+      'forward a local port to a private cluster',
       async (shell) => (await import('./connect.js')).connectCommand(shell),
     ],
     lab: ['guided exercises on a lab', async (shell) => (await import('./lab.js')).labCommand(shell)],
     rehearse: [
-      'try an upgrade on a fenced copy of any Vault or OpenBao',
+      'try an upgrade on an isolated copy of any Vault or OpenBao',
       async (shell) => (await import('./rehearse.js')).rehearseUpgradeCommand(shell),
     ],
     adopt: [
-      'take over a cluster that Quorate did not make',
+      'take over a cluster that Quorate did not create',
       async (shell) => (await import('./adopt.js')).adoptCommand(shell),
     ],
     rename: [
@@ -88,7 +85,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
   },
   'When something is wrong:': {
     doctor: [
-      'check that this computer has what a deploy needs, and say how to install what is missing',
+      'check that this host has what a deploy needs, and say how to install what is missing',
       async (shell) => (await import('./doctor.js')).doctorCommand(shell),
     ],
     heal: ['replace lost machines, repair members', async (shell) => (await import('./heal.js')).healCommand(shell)],
@@ -102,11 +99,11 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       async (shell) => (await import('./recover.js')).recoverCommand(shell),
     ],
     rollback: [
-      'go back while no node of the new version has led',
+      'roll back while no node of the new version has been the leader',
       async (shell) => (await import('./rollback.js')).rollbackCommand(shell),
     ],
     failover: [
-      'have a standby environment, or the followers, take a cluster over',
+      'fail over to a standby environment, or to the non-voters (followers)',
       async (shell) => (await import('./failover.js')).failoverCommand(shell),
     ],
     pause: [
@@ -135,13 +132,13 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       async (shell) => (await import('./configure.js')).configureCommand(shell),
     ],
   },
-  'Keys and people:': {
+  'Keys and key holders:': {
     keys: [
       'show, rotate, replace and verify keys and key shares',
       async (shell) => (await import('./keys.js')).keysCommand(shell),
     ],
     unseal: [
-      'give one share to every sealed node',
+      'unseal every sealed node with one key share',
       async (shell) => (await import('./unseal.js')).unsealCommand(shell),
     ],
     certs: [
@@ -163,7 +160,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       async () => (await import('./review.js')).reviewCommand(),
     ],
     permissions: [
-      'print the IAM policies that a stack on AWS needs',
+      'print the permissions that a stack needs on AWS, Azure or Google Cloud',
       async (shell) => (await import('./permissions.js')).permissionsCommand(shell),
     ],
     image: [
@@ -171,7 +168,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       async (shell) => (await import('./image.js')).imageCommand(shell),
     ],
     engine: [
-      'list, add, fetch and verify engine binaries, learn of new releases, and carry engines to offline sites',
+      'list, add, fetch and verify engine binaries, check for new releases, and transfer engines to offline sites',
       async (shell) => (await import('./engine.js')).engineCommand({ print: shell.print, note: shell.note }),
     ],
     provider: [

@@ -21,7 +21,7 @@ export function providerCommand(shell: Shell = processShell): Command {
 function installCommand(shell: Shell): Command {
   const command = new Command('install')
     .description('install the provider where Terraform and OpenTofu find it')
-    .option('--to <folder>', 'folder of a filesystem mirror (default: ~/.terraform.d/plugins)')
+    .option('--to <folder>', 'directory of a filesystem mirror (default: ~/.terraform.d/plugins)')
     .action(({ to }: { to?: string }) =>
       ending(shell, EXIT.failed, async () => {
         const { version, plugins, folders } = installProvider(
@@ -60,7 +60,7 @@ function exportCommand(shell: Shell): Command {
   const command = new Command('export')
     .description('write a stack as a Terraform configuration (HCL) that uses the same state, without CDKTF')
     .argument('<environment>', 'stack of the project, for example lab')
-    .argument('<folder>', 'new folder for the module')
+    .argument('<folder>', 'new directory for the module')
     .action((name: string, folder: string) =>
       ending(shell, EXIT.failed, async () => {
         const target = resolve(shell.cwd, folder);
@@ -77,17 +77,17 @@ function exportCommand(shell: Shell): Command {
 }
 
 /**
- * Writes a stack as `main.tf`. Resource addresses, backend and project folder stay the same, so the module continues
+ * Writes a stack as `main.tf`. Resource addresses, backend and project directory stay the same, so the module continues
  * with the stack's state.
  *
- * @param target - folder of the module; it may exist, but must not have a `main.tf`
+ * @param target - directory of the module; it may exist, but must not have a `main.tf`
  * @throws QuorateError `QRT-EXPORT` when it has one; also throws the errors of synthesis
  */
 async function exportStack({ cwd, note }: Shell, name: string, target: string): Promise<void> {
   const file = join(target, 'main.tf');
-  if (existsSync(file)) throw new QuorateError('QRT-EXPORT', `${file} is there already`, 'Name another folder.');
+  if (existsSync(file)) throw new QuorateError('QRT-EXPORT', `${file} already exists`, 'Specify another directory.');
   const root = projectFolder(cwd);
-  // As deep as the usual output folder, because stacks contain relative paths.
+  // As deep as the usual output directory, because stacks contain relative paths.
   const scratch = mkdtempSync(join(root, '.quorate-export-'));
   try {
     const stack = await synthesise(cwd, name, { note, hcl: true, output: basename(scratch) });
@@ -96,7 +96,11 @@ async function exportStack({ cwd, note }: Shell, name: string, target: string): 
     const formatted = await execa(terraformBinary(), ['fmt', '-'], { input: text, reject: false });
     if (formatted.exitCode !== 0) {
       const why = endOfOutput(formatted.stderr || formatted.shortMessage || '');
-      throw new QuorateError('QRT-EXPORT', `${name} makes no valid module: ${why}`, 'Report this as a bug in Quorate.');
+      throw new QuorateError(
+        'QRT-EXPORT',
+        `${name} does not produce a valid module: ${why}`,
+        'Report this as a bug in Quorate.',
+      );
     }
     mkdirSync(target, { recursive: true });
     writeFileSync(file, `${formatted.stdout.trimEnd()}\n`, { flag: 'wx' });
@@ -105,7 +109,7 @@ async function exportStack({ cwd, note }: Shell, name: string, target: string): 
   }
 }
 
-/** Cleans up the HCL that cdktf writes: no quoted references, no paths that depend on the folder it was written in. */
+/** Cleans up the HCL that cdktf writes: no quoted references, no paths that depend on the directory it was written in. */
 function moduleText(hcl: string, folders: { readonly from: string; readonly to: string }): string {
   const moved = (path: string) => relative(folders.to, isAbsolute(path) ? path : resolve(folders.from, path)) || '.';
   const text = hcl

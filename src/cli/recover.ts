@@ -44,7 +44,7 @@ function startCommand(shell: Shell): Command {
         render: ({ halted }) =>
           [
             `${node} is in recovery mode; stopped: ${halted.join(', ') || 'no other node'}`,
-            `go on with: quorate recover token ${name}; end with: quorate recover finish ${name}`,
+            `continue with: quorate recover token ${name}; end with: quorate recover finish ${name}`,
           ].join('\n'),
       }),
   );
@@ -59,7 +59,7 @@ function finishCommand(shell: Shell): Command {
       kind: 'recover-finish',
       prepare: () => finishRecoveryJob,
       render: ({ leader, voters, recovery_ms }) =>
-        `${leader} leads ${voters.length} voters, every one of them proven, after ${seconds(recovery_ms)}`,
+        `${leader} is the leader of ${voters.length} voters, all verified, after ${seconds(recovery_ms)}`,
     }),
   );
 }
@@ -70,14 +70,16 @@ function tokenCommand(shell: Shell, input: ShareInput): Command {
     .description(
       'read one key share from standard input (a lab has its own) to generate the recovery token; the other commands use it, and it is not shown',
     )
-    .summary('give a share for the recovery token')
+    .summary('enter a share for the recovery token')
     .argument('<environment>', 'environment, for example lab');
   return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
     runDayTwo(shell, name, options, {
       kind: 'recover-token',
       prepare: async (environment, spec) => recoveryTokenJob(await personalShare(environment, spec, input)),
       render: ({ given, required, made }) =>
-        made ? `the token is made; look around with: quorate recover list ${name}` : renderTurn({ given, required }),
+        made
+          ? `the recovery token is ready; browse the storage with: quorate recover list ${name}`
+          : renderTurn({ given, required }),
     }),
   );
 }
@@ -94,9 +96,9 @@ interface QuorumOptions {
 function quorumCommand(shell: Shell): Command {
   const command = new Command('quorum')
     .description(
-      'recover from a lost quorum: the surviving node with the newest data goes on alone. Says first what is lost',
+      'recover from a lost quorum: the surviving node with the newest data continues alone. Shows first what is lost',
     )
-    .summary('go on without a lost quorum')
+    .summary('recover from a lost quorum')
     .argument('<environment>', 'environment, for example lab')
     .option('--lost <nodes...>', 'machines that cannot be reached and will not come back', [])
     .option('--yes', 'do not ask for the name of the environment', false)
@@ -111,7 +113,7 @@ function quorumCommand(shell: Shell): Command {
         return await recoverQuorumJob(options.lost)(context, interrupted);
       },
       render: ({ node, recovery_ms }) =>
-        `${node} leads alone and takes writes${recovery_ms === null ? '' : `, after ${seconds(recovery_ms)}`}; go on with: ${deployCommand(name)}`,
+        `${node} is the only voter and accepts writes${recovery_ms === null ? '' : `, after ${seconds(recovery_ms)}`}; continue with: ${deployCommand(name)}`,
     }),
   );
 }
@@ -166,7 +168,7 @@ function readCommand(shell: Shell): Command {
         shell.print(json ? JSON.stringify({ path, value }, null, 2) : value);
       }),
     );
-  return withExitCodes(command, { 0: 'printed', 1: 'there is none, or failed' });
+  return withExitCodes(command, { 0: 'printed', 1: 'no such entry, or failed' });
 }
 
 /** `quorate recover delete ENV PATH` */

@@ -44,26 +44,23 @@ const LARGEST_CHANGELOG_BYTES = 16 * 2 ** 20;
 /** A step that takes longer says so. */
 const PATIENCE_MS = 15_000;
 
-/** `quorate rehearse` upgrades a fenced copy of any cluster and reports what breaks. It needs no project. */
+/** `quorate rehearse` upgrades an isolated copy of any cluster and reports what breaks. It needs no project. */
 export function rehearseUpgradeCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
   const command = new Command('rehearse')
     .description(
-      'upgrade a fenced copy of any Vault or OpenBao with Raft storage, and report what breaks; needs no project',
+      'upgrade an isolated copy of any Vault or OpenBao with Raft storage, and report what breaks; needs no project',
     )
     .addOption(new Option('--snapshot <file>', 'file that `vault operator raft snapshot save` wrote').conflicts('from'))
     .option('--from <url>', 'take the snapshot from this cluster, with the token in VAULT_TOKEN')
     .requiredOption('--to <release>', 'such as vault@2.0.1 or openbao@2.7.2; newest or openbao@newest asks the vendor')
-    .option('--via <release...>', 'releases to pass on the way (default: those that have to be passed)')
-    .option('--config <file>', "the servers' configuration, for its seal, plugins and licence")
+    .option('--via <release...>', 'intermediate releases (default: the required ones)')
+    .option('--config <file>', "the servers' configuration, for its seal, plugins and license")
     .option('--credentials <file>', 'token, key or cloud credentials for the seal, if its stanza has none')
     .option('--shares <file...>', 'files with unseal shares or recovery shares (default: they are asked for)')
     .option('--logins <file>', 'JSON object of login paths and their bodies, to try with every release')
-    .option('--program <file...>', "binaries to run in the place of the vendor's, each for the release that it is")
+    .option('--program <file...>', "binaries to run instead of the vendor's, each for its own release")
     .option('--changelog <file>', "the target's CHANGELOG.md (default: the vendor's is fetched)")
-    .option(
-      '--ca-file <file>',
-      'with --from: PEM file of the authority that issued its certificate (default: VAULT_CACERT)',
-    )
+    .option('--ca-file <file>', 'with --from: PEM file of the CA that issued its certificate (default: VAULT_CACERT)')
     .option(
       '--allow-http <host>',
       'with --from: send the token to this host without TLS; loopback needs no such option',
@@ -72,7 +69,7 @@ export function rehearseUpgradeCommand(shell: Shell = processShell, input: Share
     .option('--json', 'print the report as JSON', false)
     .action((options: Options) => {
       if (options.snapshot === undefined && options.from === undefined) {
-        command.error("error: name the data with '--snapshot <file>' or '--from <url>'");
+        command.error("error: specify the data with '--snapshot <file>' or '--from <url>'");
       }
       return ending(shell, EXIT.cannotTell, () => run(shell, input, options));
     });
@@ -91,7 +88,7 @@ async function run(shell: Shell, input: ShareInput, options: Options): Promise<n
     await access(dirname(file), constants.W_OK).catch((cause: unknown) => {
       throw refusal(
         `${file} cannot be written: ${reasonOf(cause)}`,
-        'Give --out a file in a folder that exists.',
+        'Give --out a file in a directory that exists.',
         cause,
       );
     });
@@ -102,7 +99,7 @@ async function run(shell: Shell, input: ShareInput, options: Options): Promise<n
     clearInterval(waiting);
     shell.note(line);
     waiting = setInterval(
-      () => shell.note(`  still at it after ${Math.round((Date.now() - began) / 1000)} s`),
+      () => shell.note(`  still working after ${Math.round((Date.now() - began) / 1000)} s`),
       PATIENCE_MS,
     );
   };
@@ -158,13 +155,13 @@ async function orderOf(
       const needed = `${threshold} of the ${shares} ${type === 'shamir' ? 'unseal' : 'recovery'} shares`;
       if (given.length >= threshold) return given.slice(0, threshold);
       if (options.shares) {
-        const cure = 'Name more files. Decrypt shares that are encrypted: --shares <(gpg --decrypt share.asc).';
-        throw new QuorateError('QRT-WRONG-SHARE', `it takes ${needed}, and the files have ${given.length}`, cure);
+        const cure = 'Specify more files. Decrypt shares that are encrypted: --shares <(gpg --decrypt share.asc).';
+        throw new QuorateError('QRT-WRONG-SHARE', `expected ${needed}, and the files have ${given.length}`, cure);
       }
       shell.note(
         type === 'shamir'
-          ? `It takes ${needed} to open the copy.`
-          : `It takes ${needed} to look into the copy, or a token of the cluster in VAULT_TOKEN.`,
+          ? `Unsealing the copy requires ${needed}.`
+          : `Reading the copy requires ${needed}, or a token of the cluster in VAULT_TOKEN.`,
       );
       return await readShares(input, threshold);
     },
@@ -185,7 +182,7 @@ async function liveSource(
 ): Promise<RehearsalOrder['source']> {
   const from = foreignAddress(url, allowHttp, 'QRT-REHEARSE');
   if (!token) throw refusal('VAULT_TOKEN is empty', 'Give a token that may read sys/storage/raft/snapshot.');
-  const tls = caFile ? { ca: await givenText(resolve(shell.cwd, caFile), 'the authority') } : {};
+  const tls = caFile ? { ca: await givenText(resolve(shell.cwd, caFile), 'the CA') } : {};
   // The server names its leader, whose address is held to the same rule as its own.
   const connect = (address: string) =>
     new EngineClient({

@@ -42,7 +42,7 @@ export function stepDownCommand(shell: Shell = processShell): Command {
     runDayTwo(shell, name, options, {
       kind: 'step-down',
       prepare: () => stepDownJob,
-      render: ({ from, to, duration_ms }) => `${from} stepped down, ${to} leads after ${seconds(duration_ms)}`,
+      render: ({ from, to, duration_ms }) => `${from} stepped down, ${to} is the leader after ${seconds(duration_ms)}`,
     }),
   );
 }
@@ -62,7 +62,7 @@ export function removeCommand(shell: Shell = processShell): Command {
         kind: 'remove',
         prepare: () => removeJob(node, options.lost),
         render: ({ removed, voters, quorum, tolerance }) =>
-          `${removed} is no member any more: ${voters.length} voters, quorum ${quorum}, tolerance ${tolerance}`,
+          `${removed} is no longer a member: ${voters.length} voters, quorum ${quorum}, tolerance ${tolerance}`,
       }),
   );
 }

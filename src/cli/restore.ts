@@ -30,10 +30,10 @@ function renderRestored(
 ): string {
   const back =
     safety_snapshot === null
-      ? [`shares, tokens and policies are those of cluster ${cluster_id} as it was then; newer ones are invalid`]
+      ? [`shares, tokens and policies are those that cluster ${cluster_id} had at that time; newer ones are invalid`]
       : [`to undo: quorate restore ${name} --snapshot ${safety_snapshot}`];
   return [
-    `restored ${snapshot}: ${leader} leads ${voters.length} voters, every one of them proven, after ${seconds(recovery_ms)}`,
+    `restored ${snapshot}: ${leader} is the leader of ${voters.length} voters, all verified, after ${seconds(recovery_ms)}`,
     `lost: ${lost.text}`,
     ...back,
   ].join('\n');

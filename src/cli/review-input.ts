@@ -64,15 +64,15 @@ function readPlanFile(name: string): [Buffer, string] {
     throw new QuorateError(
       'QRT-REVIEW-INPUT',
       `there is no file ${name}`,
-      'Name a plan file, its JSON, or - for standard input; `quorate review --stack ENV` makes the plan itself.',
+      'Specify a plan file, its JSON, or - for standard input; `quorate review --stack ENV` creates the plan itself.',
     );
   }
   const found = statSync(path);
   if (found.isDirectory()) {
     throw new QuorateError(
       'QRT-REVIEW-INPUT',
-      `${name} is a folder`,
-      `Name the plans in it: \`quorate review ${name.replace(/\/$/, '')}/*.json\`.`,
+      `${name} is a directory`,
+      `Specify the plans in it: \`quorate review ${name.replace(/\/$/, '')}/*.json\`.`,
     );
   }
   if (found.size > LARGEST_BYTES) throw tooLarge(name, found.size);
@@ -105,7 +105,7 @@ async function plansOf(content: Content): Promise<readonly InputPlan[]> {
   const { bytes, name, path, trust, layers } = content;
   const inner = { name, trust, layers: layers + 1 };
   if (layers > MOST_LAYERS)
-    throw new QuorateError('QRT-REVIEW-INPUT', `${name} is packed again and again`, 'Unpack it.');
+    throw new QuorateError('QRT-REVIEW-INPUT', `${name} has too many nested archives`, 'Unpack it.');
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) return plansOf({ ...inner, bytes: unpacked(bytes, name) });
   if (!isArchive(bytes)) return plansIn(toBeReviewed(textOf(bytes)));
   const archive = await readArchive(bytes, name, LARGEST_BYTES);
@@ -170,7 +170,7 @@ async function plansOfEntry(
   }
 }
 
-/** Whether two files are in one folder, or one of them is below the folder of the other. */
+/** Whether two files are in one directory, or one of them is below the directory of the other. */
 function isSameProject(one: string, other: string): boolean {
   const [a = '', b = ''] = [one, other].map((name) => name.slice(0, name.lastIndexOf('/') + 1));
   return a.startsWith(b) || b.startsWith(a);
@@ -236,6 +236,6 @@ function tooLarge(name: string, bytes: number): QuorateError {
   return new QuorateError(
     'QRT-REVIEW-TOO-LARGE',
     `${name} has ${Math.round(bytes / 1024 / 1024)} MiB; plans up to ${LARGEST_BYTES / 1024 / 1024} MiB can be read`,
-    'Split the stack: a plan of this size cannot be reviewed by anybody.',
+    'Split the stack: a plan of this size is too large to review.',
   );
 }

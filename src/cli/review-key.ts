@@ -22,14 +22,14 @@ export function approvalKeyOfVariable(env: NodeJS.ProcessEnv = process.env): str
   throw new QuorateError(
     'QRT-REVIEW-INPUT',
     `${VARIABLE} has ${key.length} characters; at least ${SHORTEST} are expected, or passwords could be guessed from reports`,
-    'Make one with `openssl rand -hex 32`, and set the same where plans are reviewed for approval and where they are applied.',
+    'Generate one with `openssl rand -hex 32`, and set the same value where plans are reviewed for approval and where they are applied.',
   );
 }
 
 /**
  * The same for a stack of the project: the variable, else the key in the environment's working store, which only people
- * who may deploy can open. The key is created when it is first needed, except on a CI runner whose store is a folder,
- * because that folder is gone after the job.
+ * who may deploy can open. The key is created when it is first needed, except on a CI runner whose store is a directory,
+ * because that directory is gone after the job.
  *
  * @returns undefined when there is no key or the store cannot be opened, as in the job of a pull request
  */

@@ -21,7 +21,7 @@ interface ShownPlan {
   readonly apply: string | undefined;
 }
 
-/** `terraform -chdir=infra apply plan.bin`, from the current folder. */
+/** `terraform -chdir=infra apply plan.bin`, from the current directory. */
 export function applyCommand(program: string, folder: string, file: string): string {
   const place = relative(process.cwd(), folder);
   const change = place === '' ? '' : ` -chdir=${shellWord(place)}`;
@@ -30,7 +30,7 @@ export function applyCommand(program: string, folder: string, file: string): str
 
 /**
  * The JSON form of a plan file, by `tofu show` or `terraform show`. They start the plan's providers, which are in the
- * file's own folder, in one above it, or in the current one: never call it for the file of a stranger.
+ * file's own directory, in one above it, or in the current one: never call it for the file of a stranger.
  *
  * @throws QuorateError `QRT-REVIEW-PLAN` when no program can show it
  */
@@ -69,7 +69,7 @@ function notShown(errors: readonly unknown[], name: string, madeBy: PlanFile['ma
   return new QuorateError(
     'QRT-REVIEW-PLAN',
     told instanceof QuorateError ? told.message : reasonOf(told),
-    `Run the command in the folder where \`${madeBy} init\` was run and ${name} was made, or pass the output of \`${madeBy} show -json\` there.`,
+    `Run the command in the directory where \`${madeBy} init\` was run and ${name} was made, or pass the output of \`${madeBy} show -json\` there.`,
   );
 }
 

@@ -54,8 +54,8 @@ function optionsOf({ environment, refreshed, configurationFile, approvalKey }: S
   if (baseConfig !== undefined && after === undefined) {
     throw new QuorateError(
       'QRT-REVIEW-INPUT',
-      `${configurationFile ?? 'the configuration that the plan was made from'} is not there, so nothing can be compared with ${baseConfig}`,
-      'Name the cdk.tf.json of the change with --config.',
+      `${configurationFile ?? 'the configuration that the plan was made from'} does not exist, so nothing can be compared with ${baseConfig}`,
+      'Specify the cdk.tf.json of the change with --config.',
     );
   }
   return {

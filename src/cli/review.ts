@@ -54,7 +54,7 @@ interface Options extends ReportOptions {
 
 const HELP = `
 PLAN is the output of \`terraform show -json\`, a plan file, a review written with --format json, or - for standard input.
-Several plans get one report and one verdict, the gravest.
+Several plans get one report and one verdict, the most severe.
 
 Exit codes: 0 nothing to do, 2 changes, 3 needs approval or cannot tell, 4 blocked, 1 the review itself failed.`;
 
@@ -80,7 +80,7 @@ export function reviewCommand(): Command {
     )
     .option('--pull-request <number>', 'pull request to post to (default: from the event)', pullRequestNumber)
     .option('--report-url <url>', 'address of the whole report (default: the page of the workflow run)')
-    .option('--artifact <folder>', 'folder for the comment when the job may not post it', 'quorate-review')
+    .option('--artifact <folder>', 'directory for the comment when the job may not post it', 'quorate-review')
     .addHelpText('after', HELP)
     .action(async (plans: string[], options: Options) => {
       try {
@@ -122,7 +122,7 @@ async function reviewOf(plans: readonly string[], options: Options): Promise<Rev
     throw new QuorateError(
       'QRT-REVIEW-INPUT',
       plans.length === 0 ? 'there is nothing to review' : 'a plan and --stack were both given',
-      'Name either plans (`quorate review plan.json`) or a stack (`quorate review --stack lab`).',
+      'Specify either plans (`quorate review plan.json`) or a stack (`quorate review --stack lab`).',
     );
   }
   if (options.stack !== undefined) {
@@ -227,7 +227,7 @@ async function postTo(host: 'github' | 'gitlab', review: Review, options: PostOp
 /**
  * Names of several projects: what an input calls them, else the part of their paths in which they differ.
  */
-export function projectNames(plans: readonly NamedPlan[]): string[] {
+function projectNames(plans: readonly NamedPlan[]): string[] {
   const files = new Set(plans.map(({ file }) => file));
   const paths = plans.map(({ file, project }) =>
     [...(files.size > 1 ? [file] : []), ...(project === null ? [] : [project])].join('/').split('/'),
@@ -244,10 +244,10 @@ export function projectNames(plans: readonly NamedPlan[]): string[] {
 }
 
 /**
- * The command that applies a plan. Of a plan as JSON only the folder is known, and not the name of its plan file; of one
+ * The command that applies a plan. Of a plan as JSON only the directory is known, and not the name of its plan file; of one
  * among several in a file, not even that.
  */
-export function commandFor({ apply, file }: NamedPlan, isAlone: boolean): string | undefined {
+function commandFor({ apply, file }: NamedPlan, isAlone: boolean): string | undefined {
   if (apply !== undefined) return apply;
   const folder = dirname(file);
   return file === '-' || !isAlone ? undefined : applyCommand('terraform', folder, join(folder, 'PLANFILE'));

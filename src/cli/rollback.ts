@@ -19,18 +19,18 @@ interface RollbackOptions {
   readonly restore: boolean;
 }
 
-/** `quorate rollback ENV`: removes the new nodes of an unfinished rollout; the old ones go on serving. */
+/** `quorate rollback ENV`: removes the new nodes of an unfinished rollout; the old ones continue to serve. */
 export function rollbackCommand(shell: Shell = processShell): Command {
   const command = new Command('rollback')
     .description(
-      'roll back an unfinished rollout: remove its new nodes from Raft and load balancer; the old ones go on serving',
+      'roll back an unfinished rollout: remove its new nodes from Raft and load balancer; the old ones continue to serve',
     )
     .argument('<environment>', 'environment, for example lab')
     .option('--plan', 'show the steps, change nothing', false)
     .option('--yes', 'do not ask', false)
     .option(
       '--restore',
-      'if a node of the new version has led: restore the snapshot from before the upgrade; says first what is lost',
+      'if a node of the new version has been the leader: restore the snapshot from before the upgrade; shows first what is lost',
       false,
     )
     .addHelpText(
@@ -46,13 +46,13 @@ export function rollbackCommand(shell: Shell = processShell): Command {
         if (!seen) throw notDeployed(environment);
         shell.print(renderPlan(wayBack(seen), paintFor(shell.interactive, shell.env)));
         if (plan) return EXIT.done;
-        if (!yes) await confirm(shell, name, `the roll-back of ${name}`);
+        if (!yes) await confirm(shell, name, `the rollback of ${name}`);
         shell.note(await interruptible((signal) => rollBack(environment, spec, signal, shell.note)));
         shell.note(`deploy the old image now: its machines replace both generations`);
         return EXIT.done;
       }),
     );
-  return withExitCodes(command, { 0: 'rolled back, or shown', 1: 'there is no way back, or failed' });
+  return withExitCodes(command, { 0: 'rolled back, or shown', 1: 'no rollback is possible, or failed' });
 }
 
 /** Shows what a restore would lose before it asks for confirmation. */
@@ -67,7 +67,7 @@ async function goBack(
     throw new QuorateError(
       'QRT-NO-SNAPSHOT',
       `${environment.name} has no snapshot from before an upgrade`,
-      'One is taken by every deploy that replaces live members; before the first there is nothing to go back to.',
+      'Every deploy that replaces running members takes one. Before the first such deploy there is nothing to roll back to.',
     );
   }
   shell.print(renderRestoreCost(cost));
@@ -78,17 +78,17 @@ async function goBack(
       await foresee(environment, spec, 'rollback', returnJob(id), signal);
       return;
     }
-    if (!yes) await confirm(shell, name, `the return of ${name} to ${engine.version}`);
+    if (!yes) await confirm(shell, name, `the rollback of ${name} to ${engine.version}`);
     await runOperation(environment, spec, 'rollback', returnJob(id), { signal, progress: shell.note });
     shell.note(`deploy ${engine.name} ${engine.version} now: that deploy ends by restoring ${id}`);
-    shell.note(`to cancel the roll-back instead, deploy ${spec.engine.version}`);
+    shell.note(`to cancel the rollback instead, deploy ${spec.engine.version}`);
   });
   return EXIT.done;
 }
 
 type Seen = NonNullable<Awaited<ReturnType<typeof observeCluster>>>;
 
-/** The plan of the roll-back. A deploy would stop at `QRT-ROLLED-BACK`; here that is the wanted end, not a problem. */
+/** The plan of the rollback. A deploy would stop at `QRT-ROLLED-BACK`; here that is the wanted end, not a problem. */
 function wayBack({ spec, look }: Seen): PlanReport {
   const now = Date.now();
   const { noted, rollback } = judgeRollBack(spec, look.observed, now);

@@ -28,7 +28,7 @@ export function secretCommand(shell: Shell = processShell): Command {
     }),
   );
   const restore = sub('restore', 'restore one secret, or all below a path, from a snapshot; nothing else is touched')
-    .option('--overwrite', 'also restore what exists with other content', false)
+    .option('--overwrite', 'also restore secrets that exist with different content', false)
     .action((name: string, path: string, options: Options & { readonly overwrite: boolean }) =>
       runDayTwo(shell, name, options, {
         kind: 'secret-restore',
@@ -62,7 +62,7 @@ function sub(name: string, description: string): Command {
   const command = new Command(name)
     .description(description)
     .argument('<environment>', 'environment, for example lab')
-    .argument('<path>', 'as clients write it, for example secret/app/db; secret/app/ is everything below it')
+    .argument('<path>', 'the path that clients use, for example secret/app/db; secret/app/ is everything below it')
     .option('--snapshot <id>', 'id of the snapshot', 'latest');
   return dayTwoOptions(command);
 }
@@ -85,5 +85,5 @@ function renderRestore({ snapshot, restored, enabled, refused, lost }: SecretRes
     ...(refused.length > 0 ? ['not restored:', ...refused.map(({ path, reason }) => `  ${path}: ${reason}`)] : []),
     ...(lost === null ? [] : [`no snapshot can restore these: ${lost}`]),
   ];
-  return lines.length > 0 ? lines.join('\n') : `nothing to restore: all is as in snapshot ${snapshot}`;
+  return lines.length > 0 ? lines.join('\n') : `nothing to restore: everything matches snapshot ${snapshot}`;
 }

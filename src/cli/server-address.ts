@@ -1,7 +1,7 @@
 import { QuorateError } from '../schema/index.js';
 
 /**
- * The address of a server that others run, to which a token may be sent: with TLS, on this computer, or of the host that
+ * The address of a server that others run, to which a token may be sent: with TLS, on this host, or of the host that
  * the user has allowed.
  *
  * @param code of the error

@@ -64,7 +64,7 @@ function escrowCommand(shell: Shell, input: ShareInput): Command {
     .argument('<environment>', 'environment, for example lab')
     .addHelpText(
       'after',
-      '\nWhere people hold the shares, they are asked for one by one and not shown, or read from a pipe, one a line.',
+      '\nWhere people hold the shares, they are asked for one by one and not shown, or read from a pipe, one per line.',
     );
   return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
     runDayTwo(shell, name, options, {
@@ -154,7 +154,7 @@ function fetchCommand(shell: Shell): Command {
         shell.print(json ? JSON.stringify(manifest, null, 2) : renderSnapshot(manifest));
       }),
     );
-  return withExitCodes(command, { 0: 'here, and whole', 1: 'broken, unknown or failed' });
+  return withExitCodes(command, { 0: 'downloaded and intact', 1: 'broken, unknown or failed' });
 }
 
 type Opened = Awaited<ReturnType<typeof deployed>> & { readonly copies: SnapshotCopies };
@@ -171,7 +171,7 @@ const WHICH = 'id of the snapshot, or latest';
 
 /** `quorate snapshot list ENV` */
 function listCommand(shell: Shell): Command {
-  const command = new Command('list').description('list the snapshots on this computer and on machines, newest first');
+  const command = new Command('list').description('list the snapshots on this host and on machines, newest first');
   return reading(shell, command, async (access, { json }) => {
     const { kept, silent } = await storedSnapshots(access);
     tellOfSilent(shell, silent);
@@ -206,14 +206,14 @@ function verifyCommand(shell: Shell): Command {
       json ? JSON.stringify(verdicts, null, 2) : renderVerdicts(verdicts, paintFor(shell.interactive, shell.env)),
     );
     return silent.length === 0 && verdicts.every(({ problem }) => problem === null) ? EXIT.done : EXIT.failed;
-  }).argument('[snapshot]', `${WHICH}; all when not given`);
+  }).argument('[snapshot]', `${WHICH}; default: all`);
 }
 
 /** `quorate snapshot pull ENV ID --to FOLDER` */
 function pullCommand(shell: Shell): Command {
   const command = new Command('pull')
-    .description('copy a snapshot and its manifest to a folder, and verify the copy')
-    .requiredOption('--to <folder>', 'folder for the copy');
+    .description('copy a snapshot and its manifest to a directory, and verify the copy')
+    .requiredOption('--to <folder>', 'directory for the copy');
   return reading(shell, command, async (access, { json, to = '.' }, id = 'latest') => {
     const kept = await findStored(access, id);
     const folder = new SnapshotFolder(resolve(shell.cwd, to));
@@ -229,9 +229,9 @@ function pullCommand(shell: Shell): Command {
 function whatOpens({ type, key }: StoredSnapshot['manifest']['seal']): string {
   const needs =
     type === 'shamir'
-      ? 'a threshold of the shares of its time'
-      : `a threshold of the recovery shares of its time, and ${type === 'peers' ? 'of the seal shares' : `the ${type} key ${key}`}`;
-  return `Without the store, restoring it takes ${needs}. \`quorate keys export\` writes the share files: their holders must keep them.`;
+      ? 'a threshold of the shares that were valid when it was taken'
+      : `a threshold of the recovery shares that were valid when it was taken, and ${type === 'peers' ? 'of the seal shares' : `the ${type} key ${key}`}`;
+  return `Without the store, restoring it requires ${needs}. \`quorate keys export\` writes the share files: their holders must keep them.`;
 }
 
 function reading(
@@ -249,7 +249,7 @@ function reading(
         return await withCluster(environment, spec, (access) => read(access, command.opts(), id));
       }),
     );
-  return withExitCodes(command, { 0: 'shown, and whole', 1: 'broken, unknown or failed' });
+  return withExitCodes(command, { 0: 'shown, and intact', 1: 'broken, unknown or failed' });
 }
 
 async function verdictOf(access: ClusterAccess, kept: StoredSnapshot): Promise<SnapshotVerdict> {

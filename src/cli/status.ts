@@ -18,7 +18,7 @@ interface StatusOptions {
 export function statusCommand(shell: Shell = processShell): Command {
   const command = new Command('status')
     .argument('<environment>', 'environment, for example lab')
-    .option('--json', 'print the report as JSON; with --watch one line a report', false)
+    .option('--json', 'print the report as JSON; with --watch one line per report', false)
     .option('--watch', 'print again every second, until Ctrl-C', false)
     .action(async (name: string, options: StatusOptions) => {
       process.exitCode = await show(shell, name, options);

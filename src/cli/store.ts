@@ -18,7 +18,7 @@ interface MoveOptions {
   readonly json: boolean;
 }
 
-/** The S3 backend of a synthesised stack, if it has one. */
+/** The S3 backend of a synthesized stack, if it has one. */
 const synthesised = z.looseObject({
   terraform: z.looseObject({
     backend: z.looseObject({ s3: z.looseObject({ bucket: z.string(), region: z.string() }).optional() }).optional(),
@@ -33,9 +33,9 @@ export function storeCommand(shell: Shell = processShell): Command {
 function moveCommand(shell: Shell): Command {
   const command = new Command('move')
     .description(
-      'move the store to a bucket, on AWS its keys to Secrets Manager, and write the place into cdktf.json. An interrupted move can be repeated',
+      'move the store to a bucket, on AWS its keys to Secrets Manager, and record the location in cdktf.json. An interrupted move can be repeated',
     )
-    .summary('move the store to where all operators reach it')
+    .summary('move the store to a bucket that all operators share')
     .argument('<environment>', 'environment, for example prod')
     .option(
       '--bucket <name>',
@@ -44,10 +44,10 @@ function moveCommand(shell: Shell): Command {
     .option('--region <region>', 'region of the bucket and of Secrets Manager (default: that of the Terraform state)')
     .option('--prefix <prefix>', "prefix of every object's key (default: quorate/ENVIRONMENT/)")
     .option('--secrets-prefix <prefix>', "prefix of every secret's name (default: quorate/ENVIRONMENT/)")
-    .option('--kms-key <id>', 'key of KMS that encrypts objects and secrets (default: those of the services)')
+    .option('--kms-key <id>', 'KMS key that encrypts objects and secrets (default: those of the services)')
     .option('--endpoint <url>', 'URL of S3-compatible object storage (default: S3)')
     .option('--credentials-file <path>', 'credentials for the bucket (default: where the AWS tools find them)')
-    .option('--json', 'print the old and the new place as JSON', false)
+    .option('--json', 'print the old and the new location as JSON', false)
     .action((given: string, options: MoveOptions) =>
       ending(shell, EXIT.failed, async () => {
         const projectDir = projectFolder(shell.cwd);
@@ -59,11 +59,11 @@ function moveCommand(shell: Shell): Command {
         return EXIT.done;
       }),
     );
-  return withExitCodes(command, { 0: 'it is there', 1: 'refused or failed; run it again' });
+  return withExitCodes(command, { 0: 'moved, or already there', 1: 'refused or failed; run it again' });
 }
 
 function sentence(name: string, { to, changed }: { readonly to: string; readonly changed: boolean }): string {
-  if (!changed) return `the store of ${name} is in ${to} already`;
+  if (!changed) return `the store of ${name} is already in ${to}`;
   return `the store of ${name} is in ${to}; commit cdktf.json, so that every checkout finds it`;
 }
 
@@ -95,7 +95,7 @@ async function placeOf(
     throw new QuorateError(
       'QRT-STORE-PLACE',
       '--bucket is the name of a bucket on S3, gs://BUCKET, or https://ACCOUNT.blob.core.windows.net/CONTAINER',
-      'Name a folder in it with --prefix. Nothing was moved.',
+      'Specify a directory in it with --prefix. Nothing was moved.',
     );
   }
   const here = present?.service ? undefined : present;
@@ -122,7 +122,7 @@ function checked(name: string, place: object): StorePlace {
   if (asked.success) return asked.data;
   throw new QuorateError(
     'QRT-STORE-PLACE',
-    `the place of the store is invalid:\n${z.prettifyError(asked.error)}`,
+    `the location of the store is invalid:\n${z.prettifyError(asked.error)}`,
     `For example: quorate store move ${name} --bucket acme-quorate --region eu-west-1. Nothing was moved.`,
   );
 }

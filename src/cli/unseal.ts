@@ -19,7 +19,7 @@ export function unsealCommand(shell: Shell = processShell, input: ShareInput = o
     .option('--node <id>', 'only to this node')
     .option(
       '--shares',
-      "make the key of a peer seal from its holders' shares, one a line, and not from the store",
+      "reconstruct the key of a peer seal from its holders' shares, one per line, and not from the store",
       false,
     )
     .addHelpText(
@@ -44,7 +44,7 @@ export function unsealCommand(shell: Shell = processShell, input: ShareInput = o
         const paint = paintFor(shell.interactive, shell.env);
         for (const outcome of outcomes) shell.print(renderShare(outcome, paint));
         const code = exitOf(outcomes);
-        if (code === EXIT.done) shell.note(`a deploy that was held goes on with: ${deployCommand(name)}`);
+        if (code === EXIT.done) shell.note(`continue a held deploy with: ${deployCommand(name)}`);
         return code;
       }),
     );
@@ -77,7 +77,7 @@ export function renderShare({ node, state, progress, threshold, reason }: ShareO
     case 'needs-more':
       return `${node} ${progress}/${threshold} shares${reason === null ? '' : `: ${reason}`}`;
     case 'repeated':
-      return `${node} ${progress}/${threshold} shares: it had this one already`;
+      return `${node} ${progress}/${threshold} shares: this share was already entered`;
     case 'wrong':
       return `${node} ${paint('red', 'QRT-WRONG-SHARE')} ${reason}. At least one share is wrong or belongs to another cluster: give all of them again.`;
     case 'unreachable':

@@ -81,7 +81,7 @@ async function upgradeStack(shell: Shell, environment: string, asked: string | u
   const stacks = await synthesize();
   const stack = stacks.find((one) => originalName(root, one.stack) === originalName(root, environment));
   if (stack === undefined) {
-    throw new QuorateError('QRT-UPGRADE', `the stack ${environment} has no HaCluster`, 'Name a stack that has one.');
+    throw new QuorateError('QRT-UPGRADE', `the stack ${environment} has no HaCluster`, 'Specify a stack that has one.');
   }
   const target = await chooseRelease(shell, { environment, current: stack.engine, asked });
   const current = outcomeOf(environment, stack.engine, target);

@@ -33,7 +33,7 @@ export function watchCommand(shell: Shell = processShell): Command {
         process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
         if (last === undefined && !stop.signal.aborted)
           shell.note(`${name}: no operation was recorded yet; --follow waits for one`);
-        // The journal lacks refusals from before an operation began, and the cure for an operation that failed.
+        // The journal lacks refusals from before an operation began, and the fix for an operation that failed.
         const refusal = stop.signal.aborted ? null : await lastRefusal(environment);
         if (refusal) shell.note(renderRefusal(refusal));
         return exitOf(last);
@@ -42,7 +42,7 @@ export function watchCommand(shell: Shell = processShell): Command {
   return withExitCodes(command, {
     0: 'it succeeded',
     1: 'it failed or was interrupted',
-    2: 'there is none, or cannot tell',
+    2: 'there is no operation, or its result is unknown',
   });
 }
 

@@ -22,7 +22,7 @@ export interface MachineView {
   readonly claimed: boolean;
   /**
    * Whether the machine keeps its snapshots on its own disk.
-   * @default false: it keeps them in the environment's folder
+   * @default false: it keeps them in the environment's directory
    */
   readonly ownDisk?: boolean;
   /** The server that it runs in. @default none that it shares with another machine */

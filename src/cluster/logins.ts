@@ -1,7 +1,7 @@
 import { type Dial, EngineClient } from '../engine/index.js';
 import { CERTIFICATE_MOUNT, PORTS } from '../schema/index.js';
 
-/** One of our client certificates, and the authority that signed the servers' certificates (PEM). */
+/** One of our client certificates, and the CA that signed the servers' certificates (PEM). */
 export interface ClientIdentity {
   readonly certificate: string;
   readonly key: string;
@@ -20,7 +20,7 @@ export interface ThroughBalancer {
   readonly port?: number | undefined;
   /** The name that the server's certificate must have. @default the address */
   readonly servername?: string | undefined;
-  /** Certificates (PEM) to trust beside the authority of the nodes. @default none */
+  /** Certificates (PEM) to trust beside the CA of the nodes. @default none */
   readonly pinned?: string | undefined;
 }
 

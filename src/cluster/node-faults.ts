@@ -24,31 +24,31 @@ export function faultProblem({ kind, since, reason }: NodeFault, id: string, env
       return {
         code: 'QRT-CLUSTER-PORT',
         message: `the other nodes have not reached ${id} since ${since}: ${reason}`,
-        cure: `End that program: \`ss -ltnp 'sport = :${PORTS.cluster}'\` on that machine names it. The engine then restarts by itself.`,
+        cure: `Stop that process: \`ss -ltnp 'sport = :${PORTS.cluster}'\` on that machine shows it. The engine then restarts by itself.`,
       };
     case 'log':
       return {
         code: 'QRT-CUT-OFF',
-        message: `${id} gets no log since ${since}: ${reason}`,
+        message: `${id} has not replicated since ${since}: ${reason}`,
         cure: `Let all nodes reach each other on port ${PORTS.cluster}: a firewall is the usual reason. If they do, let it join again: ${rejoin}.`,
       };
     case 'leader':
       return {
         code: 'QRT-CUT-OFF',
-        message: `${id} is cut off since ${since}: ${reason}`,
-        cure: `Let all nodes reach each other on the ports ${PORTS.api} and ${PORTS.cluster}: a firewall is the usual reason. If no node leads at all, run ${deploy}.`,
+        message: `${id} has been unreachable since ${since}: ${reason}`,
+        cure: `Let all nodes reach each other on the ports ${PORTS.api} and ${PORTS.cluster}: a firewall is the usual reason. If there is no leader, run ${deploy}.`,
       };
     case 'data':
       return {
         code: 'QRT-DATA-DAMAGED',
-        message: `the engine of ${id} ends whenever it is started, because its data is damaged: ${reason}`,
+        message: `the engine of ${id} exits whenever it is started, because its data is damaged: ${reason}`,
         cure: `Run ${deploy}: the node joins again and gets the data of the others. ${rejoin} does only that.`,
       };
     case 'disk':
       return {
         code: 'QRT-DISK-HANGS',
-        message: `the disk of ${id} does not answer since ${since}: ${reason}`,
-        cure: `Bring the disk back: the engine is started again by itself then. If it stays away, power the machine off: \`quorate heal ${environment}\` replaces a machine that is off.`,
+        message: `the disk of ${id} has not responded since ${since}: ${reason}`,
+        cure: `Bring the disk back: the engine is started again by itself then. If it does not come back, power the machine off: \`quorate heal ${environment}\` replaces a machine that is off.`,
       };
   }
 }

@@ -11,12 +11,12 @@ export async function readPause(store: EnvironmentStore): Promise<Pause | null> 
   return (await readDocument(store, KEY, stored)) ?? null;
 }
 
-/** Pauses the environment: an operation that is under way stops before its next change. */
+/** Pauses the environment: an operation that is in progress stops before its next change. */
 export async function writePause(store: EnvironmentStore, pause: Pause): Promise<void> {
   await store.put(KEY, encodeJson(pause));
 }
 
-/** Ends the pause. Interrupted operations do not go on by themselves. */
+/** Ends the pause. Interrupted operations do not continue by themselves. */
 export async function deletePause(store: EnvironmentStore): Promise<void> {
   await store.delete(KEY);
 }

@@ -80,14 +80,14 @@ function judgeEngines(to: EngineRelease, move: string): PairVerdict {
       verdict: 'refused',
       reason: `${move}: Vault cannot read what OpenBao writes`,
       wayRound:
-        'The way back is the snapshot from before the move, without what was written since: quorate rollback ENV --restore says how.',
+        'Only the snapshot from before the migration can undo it, without later writes: quorate rollback ENV --restore shows how.',
     };
   }
   if (compareVersions(to.version, FIRST_SUCCESSOR) < 0) {
     return {
       verdict: 'refused',
       reason: `${move}: a cluster of Vault moves to OpenBao ${FIRST_SUCCESSOR} or newer`,
-      wayRound: `Take Engine.openbao('${FIRST_SUCCESSOR}') or a newer release.`,
+      wayRound: `Use Engine.openbao('${FIRST_SUCCESSOR}') or a newer release.`,
     };
   }
   return { verdict: 'unknown', reason: `${move}: whether OpenBao serves this cluster's data depends on its mounts` };

@@ -14,9 +14,9 @@ import { auditShipping } from '../schema/index.js';
  * Audit.toBucket({ bucket: 'acme-audit', region: 'eu-west-1', prefix: 'prod/' }).whenFull('refuse');
  */
 export class Audit {
-  /** Ships to a folder that is mounted on the machines, one file per machine. The folder's owner rotates the files. */
+  /** Ships to a directory that is mounted on the machines, one file per machine. The directory's owner rotates the files. */
   static toFolder(folder: string): Audit {
-    if (!isAbsolute(folder)) throw new Error(`Audit.toFolder takes an absolute path, received '${folder}'`);
+    if (!isAbsolute(folder)) throw new Error(`Audit.toFolder expects an absolute path, received '${folder}'`);
     return new Audit(pathToFileURL(folder).href);
   }
 
@@ -26,7 +26,7 @@ export class Audit {
    */
   static toServer(address: string, { caFile }: AuditServerProps = {}): Audit {
     if (address.startsWith('file:'))
-      throw new Error("Audit.toServer takes a server's address; for a folder use Audit.toFolder");
+      throw new Error("Audit.toServer takes a server's address; for a directory use Audit.toFolder");
     return new Audit(address, caFile ?? null);
   }
 

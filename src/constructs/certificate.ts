@@ -1,5 +1,5 @@
 /**
- * The certificate that clients see under the cluster's own `names`, from an authority that they trust already: your
+ * The certificate that clients see under the cluster's own `names`, from a CA that they trust already: your
  * company's or a public one. Deploys and `quorate certs renew` get a new one when two thirds of its lifetime are over,
  * and nodes read it without a restart.
  *
@@ -10,7 +10,7 @@
 export class Certificate {
   /**
    * Gets the certificate from a command. It reads a request (PKCS #10, PEM) on standard input and prints the certificate
-   * followed by its issuers, within ten minutes. It runs in the project's folder on the computer that deploys. Quorate
+   * followed by its issuers, within ten minutes. It runs in the project's directory on the computer that deploys. Quorate
    * makes the private key, which the command never sees.
    *
    * @param command program and arguments, which are not passed through a shell. They are stored in the Terraform state,

@@ -61,7 +61,7 @@ export class Custody {
       throw new Error(`The threshold is 1 to the number of shares (${shares}), received ${threshold}`);
     }
     if (shares > 1 && threshold === 1) {
-      throw new Error(`A threshold of 1 of ${shares} makes every share the whole key; expected at least 2`);
+      throw new Error(`A threshold of 1 of ${shares} lets any single share unseal the cluster; expected at least 2`);
     }
   }
 }
@@ -70,7 +70,7 @@ const CURE = "Expected an armored public key; shareHolders('FOLDER') reads files
 
 /** Finds obvious faults. The first deploy tries every key before it creates anything. */
 function faultOf(key: string): string | undefined {
-  if (key.trim() === '') return 'is an empty text';
+  if (key.trim() === '') return 'is an empty string';
   // A binary or UTF-16 file that was read as UTF-8.
-  return /[\0\uFFFD]/.test(key) ? 'is no text' : undefined;
+  return /[\0\uFFFD]/.test(key) ? 'is not a string' : undefined;
 }

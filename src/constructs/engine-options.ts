@@ -160,7 +160,7 @@ const OF_CLUSTER = ['standbyReads', 'maxEntrySize', 'performanceMultiplier', 'ui
 export function engineOptionsOf(props: EngineOptionsProps): ResourceOptions | undefined {
   if (Object.keys(props).length === 0) return undefined;
   const misplaced = OF_CLUSTER.find((name) => name in props);
-  if (misplaced) throw unusable(`${misplaced} is a property of HaCluster: write it beside engine`);
+  if (misplaced) throw unusable(`${misplaced} is a property of HaCluster: put it next to engine`);
   const { configuration, userLockout } = props;
   const lockouts = Object.entries(userLockout ?? {}).map(([type, one]) => [
     type,

@@ -38,7 +38,7 @@ export class Entry {
   static at(address: string): Entry {
     if (serverName.safeParse(address).success) return new Entry(address, []);
     throw new Error(
-      `An entry is a DNS name in lower case or an IPv4 address, without scheme and port, for example 'vault.example.com'; received '${address}'`,
+      `An entry (the clients' endpoint) is a DNS name in lower case or an IPv4 address, without scheme and port, for example 'vault.example.com'; received '${address}'`,
     );
   }
 

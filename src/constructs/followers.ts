@@ -3,13 +3,13 @@ import type { Engine } from './engine.js';
 import type { Platform } from './placement.js';
 
 /**
- * Nodes in a second place that get every write and never vote.
+ * Nodes in a secondary site that get every write and never vote.
  *
  * @example
  * new HaCluster(stack, 'vault', { engine, platform, nodes: 3, followers: { zones: ['dc-2'], count: 3 } });
  */
 export interface FollowersProps {
-  /** Zones of the second place. The followers are spread over them in turn, and no voter is placed there. */
+  /** Zones of the secondary site. The followers are spread over them in turn, and no voter is placed there. */
   readonly zones: readonly string[];
   /**
    * Number of followers: 1, 3, 5 or 7, and at most `nodes`. A failover makes them the voters, so that one follower
@@ -53,7 +53,7 @@ export function followerZonesOf({
 }: Cluster): Readonly<Record<string, string>> {
   if (followers === undefined) return {};
   if (engine.release.name !== 'openbao') {
-    throw new Error(`Followers need OpenBao: Vault Community has no non-voters. With Vault, ${INSTEAD}`);
+    throw new Error(`Followers (non-voters) need OpenBao: Vault Community has no non-voters. With Vault, ${INSTEAD}`);
   }
   if (!platform.placesFollowers) throw new Error(`This platform cannot place followers yet. Instead ${INSTEAD}`);
   if (standbyOf === OUTSIDE) {
@@ -63,7 +63,7 @@ export function followerZonesOf({
   }
   const { zones, count = 1 } = followers;
   if (!Array.isArray(zones) || zones.length === 0 || zones.some((zone) => typeof zone !== 'string' || zone === '')) {
-    throw new Error(`followers.zones names one or more zones, for example ['dc-2']; received ${JSON.stringify(zones)}`);
+    throw new Error(`followers.zones lists one or more zones, for example ['dc-2']; received ${JSON.stringify(zones)}`);
   }
   if (nodes > 0 && platform.zones.every((zone) => zones.includes(zone))) {
     throw new Error(`followers.zones has every zone of the platform (${zones.join(', ')}): leave one for the voters`);
@@ -73,7 +73,7 @@ export function followerZonesOf({
   }
   if (nodes > 0 && count > nodes) {
     throw new Error(
-      `followers.count is at most nodes (${nodes}), or the cluster could not move back; received ${count}`,
+      `followers.count is at most nodes (${nodes}), or the cluster could not fail back; received ${count}`,
     );
   }
   return Object.fromEntries(FOLLOWER_SLOTS.slice(0, count).map((slot, index) => [slot, zones[index % zones.length]]));

@@ -27,7 +27,7 @@ export interface HaClusterProps {
    */
   readonly nodes?: number;
   /**
-   * Nodes in a second place that get every write and never vote. If the first place is lost,
+   * Nodes in a secondary site that get every write and never vote. If the first place is lost,
    * `quorate failover ENV --to-followers` makes them the cluster. Needs OpenBao.
    * @default none
    */
@@ -55,10 +55,10 @@ export interface HaClusterProps {
    */
   readonly names?: readonly string[];
   /**
-   * Certificate that clients see under `names`, from an authority that they trust already. Nodes and operators go on
-   * using the cluster's own authority. A stack that gets one, or loses it, restarts its nodes one after the other; on
+   * Certificate that clients see under `names`, from a CA that they trust already. Nodes and operators go on
+   * using the cluster's own CA. A stack that gets one, or loses it, restarts its nodes one at a time; on
    * AWS it replaces them.
-   * @default certificates of the cluster's own authority
+   * @default certificates of the cluster's own CA
    */
   readonly certificate?: Certificate;
   /**
@@ -104,7 +104,7 @@ export interface HaClusterProps {
    */
   readonly audit?: Audit;
   /**
-   * Proxy for what the nodes reach outside of their cluster. A change restarts the nodes, one after the other.
+   * Proxy for what the nodes reach outside of their cluster. A change restarts the nodes, one at a time.
    * @default none: nodes reach everything directly
    */
   readonly proxy?: ProxyProps;
@@ -114,13 +114,13 @@ export interface HaClusterProps {
    */
   readonly autopilot?: AutopilotProps;
   /**
-   * Policies (HCL) by name. A change made by hand shows up in `quorate diff`, and the next deploy reverts it. A policy
+   * Policies (HCL) by name. A change made manually shows up in `quorate diff`, and the next deploy reverts it. A policy
    * that you remove here is deleted. Policies that were never listed here are left alone.
    * @default only those of Quorate's own roles
    */
   readonly policies?: Readonly<Record<string, string>>;
   /**
-   * Auth methods by path. Changes made by hand are reverted as for policies. A method that you remove here is disabled,
+   * Auth methods by path. Changes made manually are reverted as for policies. A method that you remove here is disabled,
    * with all its roles and settings.
    * @default only Quorate's own certificate logins
    */

@@ -74,7 +74,7 @@ export class HaCluster extends Construct {
     const engineOptions = engineOptionsOf(engine.options);
     const names = namesOf(props.names ?? []);
     const port = portOf(props.port ?? PORTS.api);
-    // A rehearsal asks no authority for a certificate.
+    // A rehearsal asks no CA for a certificate.
     const certificate = rehearsal ? undefined : props.certificate;
     if (certificate && names.length === 0) {
       throw new Error("A certificate needs names: expected for example names: ['vault.example.com'], received none");
@@ -190,7 +190,7 @@ function refuseSecond(cluster: HaCluster): void {
   if (!first) return;
   throw new Error(
     `A stack is an environment and has one cluster: ${stack.node.id} has ${first.node.path}, and ${cluster.node.path} ` +
-      `would be a second one. Make a stack of its own for it: new TerraformStack(app, 'another')`,
+      "would be a second one. Put it in a separate stack: new TerraformStack(app, 'another')",
   );
 }
 
@@ -203,7 +203,7 @@ function namesOf(names: readonly string[]): readonly string[] {
   const wrong = names.find((name) => !serverName.safeParse(name).success);
   if (wrong !== undefined) {
     throw new Error(
-      `names has DNS names in lower case or IPv4 addresses, without scheme and port, for example 'vault.example.com'; received '${wrong}'`,
+      `names expects DNS names in lower case or IPv4 addresses, without scheme and port, for example 'vault.example.com'; received '${wrong}'`,
     );
   }
   return [...new Set(names)];
@@ -246,5 +246,5 @@ export function slotsFor(nodes: number): readonly string[] {
 function why(nodes: number): string {
   if (!Number.isInteger(nodes) || nodes < 1) return 'Give a whole number.';
   if (nodes > 7) return 'More than 7 voters slow writes and add no useful safety.';
-  return `${nodes} nodes tolerate no more losses than ${nodes - 1}, and one more machine can fail: take ${nodes - 1} or ${nodes + 1}.`;
+  return `${nodes} nodes tolerate no more failures than ${nodes - 1}, and add a machine that can fail: use ${nodes - 1} or ${nodes + 1}.`;
 }

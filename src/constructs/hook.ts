@@ -1,4 +1,4 @@
-/** A command that checks the new nodes of a rollout. It runs on the computer that deploys, in the project's folder. */
+/** A command that checks the new nodes of a rollout. It runs on the computer that deploys, in the project's directory. */
 export interface RolloutHookProps {
   /**
    * Program and arguments. They are not passed through a shell. If a deploy is interrupted, the command may run a
@@ -17,7 +17,7 @@ export interface RolloutHookProps {
 /** @throws Error when the command is empty or the timeout is out of its range. */
 export function hookOf({ command, timeoutSeconds = 300 }: RolloutHookProps): { command: string[]; timeout: number } {
   if ((command[0] ?? '') === '') {
-    throw new Error("A hook's command names a program, expected for example ['./check.sh'], received an empty one");
+    throw new Error("A hook's command needs an executable, expected for example ['./check.sh'], received an empty one");
   }
   if (!Number.isInteger(timeoutSeconds) || timeoutSeconds < 1 || timeoutSeconds > 3600) {
     throw new Error(`A hook's timeoutSeconds is a whole number from 1 to 3600, received ${timeoutSeconds}`);

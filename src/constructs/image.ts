@@ -18,7 +18,7 @@ export interface ProvisioningStepProps {
 /** What to add to the standard image of the machines. */
 export interface MachineImageProps {
   /**
-   * External plugins of the engine. Deploys register them in its catalogue. OpenBao 2.7 and later needs one for every
+   * External plugins of the engine. Deploys register them in its catalog. OpenBao 2.7 and later needs one for every
    * key service, and for LDAP, RADIUS and Kerberos; the OpenBao project releases them in `openbao/openbao-plugins`.
    * A change replaces the machines. This option is for processes, too.
    * @default none

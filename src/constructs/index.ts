@@ -1,14 +1,32 @@
 export { Audit, type AuditBucketProps, type AuditServerProps } from './audit.js';
 export type { AuthMethodProps } from './auth-method.js';
 export type { AutopilotProps } from './autopilot.js';
-export type { AwsPlatform, AwsPlatformProps, BuilderProps, FurtherEndpoint, Network, PresentEndpoint, PublicBalancerProps, ReachProps, SnapshotCopiesProps, VolumeProps } from './aws/index.js';
+export type {
+  AwsPlatform,
+  AwsPlatformProps,
+  BuilderProps,
+  FurtherEndpoint,
+  Network,
+  PresentEndpoint,
+  PublicBalancerProps,
+  ReachProps,
+  SnapshotCopiesProps,
+  VolumeProps,
+} from './aws/index.js';
 export type { AzurePlatform } from './azure/platform.js';
 export type { AzurePlatformProps } from './azure/props.js';
 export { Certificate, type CertificateProps } from './certificate.js';
 export type { CloudPlatformProps } from './cloud/props.js';
 export { Custody, type PgpCustodyProps, type ShareProps } from './custody.js';
 export { Engine, type EngineFileProps } from './engine.js';
-export type { AuditDeviceProps, EngineOptionsProps, ForwardedForProps, ProxyProtocolProps, TelemetryProps, UserLockoutProps } from './engine-options.js';
+export type {
+  AuditDeviceProps,
+  EngineOptionsProps,
+  ForwardedForProps,
+  ProxyProtocolProps,
+  TelemetryProps,
+  UserLockoutProps,
+} from './engine-options.js';
 export { Entry, type VirtualIpProps } from './entry.js';
 export type { FollowersProps } from './followers.js';
 export type { GooglePlatform } from './google/platform.js';
@@ -23,11 +41,18 @@ export type { LocalPlatform, LocalPlatformProps } from './local/platform.js';
 export type { MachinesPlatform } from './machines/platform.js';
 export type { MachineAnswer, MachineRequest, MachinesPlatformProps } from './machines/props.js';
 export type { ObjectStorageProps, RemoteFolderProps } from './object-storage.js';
-export { printErrorsPlainly } from './plain-errors.js';
 export { Platform } from './platform.js';
 export type { PluginProps, ReleasedPluginProps, SealPluginProps } from './plugins.js';
 export { QuorateProvider, type QuorateProviderProps } from './provider/index.js';
 export type { ProxyProps } from './proxy.js';
-export { type AwsKmsProps, type AzureKeyVaultProps, type GcpCkmsProps, type Pkcs11Props, Seal, type StaticSealProps, type TransitSealProps } from './seal.js';
+export {
+  type AwsKmsProps,
+  type AzureKeyVaultProps,
+  type GcpCkmsProps,
+  type Pkcs11Props,
+  Seal,
+  type StaticSealProps,
+  type TransitSealProps,
+} from './seal.js';
 export { shareHolders } from './share-holders.js';
 export { type RetentionProps, Snapshots } from './snapshots.js';

@@ -16,7 +16,7 @@ export interface ObjectStorageProps {
    */
   readonly endpoint?: string;
   /**
-   * Certificates (PEM) of the authorities that issue the server's certificate.
+   * Certificates (PEM) of the CAs that issue the server's certificate.
    * @default those that Node.js trusts
    */
   readonly caCert?: string;
@@ -45,7 +45,7 @@ export interface ObjectStorageProps {
   readonly credentialsFile?: string;
 }
 
-/** A folder on another host for copies of snapshots, reached by SFTP. */
+/** A directory on another host for copies of snapshots, reached by SFTP. */
 export interface RemoteFolderProps {
   /** DNS name or IPv4 address. */
   readonly host: string;
@@ -55,7 +55,7 @@ export interface RemoteFolderProps {
    */
   readonly port?: number;
   readonly user: string;
-  /** Absolute path, as the user sees it over SFTP. The folder has to exist. */
+  /** Absolute path, as the user sees it over SFTP. The directory has to exist. */
   readonly folder: string;
   /** The only key that the host may show: the line of its `/etc/ssh/ssh_host_ed25519_key.pub`. */
   readonly hostKey: string;
@@ -111,7 +111,7 @@ function bucketOf(props: ObjectStorageProps): SnapshotStorage {
     throw new Error('A bucket takes credentialsId or credentialsFile, received both');
   }
   if (kmsKeyId !== null && !serverSideEncryption) {
-    throw new Error('A kmsKeyId is for server-side encryption, received serverSideEncryption: false beside it');
+    throw new Error('A kmsKeyId is for server-side encryption, received serverSideEncryption: false');
   }
   const folder = prefix.replace(/^\/+|\/+$/g, '');
   return {
@@ -133,7 +133,7 @@ function folderOf({ host, port = 22, user, folder, hostKey, credentialsId }: Rem
   if (error) {
     // Nothing that was received is shown: it may be a private key in the wrong place.
     const faults = error.issues.map(({ path, message }) => `${String(path[0]).replace('_key', 'Key')}: ${message}`);
-    throw new Error(`The folder for copies of snapshots is invalid. ${faults.join('; ')}`);
+    throw new Error(`The directory for copies of snapshots is invalid. ${faults.join('; ')}`);
   }
   return {
     sftp: { host, port, user, folder, hostKey: data.host_key.split(' ', 2).join(' ') },

@@ -34,7 +34,7 @@ export interface PlacementRequest {
   readonly engineVersion: string;
   /** Names of the stack's own, which every node certificate carries. */
   readonly names: readonly string[];
-  /** Whether clients see a certificate that another authority issued for these names. */
+  /** Whether clients see a certificate that another CA issued for these names. */
   readonly isNamed: boolean;
   /** Port of the load balancer. */
   readonly port: number;
@@ -85,7 +85,7 @@ export interface Platform {
   /** AMI from which images are baked; undefined for Debian's own. */
   readonly baseImageId?: string | undefined;
   /**
-   * Digest of the stock image that the platform bakes from; undefined where images are baked on this computer.
+   * Digest of the stock image that the platform bakes from; undefined where images are baked on this host.
    * @internal
    */
   readonly imageRecipe?: string | undefined;

@@ -21,7 +21,7 @@ export type Platform = placement.Platform;
  * Platform.aws({ region: 'eu-west-1', operators: ['10.1.0.0/24'], breakGlassRole: 'quorate-break-glass' });
  */
 export const Platform = {
-  /** This computer, which has to run Linux. */
+  /** This host, which has to run Linux. */
   local: (props: LocalPlatformProps = {}): LocalPlatform => new LocalPlatform(props),
   /** Amazon Web Services: EC2 instances in one region, spread over its availability zones. */
   aws: (props: AwsPlatformProps): AwsPlatform => new AwsPlatform(props),

@@ -78,7 +78,7 @@ export interface PluginProps {
   /** SHA-256 of the program, 64 lower-case hex digits. A file with another checksum is refused. */
   readonly sha256: string;
   /**
-   * Name of its file on the machines. For a cluster that is adopted: the command that its catalogue has.
+   * Name of its file on the machines. For a cluster that is adopted: the command that its catalog has.
    * @default made of type, name and version
    */
   readonly command?: string;
@@ -93,7 +93,7 @@ export function pluginsOf(props: readonly AnyPluginProps[]): readonly ImagePlugi
   const seal = repeated(plugins.filter(isKmsPlugin).map(({ name }) => name));
   if (seal) throw new Error(`A seal has one plugin, received two for ${seal}`);
   const twice = repeated(plugins.map(({ type = 'kms', name, version = '' }) => `${type} ${name} ${version}`.trim()));
-  if (twice) throw new Error(`The plugin ${twice} is in the image twice; give each program a version of its own`);
+  if (twice) throw new Error(`The plugin ${twice} is in the image twice; give each binary its own version`);
   // One program may be registered under several names, as catalogues of adopted clusters have it.
   const files = new Map(plugins.map((plugin) => [`${commandOf(plugin)} ${plugin.sha256}`, commandOf(plugin)]));
   const file = repeated([...files.values()]);

@@ -14,7 +14,7 @@ import { originalName } from './renamed.js';
 const CUSTOM_SYNTHESIS = Symbol.for('cdktf/customSynthesis');
 
 /**
- * Whether to synthesise stacks for a local copy (`--local`) and not for their own platform.
+ * Whether to synthesize stacks for a local copy (`--local`) and not for their own platform.
  */
 export function isRehearsal(env: NodeJS.ProcessEnv = process.env): boolean {
   return env[LOCAL_COPY] === '1';
@@ -26,7 +26,7 @@ export function environmentOf(stack: TerraformStack, rehearsal: boolean): string
 }
 
 /**
- * Rebuilds the topology of another platform on this computer: as many nodes, as real machines, in zones of the same
+ * Rebuilds the topology of another platform on this host: as many nodes, as nspawn machines, in zones of the same
  * names. External services are left out: cloud KMS keys and buckets.
  */
 export class RehearsalPlatform implements Platform {
@@ -56,7 +56,7 @@ export class RehearsalPlatform implements Platform {
 
 const backendRecord = z.object({ backend: z.object({ config: z.object({ path: z.string().nullish() }) }) });
 
-/** Keeps the Terraform state of a rehearsal in its environment folder, apart from the state of the real environment. */
+/** Keeps the Terraform state of a rehearsal in its environment directory, apart from the state of the real environment. */
 export class RehearsalState extends Construct {
   constructor(scope: Construct, id: string, rehearsal: boolean) {
     super(scope, id);
@@ -74,7 +74,7 @@ export class RehearsalState extends Construct {
     for (const backend of stack.node.findAll().filter(TerraformBackend.isBackend)) {
       backend.node.scope?.node.tryRemoveChild(backend.node.id);
     }
-    // Relative to the stack's output folder, in which cdktf runs Terraform.
+    // Relative to the stack's output directory, in which cdktf runs Terraform.
     const local = { path: `../../../.quorate/${environmentOf(stack, true)}/terraform.tfstate` };
     stack.addOverride('terraform.backend', { local });
   }

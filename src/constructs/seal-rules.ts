@@ -39,21 +39,21 @@ function assertEngineHas(release: EngineRelease, { type }: Seal): void {
   if (release.name === 'openbao') return;
   if (type === 'static') {
     throw new Error(
-      `Only OpenBao has a static seal, received ${nameOf(release)}; take Seal.transit() in a lab, or the key of a cloud`,
+      `Only OpenBao has a static seal, received ${nameOf(release)}; use Seal.transit() in a lab, or the key of a cloud`,
     );
   }
   if (type === 'pkcs11') {
     throw new Error(
-      `Vault has the seal pkcs11 in its Enterprise edition alone, which Quorate does not run, received ${nameOf(release)}; take OpenBao with its plugin, or the key of a cloud`,
+      `Vault has the seal pkcs11 only in its Enterprise edition, which Quorate does not run, received ${nameOf(release)}; use OpenBao with its plugin, or the key of a cloud`,
     );
   }
 }
 
 function lackingPlugin(release: EngineRelease, type: string): Error {
-  const version = takesSealPlugins(release) ? '' : 'Take OpenBao 2.6 or later. ';
+  const version = takesSealPlugins(release) ? '' : 'Use OpenBao 2.6 or later. ';
   return new Error(
     `${nameOf(release)} has the seal ${type} only as a plugin, and the image has none. ${version}Choose a version from ` +
-      `${PLUGIN_RELEASES} and name it in the stack: image: { plugins: [{ name: '${type}', version: 'v…' }] }`,
+      `${PLUGIN_RELEASES} and add it to the stack: image: { plugins: [{ name: '${type}', version: 'v…' }] }`,
   );
 }
 
@@ -61,7 +61,7 @@ function lackingPlugin(release: EngineRelease, type: string): Error {
 function assertCredentials({ type, options }: Seal): void {
   if ((type !== 'azurekeyvault' && type !== 'gcpckms') || options['credentials_id']) return;
   throw new Error(
-    `These machines have no identity with which they could use the key of ${type}: name credentials for them, for example credentialsId: '1', and store them with \`quorate keys credentials\``,
+    `These machines have no identity with which they could use the key of ${type}: specify credentials for them, for example credentialsId: '1', and store them with \`quorate keys credentials\``,
   );
 }
 

@@ -201,7 +201,7 @@ export class Seal {
       throw new Error(`A resource is a DNS suffix, for example 'managedhsm.azure.net', received '${resource}'`);
     }
     if (credentialsId !== undefined && !clientId) {
-      throw new Error(`A client secret belongs to an application: expected its clientId beside credentialsId`);
+      throw new Error('A client secret belongs to an application: expected its clientId with credentialsId');
     }
     return new Seal('azurekeyvault', {
       tenant_id: tenantId,
@@ -249,7 +249,7 @@ export class Seal {
   after(former: Seal): Seal {
     if (this.type !== 'shamir' || former.type === 'shamir') {
       throw new Error(
-        `Only Shamir comes after an auto-seal, received ${this.type} after ${former.type}; to leave Shamir, name the new seal alone`,
+        `Only Shamir comes after an auto-seal, received ${this.type} after ${former.type}; to leave Shamir, specify only the new seal`,
       );
     }
     return new Seal(this.type, this.options, former);

@@ -26,7 +26,7 @@ export function accessOf({ operators = PRIVATE, members = PRIVATE, clients = PRI
 export function namedCustody(asked: Custody | undefined): Custody {
   if (asked !== undefined) return asked;
   throw new Error(
-    'The stack has to say who holds the shares: expected custody: Custody.pgp({ recipients, threshold }), or Custody.lab() for a trial, received none',
+    'The stack has to specify who holds the shares: expected custody: Custody.pgp({ recipients, threshold }), or Custody.lab() for a trial, received none',
   );
 }
 
@@ -38,7 +38,7 @@ export function sealsOf({ seal = Seal.peers() }: PlacementRequest): Pick<Placeme
 function stanzaOf({ type, options }: Seal): Placement['seal'] {
   if (type === 'transit' && !('address' in options)) {
     throw new Error(
-      'Seal.transit() without an address only works on the local platform: name your transit server, or leave the seal out',
+      'Seal.transit() without an address only works on the local platform: specify your transit server, or leave the seal out',
     );
   }
   return Object.keys(options).length === 0 ? { type } : { type, options };

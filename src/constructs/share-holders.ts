@@ -7,11 +7,11 @@ import { hasCode } from '../schema/index.js';
 const NO_KEYS = /^(\.|.*\.md$|README|Thumbs\.db$|desktop\.ini$)/i;
 
 /**
- * Reads the PGP public keys of the share holders from a folder, in the order of the file names. The result is for
+ * Reads the PGP public keys of the share holders from a directory, in the order of the file names. The result is for
  * {@link Custody.pgp}. Keys can be armored or binary, and a file can contain several. Every file counts, except notes
  * (`README`, `*.md`) and files whose name begins with a dot.
  *
- * @returns an empty list if the folder does not exist
+ * @returns an empty list if the directory does not exist
  * @throws QuorateError `QRT-HOLDER-FILE` naming a file that contains no share holder's key.
  * @example
  * const recipients = shareHolders('stacks/recipients/prod');
@@ -25,7 +25,7 @@ export function shareHolders(folder: string): readonly string[] {
   return holdersIn(files).map(({ key }) => key);
 }
 
-/** Reads a file. A folder counts as an empty file, so that the error names it. */
+/** Reads a file. A directory counts as an empty file, so that the error names it. */
 function contentOf(path: string): Uint8Array {
   try {
     return readFileSync(path);

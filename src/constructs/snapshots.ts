@@ -47,7 +47,7 @@ export class Snapshots {
   ) {}
 
   /**
-   * Returns the same schedule with a copy of every snapshot in object storage, or in a folder on another host. A copy is
+   * Returns the same schedule with a copy of every snapshot in object storage, or in a directory on another host. A copy is
    * never overwritten.
    *
    * @throws Error when a property is invalid

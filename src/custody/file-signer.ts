@@ -20,7 +20,7 @@ const storedAuthorities = z.object({
 type StoredAuthorities = z.infer<typeof storedAuthorities>;
 
 /**
- * A signer that keeps the CA keys in the working store: for labs, and for environments without KMS signing keys.
+ * A signer that keeps the CA keys in the credential store: for labs, and for environments without KMS signing keys.
  *
  * @example
  * const signer = new FileSigner(working, 'lab');
@@ -107,7 +107,7 @@ export class FileSigner implements Signer {
     if (isDeepStrictEqual(await this.stored(), authorities)) return;
     throw new QuorateError(
       'QRT-WORKING-STORE',
-      `the authorities were written to ${this.working.location}, but reading them back gave other content`,
+      `the CAs were written to ${this.working.location}, but reading them back gave other content`,
       'Check that nobody else changes this store, then run the command again.',
     );
   }

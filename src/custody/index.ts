@@ -20,8 +20,19 @@ export { backInForce, generationAt, sharesOf } from './sealed/rekey.js';
 export { SealedStore } from './sealed/sealed-store.js';
 export { bundle, type EnrolledIdentity, type Signer } from './signer.js';
 export { adoptKeyPair, deleteKeyPair, ensureKeyPair, readKeyPair } from './working/key-pairs.js';
-export { forgetFormerNamesKeys, forgetNamesCertificate, type KeptNamesCertificate, keepNamesCertificate, namesCertificate } from './working/names-certificate.js';
-export { type OperatorIdentity, operatorIdentity, operatorIdentityFor, reviewerIdentityFor } from './working/operator-identity.js';
+export {
+  forgetFormerNamesKeys,
+  forgetNamesCertificate,
+  type KeptNamesCertificate,
+  keepNamesCertificate,
+  namesCertificate,
+} from './working/names-certificate.js';
+export {
+  type OperatorIdentity,
+  operatorIdentity,
+  operatorIdentityFor,
+  reviewerIdentityFor,
+} from './working/operator-identity.js';
 export { keepSealCredentials, sealCredentials } from './working/seal-credentials.js';
 export { ensureStaticSealKey, staticSealKeys } from './working/seal-keys.js';
 export { storageCredentials } from './working/storage-credentials.js';

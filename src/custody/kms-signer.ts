@@ -25,7 +25,7 @@ export interface DistantKeys {
 }
 
 /**
- * A signer whose CA keys are in a key service and cannot be exported. A reader of the working store, which holds only
+ * A signer whose CA keys are in a key service and cannot be exported. A reader of the credential store, which holds only
  * the CA certificates, cannot sign, and the service logs every signature.
  */
 export class KmsSigner implements Signer {
@@ -96,8 +96,8 @@ export class KmsSigner implements Signer {
   private fixedKeys(): QuorateError {
     return new QuorateError(
       'QRT-FIXED-AUTHORITIES',
-      `the authorities of ${this.environment} use keys in a key service, where a roll-over cannot create new ones`,
-      'Nothing was changed. A roll-over works where the working store holds the keys.',
+      `the CAs of ${this.environment} use keys in a key service, where a rollover cannot create new ones`,
+      'Nothing was changed. A rollover works where the credential store holds the keys.',
     );
   }
 

@@ -26,5 +26,5 @@ export class KnownAuthorities implements Signer {
 }
 
 function nothing(): Promise<never> {
-  return Promise.reject(new Error('the planning role has no key of the authorities'));
+  return Promise.reject(new Error('the planning role has no CA key'));
 }

@@ -104,7 +104,7 @@ export function bundle(certificates: readonly string[]): string {
 export function noAuthority(location: string): QuorateError {
   return new QuorateError(
     'QRT-NO-AUTHORITY',
-    `the working store at ${location} holds no authorities; they are made before the first machine`,
-    'If this environment was never deployed, deploy it. If it was, restore the working store from a copy: nodes trust no other authority.',
+    `the credential store at ${location} holds no CAs; they are created before the first machine`,
+    'If this environment was never deployed, deploy it. If it was, restore the credential store from a copy: nodes trust no other CA.',
   );
 }

@@ -38,7 +38,7 @@ const isOpenTofu = (environment: Variables) => terraformToolOf(environment) === 
 
 /**
  * The user's CLI configuration files, found as Terraform and OpenTofu find them: only the file that a variable names,
- * if one does; else the file in the home folder and every `*.tfrc` in the configuration folder.
+ * if one does; else the file in the home directory and every `*.tfrc` in the configuration directory.
  */
 export function configurationFiles(environment: Variables): readonly string[] {
   const named = environment['TF_CLI_CONFIG_FILE'] || environment['TERRAFORM_CONFIG'];

@@ -22,15 +22,15 @@ const KEPT_PACKAGES = 3;
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386' };
 const OWN_PLATFORM = `${process.platform}_${ARCHITECTURES[process.arch] ?? process.arch}`;
 
-/** Terraform's names of platforms. A stack that was synthesised on one may be planned or applied on another. */
+/** Terraform's names of platforms. A stack that was synthesized on one may be planned or applied on another. */
 const PLATFORMS = ['darwin_amd64', 'darwin_arm64', 'linux_amd64', 'linux_arm64'];
 
 /**
- * Puts a package where Terraform looks before it asks a registry: `terraform.d/plugins` in the folder it runs in.
+ * Puts a package where Terraform looks before it asks a registry: `terraform.d/plugins` in the directory it runs in.
  *
  * Files are copied, not linked: a rebuilt asset must not change a package that is in use.
  *
- * @param folder the stack's folder
+ * @param folder the stack's directory
  */
 export function writeImpliedMirror(folder: string, provider: ProviderPackage): void {
   const versions = versionsIn(folder);
@@ -38,14 +38,14 @@ export function writeImpliedMirror(folder: string, provider: ProviderPackage): v
   prune(versions, provider.version);
 }
 
-/** The script that Node.js runs as this version of the provider, in the mirror of a stack's folder. */
+/** The script that Node.js runs as this version of the provider, in the mirror of a stack's directory. */
 export function mirroredScript(folder: string, version: string): string {
   return path.join(versionsIn(folder), version, OWN_PLATFORM, 'provider.mjs');
 }
 
 const versionsIn = (folder: string): string => path.join(folder, 'terraform.d', 'plugins', PROVIDER.source);
 
-/** Puts a package into the folder of its provider in a mirror, beside other versions. */
+/** Puts a package into the directory of its provider in a mirror, beside other versions. */
 function writeVersion(versions: string, provider: ProviderPackage): void {
   const target = path.join(versions, provider.version, OWN_PLATFORM);
   if (!isComplete(target, provider)) install(target, provider);
@@ -71,7 +71,7 @@ function install(target: string, { files, launcher }: ProviderPackage): void {
   renameSync(draft, target);
 }
 
-/** The package is a script that runs on every platform: folders of other platforms are links to this one's. */
+/** The package is a script that runs on every platform: directories of other platforms are links to this one's. */
 function offer(link: string): void {
   if (existsSync(link)) return;
   const draft = `${link}.${process.pid}.draft`;
@@ -102,7 +102,7 @@ export interface InstalledProvider {
  * Installs the provider where Terraform and OpenTofu look for it for every configuration of this user. It gets the
  * plain version of the release, because a range such as `~> 0.1` never matches a content-addressed version.
  *
- * @param plugins - folder of the mirror
+ * @param plugins - directory of the mirror
  * @throws Error when the assets are not built
  */
 export function installProvider(assets: string, plugins = userPlugins()): InstalledProvider {

@@ -29,10 +29,10 @@ export interface ProviderPackage {
 }
 
 /**
- * Describes the provider package for a folder of built assets.
+ * Describes the provider package for a directory of built assets.
  *
  * @param fixedVersion - version to give it in place of the content-addressed one
- * @throws Error when the folder holds no provider bundle.
+ * @throws Error when the directory holds no provider bundle.
  */
 export function providerPackage(assets: string, fixedVersion?: string): ProviderPackage {
   const names = listFiles(assets);

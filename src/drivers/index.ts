@@ -1,4 +1,11 @@
-export { BalancerClient, type BalancerStatus, findBalancer, freeBalancerAddress, startBalancer, stopBalancer } from './balancer/index.js';
+export {
+  BalancerClient,
+  type BalancerStatus,
+  findBalancer,
+  freeBalancerAddress,
+  startBalancer,
+  stopBalancer,
+} from './balancer/index.js';
 export type { MachineDriver } from './driver.js';
 export { HostedMachine, type NodeOnHost, nodesOnHost } from './hosted/machine.js';
 export { assertHostFit, lackedByHost } from './hosted/requirements.js';

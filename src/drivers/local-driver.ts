@@ -67,7 +67,7 @@ export class LocalDriver implements MachineDriver {
     await (await this.#of(id)).destroy(id, signal);
   }
 
-  /** Real machines first: their mounted file systems must not be deleted as files. */
+  /** Nspawn machines first: their mounted file systems must not be deleted as files. */
   async sweep(environment: string, signal?: AbortSignal): Promise<void> {
     await this.#nspawn.sweep(environment, signal);
     await this.#process.sweep(environment, signal);

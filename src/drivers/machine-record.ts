@@ -24,13 +24,13 @@ export const machineRecord = z.object({
   image: imageDigest,
   /** Address that no other machine has. */
   address: z.string(),
-  /** Unix socket of the agent's local API; for a real machine, its path inside the machine. */
+  /** Unix socket of the agent's local API; for an nspawn machine, its path inside the machine. */
   socket: z.string(),
-  /** Absolute path of the machine's folder. In a copy of the environment it names the original while that exists. */
+  /** Absolute path of the machine's directory. In a copy of the environment it names the original while that exists. */
   home: z.string().startsWith('/'),
-  /** Memory and processors that a real machine may use. */
+  /** Memory and processors that an nspawn machine may use. */
   limits: machineLimits.optional(),
-  /** Public SSH host key that a real machine made at its first boot; absent before. */
+  /** Public SSH host key that an nspawn machine made at its first boot; absent before. */
   host_key: z.string().optional(),
   /** ISO 8601. */
   created_at: z.string(),
@@ -43,7 +43,7 @@ export const machineRecord = z.object({
 });
 export type MachineRecord = z.infer<typeof machineRecord>;
 
-/** Files of a machine's folder that driver and agent share. */
+/** Files of a machine's directory that driver and agent share. */
 export function machineFiles(home: string) {
   return {
     record: join(home, 'machine.json'),
@@ -91,7 +91,7 @@ export async function readRecord<T>(path: string, { of, schema, code }: RecordKi
     throw new QuorateError(
       code,
       `${path} is not a ${of}'s record as this version writes it`,
-      'It was changed by hand or by another version of quorate: use that version, or remove the environment with `npm run down`.',
+      'It was changed manually or by another version of quorate: use that version, or remove the environment with `npm run down`.',
       { cause: error },
     );
   }
@@ -110,8 +110,8 @@ export interface MachineSpec {
   readonly imagePath: string;
   /** The driver that the image is made for. */
   readonly driver: MachineRecord['driver'];
-  /** Memory and processors that a real machine may use; by default what a lab needs. */
+  /** Memory and processors that an nspawn machine may use; by default what a lab needs. */
   readonly limits?: MachineLimits;
-  /** Absolute path of the folder with the programs that this host runs for its machines. */
+  /** Absolute path of the directory with the programs that this host runs for its machines. */
   readonly assets: string;
 }

@@ -1,12 +1,13 @@
+import { inTurn } from '../lib/index.js';
 import { QuorateError } from '../schema/index.js';
 import type { EngineClient } from './client/index.js';
 
 /** The audit device of every engine. Engines compare name and path, so both are the same on all nodes. */
 export const AUDIT_DEVICE = {
   path: 'quorate-file',
-  /** Relative to the engine's working folder, which is the machine's own. */
+  /** Relative to the engine's working directory, which is the machine's own. */
   file: 'logs/audit.log',
-  /** Readable by the group, because on real machines the agent reads the file as another user. */
+  /** Readable by the group, because on nspawn machines the agent reads the file as another user. */
   mode: '0640',
 } as const;
 
@@ -16,9 +17,14 @@ const FORMER_PATH = 'quorate-former';
 /**
  * Makes room for an engine that declares {@link AUDIT_DEVICE} in its configuration. A device that was enabled through
  * the API is in the storage, and such an engine refuses to lead if the storage has a device with the same path. So the
- * device moves to another path. At least one device is enabled at all times. Can be repeated.
+ * device moves to another path. At least one device is enabled at all times. Can be repeated, also
+ * concurrently: nodes join in parallel.
  */
-export async function makeWayForConfigured(engine: EngineClient): Promise<void> {
+export function makeWayForConfigured(engine: EngineClient): Promise<void> {
+  return inTurn(`audit devices of ${engine.address}`, () => moveDevice(engine));
+}
+
+async function moveDevice(engine: EngineClient): Promise<void> {
   const devices = await engine.audit.list();
   const device = devices[`${AUDIT_DEVICE.path}/`];
   if (!device) return;
@@ -38,12 +44,12 @@ export async function auditDifference(engine: EngineClient, byApi: boolean): Pro
   const devices = await engine.audit.list();
   const device = devices[`${AUDIT_DEVICE.path}/`];
   const former = devices[`${FORMER_PATH}/`];
-  // While the previous engine still leads, it writes its log through the device at the other path.
+  // While the previous engine still is the leader, it writes its log through the device at the other path.
   if (!device) return former && !byApi ? null : 'is missing';
   if (device.type !== 'file' || device.options['file_path'] !== AUDIT_DEVICE.file) {
     return `writes elsewhere than to ${AUDIT_DEVICE.file}`;
   }
-  return former ? "still has the previous engine's device beside it" : null;
+  return former ? "still has the previous engine's device as well" : null;
 }
 
 /** Corrects the audit devices. @throws as {@link ensureAudit} */
@@ -71,7 +77,7 @@ export async function ensureAudit(engine: EngineClient, byApi: boolean): Promise
   throw new QuorateError(
     'QRT-NO-AUDIT',
     `the engine has no audit device ${AUDIT_DEVICE.path}, though its configuration declares it`,
-    "Look at the engine's log for what it says of audit devices, correct templates/engine.hcl.hbs, and deploy again.",
+    "Check the engine's log for what it says of audit devices, correct templates/engine.hcl.hbs, and deploy again.",
   );
 }
 

@@ -29,7 +29,7 @@ export interface EngineCapabilities {
   /** A file audit device with an executable mode is an error when the engine is unsealed. Source: Vault 1.20.1. */
   readonly strictAuditModes: boolean;
   /**
-   * The storage records which rekey operation created the shares in force. OpenBao 2.5.5 does so; 2.6.2 and 2.7.2 leave
+   * The storage records which rekey operation created the shares in use. OpenBao 2.5.5 does so; 2.6.2 and 2.7.2 leave
    * the record empty after a rekey (measured).
    */
   readonly sharesNamed: boolean;
@@ -37,7 +37,7 @@ export interface EngineCapabilities {
   readonly restartStandbysAfterRestore: boolean;
   /**
    * If the first request to a new key-value engine of version 2 fails, what is written there later is lost when another node
-   * leads. Source: `internal/builtin/logical/kv` of OpenBao 2.7.2; measured.
+   * is the leader. Source: `internal/builtin/logical/kv` of OpenBao 2.7.2; measured.
    */
   readonly losesVersionedSecrets: boolean;
   /**

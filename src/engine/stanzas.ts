@@ -1,4 +1,4 @@
-// The parts of an engine's configuration that nodes and fenced copies have in common.
+// The parts of an engine's configuration that nodes and isolated copies have in common.
 
 import { dirname } from 'node:path';
 import {
@@ -17,7 +17,7 @@ export function hclString(value: string): string {
 }
 
 /**
- * The folder of these plugins, and a stanza for each that reaches a key service; empty without plugins.
+ * The directory of these plugins, and a stanza for each that reaches a key service; empty without plugins.
  *
  * @param plugins with absolute paths
  */
@@ -30,7 +30,7 @@ export function pluginStanzas(plugins: readonly ImagePlugin[]): string {
       (plugin) =>
         `plugin "kms" ${hclString(plugin.name)} {\n  command   = ${hclString(commandOf(plugin))}\n  sha256sum = ${hclString(plugin.sha256)}\n}`,
     );
-  // Else OpenBao would take out of the catalogue what the configuration of an adopted cluster has put there.
+  // Else OpenBao would take out of the catalog what the configuration of an adopted cluster has put there.
   const catalogue = plugins.every(isKmsPlugin) ? [] : ['plugin_auto_register = false'];
   return [`plugin_directory = ${hclString(dirname(first.file))}`, ...catalogue, ...stanzas].join('\n');
 }
@@ -44,7 +44,7 @@ export type PeerStanza =
 export interface SealSecrets {
   /** For a transit seal. */
   readonly token: string | undefined;
-  /** File with the authority of the transit server. */
+  /** File with the CA of the transit server. */
   readonly serverCa: string;
   /** Of a static seal. */
   readonly keys: readonly SealKey[];

@@ -46,7 +46,7 @@ async function answer(request: IncomingMessage, keys: readonly SealKey[]): Promi
   throw new Error('a peer seal only encrypts and decrypts');
 }
 
-/** The engine takes the second of three parts for the id of the key, and seals its storage anew when that changes. */
+/** The engine takes the second of three parts for the id of the key, and seals its storage again when that changes. */
 function encrypt(plaintext: string, key: SealKey | undefined): string {
   if (key === undefined) throw new Error('this node does not have the key of its peer seal');
   const nonce = randomBytes(NONCE_BYTES);

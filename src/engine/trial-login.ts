@@ -5,7 +5,7 @@ import type { EngineClient } from './client/index.js';
 type Login = readonly [path: string, body: Readonly<Record<string, unknown>>];
 
 /**
- * By type of auth method: makes a client of this name in a fenced copy, and returns its login. `mount` is written like
+ * By type of auth method: makes a client of this name in an isolated copy, and returns its login. `mount` is written like
  * `auth/approle/`. Other methods need a service that a copy cannot reach, or a credential of the user's.
  */
 export const TRIAL_LOGINS: Readonly<

@@ -10,7 +10,7 @@ const LOOK_MS = 10_000;
 export const HUNG_MS = 120_000;
 
 interface UploadOptions {
-  /** Set when the shares in force cannot open the snapshot, but the shares that can are known. */
+  /** Set when the shares in use cannot open the snapshot, but the shares that can are known. */
   readonly force: boolean;
   readonly signal: AbortSignal;
   /**
@@ -46,8 +46,8 @@ export async function uploadSnapshot(
     if (!(cause instanceof EngineError) || cause.status !== 400) throw cause;
     throw new QuorateError(
       'QRT-SNAPSHOT-OTHER-SEAL',
-      `the engine cannot open snapshot ${id}: ${cause.message}`,
-      'It was sealed by another key: choose a snapshot from after the change of keys. Nothing was changed.',
+      `the engine cannot decrypt snapshot ${id}: ${cause.message}`,
+      'It was sealed with a different key: choose a snapshot from after the change of keys. Nothing was changed.',
       { cause },
     );
   } finally {

@@ -9,7 +9,7 @@ import { waitUntil } from '../lib/index.js';
 import { PORTS, QuorateError, reasonOf, slownessOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
 
-/** Where clients on this computer reach the cluster. */
+/** Where clients on this host reach the cluster. */
 export interface Entry {
   readonly host: string;
   readonly port: number;
@@ -22,13 +22,13 @@ export interface Entry {
 }
 
 /**
- * The load balancer if this computer can reach it: by its private name inside the network, or by Amazon's public name
+ * The load balancer if this host can reach it: by its private name inside the network, or by Amazon's public name
  * from a network with a route to it. Otherwise a node.
  */
 export async function entryOf(environment: Reached, spec: EntrySpec): Promise<Entry> {
   const entry = await doorOf(environment, spec);
   if (entry.by === 'node' || spec.names_certificate === null) return entry;
-  // An authority of others certifies more than this cluster, so the certificate itself is trusted.
+  // A CA of others certifies more than this cluster, so the certificate itself is trusted.
   const known = await namesCertificate(environment.working);
   const pinned = known && `${known.certificate}${known.former ?? ''}`;
   return { ...entry, servername: spec.names?.[0] ?? entry.host, ...(pinned && { pinned }) };
@@ -100,7 +100,7 @@ export async function untilVirtualIpIsHeld(
   if (await waitUntil(isHeld, { deadlineMs, intervalMs: 250, signal })) return;
   throw new QuorateError(
     'QRT-VIRTUAL-IP-FREE',
-    `no node of ${spec.environment} has taken ${entry.address} within ${deadlineMs / 1_000} s, so clients do not reach this cluster there`,
+    `no node of ${spec.environment} has taken ${entry.address} within ${deadlineMs / 1_000} s, so clients cannot reach the cluster at that address`,
     'Check that no other cluster or machine has this address or announces it with VRRP, then deploy again.',
   );
 }
@@ -130,7 +130,7 @@ export async function connectToCluster(environment: Environment, { host, port, b
   }
   throw new QuorateError(
     'QRT-UNREACHABLE',
-    `nothing of ${environment.name} can be reached from here: ${reason}`,
-    `\`quorate status ${environment.name}\` says what is wrong.`,
+    `${environment.name} is unreachable from this host: ${reason}`,
+    `\`quorate status ${environment.name}\` shows what is wrong.`,
   );
 }

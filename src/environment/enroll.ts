@@ -13,7 +13,7 @@ export interface Enrollee {
   readonly kind?: 'node' | 'seal';
 }
 
-/** Certifies the machine's own key for its exact identity, and sends it the authorities to trust. Can be repeated. */
+/** Certifies the machine's own key for its exact identity, and sends it the CAs to trust. Can be repeated. */
 export async function enrol(environment: Environment, enrollee: Enrollee): Promise<void> {
   const { signer } = environment;
   await signer.prepare();

@@ -17,7 +17,7 @@ export interface Environment {
   readonly store: EnvironmentStore;
   readonly working: WorkingStore;
   readonly signer: Signer;
-  /** Creates machines on this computer. For everything else about machines use the {@link site}. */
+  /** Creates machines on this host. For everything else about machines use the {@link site}. */
   readonly driver: MachineDriver;
   /** Where the machines are. */
   site(): Promise<Site>;
@@ -34,7 +34,7 @@ export interface Environment {
   operatorKey(): Promise<string>;
 }
 
-/** Opens an environment of the project in this folder. Creates nothing, and does not read the store yet. */
+/** Opens an environment of the project in this directory. Creates nothing, and does not read the store yet. */
 export function openEnvironment(projectDir: string, name: string, platforms = PLATFORMS): Environment {
   const paths = environmentPaths(projectDir, name);
   const store = storeOf(projectDir, name, paths);

@@ -17,7 +17,7 @@ import type { EnvironmentPaths } from './paths.js';
 const ANSWER_MS = 120_000;
 
 /**
- * Has a customer's own authority sign, with the command that the project names: it reads a request and prints the
+ * Has a customer's own CA sign, with the command that the project names: it reads a request and prints the
  * certificate with its issuers. It runs as the user who deploys, with that user's environment variables.
  */
 export function vouchBy(projectDir: string, environment: string, { roots, sign }: AuthorityPlace): Vouch {
@@ -28,8 +28,8 @@ export function vouchBy(projectDir: string, environment: string, { roots, sign }
     } catch (error) {
       throw new QuorateError(
         'QRT-AUTHORITY',
-        `the authority of ${environment} could not be certified by \`${sign.join(' ')}\`: ${reasonOf(error)}`,
-        'Nothing was made. The command has to read a request (PKCS #10, PEM) and print the certificate with its chain. `roots` is a file of certificates in PEM, or of one in DER. Paths are relative to the project.',
+        `the CA of ${environment} could not be certified by \`${sign.join(' ')}\`: ${reasonOf(error)}`,
+        'Nothing was created. The command has to read a request (PKCS #10, PEM) and print the certificate with its chain. `roots` is a file of certificates in PEM, or of one in DER. Paths are relative to the project.',
         { cause: error },
       );
     }
@@ -56,7 +56,7 @@ export async function certifiedBy(
   return certificatesOf(ended.stdout);
 }
 
-/** What of an open environment tells its authorities. */
+/** What of an open environment tells its CAs. */
 interface Opened {
   readonly paths: EnvironmentPaths;
   readonly signer: Signer;
@@ -64,7 +64,7 @@ interface Opened {
 }
 
 /**
- * Writes the authorities that clients have to trust to a file.
+ * Writes the CAs that clients have to trust to a file.
  *
  * @param file absolute path. @default the file that `quorate env` names
  * @returns its path
@@ -75,7 +75,7 @@ export async function publishAuthorities(
 ): Promise<string> {
   const { server, anchors } = await signer.authorities();
   const named = await namesCertificate(working);
-  // In a fresh checkout the environment has no folder yet if its store is elsewhere.
+  // In a fresh checkout the environment has no directory yet if its store is elsewhere.
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   await writeFileAtomically(file, bundle([...server, ...anchors, ...(named ? [named.anchor] : [])]), { mode: 0o644 });
   return file;

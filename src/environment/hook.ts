@@ -9,7 +9,7 @@ const PASSED_ON = ['PATH', 'HOME', 'USER', 'LANG', 'TZ', 'TMPDIR', 'XDG_RUNTIME_
 const GRACE_MS = 5_000;
 
 /**
- * Runs hooks in this folder, each in a process group of its own, so that its child processes can be ended with it. Its
+ * Runs hooks in this directory, each in a process group of its own, so that its child processes can be ended with it. Its
  * output is shown and not kept.
  */
 export function hookRunner(folder: string): ClusterAccess['runHook'] {
@@ -29,7 +29,7 @@ export function hookRunner(folder: string): ClusterAccess['runHook'] {
     signal.addEventListener('abort', end, { once: true });
     try {
       const ended = await endOf(child);
-      return late ? `it did not end within ${hook.timeout} s` : ended;
+      return late ? `it did not finish within ${hook.timeout} s` : ended;
     } finally {
       clearTimeout(timer);
       signal.removeEventListener('abort', end);
@@ -42,7 +42,7 @@ function endOf(child: ReturnType<typeof spawn>): Promise<string | null> {
     child.once('error', (error) => resolve(`it could not be started: ${error.message}`));
     child.once('exit', (code, killed) => {
       if (code === 0) return resolve(null);
-      resolve(killed === null ? `it ended with ${code}` : `it was ended by ${killed}`);
+      resolve(killed === null ? `it exited with ${code}` : `it was killed by ${killed}`);
     });
   });
 }

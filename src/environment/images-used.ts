@@ -8,7 +8,7 @@ import type { EnvironmentPaths } from './paths.js';
 
 /** `images.json`: images that members were made from, newest first. */
 const document = z.array(imageDigest);
-/** The image in use, and the one before it for a roll-back. */
+/** The image in use, and the one before it for a rollback. */
 const KEPT = 2;
 
 /** Records that members of the environment are created from this image. */

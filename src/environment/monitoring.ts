@@ -9,7 +9,7 @@ import { QuorateError, reasonOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
 import { publishAuthorities } from './external-ca.js';
 
-/** Link in the environment's folder to the folder with the files for monitoring, which operations keep up to date. */
+/** Link in the environment's directory to the directory with the files for monitoring, which operations keep up to date. */
 const LINK = '.monitoring';
 /** Prometheus usually runs as a user of its own. Nothing in these files is secret. */
 const FOR_ALL = { mode: 0o644 };
@@ -18,12 +18,12 @@ const monitoring = () => import('../monitoring/index.js');
 
 /**
  * Writes what Prometheus and Grafana need to watch an environment. From then on its operations keep the list of
- * machines and the authorities in that folder up to date.
+ * machines and the CAs in that directory up to date.
  *
  * @param folder absolute path
- * @param manual where people read the folder `docs`: a URL, or its path
+ * @param manual where people read the directory `docs`: a URL, or its path
  * @returns names of the files
- * @throws QuorateError `QRT-MONITORING-FOLDER` when the folder cannot be written
+ * @throws QuorateError `QRT-MONITORING-FOLDER` when the directory cannot be written
  */
 export async function writeMonitoring(environment: Environment, folder: string, manual: string): Promise<string[]> {
   const { alertRules, dashboard, scrapeConfiguration, ...names } = await monitoring();
@@ -41,7 +41,7 @@ export async function writeMonitoring(environment: Environment, folder: string, 
     throw new QuorateError(
       'QRT-MONITORING-FOLDER',
       `the files for monitoring cannot be written to ${folder}: ${reasonOf(cause)}`,
-      'Name another folder with --out, or get the right to write to this one.',
+      'Specify another directory with --out, or get write permission for this one.',
       { cause },
     );
   }

@@ -18,11 +18,11 @@ export const MOVED = 'working/moved';
 
 /**
  * Opens the store that the environment's operators share: at the place that `context.quorate.stores` of the project's
- * `cdktf.json` names, else in the environment's folder.
+ * `cdktf.json` names, else in the environment's directory.
  *
  * @throws QuorateError `QRT-STORE-PLACE` when that part of the file is invalid or gives another environment the same
  *   place, `QRT-STORE-MOVED` when the store was
- *   moved out of the folder and the file does not name its new place.
+ *   moved out of the directory and the file does not name its new place.
  */
 export function storeOf(projectDir: string, name: string, paths: EnvironmentPaths): EnvironmentStore {
   const { stores } = placesOf(projectDir);
@@ -32,7 +32,7 @@ export function storeOf(projectDir: string, name: string, paths: EnvironmentPath
   return openStore(place, paths);
 }
 
-/** Opens the store at a place; without a place, in the environment's folder. */
+/** Opens the store at a place; without a place, in the environment's directory. */
 export function openStore(place: StorePlace | undefined, paths: EnvironmentPaths): EnvironmentStore {
   if (place === undefined) return new DiskStore(paths.home);
   const { region, kms_key_id: kmsKeyId, secrets_prefix: prefix } = place;
@@ -41,8 +41,8 @@ export function openStore(place: StorePlace | undefined, paths: EnvironmentPaths
 }
 
 /**
- * Who signs for an environment: the KMS keys that `cdktf.json` names, else keys of the working store. If
- * `context.quorate.authorities` names an authority of the customer's own, that one certifies them.
+ * Who signs for an environment: the KMS keys that `cdktf.json` names, else keys of the credential store. If
+ * `context.quorate.authorities` names a CA of the customer's own, that one certifies them.
  */
 export function signerOf(projectDir: string, name: string, working: WorkingStore): Signer {
   const { stores, authorities } = placesOf(projectDir);

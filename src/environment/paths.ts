@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 
-/** Folders of an environment in its project. */
+/** Directories of an environment in its project. */
 export interface EnvironmentPaths {
   /** `.quorate` of the project. */
   readonly root: string;
@@ -10,7 +10,7 @@ export interface EnvironmentPaths {
   readonly images: string;
 }
 
-/** The folders of an environment in this project. */
+/** The directories of an environment in this project. */
 export function environmentPaths(projectDir: string, environment: string): EnvironmentPaths {
   const root = join(projectDir, '.quorate');
   return { root, home: join(root, environment), images: join(root, 'images') };

@@ -8,7 +8,7 @@ import { dialOf } from './endpoint.js';
 import type { Environment } from './environment.js';
 import { knownOperatorKey } from './operator-key.js';
 
-/** In a folder of its own, so that permissions can let users who only plan read this document, but no key beside it. */
+/** In a directory of its own, so that permissions can let users who only plan read this document, but no key beside it. */
 const KEY = 'review/access';
 
 const custodyState = z.discriminatedUnion('state', [
@@ -24,7 +24,7 @@ const planningAccess = z.object({
   /** The only secret in this document. Its holder can observe the cluster, but change nothing. */
   observer: operatorIdentity,
   authorities: z.object({ server: z.array(z.string()), client: z.array(z.string()), anchors: z.array(z.string()) }),
-  /** Whether the authority for servers may have intermediate authorities. */
+  /** Whether the CA for servers may have intermediate CAs. */
   issuers: z.boolean(),
   /** Public SSH key of deploys, in OpenSSH format; null when no machine needs one. */
   operator_key: z.string().nullable(),

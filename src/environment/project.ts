@@ -29,7 +29,7 @@ function renamesOf(cwd: string): readonly (readonly [stack: string, original: st
   return Object.entries(placesOf(projectFolder(cwd)).renamed);
 }
 
-/** Whether this folder is a configuration in HCL that has the environment. It may lie inside a CDKTF project. */
+/** Whether this directory is a configuration in HCL that has the environment. It may lie inside a CDKTF project. */
 function isAppliedIn(folder: string, name: string): boolean {
   return existsSync(environmentPaths(folder, name).home) && readdirSync(folder).some((file) => file.endsWith('.tf'));
 }
@@ -40,11 +40,11 @@ export function validName(name: string): string {
   throw new QuorateError(
     'QRT-ENVIRONMENT',
     `"${name}" is not the name of an environment: expected 1 to 31 lower-case letters, digits and dashes`,
-    'Environments are the stacks of the project: name one of them.',
+    'Environments are the stacks of the project: specify one of them.',
   );
 }
 
-/** The nearest folder upwards that is a CDKTF project, or the folder itself. */
+/** The nearest directory upwards that is a CDKTF project, or the directory itself. */
 export function projectFolder(cwd: string): string {
   for (let folder = cwd; ; folder = dirname(folder)) {
     if (existsSync(join(folder, 'cdktf.json'))) return folder;
@@ -59,11 +59,11 @@ export function notDeployed({ name, paths }: Environment): QuorateError {
   return new QuorateError(
     'QRT-NOT-DEPLOYED',
     `${name} has no cluster here: nothing was deployed from this project, or it was destroyed`,
-    `If somebody else deployed it, get its store from them first (.quorate/${name}). Otherwise deploy it with \`${deployCommand(name)}\`, or run the command in the project's folder.${here}`,
+    `If somebody else deployed it, get its store from them first (.quorate/${name}). Otherwise deploy it with \`${deployCommand(name)}\`, or run the command in the project's directory.${here}`,
   );
 }
 
-/** Names of the environments below this folder to which a cluster was deployed. */
+/** Names of the environments below this directory to which a cluster was deployed. */
 function environmentsIn(root: string): string[] {
   if (!existsSync(root)) return [];
   const names = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory());

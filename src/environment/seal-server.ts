@@ -40,7 +40,7 @@ export async function prepareSealServer(
   };
 }
 
-/** Gives the seal server, if one runs, a new certificate and the authorities to trust. Can be repeated. */
+/** Gives the seal server, if one runs, a new certificate and the CAs to trust. Can be repeated. */
 export async function enrolSealServer(environment: Environment): Promise<void> {
   const server = await findSealServer(environment);
   if (!server || (await (await environment.site()).state(server.id)) !== 'running') return;

@@ -5,7 +5,7 @@ import { fetchCopy, newestCopy, ObjectCopies, type SnapshotCopies } from '../sna
 import type { Environment } from './environment.js';
 import { STORAGE_TOKENS } from './open-store.js';
 
-/** The copies of a cluster's snapshots, reached with the credentials in the working store, or the caller's own. Close them after use. */
+/** The copies of a cluster's snapshots, reached with the credentials in the credential store, or the caller's own. Close them after use. */
 export function copiesOf(environment: Environment, storage: SnapshotStorage, clusterId: string): SnapshotCopies {
   const stored = async () => (await storageCredentials(environment.working, storage)) ?? '';
   return new ObjectCopies(storage, clusterId, {
@@ -61,7 +61,7 @@ async function copyOf(copies: SnapshotCopies, id: string): Promise<SnapshotManif
 function noStorage(environment: string): QuorateError {
   return new QuorateError(
     'QRT-SNAPSHOT-NO-STORAGE',
-    `the snapshots of ${environment} have no copies: its stack names no object storage, or its cluster is not there yet`,
-    "Name one with Snapshots.every('1h').copyTo({ bucket, region }) and deploy.",
+    `the snapshots of ${environment} have no copies: its stack specifies no object storage, or its cluster does not exist yet`,
+    "Specify one with Snapshots.every('1h').copyTo({ bucket, region }) and deploy.",
   );
 }

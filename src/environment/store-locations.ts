@@ -44,7 +44,7 @@ type Places = NonNullable<NonNullable<z.infer<typeof project>['context']>['quora
 const NOTHING: Places = { stores: {}, authorities: {}, renamed: {} };
 
 /**
- * The places of the stores and authorities of a project's environments, from `context.quorate` of its `cdktf.json`.
+ * The places of the stores and CAs of a project's environments, from `context.quorate` of its `cdktf.json`.
  * That file is committed, so that every checkout uses the same places.
  *
  * @throws QuorateError `QRT-STORE-PLACE` when this part of the file is invalid.
@@ -69,8 +69,8 @@ export function assertOwnPlace(stores: Places['stores'], name: string): void {
   if (other === undefined) return;
   throw new QuorateError(
     'QRT-STORE-PLACE',
-    `${name} and ${other} have the same place for their stores in ${PROJECT_FILE}: they would share lock and keys`,
-    `Nothing was changed. Give the one that was not deployed yet a \`prefix\` and a \`secrets_prefix\` of its own, for example "${ownPrefix(name)}".`,
+    `${name} and ${other} have the same store location in ${PROJECT_FILE}: they would share lock and keys`,
+    `Nothing was changed. Give the one that was not deployed yet its own \`prefix\` and \`secrets_prefix\`, for example "${ownPrefix(name)}".`,
   );
 }
 
@@ -131,7 +131,7 @@ function understood<T>(file: string, read: () => T): T {
   } catch (error) {
     throw new QuorateError(
       'QRT-STORE-PLACE',
-      `${file} does not say where stores and authorities are: ${error instanceof z.ZodError ? z.prettifyError(error) : reasonOf(error)}`,
+      `${file} has invalid settings for stores or CAs: ${error instanceof z.ZodError ? z.prettifyError(error) : reasonOf(error)}`,
       `Expected for example ${JSON.stringify({ context: { quorate: { stores: { prod: EXAMPLE } } } })}, in UTF-8.`,
       { cause: error },
     );

@@ -33,13 +33,13 @@ export async function assertBuiltFor(path: string, expected: Architecture): Prom
   if (found === expected) return;
   throw new QuorateError(
     'QRT-PLATFORM',
-    `${path} cannot run on the machines: expected a program for ${expected}, received one for ${found}`,
-    `Give its build for linux_${expected}, or name the machines' \`architecture\` in the stack.`,
+    `${path} cannot run on the machines: expected a binary for ${expected}, received one for ${found}`,
+    `Give its build for linux_${expected}, or specify the machines' \`architecture\` in the stack.`,
   );
 }
 
 /**
- * Refuses an engine for other machines than this computer, unless an emulator runs it here.
+ * Refuses an engine for other machines than this host, unless an emulator runs it here.
  *
  * @throws QuorateError `QRT-PLATFORM`
  */
@@ -50,8 +50,8 @@ export async function assertRunsHere(engine: string, of: Architecture, signal: A
     signal.throwIfAborted();
     throw new QuorateError(
       'QRT-PLATFORM',
-      `the machines are ${of} and this computer is ${own ?? process.arch}: it cannot run their engine`,
-      "Name this computer's `architecture` in the stack.",
+      `the machines are ${of} and this host is ${own ?? process.arch}: it cannot run their engine`,
+      "Specify this host's `architecture` in the stack.",
       { cause: error },
     );
   });

@@ -3,8 +3,8 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /**
- * Folder of the built assets that are shipped with the provider. It is found from the place of this module: in that
- * folder itself, in the sources, in a bundle below `dist`, or in an installed package.
+ * Directory of the built assets that are shipped with the provider. It is found from the place of this module: in that
+ * directory itself, in the sources, in a bundle below `dist`, or in an installed package.
  *
  * @throws Error when they were not built.
  */

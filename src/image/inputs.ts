@@ -45,7 +45,7 @@ export interface Customization {
   readonly base: OwnBase | null;
   /**
    * Digest of the stock image that the platform bakes from.
-   * @default that of the Debian which this computer installs from packages
+   * @default that of the Debian which this host installs from packages
    */
   readonly recipe?: string | undefined;
   /** Debian packages beside those of every machine. @default none */
@@ -111,7 +111,7 @@ function machineInputs(
   };
 }
 
-/** The artefacts of a release in the project's lock, else in the package's; none if it is not locked. */
+/** The artifacts of a release in the project's lock, else in the package's; none if it is not locked. */
 export function lockedArtefacts(
   assets: string,
   { name, version }: EngineRelease,

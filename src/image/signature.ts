@@ -26,7 +26,7 @@ export async function signImage(folder: string, privateKey: string | Uint8Array)
 }
 
 /**
- * Asserts that the folder holds the image of this digest, and that one of the signers has signed its manifest. Without
+ * Asserts that the directory holds the image of this digest, and that one of the signers has signed its manifest. Without
  * signers everything is accepted. A signature alone is not enough: an older image of the same signer would pass.
  *
  * @param signers Ed25519 public keys, PEM
@@ -79,6 +79,6 @@ function keyOf(read: () => KeyObject, half: 'private' | 'public'): KeyObject {
   throw new QuorateError(
     'QRT-IMAGE-KEY',
     `images are signed with Ed25519 keys: expected a ${half} one in PEM, received ${problem}`,
-    '`openssl genpkey -algorithm ed25519 -out signer.key` makes one, `openssl pkey -in signer.key -pubout` shows its public half.',
+    '`openssl genpkey -algorithm ed25519 -out signer.key` generates one, `openssl pkey -in signer.key -pubout` shows its public half.',
   );
 }

@@ -10,7 +10,7 @@ interface Running {
 
 /**
  * Waits for a program that execa started with a time limit. execa ends the program, and then waits for its output,
- * which a child of that program may hold open for ever: a `curl` in a script, for example.
+ * which a child of that program may hold open forever: a `curl` in a script, for example.
  *
  * @param timeout the time limit that execa was given, milliseconds
  */

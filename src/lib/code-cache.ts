@@ -15,7 +15,7 @@ type Code = Map<string, Buffer>;
 
 /**
  * Runs a CommonJS bundle, and the parts beside it that it requires, with V8's compiled code from an earlier run. That
- * saves a third of the time that it takes to start. The code is kept in the user's cache folder.
+ * saves a third of the time that it takes to start. The code is kept in the user's cache directory.
  *
  * @param bundle absolute path of the bundle. It must not call `import()`: Node.js 20 cannot do that in kept code.
  * @param use what it is run for, such as a command. Code is kept for each use, because each calls other functions.
@@ -67,7 +67,7 @@ function hashOf(content: Uint8Array | string): string {
   return hexSha256(content).slice(0, 32);
 }
 
-/** Reads a cache entry only if this user owns it and its folder, because the compiled code will be executed. */
+/** Reads a cache entry only if this user owns it and its directory, because the compiled code will be executed. */
 function readOwn(entry: string): Code {
   try {
     const owners = [statSync(path.dirname(entry)).uid, statSync(entry).uid];
@@ -81,7 +81,7 @@ function readOwn(entry: string): Code {
 function keep(entry: string, code: Code, compiled: ReadonlyMap<string, Script>): void {
   const folder = path.dirname(entry);
   try {
-    // Only this folder is private: engines lie beside it.
+    // Only this directory is private: engines lie beside it.
     mkdirSync(path.dirname(folder), { recursive: true });
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     // Root with another user's home would delete that user's entries, and never read its own.

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 const MOST_LINKS = 40;
 
 /**
- * Translates a path of another system into a path on this host, where `root` is the folder with that system's root file
- * system. Symbolic links are followed as that system would follow them: none leads out of the folder, neither an
+ * Translates a path of another system into a path on this host, where `root` is the directory with that system's root file
+ * system. Symbolic links are followed as that system would follow them: none leads out of the directory, neither an
  * absolute one nor one with too many `..`.
  *
- * The folder must not change meanwhile, so that system must not run.
+ * The directory must not change meanwhile, so that system must not run.
  *
  * @throws Error when links lead in a circle.
  */

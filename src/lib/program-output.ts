@@ -39,11 +39,11 @@ export interface EndedProgram {
  * knows here: of all that it printed only the last line is kept, and in it only what reads like a sentence.
  */
 export function howItFailed({ exitCode, signal, timedOut, code, stderr }: EndedProgram): string {
-  if (timedOut) return 'it did not end in time';
-  if (signal !== undefined) return `it was ended by ${signal}`;
+  if (timedOut) return 'it did not finish in time';
+  if (signal !== undefined) return `it was killed by ${signal}`;
   if (exitCode === undefined) return `it could not be started${code === undefined ? '' : ` (${code})`}`;
   const last = sentenceIn(endOfOutput(text(stderr), 1));
-  return `it ended with ${exitCode}${last === '' ? '' : `: ${last}`}`;
+  return `it exited with ${exitCode}${last === '' ? '' : `: ${last}`}`;
 }
 
 /** Words with letters and digits that are ordinary in messages of signing programs. */

@@ -19,7 +19,7 @@ export async function runtimeDirectory(): Promise<string> {
   await mkdir(directory, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST') throw unusable(directory, error.message);
   });
-  // A temporary directory is shared: another user could have put a link or a folder there first.
+  // A temporary directory is shared: another user could have put a link or a directory there first.
   const found = await lstat(directory);
   if (!found.isDirectory()) throw unusable(directory, 'it is not a directory');
   if (found.uid !== uid) throw unusable(directory, `it belongs to uid ${found.uid}, expected ${uid}`);

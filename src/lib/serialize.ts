@@ -1,5 +1,5 @@
 /**
- * Runs functions one after the other, in the order they were given, so that an engine is never started while it stops.
+ * Runs functions one at a time, in the order they were given, so that an engine is never started while it stops.
  */
 export class Serializer {
   private last: Promise<unknown> = Promise.resolve();
@@ -14,7 +14,7 @@ export class Serializer {
 const last = new Map<string, Promise<unknown>>();
 
 /**
- * Runs work with the same key one after the other within this process. An aborted call returns before its work has
+ * Runs work with the same key one at a time within this process. An aborted call returns before its work has
  * stopped; the next call for the same key must find the final state, not one in between.
  */
 export async function inTurn<T>(key: string, work: () => Promise<T>): Promise<T> {

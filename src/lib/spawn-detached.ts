@@ -24,7 +24,7 @@ const RUNS_ALREADY = 75;
 /**
  * The child writes its own pid file and then becomes the command with `exec`, which keeps pid and start time. If the
  * parent wrote the file, a parent killed before that would leave a process that nobody can find again. If the parent is
- * killed while the child has not written the file yet, the next call starts a second child: the lock on the folder
+ * killed while the child has not written the file yet, the next call starts a second child: the lock on the directory
  * decides which of the two runs.
  */
 const LAUNCHER = `umask 077

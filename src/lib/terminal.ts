@@ -4,7 +4,7 @@ import { wrap } from './wrap.js';
 /** Moves the cursor home and clears the screen and its scrollback: new text replaces the old one without flicker. */
 export const REDRAW = '\x1b[H\x1b[2J\x1b[3J';
 
-/** Escape sequences that commands send themselves: {@link REDRAW} at the start of a text, and colours. */
+/** Escape sequences that commands send themselves: {@link REDRAW} at the start of a text, and colors. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these control characters are ours
 const OURS = /(^\x1b\[H\x1b\[2J\x1b\[3J|\x1b\[(?:1|2|22|31|32|33|35|36|39)m)/;
 
@@ -27,7 +27,7 @@ export function forJobLog(text: string): string {
 
 /** Input and output of a command; tests pass their own. */
 export interface Shell {
-  /** Folder that the command was called in. */
+  /** Directory that the command was called in. */
   readonly cwd: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Whether standard output is a terminal. */

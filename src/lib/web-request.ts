@@ -20,7 +20,7 @@ export interface WebRequest {
   readonly method?: string;
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** A stream is made anew for each attempt, and needs the header `content-length`. */
+  /** A stream is made again for each attempt, and needs the header `content-length`. */
   readonly body?: string | Uint8Array | (() => Readable) | undefined;
   /**
    * How often it is sent if no answer comes or the service fails. A throttled request had no effect, and is always repeated.

@@ -123,7 +123,7 @@ function nodeAlerts(environment: string): Alert[] {
       severity: 'warning',
       when: `${of('quorate_node_fault')} == 1`,
       during: '2m',
-      summary: '{{ $labels.node }} takes no part in its cluster ({{ $labels.kind }})',
+      summary: '{{ $labels.node }} is not participating in its cluster ({{ $labels.kind }})',
       meaning: 'Its engine may run and answer, and still it counts as lost for the quorum.',
       guide: 'monitoring.md#a-node-that-takes-no-part',
     },
@@ -133,7 +133,7 @@ function nodeAlerts(environment: string): Alert[] {
       when: `${up} == 0`,
       during: '5m',
       summary: 'The agent of {{ $labels.node }} does not answer',
-      meaning: 'The machine may be lost, and its vote with it. Its engine may also go on without being watched.',
+      meaning: 'The machine may be lost, and its vote with it. Its engine may also continue without being watched.',
       guide: REPAIRS,
     },
     {
@@ -159,7 +159,7 @@ function nodeAlerts(environment: string): Alert[] {
       severity: 'warning',
       when: `(${of('quorate_certificate_not_after_seconds')} > 0) - time() < 14 * 86400`,
       during: '1h',
-      summary: 'The certificate of {{ $labels.node }} ends in {{ $value | humanizeDuration }}',
+      summary: 'The certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}',
       meaning: 'The node should have renewed it. Once it expires, no other node and no client connects to it.',
       guide: 'certificates.md',
     },
@@ -190,7 +190,7 @@ function careAlerts(environment: string, releases: ReleaseData): Alert[] {
       when: `${of('environment:quorate_snapshot_age_seconds:min')} > 2 * ${period} + 60`,
       during: '5m',
       summary: `The newest snapshot of ${environment} is {{ $value | humanizeDuration }} old`,
-      meaning: 'If the quorum is lost for good, everything since then is lost.',
+      meaning: 'If the quorum is lost permanently, everything since then is lost.',
       guide: 'restore.md#snapshots',
     },
     {
@@ -217,7 +217,7 @@ function careAlerts(environment: string, releases: ReleaseData): Alert[] {
       when: `${of('quorate_audit_refusing')} == 1`,
       during: '1m',
       summary: 'The engine of {{ $labels.node }} refuses every request',
-      meaning: 'It has no room for its audit log. It still votes, but serves nobody; the other nodes may follow.',
+      meaning: 'It has no disk space for its audit log. It still votes, but serves nobody; the other nodes may follow.',
       guide: 'monitoring.md#an-audit-log-that-is-not-shipped',
     },
     {
@@ -227,7 +227,7 @@ function careAlerts(environment: string, releases: ReleaseData): Alert[] {
       during: '10m',
       summary: 'The audit log of {{ $labels.node }} is not shipped',
       meaning:
-        'The quorum is not in danger yet. Without room the node deletes lines or refuses requests, as the stack says.',
+        'The quorum is not in danger yet. Without disk space the node deletes lines or refuses requests, as the stack specifies.',
       guide: 'monitoring.md#an-audit-log-that-is-not-shipped',
     },
     {

@@ -41,12 +41,12 @@ const APPLIED = `(quorate_raft_applied_index${E} > 0)`;
 const CERTIFICATE_LEFT = `(quorate_certificate_not_after_seconds${E} > 0) - time()`;
 const SNAPSHOT_AGE = `environment:quorate_snapshot_age_seconds:min${E}`;
 
-/** The present state, in a row of small panels. */
+/** The current state, in a row of small panels. */
 export const PRESENT: readonly Panel[] = [
   { title: 'Nodes', description: 'Nodes that serve, and nodes that the stack has', series: SERVING },
   {
     title: 'Leader',
-    description: 'The node that leads',
+    description: 'The active node',
     series: { [NODE]: `quorate_engine_active${E} == 1` },
     byName: true,
   },
@@ -59,13 +59,13 @@ export const PRESENT: readonly Panel[] = [
   { title: 'Newest snapshot', description: 'Its age', series: { age: SNAPSHOT_AGE }, unit: 's' },
   {
     title: 'Certificates',
-    description: 'Time until the first one ends; nodes renew them in time',
+    description: 'Time until the first one expires; nodes renew them in time',
     series: { left: `min(${CERTIFICATE_LEFT})` },
     unit: 's',
   },
   {
     title: 'Leases',
-    description: 'Tokens and dynamic secrets that will end',
+    description: 'Tokens and dynamic secrets that will expire',
     series: { leases: `environment:quorate_leases:max${E}` },
     unit: 'short',
   },
@@ -80,7 +80,7 @@ export const HISTORY: readonly Panel[] = [
   },
   {
     title: 'Leader',
-    description: 'The node that led',
+    description: 'Active node',
     series: { [NODE]: `quorate_engine_active${E}` },
     states: [
       { text: ' ', color: 'transparent' },
@@ -125,7 +125,7 @@ export const HISTORY: readonly Panel[] = [
   },
   {
     title: 'Certificates',
-    description: 'Time until they end',
+    description: 'Time until they expire',
     series: { [NODE]: CERTIFICATE_LEFT },
     unit: 's',
   },

@@ -6,7 +6,7 @@ import { jobOf } from './scrape.js';
 /**
  * Recording rules and alerts of an environment, as a file of rules for Prometheus.
  *
- * @param manual where people read the folder `docs`: a URL, or its path
+ * @param manual where people read the directory `docs`: a URL, or its path
  * @param releases decides which releases raise an alert; by default the data of the package
  */
 export function alertRules(environment: string, manual: string, releases?: ReleaseData): string {

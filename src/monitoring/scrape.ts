@@ -17,7 +17,7 @@ export interface Discovery {
 
 export interface ScrapeProps {
   readonly environment: string;
-  /** Absolute path of the folder in which the files are. */
+  /** Absolute path of the directory in which the files are. */
   readonly folder: string;
   /** Null: the machines are listed in a file. */
   readonly discovery: Discovery | null;
@@ -30,7 +30,7 @@ export function jobOf(environment: string): string {
 
 /** A configuration of Prometheus that scrapes all agents of an environment, also on machines that are made later. */
 export function scrapeConfiguration({ environment, folder, discovery }: ScrapeProps): string {
-  // Machines on this computer are scraped from here, others from a computer in their network, to which files are copied.
+  // Machines on this host are scraped from here, others from a computer in their network, to which files are copied.
   const at = (file: string) => (discovery ? file : join(folder, file));
   const job = {
     job_name: jobOf(environment),

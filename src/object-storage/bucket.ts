@@ -50,7 +50,7 @@ export interface Bucket {
   upload(key: string, file: UploadedFile, condition?: { readonly absent: true }): Promise<void>;
   /** A missing object is not an error. A bucket with versioning keeps what the object held. */
   delete(key: string): Promise<{ readonly isVersioned: boolean }>;
-  /** Deletes the chosen versions of the objects under a prefix for good, delete markers included. */
+  /** Deletes the chosen versions of the objects under a prefix permanently, delete markers included. */
   deleteVersions(prefix: string, isChosen: (version: { key: string; isEarlier: boolean }) => boolean): Promise<void>;
   /** All keys with this prefix, in byte order; with `after`, only those that sort after it. */
   list(prefix: string, after?: string): Promise<string[]>;

@@ -20,7 +20,7 @@ export function openBucket(place: BucketPlace, attempts: number, credentials: Cr
   const { sftp, service, endpoint, bucket, region } = place;
   if (service && endpoint && bucket) return new SERVICES[service]({ endpoint, bucket }, attempts, credentials);
   if (sftp) return new SftpBucket(sftp, credentials);
-  if (bucket === undefined || region === undefined) throw new Error('expected a bucket and its region, or a folder');
+  if (bucket === undefined || region === undefined) throw new Error('expected a bucket and its region, or a directory');
   return new S3Bucket({ ...place, bucket, region }, attempts, place.credentials_id ? credentials : undefined);
 }
 

@@ -41,7 +41,7 @@ export type Health = 'healthy' | 'unhealthy';
 
 /**
  * Asks the agent on this address whether its node takes traffic, as a load balancer does; null without an answer. Behind
- * the balancer of a cloud, a node is only healthy once that one knows it. The certificate is not checked: nothing is sent, and no answer here can prove that a machine is down.
+ * the balancer of a cloud, a node is only healthy once that one knows it. The certificate is not checked: nothing is sent, and no answer here can verify that a machine is down.
  *
  * @param name only a certificate with this name counts as an answer
  */

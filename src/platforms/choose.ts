@@ -19,7 +19,7 @@ export const stockMachines = () => import('./machines/lifecycle.js');
 const KEY = 'site';
 
 /**
- * The platform of an environment, and its place there: this computer, unless a deploy has recorded another place.
+ * The platform of an environment, and its place there: this host, unless a deploy has recorded another place.
  *
  * @throws QuorateError `QRT-STORE-CORRUPT` when none of these platforms understands the record
  */
@@ -45,7 +45,7 @@ export async function writePlace<P extends Place>(store: EnvironmentStore, place
   if (known === undefined || Buffer.compare(known.body, record) !== 0) await store.put(KEY, record);
 }
 
-/** Whether the environment's machines run somewhere else than on this computer. */
+/** Whether the environment's machines run somewhere else than on this host. */
 export async function isRemote({ store }: { readonly store: EnvironmentStore }): Promise<boolean> {
   return (await store.get(KEY)) !== undefined;
 }

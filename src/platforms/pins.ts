@@ -11,7 +11,7 @@ import {
 
 const FOLDER = 'machines/';
 
-/** What the store records of a machine from its enrolment on. Nothing in it is secret. */
+/** What the store records of a machine from its enrollment on. Nothing in it is secret. */
 const pin = z.object({
   id: machineId,
   /** What the platform calls the machine, for example an instance id on EC2. */
@@ -51,7 +51,7 @@ export class Pins {
     return await readDocument(this.store, keyOf(id), pin);
   }
 
-  /** When two deploys enrol a machine at the same time, the first record is kept. */
+  /** When two deploys enroll a machine at the same time, the first record is kept. */
   async add(made: Pin): Promise<void> {
     try {
       await this.store.put(keyOf(made.id), encodeJson(made), { absent: true });

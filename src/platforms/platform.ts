@@ -46,9 +46,9 @@ export interface Place {
 export interface SiteOwner {
   readonly name: string;
   readonly store: EnvironmentStore;
-  /** `.quorate` of the project, and the folder of its images. */
+  /** `.quorate` of the project, and the directory of its images. */
   readonly paths: { readonly root: string; readonly images: string };
-  /** The machines on this computer. */
+  /** The machines on this host. */
   readonly driver: MachineDriver;
   /** Private SSH key that the machines accept. */
   readonly sshKey: () => Promise<string>;
@@ -61,7 +61,7 @@ export type DeclaredImage = ConfigOf<(typeof quorateImage)['attributes']>;
 export interface Images {
   /** Whether the platform gives each image an id of its own, which is only known after the bake. */
   readonly assignsIds: boolean;
-  /** Digest of the stock image that bakes start from; undefined for the Debian that this computer installs. */
+  /** Digest of the stock image that bakes start from; undefined for the Debian that this host installs. */
   recipe(baseImageId: string | null, architecture: Architecture): string | undefined;
   /** Bakes the image unless an intact one exists. Can be repeated after a crash. */
   bake(image: DeclaredImage, work: Bake): Promise<ReadyImage>;
@@ -76,12 +76,12 @@ export interface Images {
 /** What a bake works with. */
 export interface Bake {
   readonly projectDir: string;
-  /** Folder of the built assets. */
+  /** Directory of the built assets. */
   readonly assets: string;
-  /** Folder of the project's images. */
+  /** Directory of the project's images. */
   readonly images: string;
   readonly inputs: ImageInputs;
-  /** Place of the environment's store; undefined when it is a folder. */
+  /** Place of the environment's store; undefined when it is a directory. */
   readonly store: StorePlace | undefined;
   /** Gets the engine and its plugins. Only call it when the image has to be baked. */
   readonly acquire: () => Promise<AcquiredEngine>;
@@ -91,7 +91,7 @@ export interface Bake {
 
 /** An image that is ready for use. */
 export interface ReadyImage {
-  /** Its folder, or the id that the platform assigned. */
+  /** Its directory, or the id that the platform assigned. */
   readonly path: string;
   readonly baked: boolean;
 }
@@ -118,7 +118,7 @@ export interface Account {
 
 /** An account into which images are baked. */
 export interface ImageAccount extends Account {
-  /** Deletes a region's images except those with these digests, and deprecates those kept only for a roll-back. */
+  /** Deletes a region's images except those with these digests, and deprecates those kept only for a rollback. */
   pruneImages(
     region: string,
     needed: ReadonlySet<string>,

@@ -19,7 +19,7 @@ export interface ListedMachine extends Machine {
   readonly ownDisk: boolean;
 }
 
-/** The place where an environment's machines run, this computer or a cloud, behind one interface. */
+/** The place where an environment's machines run, this host or a cloud, behind one interface. */
 export interface Site {
   /** All existing machines, and known ones that are gone although something may still count on them. */
   machines(): Promise<readonly ListedMachine[]>;
@@ -74,7 +74,7 @@ export interface HostedOrder extends Pick<Machine, 'slot' | 'zone' | 'image' | '
   readonly addresses?: HostAddresses;
   readonly gateway: string | null;
   readonly architecture: Architecture;
-  /** Folder of its image on this computer. */
+  /** Directory of its image on this host. */
   readonly imagePath: string;
   /** The parts of its identity that all machines share. */
   readonly seed: object;
@@ -100,7 +100,7 @@ export interface Hosting {
   logIn(id: string, host: Host): Promise<void>;
   /** Deletes all that its server has of a machine. The caller has to know that this is safe. */
   wipe(id: string): Promise<void>;
-  /** Wipes the machines that were released. Returns those whose server is not there, which the next call tries again. */
+  /** Wipes the machines that were released. Returns those whose server does not exist, which the next call tries again. */
   tidy(signal: AbortSignal): Promise<readonly { readonly id: string; readonly reason: string }[]>;
 }
 

@@ -5,7 +5,7 @@ import { imageFolder, inspectImage, ROOT_FILE } from '../image/index.js';
 import { QuorateError } from '../schema/index.js';
 
 /**
- * Finds the image for a new machine and the driver that runs it. An image that a real machine boots is compared with
+ * Finds the image for a new machine and the driver that runs it. An image that an nspawn machine boots is compared with
  * its manifest first, because it runs as root.
  *
  * @throws QuorateError `QRT-IMAGE-DAMAGED`

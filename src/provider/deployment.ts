@@ -36,7 +36,7 @@ class Run {
 /** Shared by all resources of one Terraform run. */
 export class Deployment {
   private readonly opened = new Map<string, Environment>();
-  /** Environments whose stacks declare machines that are not on this computer. */
+  /** Environments whose stacks declare machines that are not on this host. */
   readonly elsewhere = new Set<string>();
   /** Where clients reach clusters on the user's own servers, by environment: whether that is a virtual IP address. */
   readonly hasVirtualIp = new Map<string, boolean>();
@@ -46,13 +46,13 @@ export class Deployment {
   private underWay: Promise<unknown> = Promise.resolve();
 
   constructor(
-    /** The project's folder, absolute. */
+    /** The project's directory, absolute. */
     readonly projectDir: string,
-    /** The installed folder of the provider: bundles, templates, engines. */
+    /** The installed directory of the provider: bundles, templates, engines. */
     readonly assets: string = dirname(fileURLToPath(import.meta.url)),
   ) {}
 
-  /** @param configured relative to the folder that Terraform runs in */
+  /** @param configured relative to the directory that Terraform runs in */
   static from(configured: string): Deployment {
     return new Deployment(resolve(configured));
   }
@@ -66,8 +66,8 @@ export class Deployment {
   }
 
   /**
-   * Opens an environment in which a machine is about to be created. Checks first that the working store works, and that
-   * there are authorities to issue the machine's certificates.
+   * Opens an environment in which a machine is about to be created. Checks first that the credential store works, and that
+   * there are CAs to issue the machine's certificates.
    *
    * @throws QuorateError `QRT-WORKING-STORE`, `QRT-AUTHORITY`, or `QRT-PAUSED` while the environment is paused
    */
@@ -103,7 +103,7 @@ export class Deployment {
    * Terraform gets the error even if it cannot be recorded.
    */
   heard(what: string, refusal: string | null): void {
-    // Before any resource has named its environment, use the name of the folder that Terraform runs in: the stack's.
+    // Before any resource has named its environment, use the name of the directory that Terraform runs in: the stack's.
     const stack = environmentName.safeParse(basename(process.cwd()));
     const names = this.opened.size > 0 ? [...this.opened.keys()] : stack.success ? [stack.data] : [];
     for (const name of names) {

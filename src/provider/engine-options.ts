@@ -15,7 +15,7 @@ export function refuseOptions({ config: { engine_options: options, audit }, erro
   const refuses = !isUnknown(audit) && audit?.when_full === 'refuse';
   const problem =
     refuses && Object.keys(options.audit_devices ?? {}).length > 0
-      ? "the engine answers as long as one audit device takes a line, so with a further one it would not refuse requests when the log is full: leave out audit_devices or whenFull('refuse')"
+      ? "the engine answers as long as one audit device works, so with another one it would not refuse requests when the log is full: leave out audit_devices or whenFull('refuse')"
       : optionsProblem(options);
   if (problem === null) return false;
   error(
@@ -31,7 +31,7 @@ export function refuseOtherTransit({ prior, config: { seal }, error }: Work): vo
   if (isUnknown(seal.options) || 'credentials_id' in seal.options === 'credentials_id' in prior.seal.options) return;
   error(
     `QRT-ENGINE-OPTIONS: the cluster of ${prior.environment} cannot move from one transit server to another in one deploy`,
-    'Deploy Seal.shamir().after(…) with the present seal first, then the new seal. Nothing was changed.',
+    'Deploy Seal.shamir().after(…) with the current seal first, then the new seal. Nothing was changed.',
   );
 }
 

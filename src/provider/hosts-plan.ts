@@ -13,7 +13,7 @@ export interface HostsChange {
 }
 
 /**
- * The steps of a deploy that replaces the nodes one after the other, because a host has one address only; null when
+ * The steps of a deploy that replaces the nodes one at a time, because a host has one address only; null when
  * every new node can run beside the old one. Like every membership plan it names nodes by slot.
  */
 export function planInTurn({ hosts, members, before, wanted }: HostsChange): readonly MembershipStep[] | null {
@@ -32,16 +32,16 @@ export function planInTurn({ hosts, members, before, wanted }: HostsChange): rea
     const [{ slot, host }, others] = [old, live - Number(isLive(old))];
     live = others + 1;
     if (waits(slot)) {
-      const reason = `${host} has one address, which new ${slot} needs; the leader has its turn last`;
+      const reason = `${host} has one address, which new ${slot} needs; the leader is replaced last`;
       return [
         after(`remove old ${slot}`, reason, all - 1, others),
-        after(`join new ${slot}`, `it starts once old ${slot} is wiped, and votes once it is trusted`, all, live),
+        after(`join new ${slot}`, `it starts once old ${slot} is wiped, and votes once it is verified`, all, live),
       ];
     }
     const shared = Number(isLive(old) && hosts[slot]?.address === host);
     return [
-      after(`join new ${slot}`, 'it votes once it is trusted', all + 1, live + Number(isLive(old)), shared),
-      after(`remove old ${slot}`, `old ${slot} is not wanted`, all, live),
+      after(`join new ${slot}`, 'it votes once it is verified', all + 1, live + Number(isLive(old)), shared),
+      after(`remove old ${slot}`, `old ${slot} is not in the stack`, all, live),
     ];
   });
 }
@@ -55,14 +55,14 @@ export function afterRemovals(steps: readonly MembershipStep[]): readonly Member
 export function hostsWarning(steps: readonly MembershipStep[], inTurn: boolean): [string, string] | null {
   if (inTurn) {
     return [
-      'the nodes are replaced one after the other, because a host has one address only',
-      `Each old node is wiped before its replacement starts${steps.some(({ tolerance }) => tolerance < 1) ? ', and no further loss can be borne meanwhile' : ''}. Nothing rolls back by itself, and no hook runs. A second address in \`nodeAddresses\` gives blue/green.`,
+      'the nodes are replaced one at a time, because a host has one address only',
+      `Each old node is wiped before its replacement starts${steps.some(({ tolerance }) => tolerance < 1) ? ', and the cluster cannot survive another failure meanwhile' : ''}. Nothing rolls back by itself, and no hook runs. A second address in \`nodeAddresses\` enables blue/green upgrades.`,
     ];
   }
   const weak = steps.find(({ voters, quorum, tolerance }) => voters > quorum && voters > 3 && tolerance === 0);
   if (weak === undefined) return null;
   return [
     'for a moment no host may fail',
-    `Tolerance is counted in hosts. After "${weak.step}" there are ${weak.voters} voters, and the loss of one host can take the quorum of ${weak.quorum}.`,
+    `Tolerance is counted in hosts. After "${weak.step}" there are ${weak.voters} voters, and the loss of one host can break the quorum of ${weak.quorum}.`,
   ];
 }

@@ -165,7 +165,7 @@ function isUnchanged(prior: StateOf<ClusterAttributes>, config: Work['config']):
 
 /** After a total loss only warns: a restore begins with new machines, so this deploy creates them and ends there. */
 function tell(work: Work, { code, message, cure }: PlanProblem): void {
-  if (code === 'QRT-KEYS-WITHOUT-CLUSTER') work.warn(`${code}: ${message}`, `The machines are made. ${cure}`);
+  if (code === 'QRT-KEYS-WITHOUT-CLUSTER') work.warn(`${code}: ${message}`, `The machines are created. ${cure}`);
   else work.error(`${code}: ${message}`, cure);
 }
 

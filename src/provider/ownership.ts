@@ -48,7 +48,7 @@ function nameOf({ prior, wanted }: Guarded<Deployment>): string | null {
 }
 
 async function identifyNew(environment: Environment): Promise<void> {
-  // What is wrong with a store that cannot be written is reported by the check of the working store.
+  // What is wrong with a store that cannot be written is reported by the check of the credential store.
   if (!(await readSpec(environment.store))) await ensureIdentity(environment).catch(() => undefined);
 }
 

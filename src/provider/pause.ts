@@ -16,5 +16,5 @@ export async function pauseNotice({ name, store }: Environment): Promise<string 
 export async function assertNotPaused(environment: Environment): Promise<void> {
   const notice = await pauseNotice(environment);
   if (notice === null) return;
-  throw new QuorateError('QRT-PAUSED', notice, `Go on with: quorate resume ${environment.name}, then deploy again.`);
+  throw new QuorateError('QRT-PAUSED', notice, `Continue with: quorate resume ${environment.name}, then deploy again.`);
 }

@@ -9,7 +9,7 @@ type PlanWork = Parameters<typeof planMembership>[0];
 /**
  * Refuses an engine or image that lacks plugins in use (the state lists them), before any machine is created.
  *
- * @param returns whether the deploy goes back to a snapshot, which has a catalogue of its own
+ * @param returns whether the deploy goes back to a snapshot, which has a catalog of its own
  */
 export function refuseLackingPlugins(work: PlanWork, returns: boolean): void {
   refuseEngine(work);
@@ -38,7 +38,7 @@ function refuseImage({ prior, config: { image_plugins: next }, error }: PlanWork
     ({ type, name, version }) => `\`vault plugin deregister ${version ? `-version=${version} ` : ''}${type} ${name}\``,
   );
   error(
-    `QRT-PLUGIN-MISSING: the new image lacks plugins that are in the catalogue of this cluster: ${lost.map(pluginLabel).join(', ')}`,
-    `Keep them in \`image.plugins\` as they were, and add another program beside them, with a version of its own. When no mount or database connection uses them any more, run ${commands.join(' and ')}. Nothing was changed.`,
+    `QRT-PLUGIN-MISSING: the new image lacks plugins that are in the catalog of this cluster: ${lost.map(pluginLabel).join(', ')}`,
+    `Keep them in \`image.plugins\` as they were, and add the new binary with its own version. When no mount or database connection uses them any more, run ${commands.join(' and ')}. Nothing was changed.`,
   );
 }

@@ -14,7 +14,7 @@ interface Work {
 }
 
 /**
- * Replaces the members one after the other if a new machine waits for the address of an old one; else does nothing.
+ * Replaces the members one at a time if a new machine waits for the address of an old one; else does nothing.
  * Each turn is a convergence that ends early, and a whole one has to follow. Can be repeated after a crash.
  */
 export async function replaceInTurn(environment: Environment, wanted: ClusterSpec, work: Work): Promise<void> {

@@ -21,7 +21,7 @@ export async function warnOfMovedReads(work: Work): Promise<void> {
   } else {
     warn(
       `the leader of ${prior.environment} will answer all reads of clients`,
-      'So far standbys answered them too, possibly with stale data. `standbyReads: true` in the stack keeps that behaviour.',
+      'So far standbys answered them too, possibly with stale data. `standbyReads: true` in the stack keeps that behavior.',
     );
   }
 }

@@ -87,7 +87,7 @@ export async function assertSealUnneeded(environment: Environment, server: strin
   throw new QuorateError(
     'QRT-SEAL-IN-USE',
     `the seal server ${server} is kept: its key unseals the cluster of ${environment.name}, which would be lost with it`,
-    'Deploy without -replace and without -target; after a taint, `terraform untaint quorate_seal.seal` first. To end the cluster with its keys, `npx quorate destroy` the whole environment.',
+    'Deploy without -replace and without -target; after a taint, `terraform untaint quorate_seal.seal` first. To delete the cluster with its keys, `npx quorate destroy` the whole environment.',
   );
 }
 

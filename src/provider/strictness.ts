@@ -7,7 +7,7 @@ import { isWhollyKnown } from './protocol/index.js';
 type Work = Parameters<typeof planMembership>[0];
 
 /**
- * Refuses, before any machine is made, what the wanted engine would refuse once it leads: policies of the stack that set
+ * Refuses, before any machine is made, what the wanted engine would refuse once it is the leader: policies of the stack that set
  * an attribute twice, and audit devices with an executable mode. Plans may not read other policies, so for those it
  * warns.
  */

@@ -1,5 +1,12 @@
 export { ACKNOWLEDGEMENT_FILE, type AcknowledgementEntry, parseAcknowledgements } from './acknowledge/file.js';
-export { followsPullRequest, githubContext, gitlabContext, postApplyResult, postReview, setOutputs } from './deliver/github/index.js';
+export {
+  followsPullRequest,
+  githubContext,
+  gitlabContext,
+  postApplyResult,
+  postReview,
+  setOutputs,
+} from './deliver/github/index.js';
 export { REVIEW_FILE, writeArtifact, writeReport } from './deliver/report.js';
 export { refusalOf } from './fingerprint/refusal.js';
 export { type PlanMask, planMaskOf } from './mask/plan-mask.js';

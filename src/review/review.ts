@@ -36,7 +36,7 @@ export interface ReviewOptions {
    * only to people who may approve. @default masked values are not covered
    */
   readonly approvalKey?: string | undefined;
-  /** Synthesised configurations (`cdk.tf.json`) before and after the change. They show what a plan does not contain. */
+  /** Synthesized configurations (`cdk.tf.json`) before and after the change. They show what a plan does not contain. */
   readonly configurations?: { readonly before: unknown; readonly after: unknown } | undefined;
 }
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 
-/** A node at one moment: `outside` is a machine that is not a member of the raft configuration. */
+/** A node at one moment: `outside` is a machine that is not a member of the Raft configuration. */
 export const nodeMoment = z.object({
   id: z.string(),
   member: z.enum(['voter', 'non-voter', 'outside']),

@@ -55,7 +55,7 @@ function measuredOf({ canary }: RolloutReport): string[] {
   if (canary === null) return [];
   if (canary.gap === null) return ['write gap not measured'];
   const figures = [`write gap ${seconds(canary.gap.ms)}`, `${count(canary.lost, 'acknowledged write')} lost`];
-  return canary.unproven === 0 ? figures : [...figures, `${canary.unproven} not proven`];
+  return canary.unproven === 0 ? figures : [...figures, `${canary.unproven} not verified`];
 }
 
 /** Milliseconds as seconds with two decimals. */

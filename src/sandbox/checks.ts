@@ -16,7 +16,7 @@ export type CheckKind =
   | 'identity'
   | 'audit';
 
-/** Something that works with the present release, and has to work with every later one. */
+/** Something that works with the current release, and has to work with every later one. */
 export interface Check {
   readonly kind: CheckKind;
   /** Path or name, after that of its namespace. */
@@ -24,7 +24,7 @@ export interface Check {
   /** The plugin that it needs. @default none in particular */
   readonly plugin?: string;
   /**
-   * Makes what it needs in the copy under the present release, and returns the trial for all releases. Both throw when
+   * Makes what it needs in the copy under the current release, and returns the trial for all releases. Both throw when
    * it does not work. No trial asks for a dynamic credential.
    */
   prepare(engine: EngineClient): Trial | Promise<Trial>;
@@ -50,7 +50,7 @@ export function reasonForReport(error: unknown): string {
   return endOfOutput(reasonOf(error), 3);
 }
 
-/** Takes stock of a copy that runs the present release, with all its namespaces. */
+/** Takes stock of a copy that runs the current release, with all its namespaces. */
 export async function inventoryOf(engine: EngineClient): Promise<Inventory> {
   const inventory: Inventory = { checks: [], features: new Map(), unseen: [] };
   const namespaces = [''];
@@ -137,7 +137,7 @@ class Stocktaking {
 
   async #policy(name: string): Promise<void> {
     const text = await this.engine.policies.get(name).catch((error: unknown) => {
-      // A policy that the present release refuses is left to its check.
+      // A policy that the current release refuses is left to its check.
       return error instanceof EngineError && error.status === 403
         ? this.#seen(`policy ${name}`, Promise.reject(error), null)
         : '';
@@ -188,7 +188,7 @@ async function answers(mounts: EngineClient['mounts'], path: string, type: strin
   must(await mounts.answers(path), `it does not answer: the engine has no plugin ${type}, or cannot start it`);
 }
 
-/** The path of the first secret below a folder; undefined if there is none. */
+/** The path of the first secret below a directory; undefined if there is none. */
 async function firstSecret(engine: EngineClient, folder: string): Promise<string | undefined> {
   const names = await engine.list(folder);
   const name = names.find((one) => !one.endsWith('/')) ?? names[0];
@@ -221,7 +221,7 @@ async function keeps(first: EngineClient, list: (engine: EngineClient) => Promis
   };
 }
 
-/** What the present release has encrypted, signed or authenticated with a key, later ones have to open or verify. */
+/** What the current release has encrypted, signed or authenticated with a key, later ones have to open or verify. */
 async function opens(first: EngineClient, mount: string, key: string): Promise<Trial> {
   const { supports_encryption, supports_signing, derived } = (await first.read(`${mount}keys/${key}`)) ?? {};
   const plaintext = Buffer.from(randomUUID()).toString('base64');
@@ -254,7 +254,7 @@ async function issues(first: EngineClient, mount: string): Promise<Trial> {
     );
     must(
       new X509Certificate(certificate).verify(new X509Certificate(issuing_ca).publicKey),
-      'the authority did not sign what was issued',
+      'the CA did not sign what was issued',
     );
   };
 }

@@ -65,7 +65,7 @@ export function versionTrial(environment: Environment): VersionTrial {
         return !work.core.includes(subject) && !untried.some(({ name }) => name === plugin);
       });
       if (broken.length > 0) throw unserved(release, broken.map(described));
-      progress(`${release} leads the copy, serves every mount of it, and lets clients log in`);
+      progress(`${release} is active on the copy, serves every mount, and lets clients log in`);
     } finally {
       await copy.close();
     }
@@ -83,7 +83,7 @@ async function currentEngine(environment: Environment, { access, spec }: StepCon
   );
 }
 
-/** No sandbox, no way to unseal a copy, or no binary of the engine for this computer. */
+/** No sandbox, no way to unseal a copy, or no binary of the engine for this host. */
 const NO_COPY = ['QRT-FENCE', 'QRT-SHARE-NEEDED', 'QRT-PLATFORM', 'QRT-ENGINE-UNKNOWN'];
 
 /**
@@ -99,7 +99,7 @@ function notTried(release: string, { environment }: ClusterSpec, cause: QuorateE
   return new QuorateError(
     'QRT-VERSION-PAIR-UNKNOWN',
     `${release} cannot be tried on a copy of this cluster: ${cause.message}`,
-    `Nothing was changed. Try it in a rehearsal first: ${rehearseCommand(environment)}, with the version that runs now and then with the new one. Then set \`allowUnknownVersionPair: true\` in the stack.`,
+    `Nothing was changed. Try it on a local copy first: ${rehearseCommand(environment)}, with the current version and then with the new one. Then set \`allowUnknownVersionPair: true\` in the stack.`,
     { cause },
   );
 }
@@ -111,7 +111,7 @@ function described([{ kind, subject, plugin }, reason]: readonly [Check, string]
 function unserved(release: string, mounts: readonly string[]): QuorateError {
   return new QuorateError(
     'QRT-VERSION-TRIAL',
-    `${release} does not serve everything that is in a copy of this cluster: ${mounts.join(', ')}`,
-    'Nothing was changed. Correct these policies. Disable these mounts if nobody needs them, move what is in them elsewhere, or stay with the present engine.',
+    `${release} does not serve everything in a copy of this cluster: ${mounts.join(', ')}`,
+    'Nothing was changed. Correct these policies. Disable these mounts if nobody needs them, move what is in them elsewhere, or stay with the current engine.',
   );
 }

@@ -136,7 +136,7 @@ function withoutCredentials(seal: SealConfiguration): SealConfiguration {
 export const configureRequest = z.object({
   configuration: runtimeConfiguration,
   seal_token: z.string().optional(),
-  /** Keys of a static seal, the one in force first. */
+  /** Keys of a static seal, the one in use first. */
   seal_keys: z.array(sealKey).optional(),
   /** Credentials for the key service of the seal, as its vendor gives them out. */
   seal_credentials: z.string().optional(),
@@ -147,7 +147,7 @@ export const configureRequest = z.object({
 });
 export type ConfigureRequest = z.infer<typeof configureRequest>;
 
-/** `PUT /v1/enrolment`: the signed certificate of the machine's own key, and the authorities it trusts (PEM). */
+/** `PUT /v1/enrolment`: the signed certificate of the machine's own key, and the CAs it trusts (PEM). */
 export const enrolment = z.object({ certificate: z.string(), server_ca: z.string(), client_ca: z.string() });
 export type Enrolment = z.infer<typeof enrolment>;
 
@@ -186,13 +186,13 @@ export const initState = z.discriminatedUnion('state', [
 ]);
 export type InitState = z.infer<typeof initState>;
 
-/** `POST /v1/join`: join the cluster that this leader leads. */
+/** `POST /v1/join`: join the cluster that this leader is the leader. */
 export const joinRequest = z.object({
   leader: peer,
   non_voter: z.boolean(),
   /** The leader's `takeovers`; left out for none. */
   takeovers: z.number().int().optional(),
-  /** For a leader that Quorate did not create: its API address, and the authority of its certificate (PEM). */
+  /** For a leader that Quorate did not create: its API address, and the CA of its certificate (PEM). */
   outside: z.object({ api_addr: z.string(), ca: z.string() }).optional(),
 });
 export type JoinRequest = z.infer<typeof joinRequest>;
@@ -358,7 +358,7 @@ export type SnapshotOrder = z.infer<typeof snapshotOrder>;
 /** `POST /v1/snapshots/restore`: a snapshot on the node's disk, and a token of the engine that may restore it. */
 export const restoreRequest = z.object({
   id: snapshotId,
-  /** Whether the engine takes a snapshot that its present key does not open. */
+  /** Whether the engine takes a snapshot that its current key does not open. */
   force: z.boolean(),
   token: z.string().min(1),
 });
@@ -374,7 +374,7 @@ export const transitTokenReply = z.object({ token: z.string() });
 /** Health codes of an engine that serves clients: active, standby, performance standby. */
 export const SERVING_CODES: ReadonlySet<number> = new Set([200, 429, 473]);
 
-/** Health code of an engine that takes itself for removed from its cluster, for good. */
+/** Health code of an engine that takes itself for removed from its cluster, permanently. */
 export const REMOVED_CODE = 530;
 
 /** Whether an engine reports in either way that it was removed from its cluster. */

@@ -1,4 +1,4 @@
-/** Path of the agent's program in the folder of an image. */
+/** Path of the agent's program in the directory of an image. */
 export const AGENT_PROGRAM = 'agent/agent.cjs';
 
 /**

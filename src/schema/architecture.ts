@@ -7,7 +7,7 @@ export type Architecture = z.infer<typeof architecture>;
 /** Architecture of images that name none. */
 export const USUAL_ARCHITECTURE: Architecture = 'amd64';
 
-/** Architecture of this computer; null for one that no engine runs on. */
+/** Architecture of this host; null for one that no engine runs on. */
 export function ownArchitecture(name: string = process.arch): Architecture | null {
   if (name === 'x64') return 'amd64';
   return name === 'arm64' ? name : null;

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 
-/** Where the audit log is shipped to: a folder, a server that takes lines over a stream, or object storage. */
+/** Where the audit log is shipped to: a directory, a server that takes lines over a stream, or object storage. */
 const DESTINATION =
   /^(file:\/\/\/.+|(tcp|tls):\/\/[^/:]+:\d{1,5}|unix:\/\/\/.+|s3:\/\/[^/?]+\/([^?]+\/)?\?region=[\w-]+(&endpoint=\S+)?)$/;
 
@@ -14,12 +14,12 @@ export const auditShipping = z.object({
       'expected file:///folder, tcp://host:port, tls://host:port, unix:///socket or s3://bucket/prefix/?region=region',
     ),
   /**
-   * File with the authorities of a `tls` server, as an absolute path on the machines; null for those that Node trusts.
+   * File with the CAs of a `tls` server, as an absolute path on the machines; null for those that Node trusts.
    */
   ca_file: z.string().startsWith('/').nullable(),
   /**
    * What a node does when it has no room left for lines that were not shipped: it deletes the oldest, or its engine
-   * refuses every request that is audited. Left out: `drop-oldest`, the only behaviour that agents of the first release
+   * refuses every request that is audited. Left out: `drop-oldest`, the only behavior that agents of the first release
    * know.
    */
   when_full: z.enum(['drop-oldest', 'refuse']).optional(),

@@ -10,10 +10,10 @@ export const FIGURES_DIMENSION = 'Environment';
 export const FIGURE = {
   /** 1 while the engine is sealed or does not answer. */
   sealed: 'Sealed',
-  /** 1 on the node that leads. */
+  /** 1 on the node that is the leader. */
   leads: 'Leads',
   /** Days until the node's certificate ends. */
   certificateDays: 'CertificateDaysLeft',
-  /** Seconds since the newest snapshot, from the node that leads. */
+  /** Seconds since the newest snapshot, from the node that is the leader. */
   snapshotAge: 'SnapshotAgeSeconds',
 } as const;

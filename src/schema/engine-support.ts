@@ -25,7 +25,7 @@ export function supportGap({ name, version }: EngineRelease, data: ReleaseData):
     return { reason: `${title} ${version} gets no more fixes`, take: `${title} ${newest}` };
   }
   if (minor.security_fix === null || !isBefore(version, minor.security_fix, 3)) return null;
-  return { reason: `${title} ${version} has security faults that are public`, take: `${title} ${minor.newest}` };
+  return { reason: `${title} ${version} has known vulnerabilities`, take: `${title} ${minor.newest}` };
 }
 
 /** The command that closes a release's gap. It leaves the minor version only when it is told to. */
@@ -36,7 +36,7 @@ export function commandForGap(environment: string, { name, version }: EngineRele
   return minorOf(target) === minorOf(version) ? command : `${command} --to ${name}@${target}`;
 }
 
-/** The verdict on a release. `safe`: it gets fixes, and no later release fixes a security fault of it. */
+/** The verdict on a release. `safe`: it gets fixes, and no later release fixes a vulnerability of it. */
 export interface Safety {
   readonly state: 'safe' | 'unsafe' | 'unknown';
   readonly reason: string;
@@ -53,7 +53,7 @@ export function safetyOf(release: EngineRelease, data: ReleaseData, now: number)
   const what = `${TITLES[release.name]} ${release.version}`;
   const doubt = doubtOf(release.version, news, now);
   if (doubt !== null) return { state: 'unknown', reason: `it is not known whether ${what} is safe: ${doubt}`, as_of };
-  return { state: 'safe', reason: `${what} gets fixes and lacks no security fix`, as_of };
+  return { state: 'safe', reason: `${what} gets fixes and has all security fixes`, as_of };
 }
 
 function doubtOf(version: string, news: EngineNews, now: number): string | null {

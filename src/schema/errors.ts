@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { visible } from './visible.js';
 
 /**
- * An operational error: something outside the program went wrong and a person can cure it.
+ * An operational error: something outside the program went wrong and a person can fix it.
  *
  * The message says what happened, what was expected and what was received; `cure` says what to do. Programming mistakes
  * and misuse of constructs throw a plain `Error` instead. Both texts may quote an engine or an agent, so that anything
@@ -24,7 +24,7 @@ export class QuorateError extends Error {
     this.cure = readable(cure);
   }
 
-  /** The error as operators read it: code, what happened, cure. */
+  /** The error as operators read it: code, what happened, fix. */
   override toString(): string {
     return `${this.code}: ${this.message}\n${this.cure}`;
   }

@@ -9,7 +9,7 @@ export const identitySeed = z.object({
   role: z.enum(['member', 'seal']),
   slot: z.string(),
   image: imageDigest,
-  /** What a real machine has to know in addition; absent when machines are processes. */
+  /** What an nspawn machine has to know in addition; absent when machines are processes. */
   access: z
     .object({
       /** The public key, as OpenSSH writes it, of the operator who made the machine. */

@@ -25,8 +25,8 @@ export const provisioningStep = z.object({
 export type ProvisioningStep = z.infer<typeof provisioningStep>;
 
 /**
- * `process`: a folder for processes; `machine`: a real machine on one's own computer; `ami`: a machine of EC2; `stock`:
- * a folder from which servers are set up that have booted a stock system.
+ * `process`: a directory for processes; `machine`: an nspawn machine on one's own computer; `ami`: a machine of EC2; `stock`:
+ * a directory from which servers are set up that have booted a stock system.
  */
 export const imageForm = z.enum(['process', 'machine', 'ami', 'stock']);
 export type ImageForm = z.infer<typeof imageForm>;
@@ -87,7 +87,7 @@ export type ImageManifest = z.infer<typeof imageManifest>;
 export const imageInputs = z.object({
   schema: z.literal(1),
   form: imageForm,
-  /** The release, and the sha256 of each of its artefacts that `engines/lock.json` accepts. */
+  /** The release, and the sha256 of each of its artifacts that `engines/lock.json` accepts. */
   engine: engineRelease.extend({ platform: z.string(), artefacts: z.array(z.string()) }),
   /**
    * Only for machine images: digest of how the base is made (or of the base itself, if it is the user's own), checksum

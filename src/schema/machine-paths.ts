@@ -19,7 +19,7 @@ export const MACHINE_HOME = '/var/lib/quorate';
  * A machine's identity. Everybody can read it, but only root can write it, because the packet filter is opened by it.
  */
 export const MACHINE_IDENTITY = '/etc/quorate/identity.json';
-/** Where a machine keeps files until its next boot. To an operator's SSH session this is the root folder. */
+/** Where a machine keeps files until its next boot. To an operator's SSH session this is the root directory. */
 export const MACHINE_RUN = '/run/quorate';
 /** A ramfs with the keys of a peer seal. It is outside of {@link MACHINE_RUN}, which the engine cannot see. */
 export const MACHINE_KEYS = '/run/quorate-keys';

@@ -1,7 +1,7 @@
 import { BlockList, isIPv4 } from 'node:net';
 import * as z from 'zod';
 
-/** Name of an environment: the id of its Terraform stack and of its folder in the environment store. */
+/** Name of an environment: the id of its Terraform stack and of its directory in the environment store. */
 export const environmentName = z
   .string()
   .regex(/^[a-z][a-z0-9-]{0,30}$/, 'an environment is named with 1 to 31 lower-case letters, digits and dashes');
@@ -15,15 +15,15 @@ export const OUTSIDE = 'outside';
  */
 export const machineId = z.string().regex(/^[a-z]+-[0-9a-z]{8}$/, 'a machine id is <slot>-<8 letters or digits>');
 
-/** Slots of the second place, whose nodes follow the voters in the slots `a` to `g`. */
+/** Slots of the secondary site, whose nodes follow the voters in the slots `a` to `g`. */
 export const FOLLOWER_SLOTS: readonly string[] = [...'abcdefg'].map((letter) => `f${letter}`);
 
-/** Whether this slot, or the node with this id, is in the second place. */
+/** Whether this slot, or the node with this id, is in the secondary site. */
 export function isInSecondPlace(slotOrId: string): boolean {
   return FOLLOWER_SLOTS.includes(slotOrId.split('-')[0] ?? '');
 }
 
-/** Whether any of these slots, or of the nodes with these ids, is in the second place. */
+/** Whether any of these slots, or of the nodes with these ids, is in the secondary site. */
 export function hasSecondPlace(slotsOrIds: readonly string[]): boolean {
   return slotsOrIds.some(isInSecondPlace);
 }

@@ -6,7 +6,7 @@ import * as z from 'zod';
  * - `port`: its engine does not listen on its cluster port, and would after a restart.
  * - `port-taken`: another program listens there.
  * - `log`: the log of the cluster does not reach it any more.
- * - `leader`: it finds no node that leads.
+ * - `leader`: it finds no node that is the leader.
  * - `data`: its engine ends whenever it is started, because its data is damaged.
  * - `disk`: its disk does not answer, and its engine was ended for that.
  */

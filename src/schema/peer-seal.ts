@@ -67,7 +67,7 @@ export function asPeerSeal(reported: string | null): string | null {
 export function peerKeysNeeded(environment: string, nodes: string): QuorateError {
   return new QuorateError(
     'QRT-SEAL-KEY-NEEDED',
-    `the key of the seal is not in the memory of ${nodes}, and no other member has given it`,
+    `the key of the seal is not in the memory of ${nodes}, and no other member has provided it`,
     `Run \`npx quorate unseal ${environment}\`.`,
   );
 }

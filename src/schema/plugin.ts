@@ -2,7 +2,7 @@ import * as z from 'zod';
 
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/, 'a sha256 has 64 lower-case hex digits');
 
-/** Types of plugins that the engine's catalogue has. A `kms` plugin is needed before the catalogue can be read. */
+/** Types of plugins that the engine's catalog has. A `kms` plugin is needed before the catalog can be read. */
 const catalogueType = z.enum(['auth', 'secret', 'database']);
 const pluginType = z.enum([...catalogueType.options, 'kms']);
 
@@ -21,7 +21,7 @@ const pluginVersion = z
 
 const pluginCommand = z
   .string()
-  .regex(/^(?!.*\.\.)[A-Za-z0-9][\w.+-]{0,199}$/, 'a command is the name of a file, without folder and arguments');
+  .regex(/^(?!.*\.\.)[A-Za-z0-9][\w.+-]{0,199}$/, 'a command is the name of a file, without directory and arguments');
 
 /** A plugin in an image, as the resource `quorate_image` has it. */
 export const declaredPlugin = z.object({
@@ -42,7 +42,7 @@ export const declaredPlugin = z.object({
 export const imagePlugin = declaredPlugin.partial({ type: true, version: true, command: true });
 export type ImagePlugin = z.infer<typeof imagePlugin>;
 
-/** A plugin as the engine's catalogue has it. */
+/** A plugin as the engine's catalog has it. */
 export const cataloguePlugin = z.object({
   type: catalogueType,
   name: pluginName,
@@ -56,20 +56,20 @@ export type CataloguePlugin = z.infer<typeof cataloguePlugin>;
 
 type Named = Pick<ImagePlugin, 'type' | 'name' | 'version' | 'command'>;
 
-/** Whether the engine's configuration declares it, and not its catalogue. */
+/** Whether the engine's configuration declares it, and not its catalog. */
 export function isKmsPlugin({ type }: Pick<ImagePlugin, 'type'>): boolean {
   return (type ?? 'kms') === 'kms';
 }
 
 /**
- * Name of the plugin's file in an image. The catalogue is shared by old and new machines, so a version has the same
+ * Name of the plugin's file in an image. The catalog is shared by old and new machines, so a version has the same
  * name in every image, and no other version has that name.
  */
 export function commandOf({ type, name, version, command }: Named): string {
   return command ?? (isKmsPlugin({ type }) ? name : [type, name, ...(version ? [version] : [])].join('-'));
 }
 
-/** Those of an image's plugins that belong into the catalogue. */
+/** Those of an image's plugins that belong into the catalog. */
 export function cataloguePlugins(plugins: readonly ImagePlugin[]): CataloguePlugin[] {
   return plugins.flatMap((plugin) => {
     const { type, name, version = null, sha256 } = plugin;
@@ -84,6 +84,6 @@ export function pluginLabel({ type, name, version }: { type: string; name: strin
 
 /** What to do about mounts whose plugin a new image lacks. */
 export const PLUGIN_CURE =
-  'Name each plugin in `image.plugins`, with the version that its mounts use. For one that is built in now, deploy that with the present engine first, ' +
+  'Specify each plugin in `image.plugins`, with the version that its mounts use. For one that is built in now, deploy that with the current engine first, ' +
   'and move its mounts to it: `vault auth tune -plugin-version=VERSION PATH` (or `vault secrets tune`), then `vault plugin reload -plugin=NAME -scope=global`. ' +
   'Or disable the mounts that nobody needs. Nothing was changed.';

@@ -10,9 +10,9 @@ const version = z.string().regex(FINAL_VERSION);
 /** A minor release that gets fixes in the free edition. */
 const supportedMinor = z.object({
   newest: version,
-  /** Its last patch release that fixes security faults. Those before it have them. */
+  /** Its last patch release that fixes vulnerabilities. Those before it have them. */
   security_fix: version.nullable(),
-  /** Its last patch release whose notes were not found. Those before it may have security faults. */
+  /** Its last patch release whose notes were not found. Those before it may have vulnerabilities. */
   without_notes: version.nullable(),
 });
 export type SupportedMinor = z.infer<typeof supportedMinor>;

@@ -25,7 +25,7 @@ export const sealConfiguration = z.discriminatedUnion('type', [
     /** Name of the token for an existing server; without it, the server is the environment's own. */
     credentials_id: credentialsId,
     namespace: text.optional(),
-    /** Authorities of an existing server (PEM); without them, those that the machine trusts. */
+    /** CAs of an existing server (PEM); without them, those that the machine trusts. */
     ca_cert: text.optional(),
   }),
   z.object({

@@ -47,7 +47,7 @@ export const objectStorage = z.object({
 });
 export type ObjectStorage = z.infer<typeof objectStorage>;
 
-/** A folder on another host, reached by SFTP. Nothing in it is secret. */
+/** A directory on another host, reached by SFTP. Nothing in it is secret. */
 export const remoteFolder = z.object({
   host: serverName,
   port: tcpPort.default(22),
@@ -69,12 +69,12 @@ export const snapshotStorage = objectStorage
     bucket: objectStorage.shape.bucket.optional(),
     prefix: objectStorage.shape.prefix.default(''),
     region: objectStorage.shape.region.optional(),
-    /** Authorities (PEM) of the server's certificate; left out for those that Node.js trusts. */
+    /** CAs (PEM) of the server's certificate; left out for those that Node.js trusts. */
     ca_cert: z.string().optional(),
     /** False: the storage is not asked to encrypt the objects. */
     server_side_encryption: z.boolean().optional(),
     sftp: remoteFolder.optional(),
-    /** Name of the credentials in the working store, which a deploy gives to the nodes. */
+    /** Name of the credentials in the credential store, which a deploy gives to the nodes. */
     credentials_id: sealSecretId.optional(),
   })
   .refine(
@@ -84,7 +84,7 @@ export const snapshotStorage = objectStorage
   );
 export type SnapshotStorage = z.infer<typeof snapshotStorage>;
 
-/** The object storage that holds an environment's store, when the store is not a folder. */
+/** The object storage that holds an environment's store, when the store is not a directory. */
 export const storePlace = objectStorage
   .omit({ thinned_by: true })
   .extend({
@@ -101,7 +101,7 @@ export const storePlace = objectStorage
       .regex(/^([A-Za-z0-9._-]+\/)+$/, 'a prefix ends with a slash')
       .nullable()
       .default(null),
-    /** Aliases of the KMS keys that sign for the two authorities; null: their keys are in the working store. */
+    /** Aliases of the KMS keys that sign for the two CAs; null: their keys are in the credential store. */
     signing_keys: z
       .object({ server: z.string().min(1), client: z.string().min(1) })
       .nullable()
@@ -115,7 +115,7 @@ export const storePlace = objectStorage
     ({ service, endpoint, kms_key_id, credentials_file, secrets_prefix, signing_keys }) =>
       service === undefined ||
       (endpoint !== null && (kms_key_id ?? credentials_file ?? secrets_prefix ?? signing_keys) === null),
-    'a place with a service has an endpoint, and none of the settings for AWS',
+    'a location with a service has an endpoint, and none of the settings for AWS',
   );
 export type StorePlace = z.infer<typeof storePlace>;
 

@@ -7,7 +7,7 @@ import { visible } from './visible.js';
 export const nodeState = z.enum(['active', 'standby', 'sealed', 'uninitialized', 'removed', 'down', 'unknown']);
 export type NodeState = z.infer<typeof nodeState>;
 
-/** Something an operator should know, with its cure. */
+/** Something an operator should know, with its fix. */
 export const problem = z.object({ code: z.string(), message: z.string(), fix: z.string() });
 export type Problem = z.infer<typeof problem>;
 
@@ -19,7 +19,7 @@ export const refusal = z.object({
   who: z.string().transform(visible),
   /** What was being done. */
   what: z.string().transform(visible),
-  /** The error's code, message and cure. */
+  /** The error's code, message and fix. */
   reason: z.string().transform(visible),
 });
 export type Refusal = z.infer<typeof refusal>;
@@ -83,7 +83,7 @@ export const statusReport = z.object({
   engine_safety: z
     .object({ state: z.enum(['safe', 'unsafe', 'unknown']), reason: z.string(), as_of: z.string() })
     .optional(),
-  /** Who paused all changes, and since when (ISO 8601); null when deploys may go on. */
+  /** Who paused all changes, and since when (ISO 8601); null when deploys may continue. */
   paused: z.object({ by: z.string(), since: z.string() }).nullable(),
   problems: z.array(problem),
 });

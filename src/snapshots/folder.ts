@@ -246,8 +246,8 @@ function assertForward(newest: SnapshotManifest | undefined, index: number): voi
   if (!newest || newest.index <= index) return;
   throw new QuorateError(
     'QRT-SNAPSHOT-BACKWARDS',
-    `the snapshot ends at index ${index}, an older one (${newest.id}) at ${newest.index}: the node that gave it lags behind`,
-    'It was not kept. Look at `quorate status`, then take another one.',
+    `the snapshot ends at index ${index}, an older one (${newest.id}) at ${newest.index}: the node that provided it lags behind`,
+    'It was not kept. Check `quorate status`, then take another one.',
   );
 }
 

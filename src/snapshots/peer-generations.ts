@@ -36,6 +36,6 @@ export async function generationsIn(archive: string, fingerprint: string): Promi
   throw new QuorateError(
     'QRT-SNAPSHOT-OTHER-SEAL',
     `the snapshot is not sealed with the key ${fingerprint} of this peer seal`,
-    'Only the key that sealed it opens it: choose a snapshot of this cluster. Nothing was changed.',
+    'Only the key that sealed it can decrypt it: choose a snapshot of this cluster. Nothing was changed.',
   );
 }

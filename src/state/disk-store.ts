@@ -16,16 +16,16 @@ import {
 import { isStoreKey } from './store-keys.js';
 
 const cures: Readonly<Record<string, string>> = {
-  EACCES: 'Check who owns the folder; the user who deploys must own it.',
-  EPERM: 'Check who owns the folder; the user who deploys must own it.',
+  EACCES: 'Check who owns the directory; the user who deploys must own it.',
+  EPERM: 'Check who owns the directory; the user who deploys must own it.',
   EROFS: 'The file system is mounted read-only; mount it for writing, or move the checkout.',
   ENOSPC: 'Free space on this disk and run the command again.',
   EDQUOT: 'Free space in your quota and run the command again.',
 };
 
 /**
- * The environment store as a folder, `.quorate/ENV`: a key is a plain file (0600 in folders 0700), so that what is
- * kept can be read and copied with ordinary tools. Opening costs nothing; folders are made at the first write.
+ * The environment store as a directory, `.quorate/ENV`: a key is a plain file (0600 in directories 0700), so that what is
+ * kept can be read and copied with ordinary tools. Opening costs nothing; directories are made at the first write.
  *
  * @example
  * const store = new DiskStore('.quorate/lab');
@@ -105,7 +105,7 @@ export class DiskStore implements EnvironmentStore {
       const key = `${prefix}${entry.name}`;
       if (entry.name.startsWith('.')) continue;
       if (entry.isFile() && key > after) keys.push(key);
-      // A folder whose every key sorts before `after` is not opened: following a journal stays cheap as it grows.
+      // A directory whose every key sorts before `after` is not opened: following a journal stays cheap as it grows.
       if (entry.isDirectory() && (`${key}/` > after || after.startsWith(`${key}/`))) {
         await this.collect(`${key}/`, after, keys);
       }
@@ -132,7 +132,7 @@ export class DiskStore implements EnvironmentStore {
 }
 
 /**
- * Creates a private folder (0700) and its parents, durably. An existing folder that others may enter is made private.
+ * Creates a private directory (0700) and its parents, durably. An existing directory that others may enter is made private.
  */
 async function ensurePrivateFolder(path: string): Promise<void> {
   const first = await mkdir(path, { recursive: true, mode: 0o700 });
@@ -145,13 +145,13 @@ async function ensurePrivateFolder(path: string): Promise<void> {
 }
 
 /** A failed file operation as operators read it: path and reason, never content. Other errors pass unchanged. */
-export function storeError(error: unknown, action: 'read' | 'write', path: string): unknown {
+function storeError(error: unknown, action: 'read' | 'write', path: string): unknown {
   if (error instanceof QuorateError || !(error instanceof Error) || !('code' in error)) return error;
   const code = String(error.code);
   return new QuorateError(
     'QRT-STORE',
     `cannot ${action} ${path}: ${code}`,
-    cures[code] ?? 'Look at the folder and its disk, then run the command again.',
+    cures[code] ?? 'Check the directory and its disk, then run the command again.',
     { cause: error },
   );
 }

@@ -20,11 +20,11 @@ export interface ListOptions {
 /**
  * Where an environment keeps what operators share: lock, journal, custody, reports.
  *
- * The contract is what both a folder and an object store with conditional writes can give, and no more: there is no
+ * The contract is what both a directory and an object store with conditional writes can give, and no more: there is no
  * rename, no append, no transaction over two keys, and no delete with a condition. Everything built on it (lease,
  * journal, custody entry) changes one key at a time by compare-and-set.
  *
- * Keys are slash paths ({@link assertStoreKey}). A key is never also the folder of another key.
+ * Keys are slash paths ({@link assertStoreKey}). A key is never also the directory of another key.
  */
 export interface EnvironmentStore {
   /** Where this store is, for messages: a path or a URL. Never holds a secret. */
@@ -45,7 +45,7 @@ export interface EnvironmentStore {
   delete(key: string): Promise<void>;
 
   /**
-   * Deletes a key, or what Quorate keeps below a folder (a prefix as for {@link list}), with all earlier versions. Other
+   * Deletes a key, or what Quorate keeps below a directory (a prefix as for {@link list}), with all earlier versions. Other
    * keys below it are somebody else's and stay (`isStoreKey`). Can be repeated.
    *
    * @throws QuorateError `QRT-STORE-VERSIONS` when the storage keeps versions that may not be deleted; the present
@@ -54,7 +54,7 @@ export interface EnvironmentStore {
   erase(keyOrPrefix: string): Promise<void>;
 
   /**
-   * Deletes the earlier versions of a key, which may hold what was replaced on purpose, and keeps the present value. Can
+   * Deletes the earlier versions of a key, which may hold what was replaced on purpose, and keeps the current value. Can
    * be repeated.
    *
    * @throws QuorateError `QRT-STORE-VERSIONS` when the storage keeps versions that may not be deleted
@@ -62,7 +62,7 @@ export interface EnvironmentStore {
   forgetEarlier(key: string): Promise<void>;
 
   /**
-   * Keys below a folder (`prefix` ends with a slash, or is empty for all), in byte order.
+   * Keys below a directory (`prefix` ends with a slash, or is empty for all), in byte order.
    * A key put or deleted while the listing runs may or may not be in it.
    */
   list(prefix: string, options?: ListOptions): Promise<string[]>;
@@ -84,7 +84,7 @@ export class StoreConflict extends QuorateError {
     super(
       'QRT-STORE-CONFLICT',
       `${key} in ${location} was changed by someone else: expected ${expected}`,
-      'Run the command again; it reads the present value first.',
+      'Run the command again; it reads the current value first.',
     );
   }
 }
@@ -114,7 +114,7 @@ export function assertStorePrefix(prefix: string): void {
   assertStoreKey(prefix.slice(0, -1));
 }
 
-/** Whether this is the prefix of a folder, or of everything, and not a key. @throws Error when it is neither. */
+/** Whether this is the prefix of a directory, or of everything, and not a key. @throws Error when it is neither. */
 export function isStorePrefix(keyOrPrefix: string): boolean {
   const isPrefix = keyOrPrefix === '' || keyOrPrefix.endsWith('/');
   if (isPrefix) assertStorePrefix(keyOrPrefix);
@@ -179,6 +179,6 @@ function corrupt(key: string, reason: string): QuorateError {
   return new QuorateError(
     'QRT-STORE-CORRUPT',
     `${key} in the environment store cannot be understood: ${reason}`,
-    'It was changed by hand or written by another release. Restore it from a copy; do not delete it before you know what it held.',
+    'It was changed manually or written by another release. Restore it from a copy; do not delete it before you know what it held.',
   );
 }

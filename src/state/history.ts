@@ -10,7 +10,7 @@ const AT_ONCE = 12;
 const past = z.object({ schema: z.literal(1), entries: z.array(journalEntry) });
 
 /**
- * Takes all but the newest operations out of the journal and keeps each as one document, for good: what is read all the
+ * Takes all but the newest operations out of the journal and keeps each as one document, permanently: what is read all the
  * time stays short. Called by the holder of the lock at the end of an operation.
  */
 export async function pruneJournal(store: EnvironmentStore, keep = 50): Promise<void> {

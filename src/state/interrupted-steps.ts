@@ -7,7 +7,7 @@ import { type JournalEntry, listOperations, readEntries, WHOLE } from './journal
  * The steps that earlier runs of this kind of operation began before they were interrupted or failed, newest run first.
  * Empty when the last run succeeded, or when an operation of another kind ran after it.
  *
- * @param before fencing token of the present run, which is left out; by default every run counts
+ * @param before fencing token of the current run, which is left out; by default every run counts
  */
 export async function interruptedSteps(
   store: EnvironmentStore,

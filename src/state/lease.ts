@@ -54,7 +54,7 @@ export function stateOf(
 }
 
 /**
- * Whether a lease looks abandoned: its last renewal is longer ago than a lease lasts, or lies in the future. Clocks may
+ * Whether a lease looks abandoned: its last renewal is longer ago than a lease lasts, or is in the future. Clocks may
  * differ, so that this is no reason to take the lease over, but a reason to watch it.
  *
  * @param allowance how far the two clocks may be apart, milliseconds
@@ -117,7 +117,7 @@ export class LeaseWatch {
   /** @param uptime milliseconds of a clock that is never set */
   constructor(private readonly uptime: () => number = () => performance.now()) {}
 
-  /** The present state of the lease. It is `held` also while it is not known yet whether the holder is alive. */
+  /** The current state of the lease. It is `held` also while it is not known yet whether the holder is alive. */
   judge(lease: StoredLease | undefined): LeaseState {
     const now = this.uptime();
     if (lease === undefined || this.#seen?.etag !== lease.etag) {

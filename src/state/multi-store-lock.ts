@@ -5,7 +5,7 @@ import { type LockOptions, OperationLock } from './operation-lock.js';
 export type HeldLock = Pick<OperationLock, 'token' | 'lost' | 'assertHeld' | 'release'>;
 
 /**
- * Holds the locks of several stores as one: that of an environment, and that of the folder from which the environment
+ * Holds the locks of several stores as one: that of an environment, and that of the directory from which the environment
  * was copied, because the operators of both work on the same machines.
  */
 export class MultiStoreLock implements HeldLock {

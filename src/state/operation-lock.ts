@@ -54,7 +54,7 @@ const CLOCK_ALLOWANCE = 120_000;
  * The right to change one environment: a lease in its store, with a fencing token that grows with every new holder.
  *
  * A holder can lose its lease without noticing (a laptop that slept). Therefore call {@link assertHeld} before every
- * step that changes something, and end long steps when {@link lost} fires: a holder whose store is out of reach cannot
+ * step that changes something, and end long steps when {@link lost} fires: a holder whose store is unreachable cannot
  * see who has taken over, and counts as lost when its lease has run out.
  *
  * @example
@@ -81,7 +81,7 @@ export class OperationLock {
     private lease: StoredLease,
     readonly holder: LockHolder,
     private readonly clock: () => number,
-    /** When this process began to write the present record, on a clock that is never set. */
+    /** When this process began to write the current record, on a clock that is never set. */
     private written: number,
   ) {
     this.gone = new Promise((_, reject) => {
@@ -144,7 +144,7 @@ export class OperationLock {
   }
 
   /**
-   * Releases the lock. Idempotent. If the lock was lost or the store is out of reach, nothing is thrown: the lease
+   * Releases the lock. Idempotent. If the lock was lost or the store is unreachable, nothing is thrown: the lease
    * expires by itself.
    */
   async release(): Promise<void> {
@@ -241,7 +241,7 @@ export class OperationLock {
 }
 
 /**
- * The present holder, to be shown to people; undefined when nobody holds the lock, and when its holder is dead.
+ * The current holder, to be shown to people; undefined when nobody holds the lock, and when its holder is dead.
  *
  * @param watch for callers who ask again and again: it soon shows that a holder on another host has died
  */
@@ -282,8 +282,8 @@ function describe(holder: LockHolder): string {
 function lockedError(location: string, record: LeaseRecord, holder: LockHolder): QuorateError {
   return new QuorateError(
     'QRT-LOCKED',
-    `${location} is being operated on by ${describe(holder)}; its lease was renewed at ${record.renewed}`,
-    `Wait until it is done, or stop that process. If it has died, its lease ends by itself ${record.ttl_ms / 1000} s after its last renewal; then run the command again.`,
+    `${location} is locked by ${describe(holder)}; its lease was renewed at ${record.renewed}`,
+    `Wait until it is done, or stop that process. If it has died, its lease expires ${record.ttl_ms / 1000} s after its last renewal; then run the command again.`,
   );
 }
 
@@ -292,7 +292,7 @@ function lostError(location: string, token: number, present: LeaseRecord | undef
   const now = present?.holder ? `it is held by ${describe(present.holder)}` : 'nobody holds it now';
   return new QuorateError(
     'QRT-LOCK-LOST',
-    `the lock of ${location} was held with token ${token} and is lost (present token ${present?.token ?? 'none'}): ${now}`,
+    `the lock of ${location} was held with token ${token} and is lost (current token ${present?.token ?? 'none'}): ${now}`,
     'Nothing more was changed after the loss. Wait until the other operation is done, then run the command again: it continues where it stopped.',
   );
 }

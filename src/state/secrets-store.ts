@@ -54,7 +54,7 @@ export class SecretsStore implements EnvironmentStore {
   }
 
   /**
-   * The service keeps the previous value under a label, and deletes versions without one by itself. So the present value
+   * The service keeps the previous value under a label, and deletes versions without one by itself. So the current value
    * becomes the previous one as well.
    */
   async forgetEarlier(key: string): Promise<void> {

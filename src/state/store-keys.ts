@@ -1,6 +1,6 @@
-/** Folders of what only deploys, reviews of plans, and share holders may read. */
+/** Directories of what only deploys, reviews of plans, and share holders may read. */
 const SECRET_FOLDERS = ['custody/', 'working/', 'review/'];
-/** Folder of a bucket with the names of all secrets that are in Secrets Manager, each an empty object. */
+/** Directory of a bucket with the names of all secrets that are in Secrets Manager, each an empty object. */
 export const SECRET_NAMES = 'secrets/';
 
 /**
@@ -68,12 +68,12 @@ export const SECRET_KEYS: readonly string[] = DOCUMENTS.filter(isSecret);
 /** Patterns of all other keys. */
 export const OPEN_KEYS: readonly string[] = DOCUMENTS.filter((pattern) => !isSecret(pattern));
 
-/** The folders (with a slash at the end) and single documents in which all keys of a store are. */
+/** The directories (with a slash at the end) and single documents in which all keys of a store are. */
 export const STORE_ROOTS: readonly string[] = [
   ...new Set([...DOCUMENTS, SECRET_NAMES].map((pattern) => /^[^/]+\/?/.exec(pattern)?.[0] ?? pattern)),
 ];
 
-/** Whether a key or a folder belongs in the secrets store, if there is one. */
+/** Whether a key or a directory belongs in the secrets store, if there is one. */
 export function isSecret(key: string): boolean {
   return SECRET_FOLDERS.some((folder) => key.startsWith(folder));
 }

@@ -20,7 +20,7 @@ const generation = z.object({
 });
 
 /**
- * The present generations of machines that another provider creates, each with the addresses of its resources.
+ * The current generations of machines that another provider creates, each with the addresses of its resources.
  *
  * @param json - the plan as JSON
  */

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** A folder that only this user can open, for files with secrets. */
+/** A directory that only this user can open, for files with secrets. */
 export interface PrivateFolder {
   readonly path: string;
   readonly remove: () => void;
 }
 
 /**
- * Makes a temporary folder that only this user can open. It is also removed when a signal ends this process. While others
+ * Makes a temporary directory that only this user can open. It is also removed when a signal ends this process. While others
  * listen for the signal, such as a running Terraform that has to stop in order, they decide when the process ends.
  */
 export function privateFolder(name: string): PrivateFolder {
@@ -31,5 +31,5 @@ export function privateFolder(name: string): PrivateFolder {
   return { path, remove };
 }
 
-/** Removes the folders that are in use. Each of them listens once for every signal. */
+/** Removes the directories that are in use. Each of them listens once for every signal. */
 const open = new Set<() => void>();

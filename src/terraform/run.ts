@@ -21,7 +21,7 @@ interface TerraformRun {
 }
 
 interface TerraformOptions {
-  /** Folder of the stack. */
+  /** Directory of the stack. */
   readonly folder: string;
   /** Variables beside those of this process. @default none */
   readonly env?: Readonly<Record<string, string>>;
@@ -81,14 +81,14 @@ function cannotStart(program: string, error: Error): QuorateError {
   return new QuorateError(
     'QRT-TERRAFORM',
     `${program} does not run: ${error.message}`,
-    '`quorate doctor` says what is missing.',
+    '`quorate doctor` shows what is missing.',
   );
 }
 
 /**
  * The JSON form of a plan file.
  *
- * @param folder - initialised folder of the stack, where the providers are
+ * @param folder - initialised directory of the stack, where the providers are
  * @throws QuorateError `QRT-REVIEW-PLAN` when Terraform cannot show it, `QRT-TERRAFORM` when it cannot be started
  */
 export async function showPlan(
@@ -103,7 +103,7 @@ export async function showPlan(
     reject: false,
     stdin: 'ignore',
     maxBuffer: 520 * 1024 * 1024,
-    // Its listeners for signals would keep a private folder from being removed; this program ends by itself.
+    // Its listeners for signals would keep a private directory from being removed; this program ends by itself.
     cleanup: false,
   });
   if (shown.exitCode === 0) return shown.stdout;

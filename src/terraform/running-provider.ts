@@ -16,7 +16,7 @@ const withOneProvider = z.object({
 });
 
 interface Running {
-  /** Differs for another version, and for a folder that was made again. */
+  /** Differs for another version, and for a directory that was made again. */
   readonly of: string;
   readonly script: string;
   readonly child: ChildProcess;
@@ -29,7 +29,7 @@ interface Running {
 export class RunningProvider {
   #running: Running | undefined;
 
-  /** Starts the provider that lies in a stack's folder, unless it runs. Does nothing where there is none. */
+  /** Starts the provider that is in a stack's directory, unless it runs. Does nothing where there is none. */
   start(folder: string): void {
     const version = process.env[REATTACH] === undefined ? versionIn(folder) : null;
     const script = version === null ? null : mirroredScript(folder, version);

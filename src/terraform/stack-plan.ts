@@ -19,15 +19,15 @@ export interface StackPlan {
   readonly json: unknown;
   /** The plan file. It holds the secrets of the stack, so that only this user can read it. */
   readonly file: string;
-  /** Folder in which it can be applied. */
+  /** Directory in which it can be applied. */
   readonly folder: string;
-  /** The synthesised configuration. */
+  /** The synthesized configuration. */
   readonly configurationFile: string;
   /** Whether Terraform refreshed the state; false when `TF_CLI_ARGS` or `TF_CLI_ARGS_plan` switched that off. */
   readonly refreshed: boolean;
   /** Terraform's errors when planning failed but still left a plan, else null. */
   readonly complaint: string | null;
-  /** The provider that made it, and goes on running for its apply. */
+  /** The provider that made it, and continues running for its apply. */
   readonly provider: RunningProvider;
   /** Removes the plan, and ends the provider. */
   readonly dispose: () => void;
@@ -35,7 +35,7 @@ export interface StackPlan {
 
 /** `note` receives each phase as it begins, and what the project's program prints. */
 export interface PlanOptions {
-  /** Folder that the command was called in. */
+  /** Directory that the command was called in. */
   readonly cwd: string;
   readonly note: (text: string) => void;
   /** Whether to plan the destruction of everything in the stack. @default false */
@@ -67,7 +67,7 @@ export async function planStack(name: string, options: PlanOptions): Promise<Sta
 }
 
 /**
- * Plans the configuration in a folder: initialization, refresh, plan.
+ * Plans the configuration in a directory: initialization, refresh, plan.
  *
  * @throws QuorateError `QRT-REVIEW-PLAN` when there is no plan afterwards
  */
@@ -149,7 +149,7 @@ async function planFolder(
     const halfMade = planned.succeeded || destroy ? [] : await taintedIn(stack, planned.output);
     if (isWhole && (await keepWhole(stack, halfMade, isWhole))) {
       note?.(
-        `kept, because they are whole although their creation failed: ${halfMade.map(({ address }) => address).join(', ')}`,
+        `kept, because they are complete although their creation failed: ${halfMade.map(({ address }) => address).join(', ')}`,
       );
       planned = await runTerraform(args, { folder, env });
     }
@@ -177,7 +177,7 @@ async function planFolder(
   }
 }
 
-/** Closes a plan to other users: `cdktf diff` leaves one in the stack's folder, and earlier versions of Quorate did. */
+/** Closes a plan to other users: `cdktf diff` leaves one in the stack's directory, and earlier versions of Quorate did. */
 function closePlan(file: string): void {
   if (existsSync(file)) chmodSync(file, 0o600);
 }
@@ -206,7 +206,7 @@ function skipsRefresh(env: NodeJS.ProcessEnv): boolean {
 // What Quorate's provider says in the text output of `terraform plan -no-color`.
 
 /** The warnings of Quorate's provider in Terraform's output, without the lines that quote the configuration. */
-export function ownWarnings(output: string): readonly string[] {
+function ownWarnings(output: string): readonly string[] {
   const warning = /^(Warning: .+(?:\n.+)*)\n\n {2}with \S*quorate_.+(?:\n.+)*\n\n((?!Warning: ).+(?:\n.+)*)/gm;
   return [...output.matchAll(warning)].map(
     ([, summary = '', detail = '']) => `${summary.replaceAll('\n', ' ')}\n  ${detail.replaceAll('\n', ' ')}`,

@@ -9,10 +9,10 @@ import { environmentName, maskShapes, QuorateError, reasonOf } from '../schema/i
 import { chooseTerraform } from './choose-binary.js';
 import { privateFolder } from './private-directory.js';
 
-/** A stack as it was just synthesised. */
+/** A stack as it was just synthesized. */
 export interface SynthesisedStack {
   readonly name: string;
-  /** Folder that Terraform runs in. */
+  /** Directory that Terraform runs in. */
   readonly folder: string;
   /** `cdk.tf.json`, or `cdk.tf` with the option `hcl`. */
   readonly configurationFile: string;
@@ -35,7 +35,7 @@ export interface SynthesisOptions {
   readonly note: (text: string) => void;
   /** Whether to write HCL. @default false */
   readonly hcl?: boolean;
-  /** Folder to write into, relative to the project. @default the folder in cdktf.json */
+  /** Directory to write into, relative to the project. @default the directory in cdktf.json */
   readonly output?: string;
 }
 
@@ -63,13 +63,13 @@ const NODE_OPTIONS = '--max-old-space-size=4096';
 /** With Yarn's Plug'n'Play the options that the project's program needs and this command does without: `bin` sets it. */
 const APP_NODE_OPTIONS = 'QUORATE_APP_NODE_OPTIONS';
 
-/** Some constructs of cdktf check Terraform's version. This is their error when it is not there. */
+/** Some constructs of cdktf check Terraform's version. This is their error when it does not exist. */
 const ASKS_FOR_VERSION = /Could not determine version of terraform/;
 
 /**
  * Runs the project's `app` as cdktf does, with the same variables, and finds one of its stacks.
  *
- * @param cwd - the project's folder, or one below it
+ * @param cwd - the project's directory, or one below it
  * @throws QuorateError `QRT-ENVIRONMENT`, `QRT-PROJECT` when there is no project, `QRT-SYNTH` when its program fails
  */
 export async function synthesise(cwd: string, name: string, options: SynthesisOptions): Promise<SynthesisedStack> {
@@ -80,7 +80,7 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
   }
   const root = projectFolder(cwd);
   const { app, context, terraformModules, ...project } = readProject(root, cwd);
-  if (app === undefined) throw wrongProject(root, 'it has no "app", the command that makes the stacks');
+  if (app === undefined) throw wrongProject(root, 'it has no "app", the command that synthesizes the stacks');
   const output = options.output ?? project.output;
   const made = join(root, output, 'manifest.json');
   const before = changeOf(made);
@@ -114,7 +114,7 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
   if (run.exitCode !== 0) {
     if (ASKS_FOR_VERSION.test(printed) && (await chooseTerraform(cwd, name))) return synthesise(cwd, name, options);
     throw new SynthesisFailure(
-      `the project's program failed (\`${app}\`, exit ${run.exitCode ?? run.signal ?? 'unknown'}):\n${maskShapes(ownFrames(printed, root))}`,
+      `the project's CDKTF app failed (\`${app}\`, exit ${run.exitCode ?? run.signal ?? 'unknown'}):\n${maskShapes(ownFrames(printed, root))}`,
       releases,
     );
   }
@@ -123,7 +123,7 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
     throw new QuorateError(
       'QRT-SYNTH',
       `\`${app}\` wrote no ${join(output, 'manifest.json')}`,
-      'Its last line has to be app.synth(), with `const app = new App()` and no outdir of its own.',
+      'Its last line has to be app.synth(), with `const app = new App()` and no custom outdir.',
     );
   }
   const names = [name, stackName(root, name), originalName(root, name)] as const;
@@ -146,7 +146,7 @@ export async function configurationOf(cwd: string, name: string, options: Synthe
   return JSON.parse(readFileSync(configurationFile, 'utf8'));
 }
 
-/** The folder that Terraform runs in for a stack, whether or not it was ever synthesised. */
+/** The directory that Terraform runs in for a stack, whether or not it was ever synthesized. */
 export function stackFolder(root: string, name: string): string {
   const { output } = projectFile.parse(JSON.parse(readFileSync(join(root, 'cdktf.json'), 'utf8')));
   return join(root, output, 'stacks', stackName(root, name));
@@ -157,8 +157,8 @@ function readProject(root: string, cwd: string) {
   if (!existsSync(file)) {
     throw new QuorateError(
       'QRT-PROJECT',
-      `there is no project here: neither ${cwd} nor a folder above it has a cdktf.json`,
-      'Change into the folder of your project, or make one here with `npx quorate init`.',
+      `there is no project here: neither ${cwd} nor a directory above it has a cdktf.json`,
+      'Change into the directory of your project, or create one here with `npx quorate init`.',
     );
   }
   let json: unknown;
@@ -176,7 +176,7 @@ function wrongProject(root: string, what: string): QuorateError {
   return new QuorateError(
     'QRT-PROJECT',
     `${join(root, 'cdktf.json')}: ${what}`,
-    'Fix the file; `npx quorate init` in an empty folder shows one.',
+    'Fix the file; `npx quorate init` in an empty directory shows one.',
   );
 }
 
@@ -193,7 +193,7 @@ function stackOf(
     throw new QuorateError(
       'QRT-REVIEW-PLAN',
       `the project has no stack ${name}: it has ${Object.keys(stacks).join(', ') || 'none'}`,
-      'Environments are the stacks of the project: name one of them. A new project has `prod` once stacks/prod.ts is filled in and stacks/holders has keys.',
+      'Environments are the stacks of the project: specify one of them. A new project has `prod` once stacks/prod.ts is filled in and stacks/holders has keys.',
     );
   }
   for (const { level, constructPath, message } of found.annotations)
@@ -209,7 +209,11 @@ function stackOf(
 }
 
 function noStack(message: string): QuorateError {
-  return new QuorateError('QRT-ENVIRONMENT', message, 'Environments are the stacks of the project: name one of them.');
+  return new QuorateError(
+    'QRT-ENVIRONMENT',
+    message,
+    'Environments are the stacks of the project: specify one of them.',
+  );
 }
 
 /** Hides `TF_VAR_…` from the project's program: it would write the values into the configuration. */

@@ -42,7 +42,7 @@ export function forbiddenIn(output: string): readonly string[] {
 
 /**
  * Finds out whether a plan failed only because protected objects count as half made. Terraform would replace them, and
- * their protection forbids that for ever.
+ * their protection forbids that forever.
  *
  * @param output of Terraform
  */
@@ -70,10 +70,10 @@ export async function taintedIn(stack: SynthesisedStack, output: string): Promis
   return found.length === forbidden.length ? found : [];
 }
 
-/** The way out, for people who want to do it by hand. */
+/** The way out, for people who want to do it manually. */
 export function wayOut(found: readonly HalfMade[]): string {
   const commands = found.map(({ address }) => `  ${terraformBinary()} untaint '${address}'`);
-  return `Their creation failed half way, so Terraform would replace them. \`quorate deploy\` keeps those that are whole. By hand, in the folder of the stack:\n${commands.join('\n')}`;
+  return `Their creation failed half way, so Terraform would replace them. \`quorate deploy\` keeps those that are complete. To do that manually, in the directory of the stack:\n${commands.join('\n')}`;
 }
 
 /**

@@ -16,7 +16,7 @@ export const FRESH_DEPLOY: readonly Phase[] = [
   { name: 'initialize', end: / open / },
   { name: 'open and lead', end: / (secure|join) / },
   { name: 'secure, and two join', end: / open / },
-  { name: 'open both, in sync', end: / prove / },
+  { name: 'open both, in sync', end: / verify / },
   { name: 'prove, admit, report', end: /quorate_cluster.*Creation complete/ },
   { name: 'end of terraform and cdktf', end: /$^/ },
 ];

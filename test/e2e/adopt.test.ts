@@ -53,14 +53,14 @@ describe.each(EVERYTHING ? ['transit', 'shamir'] : ['transit'])(
       expect(seen.exitCode, seen.text).toBe(0);
       expect(seen.text).toContain('sealed by shamir (3 of 5 keys), storage raft, 1 node');
       expect(seen.text).toContain('approle/ (approle)');
-      expect(seen.text).toContain(`the folder ${path.dirname(old.auditFile)}, into which audit device own/ writes`);
+      expect(seen.text).toContain(`the directory ${path.dirname(old.auditFile)}, into which audit device own/ writes`);
       expect(seen.text).not.toContain(keys.rootToken);
     });
 
     test('--plan lists the steps and asks for no key', async () => {
       const { exitCode, text } = await adopt('', '--plan');
       expect(exitCode, text).toBe(0);
-      expect(text).toMatch(/open it with 3 of its 5 shares/);
+      expect(text).toMatch(/unseal it with 3 of its 5 shares/);
     });
 
     test('becomes three voters with the same data, logins and cluster id', async () => {

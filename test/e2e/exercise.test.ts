@@ -12,7 +12,7 @@ test('all four exercises succeed on a fresh checkout and show the expected resul
   const seen = z.array(z.object({ seen: z.string() })).parse(JSON.parse(done.stdout));
   const text = seen.map((step) => step.seen).join('\n');
   for (const shown of [
-    'leads 3 voters, quorum 2, 1 may fail',
+    'is the leader of 3 voters, quorum 2, 1 may fail',
     'hello = world',
     '2 voters are left',
     'is a member again',

@@ -17,10 +17,7 @@ test('"Getting started" does what it says, typed at a terminal', () =>
     await reader.next();
     await reader.next(/Enabled the kv-v2/);
     await reader.next(/kv\/data\/hello/);
-    await reader.type(
-      'npx quorate certs status lab',
-      /authority of nodes \S+ \d{4}-\S+ \d+ days authority of operators/,
-    );
+    await reader.type('npx quorate certs status lab', /CA of nodes \S+ \d{4}-\S+ \d+ days CA of operators/);
     await reader.lose('lab', 1, 'power');
     await reader.type('npx quorate status lab', /QRT-DOWN .*`npx quorate deploy lab`\.$/, { code: 1 });
     await reader.type(
@@ -28,7 +25,7 @@ test('"Getting started" does what it says, typed at a terminal', () =>
       /destroyed after [\d.]+ s repaired .* write gap .* report: .* address = .* Next:/,
     );
     await reader.type('vault kv get -field=answer kv/hello', /^42$/);
-    await reader.next(/This deletes lab .* Type lab to go on: .*lab is gone/);
+    await reader.next(/This deletes lab .* Type lab to continue: .*lab is gone/);
   }));
 
 test('the package has the pages that its README links to', () => {

@@ -130,7 +130,7 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
       declare(wrong, ENGINE.older);
       const { exitCode, text } = await quorate('doctor', '--quiet');
       expect(exitCode).toBe(1);
-      expect(text).toMatch(new RegExp(`host ${one.address} .* is not the machine that it should be`));
+      expect(text).toMatch(new RegExp(`host ${one.address} .* failed host key verification`));
       expect(text).toMatch(new RegExp(`host ${two.address} .* has no hostKey in the stack`));
       expect(text).toMatch(new RegExp(`host ${three.address} .* accepts no key of`));
 
@@ -203,7 +203,7 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
       await rig.powerOn(two.name);
       await rig.booted(two.name);
       const text = await counting(() => deploy([one, two, three], ENGINE.version));
-      expect(text).toContain(`had stayed on ${two.address} with old data, and is wiped`);
+      expect(text).toContain(`was left on ${two.address} with old data, and is wiped`);
       expect(await footprintOf(rig, spare)).toBe(footprints.get(spare));
     });
 
@@ -216,7 +216,7 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
           nodeAddresses: [nodeOn(before, server)?.address ?? ''],
         }));
         const text = await counting(() => deploy(narrow, '2.0.1'));
-        expect(text).toContain('no further loss can be borne meanwhile');
+        expect(text).toContain('the cluster cannot survive another failure meanwhile');
         expect(text).toContain('QRV-QUORUM-TOLERANCE');
         const { nodes } = await lab.status();
         expect(nodes.map(({ address }) => address)).toEqual(before.nodes.map(({ address }) => address));

@@ -126,7 +126,7 @@ describe('a project made from the archive, and a release that the package has ne
     expect(read('stacks/lab.ts')).toBe(stack.replace(`openbao('${OLD}')`, `openbao('${NEW}')`));
     expect(await succeeding(`status ${lab}`)).toContain(`healthy, openbao ${OLD}`);
 
-    expect(await type(commands[1] ?? '')).toContain(`openbao ${NEW} leads the copy`);
+    expect(await type(commands[1] ?? '')).toContain(`openbao ${NEW} is active on the copy`);
     const status = await succeeding(`status ${lab}`);
     expect(status).toMatch(new RegExp(`healthy, openbao ${NEW}.*\n.*3 voters`));
     expect(status).not.toContain('upgrade');

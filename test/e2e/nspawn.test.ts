@@ -56,7 +56,7 @@ describe.runIf(HAS_MACHINES)('a lab on real machines, whose image has a provisio
     digest = built.stdout.trim();
     expect(digest).toMatch(/^sha256:[0-9a-f]{64}$/);
     const again = await lab.quorate(['image', 'build', lab.environment]);
-    expect(again.text).toContain('it is there');
+    expect(again.text).toContain('already baked');
     expect(machines()).toEqual([]);
   });
 

@@ -67,7 +67,7 @@ describe.runIf(HAS_SSHD)('copies of snapshots in a folder on another host', () =
     const problem = await until('status tells', async () => (await missing()) ?? { not: null }).finally(() =>
       renameSync(`${folder}-away`, folder),
     );
-    expect(problem.message).toContain(`there is no folder ${folder}`);
+    expect(problem.message).toContain(`there is no directory ${folder}`);
     await until('status is content', async () => (await problems()).length === 0 || { not: await problems() });
 
     await here.prepareMount(await here.balancer());

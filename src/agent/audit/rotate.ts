@@ -30,7 +30,7 @@ export function laidAside(path: string, { kept }: Pick<AuditRoom, 'kept'> = ROOM
   return Array.from({ length: kept + SPARE }, (_, index) => `${path}.${kept + SPARE - index}`);
 }
 
-/** Whether a folder blocks the audit log, so that the engine refuses requests: see {@link rotateAudit}. */
+/** Whether a directory blocks the audit log, so that the engine refuses requests: see {@link rotateAudit}. */
 export function isClosed(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 }
@@ -39,9 +39,9 @@ export function isClosed(path: string): boolean {
  * Rotates an audit log that has grown too large, and deletes the oldest file. The engine writes to the renamed file
  * until it is told to reopen its files, so no line is lost.
  *
- * While the oldest file may not be deleted, a folder takes the place of the log. An engine that cannot open its only
+ * While the oldest file may not be deleted, a directory takes the place of the log. An engine that cannot open its only
  * audit device refuses every request that is audited; it tries again at each one, and recovers by itself once the
- * folder is gone (Vault's `sink_file.go`, OpenBao's `audit/file`).
+ * directory is gone (Vault's `sink_file.go`, OpenBao's `audit/file`).
  */
 export async function rotateAudit(
   path: string,

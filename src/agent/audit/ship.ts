@@ -21,7 +21,7 @@ export class GrowthRate {
   #samples: { readonly at: number; readonly grown: number }[] = [];
 
   /**
-   * Records the present size of the log. A smaller size than before means that a new file was begun.
+   * Records the current size of the log. A smaller size than before means that a new file was begun.
    *
    * @param now milliseconds, of a clock that does not jump
    */
@@ -96,7 +96,7 @@ export class AuditShipper {
   }
 
   /**
-   * Ships all pending lines, after any shipment under way. On failure it records the reason; the lines stay on disk.
+   * Ships all pending lines, after any shipment in progress. On failure it records the reason; the lines stay on disk.
    */
   async ship(): Promise<void> {
     const shipping = this.#shipping;

@@ -13,7 +13,7 @@ const GATHER_MS = 15_000;
 
 /** A destination outside the node that takes lines of the audit log. */
 export interface AuditTarget {
-  /** Resolves once the destination has the lines for good. If it rejects, the same lines are delivered again. */
+  /** Resolves once the destination has the lines permanently. If it rejects, the same lines are delivered again. */
   deliver(lines: Buffer): Promise<void>;
 }
 
@@ -55,7 +55,7 @@ function bucketTarget(address: URL, machineId: string): AuditTarget {
   };
 }
 
-/** One file per machine, in a folder that is not on the node's own disk. The folder's owner rotates the files. */
+/** One file per machine, in a directory that is not on the node's own disk. The directory's owner rotates the files. */
 function folderTarget(folder: string, machineId: string): AuditTarget {
   return {
     deliver: async (lines) => {
@@ -84,7 +84,7 @@ function streamTarget(address: string, caFile: string | null): AuditTarget {
       new Promise<void>((resolve, reject) => {
         const socket = opened(address, caFile);
         const late = setTimeout(
-          () => socket.destroy(new Error(`${address} did not take the lines within ${DEADLINE_MS / 1000} s`)),
+          () => socket.destroy(new Error(`${address} did not accept the lines within ${DEADLINE_MS / 1000} s`)),
           DEADLINE_MS,
         );
         let ended = false;
@@ -96,7 +96,7 @@ function streamTarget(address: string, caFile: string | null): AuditTarget {
           .once('close', () => {
             clearTimeout(late);
             if (ended) resolve();
-            else reject(new Error(`${address} broke the connection off`));
+            else reject(new Error(`${address} closed the connection`));
           })
           .resume()
           .end(lines);

@@ -22,7 +22,7 @@ export function keepPublishing(node: Node): void {
     } catch (error) {
       // The next attempt opens a new client, because the proxy may be another one now.
       store = undefined;
-      if (!failing) node.log.warn({ reason: reasonOf(error) }, 'figures were not published');
+      if (!failing) node.log.warn({ reason: reasonOf(error) }, 'metrics were not published');
       failing = true;
     }
     setTimeout(() => void publish(), PERIOD_MS).unref();

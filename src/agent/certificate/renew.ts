@@ -9,7 +9,7 @@ import { isEnrolled, type Node } from '../node.js';
  * Gets a new certificate for this machine's key from the cluster's own issuer. The node logs in with its present
  * certificate and asks for the same names. The private key stays the same and never leaves the machine.
  *
- * @throws Error when the certificate is not for this machine's key, or its issuer is under no authority that the node
+ * @throws Error when the certificate is not for this machine's key, or its issuer is under no CA that the node
  * trusts.
  */
 async function renew(node: Node): Promise<X509Certificate> {
@@ -38,7 +38,7 @@ async function renew(node: Node): Promise<X509Certificate> {
   }
 }
 
-/** The CA certificates above the issuer, taken from the present chain; their root may be the customer's own. */
+/** The CA certificates above the issuer, taken from the current chain; their root may be the customer's own. */
 function followers(present: string, issuer: string): string[] {
   const [, ...came] = certificatesIn(present);
   const under = new X509Certificate(issuer);
@@ -54,7 +54,7 @@ function assertUsable(issued: string, ca: string, keyFile: string): X509Certific
   }
   const isTrusted = certificatesIn(ca).some((authority) => issuer.verify(authority.publicKey));
   if (!isTrusted || !leaf.verify(issuer.publicKey)) {
-    throw new Error("this node does not trust the authority of the cluster's issuer");
+    throw new Error("this node does not trust the CA of the cluster's issuer");
   }
   return leaf;
 }

@@ -9,7 +9,7 @@ import { type AgentState, inForce } from '../state.js';
 
 const ANSWER_MS = 5_000;
 
-/** The options with which the engine is to go on when this configuration is delivered; undefined for the new ones. */
+/** The options with which the engine is to continue when this configuration is delivered; undefined for the new ones. */
 export async function keptOptions(node: Node, next: RuntimeConfiguration): Promise<AgentState['kept']> {
   const state = node.memory.get();
   const additions = inForce(state).configuration?.additions;
@@ -58,7 +58,7 @@ export async function restartWithNewOptions(node: Node): Promise<void> {
 async function failureOf(node: Node): Promise<string | null> {
   const { supervisor } = node;
   return await awaitEngine(node, 'answer', async (engine) => {
-    if (supervisor.process === 'backing-off') return supervisor.lastError ?? 'it ended without a word';
+    if (supervisor.process === 'backing-off') return supervisor.lastError ?? 'it exited without output';
     await engine.health();
     return null;
   }).catch(reasonOf);

@@ -25,7 +25,7 @@ export interface EngineConfigurationInput {
   readonly configuration: RuntimeConfiguration;
   readonly listener: ListenerMode;
   readonly sealToken: string | undefined;
-  /** Of a static seal, the one in force first. */
+  /** Of a static seal, the one in use first. */
   readonly sealKeys: readonly SealKey[];
   /** Of a peer seal. @default its keys were not delivered */
   readonly peerStanza?: PeerStanza | undefined;

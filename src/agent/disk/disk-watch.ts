@@ -10,12 +10,12 @@ const LOOK_MS = 1_000;
 /** Busy disks answer sooner. */
 const SILENT_MS = 3_000;
 
-/** Tries the disk of this node once a second, for as long as the agent runs, and has it guarded while the node leads. */
+/** Tries the disk of this node once a second, for as long as the agent runs, and has it guarded while the node is the leader. */
 export class DiskWatch {
   readonly #probe: DiskProbe;
   #guard: Worker | undefined;
 
-  /** @param programs folder of the agent's programs */
+  /** @param programs directory of the agent's programs */
   constructor(
     private readonly node: Node,
     private readonly programs: string,
@@ -35,7 +35,7 @@ export class DiskWatch {
     noteFault(this.node, 'disk', reason, Date.now() - silent);
   }
 
-  /** The node leads: from now on its engine is ended if the disk hangs and others can lead. */
+  /** The node is the leader: from now on its engine is ended if the disk hangs and others can lead. */
   guard(index: number, voters: readonly string[]): void {
     const { supervisor, identity, home, faults } = this.node;
     const program = join(this.programs, GUARD_PROGRAM);
@@ -47,7 +47,7 @@ export class DiskWatch {
     this.#guard.postMessage(ward);
   }
 
-  /** Another node leads. */
+  /** Another node is the leader. */
   rest(): void {
     void this.#guard?.terminate();
     this.#guard = undefined;

@@ -14,7 +14,7 @@ export interface Succession {
 }
 
 /**
- * Takes the lead from an engine whose disk does not answer. Such a leader goes on telling the others that it leads, so
+ * Takes the lead from an engine whose disk does not answer. Such a leader continues telling the others that it is the leader, so
  * that nobody else is elected, and no write succeeds for as long as that lasts.
  */
 export class DiskGuard {

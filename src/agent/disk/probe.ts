@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 const PROGRAM = '/bin/sh';
 /**
  * For every line that it reads, writes a block, waits until the disk has it, and answers. It does so in a process of its
- * own: a file call on a disk that does not answer cannot be broken off, not even by ending its process.
+ * own: a file call on a disk that does not answer cannot be interrupted, not even by ending its process.
  */
 const SCRIPT = 'while read -r _; do dd if=/dev/zero of="$1" bs=512 count=1 conv=notrunc,fsync 2>/dev/null; echo; done';
 
@@ -12,7 +12,7 @@ export class DiskProbe {
   #child: ChildProcess | undefined;
   #askedAt: number | null = null;
 
-  /** @param file that is written, in a folder that exists */
+  /** @param file that is written, in a directory that exists */
   constructor(private readonly file: string) {}
 
   /** Asks the disk, unless it still owes an answer. @param now milliseconds */

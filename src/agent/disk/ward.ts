@@ -9,7 +9,7 @@ export interface Ward {
   readonly index: number;
   /** Addresses of all voters. */
   readonly voters: readonly string[];
-  /** Authorities of the members' certificates (PEM). */
+  /** CAs of the members' certificates (PEM). */
   readonly ca: string;
 }
 

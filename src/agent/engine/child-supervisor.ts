@@ -123,7 +123,7 @@ export class ChildSupervisor implements EngineSupervisor {
     try {
       remove();
     } catch {
-      // The disk is tried in this folder, which may have made a file meanwhile. `maxRetries` would not delete that.
+      // The disk is tried in this directory, which may have made a file meanwhile. `maxRetries` would not delete that.
       remove();
     }
   }
@@ -166,7 +166,7 @@ export class ChildSupervisor implements EngineSupervisor {
     this.log.info({ how }, 'engine ended');
     if (!this.wanted) return;
     const delay = this.backOff.next(Date.now() - startedAt);
-    this.log.warn({ delay_ms: delay, last_error: this.lastError }, 'engine ended by itself, starting it again');
+    this.log.warn({ delay_ms: delay, last_error: this.lastError }, 'engine exited, starting it again');
     this.retry = setTimeout(() => this.launchAgain(), delay);
   }
 

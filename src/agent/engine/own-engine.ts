@@ -5,7 +5,7 @@ import type { AgentHome } from '../home.js';
 
 /**
  * The API client for the node's own engine, which authenticates with a certificate that only this agent has. It is
- * reused, because every client costs a TLS context of its own, and replaced when the authorities change.
+ * reused, because every client costs a TLS context of its own, and replaced when the CAs change.
  */
 export class OwnEngine {
   private client: EngineClient | undefined;

@@ -76,6 +76,6 @@ function untold(): QuorateError {
   return new QuorateError(
     'QRT-ENGINE-TIMEOUT',
     `the engine of this image did not list its plugins within ${DEADLINE_MS / 1000} s`,
-    'Run it by hand with `server -dev` to see why it does not start.',
+    'Run it manually with `server -dev` to see why it does not start.',
   );
 }

@@ -28,6 +28,6 @@ export interface EngineSupervisor {
   reload(): Promise<void>;
   /** Stops the engine and removes its data. */
   wipe(): Promise<void>;
-  /** Called before the agent exits; stops the engine if it cannot go on without the agent. */
+  /** Called before the agent exits; stops the engine if it cannot continue without the agent. */
   agentEnds(): Promise<void>;
 }

@@ -11,7 +11,7 @@ const gauge = (name: string, help: string): Gauge => new Gauge({ name, help, reg
 
 const up = gauge('quorate_engine_up', '1 while the engine answers');
 const sealed = gauge('quorate_engine_sealed', '1 while the engine is sealed');
-const active = gauge('quorate_engine_active', '1 on the node that leads');
+const active = gauge('quorate_engine_active', '1 on the active node');
 const release = new Gauge({
   name: 'quorate_engine_info',
   help: '1, with the name and the version of the engine',
@@ -21,11 +21,11 @@ const release = new Gauge({
 const admitted = gauge('quorate_admitted', '1 once the node may take traffic');
 const ready = gauge(
   'quorate_ready',
-  '1 while the node takes traffic: it is admitted, its engine serves, and it receives the Raft log',
+  '1 while the node accepts traffic: it is admitted, its engine serves, and it receives the Raft log',
 );
 const fault = new Gauge({
   name: 'quorate_node_fault',
-  help: '1 while this keeps the node from taking part in its cluster, although its engine may run',
+  help: '1 while this fault keeps the node out of its cluster, although its engine may run',
   labelNames: ['kind'],
   registers: [registry],
 });
@@ -43,7 +43,7 @@ const certificateEnd = gauge(
 );
 const namesCertificateLeft = gauge(
   'quorate_names_certificate_left',
-  "Part of the lifetime that the certificate of the stack's own names has left, from 1 to 0",
+  "Remaining fraction of the lifetime of the certificate for the stack's custom names, from 1 to 0",
 );
 const diskFree = gauge('quorate_disk_free_bytes', "Free space on the disk with the engine's data");
 const diskSize = gauge('quorate_disk_size_bytes', "Size of the disk with the engine's data");

@@ -11,7 +11,7 @@ import type { Node } from '../node.js';
 /** Milliseconds that a client waits here: longer than a planned move of leadership takes, shorter than clients wait. */
 const PATIENCE_MS = 10_000;
 const LOOK_MS = 50;
-/** Health code of an engine that leads. */
+/** Health code of an engine that is the leader. */
 const LEADS = 200;
 /** A flood of connections must not use up the agent's files. */
 const MOST_CLIENTS = 2_000;
@@ -55,7 +55,7 @@ function introduce({ remoteAddress, localAddress, remotePort, localPort }: Socke
 }
 
 /**
- * The address whose engine takes writes: this node's, or that of a successor which leads; undefined for none in time.
+ * The address whose engine takes writes: this node's, or that of a successor which is the leader; undefined for none in time.
  * One answer may take all of the time: a busy cluster needs seconds for a write.
  */
 async function untilWritable(node: Node, deadlineMs: number): Promise<string | undefined> {
@@ -92,7 +92,7 @@ async function untilWritable(node: Node, deadlineMs: number): Promise<string | u
 }
 
 /**
- * Relays a client to the present leader, where this node's engine cannot: it is of another maker. The client trusts this
+ * Relays a client to the current leader, where this node's engine cannot: it is of another maker. The client trusts this
  * address, so its connection ends here, with this node's certificate, and its requests go on over a second one. A client certificate
  * gets lost on the way.
  */

@@ -78,7 +78,7 @@ function refuseWhileDiskHangs({ faults, identity }: Node): void {
   throw new QuorateError(
     'QRT-DISK-HANGS',
     `the disk of ${identity.machine_id} does not answer, so nothing can be changed on it`,
-    `Bring the disk back, then try again. If it stays away, power the machine off: \`quorate heal ${identity.environment}\` replaces a machine that is off.`,
+    `Bring the disk back, then try again. If it does not come back, power the machine off: \`quorate heal ${identity.environment}\` replaces a machine that is off.`,
   );
 }
 

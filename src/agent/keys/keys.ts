@@ -5,7 +5,7 @@ import type { AgentHome } from '../home.js';
 
 const DOOR_LIFETIME_MS = 10 * 365 * 24 * 3_600_000;
 
-/** Creates the machine's own keys at its first boot. The private keys never leave this folder. */
+/** Creates the machine's own keys at its first boot. The private keys never leave this directory. */
 export function ensureKeys(home: AgentHome, machineId: string): void {
   if (!existsSync(home.tls.key)) writeDurably(home.tls.key, pem(newKey()), home.engineReads);
   if (!existsSync(home.tls.doorCertificate)) makeDoor(home, machineId);

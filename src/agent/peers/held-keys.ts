@@ -60,7 +60,7 @@ export class HeldKeys {
 
   /**
    * What of the keys takes effect only when the engine starts. A transit server has new keys at once, but the storage is
-   * sealed anew only by an engine that becomes active.
+   * sealed again only by an engine that becomes active.
    */
   get readAtStart(): string {
     const { fingerprint, generation, previous, stanza } = this.#state ?? {};

@@ -30,7 +30,7 @@ export class PeerPorts {
     this.#peers ??= await listening(peerServer(this.node), PORTS.peers, identity.address);
   }
 
-  /** Takes on a renewed certificate, and other authorities. */
+  /** Takes on a renewed certificate, and other CAs. */
   showCertificate(): void {
     this.#peers?.setSecureContext(peerTls(this.node));
   }

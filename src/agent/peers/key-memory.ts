@@ -20,7 +20,7 @@ const RAMFS = 0x858458f6;
 const TMPFS = 0x01021994;
 const ENGINE_READS = 0o640;
 
-/** On a real machine: a ramfs, which is never swapped and outlasts the agent. Its files get the engine's group. */
+/** On an nspawn machine: a ramfs, which is never swapped and outlasts the agent. Its files get the engine's group. */
 export class RamfsMemory implements KeyMemory {
   readonly #document: DurableDocument<PeerKeys>;
 
@@ -50,7 +50,7 @@ export class RamfsMemory implements KeyMemory {
 
 /**
  * Where machines are processes, which cannot mount anything: files in shared memory that have no name, and so end with
- * the agent as with a loss of power. The computer may swap them.
+ * the agent as with a power loss. The computer may swap them.
  */
 export class ProcessMemory implements KeyMemory {
   readonly #descriptors = new Map<string, number>();
@@ -86,7 +86,7 @@ function assertKind(folder: string, kind: number, name: string): void {
   if (kindOf(folder) === kind) return;
   throw new QuorateError(
     'QRT-SEAL-MEMORY',
-    `${folder} is no ${name} on this machine, so the key of the seal could reach a disk; it was not taken`,
+    `${folder} is not a ${name} on this machine, so the key of the seal could reach a disk; it was rejected`,
     `Let the machine mount a ${name} there, or choose another seal.`,
   );
 }

@@ -3,7 +3,7 @@ import { isEnrolled, type Node, writeConfiguration } from '../node.js';
 import { startConfigured } from '../verbs/configure.js';
 
 /**
- * Takes keys from an operator or a peer, and starts the engine if it has waited for them. A running engine goes on with
+ * Takes keys from an operator or a peer, and starts the engine if it has waited for them. A running engine continues with
  * the keys that it has read, until it is told to restart.
  *
  * @throws QuorateError `QRT-SEAL-OTHER-KEY` when the node's data is sealed with another master key

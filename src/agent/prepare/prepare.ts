@@ -38,7 +38,7 @@ export async function prepareMachine(): Promise<void> {
 /**
  * The machine's identity. It is read from the platform once and then kept in this file.
  *
- * @param file in a folder where only root can write, because its content opens the packet filter
+ * @param file in a directory where only root can write, because its content opens the packet filter
  */
 export async function identityKeptIn(
   file: string,

@@ -136,7 +136,7 @@ function notReady(node: Node): QuorateError {
   return new QuorateError(
     'QRT-SEAL-NOT-READY',
     `the seal server ${node.identity.machine_id} is not set up yet and cannot issue tokens`,
-    'Run the deploy again: quorate_seal sets it up before any member is made.',
+    'Run the deploy again: quorate_seal sets it up before any member is created.',
   );
 }
 

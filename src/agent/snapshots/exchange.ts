@@ -75,6 +75,6 @@ function settingsOf({ identity, memory }: Node) {
   throw new QuorateError(
     'QRT-SNAPSHOT-NO-STORAGE',
     `${identity.machine_id} has no object storage configured for copies of snapshots`,
-    "Name one with Snapshots.every('1h').copyTo({ bucket, region }) and deploy.",
+    "Specify one with Snapshots.every('1h').copyTo({ bucket, region }) and deploy.",
   );
 }

@@ -21,7 +21,7 @@ interface Taking {
   readonly lacksRoom: typeof lacksRoom;
 }
 
-/** Takes snapshots on schedule while this node leads. */
+/** Takes snapshots on schedule while this node is the leader. */
 export function keepTaking(node: Node, taking: Taking = { dutyOf, take: takeSnapshot, lacksRoom }): void {
   const folder = new SnapshotFolder(node.home.snapshots);
   const look = async (): Promise<void> => {
@@ -56,7 +56,7 @@ async function takeWhenDue(node: Node, folder: SnapshotFolder, taking: Taking): 
       const removed = await freeSpace(folder, schedule.keep, Date.now(), () =>
         taking.lacksRoom(node, all[0]?.size ?? 0),
       );
-      if (removed.length > 0) node.log.warn({ snapshots: removed }, 'deleted, because the disk lacks room');
+      if (removed.length > 0) node.log.warn({ snapshots: removed }, 'deleted, because disk space is low');
       const begun = performance.now();
       const { id, taken, size, unreadable } = await taking.take(node, configuration, folder, {
         taken_by: node.identity.machine_id,
@@ -100,7 +100,7 @@ async function promptly(copies: SnapshotCopies): Promise<readonly StoredCopy[]> 
 }
 
 /**
- * Whether the present period has no snapshot yet. Periods are counted from 1970, not from the last snapshot, so that a
+ * Whether the current period has no snapshot yet. Periods are counted from 1970, not from the last snapshot, so that a
  * new leader continues the schedule without a gap and without a duplicate.
  *
  * @param newest when the newest was taken, milliseconds since the epoch

@@ -12,7 +12,7 @@ export function servedSnapshots({ home }: Node) {
   return {
     list: async () => ({ snapshots: await folder.list() }),
 
-    /** Reads the whole archive and compares every checksum. @throws QuorateError whose code says what is wrong */
+    /** Reads the whole archive and compares every checksum. @throws QuorateError whose code shows what is wrong */
     verify: async (id: string) => folder.verify(await folder.find(id)),
 
     /** Keeps a snapshot from being deleted while a client reads it. @throws QuorateError `QRT-SNAPSHOT-MISSING` */

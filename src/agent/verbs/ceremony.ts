@@ -28,7 +28,7 @@ async function onSocket(node: Node, { method, path, body }: CeremonyRequest): Pr
   const socket = join(node.home.root, CEREMONY_SOCKET);
   // The engine's user could have put a link here that leads elsewhere.
   if (!lstatSync(socket).isSocket()) throw new Error(`${CEREMONY_SOCKET} is not the engine's socket`);
-  // The path of a socket is limited to 107 bytes; that of a machine's folder can be longer.
+  // The path of a socket is limited to 107 bytes; that of a machine's directory can be longer.
   const folder = openSync(dirname(socket), constants.O_RDONLY | constants.O_DIRECTORY);
   try {
     const { status, text } = await httpText({

@@ -26,7 +26,7 @@ export async function configure(node: Node, request: ConfigureRequest): Promise<
     throw new QuorateError(
       'QRT-NOT-ENROLLED',
       `${node.identity.machine_id} has no certificate yet and cannot run an engine`,
-      'Enrol the machine first; a deploy does so.',
+      'Enroll the machine first; a deploy does so.',
     );
   }
   if (request.seal_token) sealToken(node.home).write({ token: request.seal_token });
@@ -75,7 +75,7 @@ function keepCredentials({ home }: Node, { configuration, seal_credentials: cred
 }
 
 /**
- * Stores the signed certificate of the machine's own key, and the authorities that the machine trusts. The certificate
+ * Stores the signed certificate of the machine's own key, and the CAs that the machine trusts. The certificate
  * is written last, because its presence marks the machine as enrolled. A running engine reads it at once.
  */
 export async function enrol(node: Node, enrolment: Enrolment): Promise<void> {
@@ -84,7 +84,7 @@ export async function enrol(node: Node, enrolment: Enrolment): Promise<void> {
     throw new QuorateError(
       'QRT-ENROL-KEY',
       `the certificate delivered to ${node.identity.machine_id} is not for this machine's key`,
-      'Enrol the machine again: the request must be read from the machine that gets the certificate.',
+      'Enroll the machine again: the request must be read from the machine that gets the certificate.',
     );
   }
   writeDurably(node.home.tls.serverCa, enrolment.server_ca, node.home.engineReads);

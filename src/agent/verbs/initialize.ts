@@ -42,7 +42,7 @@ export async function initialize(node: Node, request: InitRequest): Promise<Init
 }
 
 /**
- * Withdraws an initialization that the engine never received. Verbs run one at a time, so none is under way when this
+ * Withdraws an initialization that the engine never received. Verbs run one at a time, so none is in progress when this
  * answers. Does nothing if the engine is initialized.
  */
 export async function withdrawInitialization(node: Node, operation: string): Promise<void> {
@@ -90,6 +90,6 @@ function exists(node: Node, by: string): QuorateError {
   return new QuorateError(
     'QRT-INIT-EXISTS',
     `the engine of ${node.identity.machine_id} is initialized already, ${by}`,
-    'Find out who initialized it; this node is never initialized again. Replace the machine to start from nothing.',
+    'Find out who initialized it; this node is never initialized again. Replace the machine to start from scratch.',
   );
 }

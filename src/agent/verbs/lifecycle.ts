@@ -18,7 +18,7 @@ export async function boot(node: Node): Promise<void> {
   await node.supervisor.start();
 }
 
-/** Restarts the engine with the present configuration. */
+/** Restarts the engine with the current configuration. */
 export async function restart(node: Node): Promise<void> {
   await assertMayRestart(node);
   if (node.memory.get().kept) return await restartWithNewOptions(node);
@@ -27,14 +27,14 @@ export async function restart(node: Node): Promise<void> {
   await awaitAnswer(node);
 }
 
-/** Takes the node out of service for good: no traffic, leadership handed over, engine stopped. */
+/** Takes the node out of service permanently: no traffic, leadership handed over, engine stopped. */
 export async function leave(node: Node): Promise<void> {
   node.memory.update({ admitted: false, left: true });
   await node.supervisor.stop();
 }
 
 /**
- * Stops the engine, wipes its data and starts it again, empty and with a closed listener, so that it can join afresh.
+ * Stops the engine, wipes its data and starts it again, empty and with a closed listener, so that it can join again.
  */
 export async function wipe(node: Node): Promise<void> {
   node.memory.update({ admitted: false, follows: false, left: false, listener: 'closed', recovery: 'off' });
@@ -108,7 +108,7 @@ export async function recover(node: Node, mode: RecoveryMode, takeovers?: number
   removeDurably(home.peers);
 }
 
-/** Whether the engine reads this very file. On a real machine it gets a copy when it starts. */
+/** Whether the engine reads this very file. On an nspawn machine it gets a copy when it starts. */
 function isItsOwn({ peers, data }: AgentHome): boolean {
   return peers.startsWith(data);
 }

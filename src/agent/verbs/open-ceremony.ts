@@ -20,7 +20,7 @@ const RELOAD_MS = 5_000;
  * for this one request and has the engine read its configuration again before and after. So share holders need no
  * login, which may be what they are about to repair, and between their turns nobody can end the ceremony.
  *
- * @throws QuorateError `QRT-ENGINE-TIMEOUT` when the engine goes on to want a token
+ * @throws QuorateError `QRT-ENGINE-TIMEOUT` when the engine continues to want a token
  */
 export async function whileOpen(node: Node, { method, path, body }: CeremonyRequest): Promise<CeremonyReply> {
   const endpoints = path.startsWith('sys/generate-root/') ? 'generate-root' : 'rekey';
@@ -36,7 +36,7 @@ export async function whileOpen(node: Node, { method, path, body }: CeremonyRequ
   }
 }
 
-/** Closes what an agent that was killed has left open in an engine that goes on without it. */
+/** Closes what an agent that was killed has left open in an engine that continues without it. */
 export async function closeLeftOpen(node: Node): Promise<void> {
   const { configuration } = node.home;
   const isOpen =

@@ -39,7 +39,7 @@ function read(node: Node): OwnFiles {
   };
 }
 
-/** The whole folder of a machine is on one disk. */
+/** The whole directory of a machine is on one disk. */
 function diskOf({ home }: Node): AgentStatus['disk'] {
   const { bavail, blocks, bsize } = statfsSync(existsSync(home.data) ? home.data : home.root);
   return { free_bytes: bavail * bsize, size_bytes: blocks * bsize };
@@ -48,7 +48,7 @@ function diskOf({ home }: Node): AgentStatus['disk'] {
 /** Both engines keep their data in a file of this name. */
 const DATA_FILE = 'vault.db';
 
-/** Size of the file with the data. On a real machine the agent may see that, but read nothing there. */
+/** Size of the file with the data. On an nspawn machine the agent may see that, but read nothing there. */
 function dataOf({ home }: Node): Pick<AgentStatus, 'data_bytes'> {
   try {
     return { data_bytes: statSync(join(home.data, DATA_FILE)).size };

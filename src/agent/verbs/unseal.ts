@@ -89,8 +89,8 @@ async function give(engine: EngineClient, key: string, migrate: boolean): Promis
 function wrongShares(node: Node): QuorateError {
   return new QuorateError(
     'QRT-WRONG-SHARE',
-    `${node.identity.machine_id} stayed sealed: a share that it was given does not fit`,
-    'At least one share is wrong or belongs to another cluster. Nothing was consumed: give the shares again.',
+    `${node.identity.machine_id} stayed sealed: one of the shares is invalid`,
+    'At least one share is wrong or belongs to another cluster. Nothing was consumed: enter the shares again.',
   );
 }
 
@@ -98,6 +98,6 @@ function disturbed(node: Node, left: string): QuorateError {
   return new QuorateError(
     'QRT-UNSEAL-DISTURBED',
     `${node.identity.machine_id} stayed sealed: somebody sent it invalid shares without Quorate; ${left}`,
-    'The shares given here are not at fault: continue with the next one. Find out who else reaches the port of this sealed engine, and block them.',
+    'The shares entered here are not at fault: continue with the next one. Find out who else reaches the port of this sealed engine, and block them.',
   );
 }

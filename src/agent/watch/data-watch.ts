@@ -40,7 +40,7 @@ export class DataWatch {
 
 /**
  * Why the engine ended, if that was its data: the words with which it ended. Null for any other reason, such as a port
- * that is taken or a key that is out of reach: wiping the data would not help then.
+ * that is taken or a key that is unreachable: wiping the data would not help then.
  *
  * @param tail end of the engine's log
  */

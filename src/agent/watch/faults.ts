@@ -44,5 +44,5 @@ export function noteFault(
 ): void {
   if (!faults.set(kind, reason, since ?? Date.now())) return;
   if (reason === null) log.info({ fault: kind }, 'the fault is over');
-  else log.warn({ fault: kind, reason }, 'the node takes no part in its cluster');
+  else log.warn({ fault: kind, reason }, 'the node is not participating in its cluster');
 }

@@ -27,7 +27,7 @@ export class LogGap {
     this.#ahead = [...this.#ahead.slice(0, MOST_LOOKS), { at, index: leader }];
   }
 
-  /** Forgets everything: the node leads, or its engine was started again. */
+  /** Forgets everything: the node is the leader, or its engine was started again. */
   forget(): void {
     this.#ahead = [];
   }

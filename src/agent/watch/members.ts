@@ -15,7 +15,7 @@ export class OtherMembers {
   constructor(private readonly node: Pick<Node, 'engine' | 'identity' | 'memory'>) {}
 
   /**
-   * The node that leads; null when none is found.
+   * The node that is the leader; null when none is found.
    *
    * @param named address that this node's own engine has for its leader, which is asked first
    */
@@ -42,7 +42,7 @@ export class OtherMembers {
       ]);
       return { address, health, leader };
     } catch {
-      // The authorities may have changed: the next look makes a new client.
+      // The CAs may have changed: the next look makes a new client.
       this.#clients.delete(address);
       await client.close();
       return null;

@@ -19,7 +19,7 @@ const LED_MS = 12_000;
 const RESTART_MS = 60_000;
 
 /**
- * Watches the port on which the log arrives. An engine that finds it taken when it starts goes on without it, for ever:
+ * Watches the port on which the log arrives. An engine that finds it taken when it starts continues without it, forever:
  * a standby gets no log, and a leader takes nothing that others hand on to it.
  */
 export class PortWatch {
@@ -45,7 +45,7 @@ export class PortWatch {
     const isClosed = await isBindable(address, [PORTS.cluster]);
     this.#closedLooks = isClosed ? this.#closedLooks + 1 : 0;
     const isMissing = this.#closedLooks >= CLOSED_LOOKS;
-    const closed = `its engine does not listen on ${address}:${PORTS.cluster}, which was taken when it started`;
+    const closed = `its engine does not listen on ${address}:${PORTS.cluster}, which was in use when it started`;
     noteFault(this.node, 'port', isMissing ? closed : null);
     const isTaken = !isClosed && this.#isTaken(own);
     noteFault(this.node, 'port-taken', isTaken ? `another program listens on ${address}:${PORTS.cluster}` : null);
@@ -82,7 +82,7 @@ export class PortWatch {
 
 /**
  * Whether a program other than this process listens on a port of this machine. False where that cannot be seen: on a
- * real machine the engine runs as another user, and nothing else listens there.
+ * nspawn machine the engine runs as another user, and nothing else listens there.
  */
 export function isHeldByOther(address: string, port: number, pid: number): boolean {
   try {

@@ -47,7 +47,7 @@ async function leadsAt(node: Node, url: string): Promise<boolean> {
 }
 
 /**
- * Keeps the engine stopped for good if a follower has taken the cluster over since this node joined. The former voters
+ * Keeps the engine stopped permanently if a follower has taken the cluster over since this node joined. The former voters
  * are a quorum among themselves: they would serve old data, and revoke leases that the cluster has renewed.
  */
 export async function haltIfSuperseded(node: Node): Promise<void> {
@@ -123,7 +123,7 @@ export function keepWatchingSites(node: Node): void {
   for (const work of [() => notes.look(), () => haltIfSuperseded(node)]) {
     const look = (): void =>
       void work()
-        .catch((error: unknown) => node.log.warn({ reason: reasonOf(error) }, 'the other place could not be watched'))
+        .catch((error: unknown) => node.log.warn({ reason: reasonOf(error) }, 'the other site could not be watched'))
         .finally(() => setTimeout(look, LOOK_MS).unref());
     look();
   }

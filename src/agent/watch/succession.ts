@@ -69,13 +69,13 @@ export class Succession {
  *
  * @param code its health code
  * @param applied newest entry that it has
- * @param index newest entry of the present leader
+ * @param index newest entry of the current leader
  */
 export function isAbleToLead(code: number, applied: unknown, index: number): boolean {
   return STANDBY.includes(code) && typeof applied === 'number' && applied >= index - SLACK_ENTRIES;
 }
 
-/** Whether so many voters elect a leader without the present one. */
+/** Whether so many voters elect a leader without the current one. */
 export function areQuorum(able: number, voters: number): boolean {
   return able > voters / 2;
 }

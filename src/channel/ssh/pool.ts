@@ -56,7 +56,7 @@ export class SshPool {
     }
   }
 
-  /** Ends every connection, and the exchanges that are under way. */
+  /** Ends every connection, and the exchanges that are in progress. */
   async close(): Promise<void> {
     const all = [...this.connections.values()];
     this.connections.clear();

@@ -176,8 +176,8 @@ function notAuthenticated(target: Login, error: unknown): QuorateError | undefin
   if (!(error instanceof Error && 'level' in error && error.level === 'client-authentication')) return undefined;
   return new QuorateError(
     'QRT-SSH-REFUSED',
-    `${nameOf(target)} showed the right host key and did not accept this operator's key: ${reasonOf(error)}`,
-    'Work from the project folder whose `.quorate` holds this environment, or ask an operator with access to add your key.',
+    `${nameOf(target)} presented the right host key and did not accept this operator's key: ${reasonOf(error)}`,
+    'Work from the project directory whose `.quorate` holds this environment, or ask an operator with access to add your key.',
   );
 }
 
@@ -212,7 +212,7 @@ function isPinned(pinned: Buffer, presented: Buffer): boolean {
 function otherHostKey(target: SshTarget, presented: Buffer): QuorateError {
   return new QuorateError(
     'QRT-HOST-KEY',
-    `${nameOf(target)} is not the machine that it should be: expected the host key ${fingerprint(publicKeyBytes(target.hostKey))}, received ${fingerprint(presented)}`,
+    `${nameOf(target)} failed host key verification: expected the host key ${fingerprint(publicKeyBytes(target.hostKey))}, received ${fingerprint(presented)}`,
     'Nothing was sent to it. A machine never changes its host key: find out which other machine answers on this address.',
   );
 }

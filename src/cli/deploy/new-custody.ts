@@ -18,7 +18,7 @@ export function newCustodyOf({ json }: Pick<StackPlan, 'json'>) {
   return changes.map((change) => newCluster.safeParse(change).data?.change.after.custody).find(Boolean);
 }
 
-/** Whether the plan's machines run on this computer: others need the operator's key. */
+/** Whether the plan's machines run on this host: others need the operator's key. */
 export function isOnThisComputer({ json }: Pick<StackPlan, 'json'>): boolean {
   const operator = z.object({ type: z.literal(quorateOperator.type) });
   return !plan.safeParse(json).data?.resource_changes.some((change) => operator.safeParse(change).success);

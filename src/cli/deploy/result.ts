@@ -18,7 +18,7 @@ interface Deployed {
   readonly name: string;
   readonly review: Review;
   readonly result: DeployResult;
-  /** Whether it has founded a lab. */
+  /** Whether it has initialized a lab. */
   readonly isLab: boolean;
   /** Whether people hold the key shares of a new cluster. @default false */
   readonly hasHolders?: boolean;
@@ -67,7 +67,7 @@ async function linesOf(shell: Shell, { name, review, result, applied, outputs }:
     const awaited = Object.entries(WAITS).find(([code]) => applied.errors.some((error) => error.includes(code)))?.[1];
     if (awaited) return [`\n${name}: stopped ${after}, and waits for ${awaited}.`];
     const why = applied.interrupted ? 'interrupted' : 'failed';
-    return [`\n${name}: ${why} ${after}. What is done stays done: deploy again to go on.`];
+    return [`\n${name}: ${why} ${after}. Completed steps are kept: deploy again to continue.`];
   }
   const { create, update, destroy } = review.counts;
   // A live list has erased these lines of the provider; a log still has them.

@@ -13,7 +13,7 @@ const synthesised = z.looseObject({
 
 /** Checks that the stack's account has room for its machines. A deploy checks the same before it creates any. */
 export const checkAccount: Check = async ({ environment, configuration }) => {
-  if (environment === null) return ok(NAME, 'name an environment to check its account');
+  if (environment === null) return ok(NAME, 'specify an environment to check its account');
   if (configuration === undefined) return ok(NAME, `there is no stack ${environment} to check`);
   const { resource } = synthesised.parse(configuration);
   const [order] = Object.values(resource.quorate_preflight ?? {});
@@ -23,7 +23,7 @@ export const checkAccount: Check = async ({ environment, configuration }) => {
   const findings = await account.preflight({ ...order, subnet_ids: isMade ? order.subnet_ids : null });
   const [worst] = findings.toSorted((one, other) => one.severity.localeCompare(other.severity));
   if (worst === undefined) {
-    return ok(NAME, `${order.region} has room for ${order.slots.length} ${order.instance_type} beside what runs there`);
+    return ok(NAME, `${order.region} has quota for ${order.slots.length} more ${order.instance_type}`);
   }
   const message = findings.map((finding) => `${finding.code}: ${finding.message}`).join('; ');
   return (worst.severity === 'error' ? fail : warn)(NAME, message, worst.cure);

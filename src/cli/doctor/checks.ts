@@ -16,18 +16,19 @@ import { checkTerraform } from './terraform.js';
 
 /** Checks that the address of the environment's load balancer is free, or used by that load balancer. */
 export const checkBalancer: Check = async ({ project, environment }) => {
-  if (environment === null) return ok('load balancer', 'name an environment to have its address checked');
+  if (environment === null) return ok('load balancer', 'specify an environment to have its address checked');
   const found = await findBalancer(join(project, '.quorate'), environment);
   const address =
     found?.record.address ?? (await freeBalancerAddress({ root: join(project, '.quorate'), environment }));
   const port = found?.record.options.port ?? PORTS.api;
   const url = `https://${address}:${port}`;
-  if (found !== null && found.state !== 'stopped') return ok('load balancer', `${environment} has its own at ${url}`);
+  if (found !== null && found.state !== 'stopped')
+    return ok('load balancer', `${environment} has its load balancer at ${url}`);
   if (await canListen(address, port)) return ok('load balancer', `${url} is free`);
   return fail(
     'load balancer',
     `${url} is in use, and not by the balancer of ${environment} in this checkout`,
-    `Another checkout may have deployed ${environment}: take it down there, or give Platform.local({ balancerAddress }) an address of its own.`,
+    `Another checkout may have deployed ${environment}: take it down there, or give Platform.local({ balancerAddress }) a different address.`,
   );
 };
 
@@ -55,7 +56,7 @@ const checkEngines: Check = async (surroundings) => {
 async function firstUse(surroundings: Surroundings): Promise<string> {
   const go = await outputOf('go', ['version'], surroundings);
   const how =
-    go === null ? 'and Go, to build one where no release can be reached, is not installed' : 'or builds it with Go';
+    go === null ? 'and Go, to build one where no release can be downloaded, is not installed' : 'or builds it with Go';
   return `none is in the cache: the first deploy downloads one, ${how}`;
 }
 
@@ -69,7 +70,7 @@ export const checkGo: Check = async (surroundings) => {
   const version = /go(\d\S*)/.exec(output?.replace('go version ', '') ?? '')?.[1];
   return ok(
     'go',
-    version ? `Go ${version}` : 'not installed; only needed to build engines where no release can be reached',
+    version ? `Go ${version}` : 'not installed; only needed to build engines where no release can be downloaded',
   );
 };
 
@@ -87,7 +88,7 @@ export const checkPlatform: Check = async (surroundings) => {
   }
 };
 
-/** Checks the folder for the agents' sockets. */
+/** Checks the directory for the agents' sockets. */
 const checkRuntimeDirectory: Check = async () => {
   try {
     return ok('runtime directory', await runtimeDirectory());
@@ -105,15 +106,15 @@ export const checkTerraformConfiguration: Check = ({ env }) => {
   if (named && !existsSync(named)) {
     return warn(
       CHECK,
-      `TF_CLI_CONFIG_FILE names ${named}, which is not there: every command will say so`,
+      `TF_CLI_CONFIG_FILE is set to ${named}, which does not exist: every command will warn about it`,
       'unset TF_CLI_CONFIG_FILE',
     );
   }
   const file = obstructingFile(env);
-  if (file === null) return ok(CHECK, 'providers beside the stack are found');
+  if (file === null) return ok(CHECK, 'providers next to the stack are found');
   return fail(
     CHECK,
-    `the provider_installation block in ${file} keeps Terraform from looking for providers beside the stack`,
+    `the provider_installation block in ${file} keeps Terraform from looking for providers next to the stack`,
     MIRROR_CURE,
   );
 };
@@ -141,7 +142,11 @@ export async function examine(surroundings: Surroundings): Promise<readonly Find
       try {
         return await check(surroundings);
       } catch (error) {
-        return fail(check.name, `could not be checked: ${reasonOf(error)}`, 'Run the command in the project’s folder.');
+        return fail(
+          check.name,
+          `could not be checked: ${reasonOf(error)}`,
+          'Run the command in the project’s directory.',
+        );
       }
     }),
   );
@@ -152,7 +157,7 @@ const GIGABYTE = 1e9;
 /** An engine is 140 MB in the cache and once more in every image; nodes add their data. */
 const LEAST = 1 * GIGABYTE;
 
-/** Checks the disk space for images and nodes, which are in the project's folder. */
+/** Checks the disk space for images and nodes, which are in the project's directory. */
 export async function checkDisk({ project }: Surroundings, least = LEAST): Promise<Finding> {
   const { bavail, bsize } = await statfs(project);
   const free = bavail * bsize;
@@ -167,7 +172,9 @@ export async function checkDisk({ project }: Surroundings, least = LEAST): Promi
 
 /** Checks that `Platform.local({ machines: 'nspawn' })` would work here. Nodes that run as processes do not need it. */
 export function checkMachines(lacked = lackedForMachines()): Finding {
-  return lacked ? warn('machines', lacked.lacks, lacked.cure) : ok('machines', 'real machines can be baked and booted');
+  return lacked
+    ? warn('machines', lacked.lacks, lacked.cure)
+    : ok('machines', 'nspawn machines can be baked and booted');
 }
 
 const OLDEST = 20;

@@ -12,12 +12,12 @@ export interface Finding {
 
 /** Input of the checks. */
 export interface Surroundings {
-  /** The project's folder. */
+  /** The project's directory. */
   readonly project: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The environment to check, or null. */
   readonly environment: string | null;
-  /** The configuration of its stack, as it was just synthesised; undefined without one. */
+  /** The configuration of its stack, as it was just synthesized; undefined without one. */
   readonly configuration?: unknown;
 }
 

@@ -44,7 +44,13 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
       await hosting?.assertFree({ ...login, address }, { nodes: addresses, virtual });
       const fit = `can run a node on ${addresses.join(' and ')}`;
       if (addresses.length > 1) return [ok(name, fit)];
-      return [warn(name, `${fit}, and no new one beside it`, 'A second address in `nodeAddresses` gives blue/green.')];
+      return [
+        warn(
+          name,
+          `${fit}, but not a second one during an upgrade`,
+          'A second address in `nodeAddresses` enables blue/green upgrades.',
+        ),
+      ];
     } catch (error) {
       return [
         error instanceof QuorateError

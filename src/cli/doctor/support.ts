@@ -4,7 +4,7 @@ import { ageInDays, type EngineRelease, engineRelease, safetyOf, supportGap } fr
 import { type Finding, ok, type Surroundings, warn } from './finding.js';
 
 const CHECK = 'engine support';
-/** How long the vendor may take. After that the data at hand counts. */
+/** How long the vendor may take. After that the data available counts. */
 const PATIENCE_MS = 10_000;
 
 const synthesised = z.looseObject({
@@ -13,12 +13,12 @@ const synthesised = z.looseObject({
   }),
 });
 
-/** Whether the engine of a synthesised stack is safe to run. It never fails: a missing network stops no deploy. */
+/** Whether the engine of a synthesized stack is safe to run. It never fails: a missing network stops no deploy. */
 export async function checkSupport(
   { environment, configuration, env }: Surroundings,
   now: number = Date.now(),
 ): Promise<Finding> {
-  if (environment === null) return ok(CHECK, 'name an environment to check its engine');
+  if (environment === null) return ok(CHECK, 'specify an environment to check its engine');
   if (configuration === undefined) return ok(CHECK, `there is no stack ${environment} to check`);
   const { quorate_cluster: clusters = {} } = synthesised.parse(configuration).resource;
   const findings: Finding[] = [];

@@ -20,8 +20,8 @@ export function newsCommand(
   clock: () => number = Date.now,
 ): Command {
   const command = new Command('news')
-    .description('ask the vendors which releases get fixes and which have security faults, for status and doctor')
-    .addArgument(new Argument('[engine]', 'both when none is named').choices(engineName.options))
+    .description('ask the vendors which releases get fixes and which have vulnerabilities, for status and doctor')
+    .addArgument(new Argument('[engine]', 'default: both').choices(engineName.options))
     .option('--json', 'print a JSON object, and no progress', false)
     .action((only: EngineName | undefined, { json }: { json: boolean }) =>
       ending({ note }, EXIT.failed, async () => {
@@ -44,7 +44,10 @@ export function newsCommand(
         return failures.size === 0 ? EXIT.done : EXIT.failed;
       }),
     );
-  return withExitCodes(command, { 0: 'refreshed', 1: 'at least one engine was not; what is known of it is printed' });
+  return withExitCodes(command, {
+    0: 'refreshed',
+    1: 'at least one engine was not refreshed; its earlier data is printed',
+  });
 }
 
 function summaryOf(name: EngineName, data: ReleaseData, now: number) {

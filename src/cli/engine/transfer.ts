@@ -18,16 +18,14 @@ import {
 } from '../../schema/index.js';
 import { EXIT, ending, withExitCodes } from '../exit.js';
 
-/** Folders and output of `quorate engine`. All have defaults; tests pass their own. */
+/** Directories and output of `quorate engine`. All have defaults; tests pass their own. */
 export interface EngineCommandContext
   extends Pick<AcquireOptions, 'enginesDir' | 'projectDir' | 'cacheDir' | 'mirror' | 'env'>,
     Partial<Pick<Shell, 'print' | 'note'>> {}
 
-/** The option with which a command works for other machines than this computer. */
+/** The option with which a command works for other machines than this host. */
 export function architectureOption(): Option {
-  return new Option('--architecture <name>', "of the machines; this computer's by default").choices(
-    architectures.options,
-  );
+  return new Option('--architecture <name>', "of the machines; this host's by default").choices(architectures.options);
 }
 
 /** What {@link architectureOption} gives. */
@@ -51,7 +49,7 @@ export function exportCommand({
     .description(
       'write engines, locked plugins, and what machine images are baked from, into one file for a computer without a network',
     )
-    .argument('[releases...]', 'for example openbao@2.7.2; all that are in the cache when none is named')
+    .argument('[releases...]', 'for example openbao@2.7.2; default: all in the cache')
     .requiredOption('--out <file>', 'file to write')
     .option('--no-machines', 'leave out what only machine images need: Debian base, Node runtime and packages')
     .addOption(new Option('--hosts', 'also write the Debian bases of Platform.hosts').conflicts('machines'))
@@ -83,7 +81,7 @@ export function exportCommand({
   });
 }
 
-/** `quorate engine import`: takes such a file into the caches of this computer. */
+/** `quorate engine import`: takes such a file into the caches of this host. */
 export function importCommand({ note = processShell.note, ...places }: EngineCommandContext): Command {
   const command = new Command('import')
     .description('import what `quorate engine export` wrote on another computer')
@@ -110,8 +108,8 @@ async function cachedHere(places: EngineCommandContext, platform: string): Promi
   if (cached.length > 0) return cached.map(({ name, version }) => parseRelease(`${name}@${version}`));
   throw new QuorateError(
     'QRT-ENGINE-UNKNOWN',
-    'no engine is in the cache of this computer',
-    'Name the releases that the other computer needs, for example openbao@2.7.2.',
+    'no engine is in the cache of this host',
+    'Specify the releases that the other computer needs, for example openbao@2.7.2.',
   );
 }
 

@@ -45,7 +45,7 @@ const NEWER_YARN: PackageManager = {
   install: 'corepack enable && yarn install --immutable --mode=skip-build',
 };
 
-/** The package manager whose lock file is in this folder, or in the nearest one above it: workspaces share one. */
+/** The package manager whose lock file is in this directory, or in the nearest one above it: workspaces share one. */
 export function packageManagerOf(folder: string): PackageManager {
   const found = [PNPM, YARN, NPM].find(({ lockFile }) => existsSync(join(folder, lockFile)));
   if (found === YARN && /^__metadata:/m.test(readFileSync(join(folder, YARN.lockFile), 'utf8'))) return NEWER_YARN;

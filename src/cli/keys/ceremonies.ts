@@ -15,24 +15,24 @@ interface Options {
 export function rekeyCommand(shell: Shell, input: ShareInput): Command {
   const command = new Command('rekey')
     .description(
-      'replace the key shares: read one present share from standard input; the new ones go to the holders that the deployed stack names',
+      'replace the key shares: read one current share from standard input; the new ones go to the holders in the deployed stack',
     )
-    .summary("give a share to create new shares for the stack's holders")
+    .summary("enter a share to generate new shares for the stack's holders")
     .argument('<environment>', 'environment, for example lab')
-    .option('--cancel', 'discard the new shares; the present ones stay valid', false);
+    .option('--cancel', 'discard the new shares; the current ones stay valid', false);
   return dayTwoOptions(command).action((name: string, { cancel, ...options }: Options & { cancel: boolean }) =>
     cancel
       ? runDayTwo(shell, name, options, {
           kind: 'keys-rekey-cancel',
           prepare: () => cancelRekeyJob,
-          render: ({ cancelled }) => (cancelled ? 'the present shares stay valid' : 'nothing was under way'),
+          render: ({ cancelled }) => (cancelled ? 'the current shares stay valid' : 'nothing was in progress'),
         })
       : runDayTwo(shell, name, options, {
           kind: 'keys-rekey',
           prepare: async (environment, spec) => rekeyJob(await personalShare(environment, spec, input)),
           render: ({ given, required, made, holders }) =>
             made
-              ? `${holders.length} new shares are in custody, not in force yet; hand them out with \`quorate keys export ${name} --new --to new-shares\`, then each new holder runs \`quorate keys verify ${name}\``
+              ? `${holders.length} new shares are stored, not in use yet; hand them out with \`quorate keys export ${name} --new --to new-shares\`, then each new holder runs \`quorate keys verify ${name}\``
               : renderTurn({ given, required }),
         }),
   );
@@ -42,9 +42,9 @@ export function rekeyCommand(shell: Shell, input: ShareInput): Command {
 export function verifyCommand(shell: Shell, input: ShareInput): Command {
   const command = new Command('verify')
     .description(
-      'read one share from standard input and prove that it works. New shares become valid when enough are proven; present ones generate a root token that is revoked at once',
+      'read one share from standard input and verify that it works. New shares become valid when enough are verified; current ones generate a root token that is revoked at once',
     )
-    .summary('prove that a share still works')
+    .summary('verify that a share still works')
     .argument('<environment>', 'environment, for example lab');
   return dayTwoOptions(command).action((name: string, options: Options) =>
     runDayTwo(shell, name, options, {
@@ -52,7 +52,7 @@ export function verifyCommand(shell: Shell, input: ShareInput): Command {
       prepare: async (environment, spec) => verifySharesJob(await personalShare(environment, spec, input, 'pending')),
       render: ({ of, given, required, proven }) => {
         if (!proven) return renderTurn({ given, required });
-        return of === 'new shares' ? 'proven: the new shares are in force' : 'proven: the shares in force work';
+        return of === 'new shares' ? 'verified: the new shares are in use' : 'verified: the shares in use work';
       },
     }),
   );
@@ -64,7 +64,7 @@ export function rootCommand(shell: Shell, input: ShareInput): Command {
     .description(
       'read one share from standard input to generate a root token; it is printed for whoever gives the last share. Revoke it after use',
     )
-    .summary('give a share for a root token')
+    .summary('enter a share to generate a root token')
     .argument('<environment>', 'environment, for example lab');
   return dayTwoOptions(command).action((name: string, options: Options) =>
     runDayTwo(shell, name, options, {

@@ -23,8 +23,8 @@ export function credentialsCommand(shell: Shell, { stdin }: ShareInput): Command
       ending(shell, EXIT.failed, async () => {
         const environment = environmentOf(shell.cwd, name);
         const { working } = environment;
-        if (!sealSecretId.safeParse(id).success) throw unusable(`"${id}" is no name for them`);
-        if (stdin.isTTY === true) throw unusable('standard input is a terminal, which would show them');
+        if (!sealSecretId.safeParse(id).success) throw unusable(`"${id}" is not a valid id`);
+        if (stdin.isTTY === true) throw unusable('standard input is a terminal, which would display the credentials');
         // Editors end a file with a line end, which is not a part of a secret.
         const credentials = (await text(stdin)).trimEnd();
         if (credentials === '') throw unusable('standard input is empty');
@@ -43,6 +43,6 @@ function unusable(why: string): QuorateError {
   return new QuorateError(
     'QRT-SEAL-CREDENTIALS',
     `no credentials were stored: ${why}`,
-    'Give the file on standard input, and a name of letters, digits, `.`, `_` and `-`: quorate keys credentials prod --id 1 < client-secret.txt',
+    'Pass the file on standard input, and a name of letters, digits, `.`, `_` and `-`: quorate keys credentials prod --id 1 < client-secret.txt',
   );
 }

@@ -19,7 +19,7 @@ function deployment(practice: Practice): Exercise {
     steps: [
       {
         title: `quorate deploy ${practice.name}`,
-        why: 'machines are made, one node is initialized, the others join; a second deploy would find nothing to do',
+        why: 'machines are created, one node is initialized, the others join; a second deploy would find nothing to do',
         run: async () => {
           await practice.deploy();
           return summary(await practice.once('be healthy', ({ healthy }) => healthy));
@@ -27,7 +27,7 @@ function deployment(practice: Practice): Exercise {
       },
       {
         title: 'write a secret through the balancer and read it back',
-        why: 'any node takes requests: a standby forwards them to the leader',
+        why: 'any node accepts requests: a standby forwards them to the leader',
         run: async () => {
           await practice.write('hello', 'world');
           return `hello = ${await practice.read('hello')}`;
@@ -43,7 +43,7 @@ function joining(practice: Practice): Exercise {
     title: 'Join a node',
     steps: [
       {
-        title: 'remove a standby from the raft configuration without telling Quorate',
+        title: 'remove a standby from the Raft configuration without telling Quorate',
         why: 'a removed node keeps its data, and with that data it can never come back',
         run: async () => {
           const report = await practice.once('be healthy', ({ healthy }) => healthy);
@@ -55,7 +55,7 @@ function joining(practice: Practice): Exercise {
       },
       {
         title: `quorate rejoin ${practice.name} NODE`,
-        why: 'wipes the node and lets it join: it catches up, proves itself, and gets its vote',
+        why: 'wipes the node and lets it join: it catches up, is verified, and gets its vote',
         run: async () => {
           const { voters } = await practice.runOperation('rejoin', rejoinJob(node));
           return `${node} is a member again: ${voters.join(', ')}`;
@@ -71,15 +71,15 @@ function failover(practice: Practice): Exercise {
     title: 'Lose the leader',
     steps: [
       {
-        title: 'write a secret, then stop the machine that leads',
-        why: 'what was acknowledged is on a majority, so that any node that can win an election has it',
+        title: 'write a secret, then stop the machine that is the leader',
+        why: 'acknowledged writes are on a majority of nodes, so every node that can win an election has them',
         run: async () => {
           const report = await practice.once('be healthy', ({ healthy }) => healthy);
           leader = leaderOf(report);
           await practice.write('kept', 'written before the leader stopped');
           await practice.environment.driver.stop(leader);
-          const after = await practice.once('have another leader', (seen) => ![null, leader].includes(seen.leader));
-          return `${leader} is stopped, ${after.leader} leads`;
+          const after = await practice.once('elect another leader', (seen) => ![null, leader].includes(seen.leader));
+          return `${leader} is stopped, ${after.leader} is the leader`;
         },
       },
       {
@@ -92,7 +92,7 @@ function failover(practice: Practice): Exercise {
       },
       {
         title: 'start the machine again',
-        why: 'it comes back with its data, catches up and follows; leadership stays where it is',
+        why: 'it comes back with its data, catches up and is a standby; leadership stays where it is',
         run: async () => {
           const { driver, paths } = practice.environment;
           const record = await driver.get(leader);
@@ -111,7 +111,7 @@ function backup(practice: Practice): Exercise {
     steps: [
       {
         title: `write a secret, then quorate snapshot take ${practice.name}`,
-        why: 'a snapshot is encrypted by the engine itself; it is read to its end and its sums are compared',
+        why: 'a snapshot is encrypted by the engine itself; Quorate verifies its checksums',
         run: async () => {
           await practice.once('be healthy', ({ healthy }) => healthy);
           await practice.write('precious', 'from before the mistake');
@@ -122,7 +122,7 @@ function backup(practice: Practice): Exercise {
       },
       {
         title: 'delete the secret',
-        why: 'every node repeats a mistake at once: replication is not a backup',
+        why: 'a mistake reaches every node immediately: replication is not a backup',
         run: async () => {
           await practice.delete('precious');
           return `precious = ${await practice.read('precious')}`;
@@ -134,7 +134,7 @@ function backup(practice: Practice): Exercise {
         run: async () => {
           const { recovery_ms, lost } = await practice.runOperation('restore', restoreJob(snapshot));
           const found = await practice.read('precious');
-          return `precious = ${found}; ${seconds(recovery_ms)} to three proven voters; ${lost.text}`;
+          return `precious = ${found}; ${seconds(recovery_ms)} to three verified voters; ${lost.text}`;
         },
       },
     ],
@@ -142,16 +142,12 @@ function backup(practice: Practice): Exercise {
 }
 
 function summary({ leader, voters, quorum, failure_tolerance: tolerance }: StatusReport): string {
-  return `${leader} leads ${voters} voters, quorum ${quorum}, ${tolerance} may fail`;
+  return `${leader} is the leader of ${voters} voters, quorum ${quorum}, ${tolerance} may fail`;
 }
 
 function leaderOf({ leader, environment }: StatusReport): string {
   if (leader !== null) return leader;
-  throw new QuorateError(
-    'QRT-NO-LEADER',
-    `no node of ${environment} leads`,
-    `Run \`npx quorate deploy ${environment}\`.`,
-  );
+  throw new QuorateError('QRT-NO-LEADER', `${environment} has no leader`, `Run \`npx quorate deploy ${environment}\`.`);
 }
 
 function standbyOf({ nodes, environment }: StatusReport): string {

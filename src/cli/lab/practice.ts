@@ -111,7 +111,7 @@ export class Practice {
       };
       const found = await waitUntil(attempt, { deadlineMs: ANSWER_MS, intervalMs: 200, signal: this.signal });
       if (found) return found.result;
-      throw new QuorateError('QRT-EXERCISE', `the cluster did not answer: ${reasonOf(last)}`, 'Look at its status.');
+      throw new QuorateError('QRT-EXERCISE', `the cluster did not answer: ${reasonOf(last)}`, 'Check its status.');
     });
   }
 

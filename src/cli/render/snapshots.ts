@@ -23,7 +23,7 @@ export function renderKept(all: readonly StoredSnapshot[], paint: Paint = plain,
 
 /** One line about the newest snapshot in escrow. */
 export function renderEscrow({ when, snapshot }: NonNullable<StatusReport['escrow']>, now: number): string {
-  return `last escrow snapshot ${daysAgo(when, now)}, ${snapshot}: shares open it without the seal`;
+  return `last escrow snapshot ${daysAgo(when, now)}, ${snapshot}: the key shares unseal it without the seal`;
 }
 
 const DAY_MS = 24 * 3_600_000;

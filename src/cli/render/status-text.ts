@@ -100,7 +100,7 @@ function drill({ restore_drill }: StatusReport, now: number): string[] {
   return [`last restore drill ${daysAgo(restore_drill.when, now)}, of ${restore_drill.snapshot}`];
 }
 
-/** The first problem matters most, so that it and its cure are the last two lines. That cure is not repeated. */
+/** The first problem matters most, so that it and its fix are the last two lines. That fix is not repeated. */
 function problems(report: StatusReport, paint: Paint): string[] {
   const [first, ...rest] = report.problems;
   if (first === undefined) return [];
@@ -139,7 +139,7 @@ export function pauseLine(environment: string, paused: StatusReport['paused'], p
   return [`${paint('yellow', 'paused')} by ${paused.by} since ${paused.since}: quorate resume ${environment}`];
 }
 
-/** The last refusal with its reason and cure, for operators who did not see it when it happened. */
+/** The last refusal with its reason and fix, for operators who did not see it when it happened. */
 export function renderRefusal({ when, who, what, reason }: Refusal): string {
   return [`last refusal ${when}, ${what} (${who}):`, ...reason.split('\n').map((line) => `  ${line}`)].join('\n');
 }

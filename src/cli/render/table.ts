@@ -1,6 +1,6 @@
 import type { Colour, Paint } from '../../schema/index.js';
 
-/** A cell; the colour does not count for its width. */
+/** A cell; the color does not count for its width. */
 export type Cell = string | { readonly text: string; readonly colour: Colour };
 
 /** Lines of a table whose columns are as wide as their widest cell. */

@@ -50,7 +50,7 @@ export async function readShare(input: ShareInput): Promise<string> {
     share === ''
       ? 'no share was given on standard input'
       : `a share is hexadecimal or base64, but the input is ${share.length} characters of something else`,
-    'Give one share: type it when asked, or pipe it, as in `gpg --decrypt share.asc | quorate unseal ENVIRONMENT`.',
+    'Enter one share: type it when asked, or pipe it, as in `gpg --decrypt share.asc | quorate unseal ENVIRONMENT`.',
   );
 }
 
@@ -77,7 +77,7 @@ export async function pipedShares({ stdin }: ShareInput): Promise<readonly strin
 }
 
 /**
- * The different shares in a text, in hexadecimal: one a line, or among other words, as in what `operator init` prints
+ * The different shares in a text, in hexadecimal: one per line, or among other words, as in what `operator init` prints
  * as text or JSON.
  */
 export function sharesIn(text: string): string[] {
@@ -115,7 +115,7 @@ function tooFew(given: number, needed: number): QuorateError {
   return new QuorateError(
     'QRT-WRONG-SHARE',
     `${needed} shares are needed, and standard input had ${given}`,
-    'Give each on a line of its own, or run the command at a terminal, which asks for one after the other.',
+    'Pass one share per line, or run the command at a terminal, which asks for one at a time.',
   );
 }
 

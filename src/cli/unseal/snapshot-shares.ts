@@ -31,7 +31,7 @@ export async function readSnapshotShares(input: ShareInput, { threshold, peers }
 /** Asks until the shares make the key: their threshold was recorded only in the store. */
 async function typedKey(input: ShareInput, fingerprint: string) {
   input.ask(
-    'First the seal shares, from the files seal-share-*.pgp, until they make the key. An empty line cancels.\n',
+    'First the seal shares, from the files seal-share-*.pgp, until the key is reconstructed. An empty line cancels.\n',
   );
   const given: string[] = [];
   for (;;) {
@@ -47,7 +47,7 @@ async function typedKey(input: ShareInput, fingerprint: string) {
 function noKey(count: number, fingerprint: string): QuorateError {
   return new QuorateError(
     'QRT-WRONG-SHARE',
-    `the snapshot is sealed with key ${fingerprint} of the peer seal, and the shares given (${count}) do not make it: too few of them are seal shares of this cluster from the same export`,
+    `the snapshot is sealed with key ${fingerprint} of the peer seal, and the shares given (${count}) do not reconstruct it: too few of them are seal shares of this cluster from the same export`,
     'Give a threshold of the shares from the files `seal-share-*.pgp` and of those from `share-*.pgp`, one per line. Shares from before and after a change of holders cannot be mixed. Nothing was changed.',
   );
 }

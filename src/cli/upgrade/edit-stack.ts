@@ -26,7 +26,7 @@ interface Order {
 /** Every other byte of the file stays. When synthesis fails, the file is restored and the error is thrown. */
 export async function editStack({ root, stack, stacks, target, synthesize }: Order): Promise<StackEdit> {
   const { engine, place: call } = stack;
-  if (stack.isFile) return { place: call, obstacle: 'the stack gives a binary with Engine.file' };
+  if (stack.isFile) return { place: call, obstacle: 'the stack specifies a binary with Engine.file' };
   if (engine.name !== target.name) return { place: call, obstacle: 'another engine may need another seal or plugins' };
   if (call === null || !isSource(call.file, root))
     return { place: null, obstacle: 'the version is not in a source file of this project' };

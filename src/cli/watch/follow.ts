@@ -27,7 +27,7 @@ export function endingOf({ step, state }: JournalEntry): 'done' | 'failed' | und
 
 /**
  * Yields the newest operation from its beginning to its end, live while it runs; nothing if there was none. With
- * `keepGoing` it goes on with later operations until the signal.
+ * `keepGoing` it continues with later operations until the signal.
  */
 export async function* watchOperations(
   store: EnvironmentStore,

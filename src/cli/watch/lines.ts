@@ -33,5 +33,5 @@ export function detailOf({ state, reason, result, voters, quorum, tolerance }: J
 
 /** The message for an operation that has no recorded end. */
 export function interruptedLine(operation: string): string {
-  return `${operation} was interrupted: its process is gone. The next deploy goes on from where the cluster is.`;
+  return `${operation} was interrupted: its process is gone. The next deploy continues from where the cluster is.`;
 }

@@ -24,7 +24,7 @@ export class ListView implements OperationView {
   }
 
   async close(): Promise<void> {
-    await this.list.close('still under way');
+    await this.list.close('still in progress');
   }
 
   private headline(entry: JournalEntry): void {

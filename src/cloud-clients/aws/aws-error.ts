@@ -22,7 +22,7 @@ function cureOf(code: string | undefined): string {
     case 'InsufficientInstanceCapacity':
     case 'InsufficientHostCapacity':
     case 'Unsupported':
-      return 'Amazon has no capacity for this instance type there now: name another type or subnet, or try later. Nothing is left behind.';
+      return 'Amazon has no capacity for this instance type there now: specify another type or subnet, or try later. Nothing is left behind.';
     case 'InstanceLimitExceeded':
     case 'VcpuLimitExceeded':
       return 'Ask Amazon for a higher quota of instances of this family, then run the command again.';

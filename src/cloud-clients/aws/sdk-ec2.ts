@@ -111,7 +111,7 @@ export class SdkEc2 implements Ec2 {
       Name: name,
       TagSpecifications: types.map((ResourceType) => ({ ResourceType, Tags: tagList(tags) })),
     };
-    return await this.#call(`make an image of ${instanceId}`, async (client) =>
+    return await this.#call(`create an image of ${instanceId}`, async (client) =>
       told("the image's id", (await client.send(new CreateImageCommand(create))).ImageId),
     );
   }

@@ -16,7 +16,7 @@ export class SdkFigures implements FigureStore {
     try {
       await this.#client.send(new PutMetricDataCommand({ Namespace, MetricData }));
     } catch (error) {
-      throw awsFailure(`publish figures of ${Namespace}`, this.place.region, error);
+      throw awsFailure(`publish metrics of ${Namespace}`, this.place.region, error);
     }
   }
 }

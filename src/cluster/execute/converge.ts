@@ -34,7 +34,7 @@ const LEADERLESS_MS = 20_000;
 /** After these steps the engine's settings are compared again: a snapshot, for example, brings older ones back. */
 const REWRITES: readonly Step['type'][] = ['keep-settings', 'restore'];
 
-/** A convergence under way. */
+/** A convergence in progress. */
 type Running = Convergence & {
   readonly hook: HookRun;
   readonly plugins: PluginCheck;

@@ -11,7 +11,7 @@ type MountedPlugin = Pick<
 /** Mounts by path. */
 export type Mounts = Readonly<Record<string, MountedPlugin>>;
 
-/** Types of mounts that every engine has and that no plugin catalogue lists. Engines before Vault 1.12 do not say so. */
+/** Types of mounts that every engine has and that no plugin catalog lists. Engines before Vault 1.12 do not say so. */
 const CORE = /^(ns_)?(system|identity|cubbyhole|token|database)$/;
 
 /** Whether a mount is a part of the engine itself, such as `agent-registry/` of Vault 2, and needs no plugin. */
@@ -83,7 +83,7 @@ export async function specialPlugins({ mounts, auth }: Pick<EngineClient, 'mount
 
 const REGISTERED = ' (in the catalogue)';
 
-/** External plugins of the catalogue, as `auth ldap v1.2.3 (in the catalogue)`. */
+/** External plugins of the catalog, as `auth ldap v1.2.3 (in the catalogue)`. */
 export async function registeredPlugins({ plugins }: Pick<EngineClient, 'plugins'>): Promise<string[]> {
   return (await plugins.external()).map((plugin) => pluginLabel(plugin) + REGISTERED).toSorted();
 }
@@ -95,7 +95,7 @@ export function lackedBy({ name, version }: EngineRelease, plugins: readonly str
 }
 
 /**
- * Plugins that the catalogue has and that the next image loses or has as another program. The catalogue decides and
+ * Plugins that the catalog has and that the next image loses or has as another program. The catalog decides and
  * not the mounts, because no role of ours sees database connections or the mounts of namespaces.
  *
  * @param seen has what {@link registeredPlugins} found

@@ -18,7 +18,7 @@ const attempt = z.object({ nonce: z.string(), otp: z.string() });
 
 /** Printed to the share holder who gives the first share after the engine has forgotten earlier ones. */
 export const BEGUN_ANEW =
-  'the ceremony starts again: leadership has moved, or somebody cancelled it. Whoever gave a share before gives it again';
+  'the ceremony starts again: leadership has moved, or somebody cancelled it. Shares that were already entered have to be entered again';
 
 /** Progress of a ceremony after one share holder's turn. The token is null until enough shares were given. */
 export interface CeremonyTurn {
@@ -29,9 +29,9 @@ export interface CeremonyTurn {
 
 /**
  * One share holder's turn in making a token. Each share goes to the engine by itself, so that nothing else ever holds
- * them all. The first turn starts the ceremony and keeps its one-time password in the working store until the end.
+ * them all. The first turn starts the ceremony and keeps its one-time password in the credential store until the end.
  *
- * @param name of the document in the working store that keeps the one-time password
+ * @param name of the document in the credential store that keeps the one-time password
  * @param tell called when the ceremony has to start again although shares were given. @default does nothing
  * @throws QuorateError `QRT-WRONG-SHARE` when the shares given so far make no key; the ceremony then starts again.
  */
@@ -86,7 +86,7 @@ export async function givingShares<T>(give: () => Promise<T>): Promise<T | null>
     throw new QuorateError(
       'QRT-WRONG-SHARE',
       'the engine rejected the shares: at least one is wrong or belongs to another cluster',
-      'Nothing was made. Each share holder gives the share again, from the first one on.',
+      'Nothing was generated. All share holders have to enter their shares again.',
       { cause },
     );
   }
@@ -127,7 +127,7 @@ export async function ceremonyEngine(
 }
 
 function disturbed(node: string, why: string): string {
-  return `; whoever reaches port ${PORTS.api} of ${node} can end this (${why}), and shares then have to be given again`;
+  return `; whoever reaches port ${PORTS.api} of ${node} can cancel this (${why}), and shares then have to be entered again`;
 }
 
 function wireOf(agent: AgentClient): EngineWire {

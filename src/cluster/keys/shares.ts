@@ -20,7 +20,7 @@ import type { ClusterSpec } from '../spec/cluster-spec.js';
  * The shares that this command can use: the one that a person gave or, in a lab, as many as are needed, decrypted with
  * the lab's own key.
  *
- * @param which the shares in force, new ones that are not verified yet, or the generation that a snapshot names
+ * @param which the shares in use, new ones that are not verified yet, or the generation that a snapshot names
  */
 export async function availableShares(
   { sealed, working }: Pick<ClusterAccess, 'sealed' | 'working'>,
@@ -106,7 +106,7 @@ export async function confirmedKeys(
 
 type Wanted = Pick<SnapshotManifest, 'id' | 'shares' | 'taken' | 'engine'>;
 
-/** The generation of shares that a snapshot needs: the recorded one, else the one that was in force at its time. */
+/** The generation of shares that a snapshot needs: the recorded one, else the one that was in use at its time. */
 export function generationOf(
   entry: EntryIn<'confirmed'>,
   { shares, taken, engine }: Pick<SnapshotManifest, 'shares' | 'taken' | 'engine'>,
@@ -117,7 +117,7 @@ export function generationOf(
 }
 
 /**
- * The earlier shares that come back into force with this snapshot; null when it needs the present ones, or when its
+ * The earlier shares that come back into force with this snapshot; null when it needs the current ones, or when its
  * shares are not known.
  *
  * @throws QuorateError `QRT-SNAPSHOT-OTHER-SHARES` when custody never had these shares, or no longer has them.
@@ -130,8 +130,8 @@ export function formerShares(entry: EntryIn<'confirmed'>, manifest: Wanted): Sha
   if (found) return found;
   throw new QuorateError(
     'QRT-SNAPSHOT-OTHER-SHARES',
-    `snapshot ${id} of ${taken} needs earlier shares (${shares}), which are not in custody; the present ones are ${entry.generation}`,
-    'Choose a snapshot from after the rekeying, or restore the custody that has the earlier shares. Nothing was changed.',
+    `snapshot ${id} of ${taken} needs earlier shares (${shares}), which are not in custody; the current ones are ${entry.generation}`,
+    'Choose a snapshot from after the rekey, or restore the custody that has the earlier shares. Nothing was changed.',
   );
 }
 
@@ -146,5 +146,5 @@ export async function formerSharesFor(
 
 /** Names the holders of these shares in the plan of a restore. */
 export function holdersOf({ recipients, threshold }: ShareSet): string {
-  return `${threshold} of the shares of that time are needed, which are with ${[...new Set(recipients.map(({ name }) => name))].join(', ')}`;
+  return `${threshold} of the shares from that time are needed, which are held by ${[...new Set(recipients.map(({ name }) => name))].join(', ')}`;
 }

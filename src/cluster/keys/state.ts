@@ -4,7 +4,7 @@ import type { CustodyState } from '../model/index.js';
 /** What planning needs to know of the keys. */
 export interface KeysState {
   readonly custody: CustodyState;
-  /** Whether the root token is revoked, the revocation proven and the bootstrap key deleted. */
+  /** Whether the root token is revoked, the revocation verified and the bootstrap key deleted. */
   readonly secured: boolean;
 }
 

@@ -76,7 +76,7 @@ export function timingFor(autopilotInterval: number, changes: Partial<Timing> = 
   };
 }
 
-/** What a cluster runs with when no operation is under way, unless the stack says otherwise. */
+/** What a cluster runs with when no operation is in progress, unless the stack says otherwise. */
 export const PRODUCTION_AUTOPILOT: AutopilotSettings = {
   cleanupDeadServers: false,
   deadServerLastContactThreshold: 86_400,

@@ -54,13 +54,13 @@ export interface ReturnFact {
   readonly done: boolean;
 }
 
-/** A recovery under way: one node is in the engine's recovery mode, or goes on alone, and all others are stopped. */
+/** A recovery in progress: one node is in the engine's recovery mode, or continues alone, and all others are stopped. */
 export interface RecoveryFact {
   readonly by: string;
   readonly node: string;
   /** ISO 8601. */
   readonly since: string;
-  /** Only while a lost quorum is recovered: the node that goes on, the others that hold data, and the lost ones. */
+  /** Only while a lost quorum is recovered: the node that continues, the others that hold data, and the lost ones. */
   readonly quorum?: {
     readonly node: string;
     readonly others: readonly string[];
@@ -75,7 +75,7 @@ export interface TakeoverFact {
   readonly by: string;
   /** ISO 8601. */
   readonly since: string;
-  /** The follower whose data the cluster goes on with. */
+  /** The follower whose data the cluster continues with. */
   readonly node: string;
   /** 1 for the first failover of this cluster. */
   readonly number: number;
@@ -99,7 +99,7 @@ export interface JoiningFact {
   readonly since: string;
   /** API address of one of its members. */
   readonly address: string;
-  /** Authority of its members' certificates (PEM). */
+  /** CA of its members' certificates (PEM). */
   readonly ca: string;
   readonly clusterId: string;
   /** Its members before the first of our machines joined. */
@@ -110,7 +110,7 @@ export interface JoiningFact {
   readonly messages: readonly string[];
 }
 
-/** One server of the raft configuration. */
+/** One server of the Raft configuration. */
 export interface RaftServer {
   readonly id: string;
   readonly address: string;
@@ -126,13 +126,13 @@ export interface RaftServer {
 export interface OperationFacts {
   readonly nodes: Readonly<Record<string, NodeFacts>>;
   /**
-   * The nodes that a roll-back returns to: those of the last converged plan, without the ones that a later scale-down
+   * The nodes that a rollback returns to: those of the last converged plan, without the ones that a later scale-down
    * removed. Null before the first converged plan.
    */
   readonly established: readonly string[] | null;
   /** The most voters that a converged plan ever had; from three on law 1 applies. */
   readonly peakVoters: number;
-  /** The raft configuration that an active node reported last; without a leader it tells whom to unseal first. */
+  /** The Raft configuration that an active node reported last; without a leader it tells whom to unseal first. */
   readonly lastServers: readonly RaftServer[];
   /** What the plan is waiting for, and since when. */
   readonly waiting: { readonly key: string; readonly since: number } | null;
@@ -162,7 +162,7 @@ export interface OperationFacts {
   readonly movedTo: string | null;
   /** The foreign cluster that our machines are members of, or are about to join. */
   readonly joining: JoiningFact | null;
-  /** Whether the nodes of the second place are to vote, and those of the first to follow: after a failover. */
+  /** Whether the nodes of the secondary site are to vote, and those of the first to follow: after a failover. */
   readonly secondLeads: boolean;
   /** Nodes that may have data from before a failover. Nothing that they say counts until they are wiped. */
   readonly stale: readonly string[];

@@ -9,7 +9,7 @@ import type {
 } from '../../schema/index.js';
 import type { HookState, OperationFacts, Pause, RaftServer } from './facts.js';
 
-/** State of a machine, as the platform reports it. Only `gone` and `stopped` prove that nothing runs on it (law 9). */
+/** State of a machine, as the platform reports it. Only `gone` and `stopped` verify that nothing runs on it (law 9). */
 export type MachineState = 'running' | 'stopped' | 'gone' | 'unknown';
 
 /**
@@ -64,7 +64,7 @@ export interface Observed {
   /** Null when no node of the expected cluster is active. */
   readonly cluster: ObservedCluster | null;
   readonly custody: CustodyState;
-  /** Root revoked, revocation proven, bootstrap key deleted: the `secure` step has nothing left to do. */
+  /** Root revoked, revocation verified, bootstrap key deleted: the `secure` step has nothing left to do. */
   readonly secured: boolean;
   readonly facts: OperationFacts;
   readonly paused: Pause | null;
@@ -84,12 +84,12 @@ export interface ObservedPeerSeal {
   readonly generation: number;
   /** Ids of the nodes that get the keys. */
   readonly members: readonly string[];
-  /** Whether a node that is not among them any more has had the present key. */
+  /** Whether a node that is not among them any more has had the current key. */
   readonly exposed: boolean;
 }
 
 /**
- * State of the entry for this cluster's keys in the sealed store. Only the node that `intent` and `reply` name may ever
+ * State of the entry for this cluster's keys in custody. Only the node that `intent` and `reply` name may ever
  * be initialized (law 8).
  */
 export type CustodyState =

@@ -22,7 +22,7 @@ export type Phase =
   | 'settle'
   | 'sweep';
 
-/** Number of voters in the raft configuration, how many of them are a quorum, and how many may still fail. */
+/** Number of voters in the Raft configuration, how many of them are a quorum, and how many may still fail. */
 export interface Quorum {
   readonly voters: number;
   readonly quorum: number;
@@ -50,7 +50,7 @@ export interface Risk {
  *
  * - `nothing`: converged; no write is made (law 11).
  * - `steps`: run the head (see {@link headOf}), observe again, plan again. `outlook` says what will stop the plan.
- * - `held`: nothing is wrong with what is asked for, but it cannot be done now: follow the cure and deploy again.
+ * - `held`: nothing is wrong with what is asked for, but it cannot be done now: follow the fix and deploy again.
  * - `refused`: what is asked for would harm the cluster.
  */
 export type Plan =
@@ -77,7 +77,7 @@ export function headOf(plan: Plan): readonly PlannedStep[] {
   return [first, ...(end === -1 ? rest : rest.slice(0, end))];
 }
 
-/** Why a plan cannot go on, with the fields of a `QuorateError`. A plain value, because planning never throws. */
+/** Why a plan cannot continue, with the fields of a `QuorateError`. A plain value, because planning never throws. */
 export interface PlanProblem {
   readonly code: `QRT-${string}`;
   /** What happened, what was expected, what was received. */

@@ -85,7 +85,7 @@ interface Awaited<T> {
   /** Names the state in the error when the wait fails: "was expected to …". */
   readonly what: string;
   readonly deadlineMs: number;
-  /** The result, or undefined while it is not there. */
+  /** The result, or undefined while it does not exist. */
   readonly seen: (situation: Situation) => T | undefined | Promise<T | undefined>;
   /** Describes the last observation in that error. */
   readonly last: (situation: Situation) => string;
@@ -118,7 +118,7 @@ export function whoServes({ leader, live, voters }: Situation): string {
 const ACTIVE_MS = 60_000;
 
 /**
- * Waits until a node without other members leads.
+ * Waits until a node without other members is the leader.
  *
  * @param why for the error: the purpose, and the command that can be run again
  * @throws QuorateError `QRT-NOT-REACHED`
@@ -146,9 +146,9 @@ export async function awaitActive(
   const said = (await agent?.status().catch(() => null))?.engine.last_error ?? null;
   throw new QuorateError(
     'QRT-NOT-REACHED',
-    `${node} was expected to lead alone within ${ACTIVE_MS / 1000} s, ${why.purpose}; last seen: ${last}${said === null ? '' : `; its engine says: ${said}`}`,
+    `${node} was expected to become active as a single node within ${ACTIVE_MS / 1000} s, ${why.purpose}; last seen: ${last}${said === null ? '' : `; its engine reports: ${said}`}`,
     said?.includes('audit')
-      ? 'An engine that can open none of its audit devices does not lead. Enable one on the original that can be opened everywhere (`vault audit enable -path=everywhere file file_path=stdout`) and take another snapshot.'
+      ? 'An engine that can open none of its audit devices does not become active. Enable one on the original that can be opened everywhere (`vault audit enable -path=everywhere file file_path=stdout`) and take another snapshot.'
       : `Read logs/engine.log of its machine, and check that it reaches its seal. Then run the ${why.command} again: it continues here.`,
   );
 }
@@ -176,7 +176,7 @@ export function isBack({ observed, voters, following, live }: Situation, id: str
  * Deletes the facts about a lost cluster, which would only mislead. The ids of its nodes are kept, so that their
  * absence can be read twice and Terraform may then destroy their machines.
  *
- * @param given nodes that are given up for good: none of them may ever be started again with its data
+ * @param given nodes that are given up permanently: none of them may ever be started again with its data
  */
 export async function forgetLostNodes(
   { access, lock }: Pick<StepContext, 'access' | 'lock'>,
@@ -195,7 +195,7 @@ export async function forgetLostNodes(
 }
 
 /**
- * Refuses while the voters run two versions: then the next leader decides whether a roll-back is still possible.
+ * Refuses while the voters run two versions: then the next leader decides whether a rollback is still possible.
  *
  * @throws QuorateError `QRT-ROLLOUT-UNDERWAY`
  */
@@ -205,7 +205,7 @@ export function assertOneVersion({ observed, voters, desired }: Situation): void
   if (versions.length < 2) return;
   throw new QuorateError(
     'QRT-ROLLOUT-UNDERWAY',
-    `the voters run ${versions.join(' and ')}: an upgrade is under way, and moving votes or leadership now could make it final`,
+    `the voters run ${versions.join(' and ')}: an upgrade is in progress, and moving votes or leadership now could make it final`,
     `Finish it first: ${deployCommand(desired.environment)}.`,
   );
 }
@@ -215,7 +215,7 @@ export function assertLed({ leader, observed, desired }: Situation): string {
   if (leader !== null && observed.cluster?.membership != null) return leader;
   throw new QuorateError(
     'QRT-NO-LEADER',
-    'no node is active, and only an active one can change who is a member or who leads',
-    `\`quorate status ${desired.environment}\` says what is wrong with the nodes.`,
+    'no node is active, and only an active one can change membership or leadership',
+    `\`quorate status ${desired.environment}\` shows what is wrong with the nodes.`,
   );
 }

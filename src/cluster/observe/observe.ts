@@ -21,7 +21,7 @@ export interface Look {
   readonly nodes: readonly SeenNode[];
 }
 
-/** The node that leads; undefined when none does or when the leader is not known. */
+/** The node that is the leader; undefined when none does or when the leader is not known. */
 export function leaderOf({ nodes, observed }: Look): SeenNode | undefined {
   return nodes.find(({ machine }) => machine.id === observed.cluster?.active);
 }

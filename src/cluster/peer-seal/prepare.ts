@@ -33,7 +33,7 @@ export async function preparePeerSeal(context: Context): Promise<void> {
   if (record !== kept) await writePeerSeal(access.store, record);
 }
 
-/** Lets the waiting machines of an environment go on with the key of the one whose cluster they take over. */
+/** Lets the waiting machines of an environment continue with the key of the one whose cluster they take over. */
 export async function adoptPeerSeal(context: Context, from: Pick<ClusterAccess, 'store' | 'working'>): Promise<void> {
   const { access, spec } = context;
   if (spec.seal.type !== 'peers') return;

@@ -5,7 +5,7 @@ import { type EnvironmentStore, encodeJson, readDocument } from '../../state/ind
 const KEY = 'cluster/peer-seal';
 
 const record = peerSealState.extend({
-  /** Whether a node that is no member any more has had the present key. */
+  /** Whether a node that is no longer a member has had the current key. */
   exposed: z.boolean(),
 });
 /** What the environment's store knows of its peer seal. Nothing in it is secret, so plans may read it. */
@@ -36,7 +36,7 @@ export async function deletePeerSeal(store: EnvironmentStore): Promise<void> {
 export function recordLost({ location }: EnvironmentStore): QuorateError {
   return new QuorateError(
     'QRT-SEAL-KEY-LOST',
-    `${KEY}, which names the key of the peer seal, is not in ${location}`,
+    `${KEY}, which identifies the key of the peer seal, is not in ${location}`,
     'Start a node of the cluster and run the command again, or bring the document back from a copy of the store.',
   );
 }

@@ -6,7 +6,7 @@ import { wayBackOf } from './downgrade.js';
 import { isProvenDead } from './node-state.js';
 import { list, nodeOf, type Situation, situationOf, verb } from './situation.js';
 
-/** A roll-back that an operator can start, or the reason why there is none. */
+/** A rollback that an operator can start, or the reason why there is none. */
 export type RollbackRequest =
   | { readonly kind: 'possible'; readonly rollback: RollbackFact; readonly backTo: readonly string[] }
   | { readonly kind: 'impossible'; readonly problem: PlanProblem };
@@ -24,7 +24,7 @@ export function askRollback(
   by: string,
 ): RollbackRequest {
   const { environment, engine } = desired;
-  const restore = `quorate rollback ${environment} --restore shows what going back by the pre-upgrade snapshot would cost.`;
+  const restore = `quorate rollback ${environment} --restore shows what restoring the pre-upgrade snapshot would lose.`;
   if (observed.cluster?.membership == null) {
     return impossible(
       'QRT-NO-LEADER',
@@ -38,7 +38,7 @@ export function askRollback(
   if (founding || nodes.length === 0) {
     return impossible(
       'QRT-NO-WAY-BACK',
-      `No rollout is under way: the ${established.length} nodes of ${environment} are the ones that the last deploy wanted.`,
+      `No rollout is in progress: the ${established.length} nodes of ${environment} are the ones of the last deploy.`,
       `To go back to another image of ${engine.version}, deploy it; to an older version: ${restore}`,
     );
   }
@@ -47,12 +47,12 @@ export function askRollback(
   const begun = nodes.every((id) => observed.facts.rollback?.nodes.includes(id));
   const gone = begun ? [] : takenOut(situation);
   if (way.kind === 'open' && gone.length === 0) return { kind: 'possible', rollback, backTo: way.nodes };
-  const taken = `${list(gone)} of the old nodes ${verb(gone, 'has', 'have')} been taken out already`;
-  const closed = way.kind === 'closed' ? way.reason : 'other nodes are wanted';
+  const taken = `${list(gone)} of the old nodes ${verb(gone, 'has', 'have')} already been removed`;
+  const closed = way.kind === 'closed' ? way.reason : 'the stack has other nodes';
   return impossible(
     'QRT-NO-WAY-BACK',
-    `${list(nodes)} cannot be taken out again: ${way.kind === 'open' ? taken : closed}.`,
-    `The way is forward: ${deployCommand(environment)}. ${restore}`,
+    `${list(nodes)} cannot be removed again: ${way.kind === 'open' ? taken : closed}.`,
+    `Finish the upgrade: ${deployCommand(environment)}. ${restore}`,
   );
 }
 
@@ -62,7 +62,7 @@ function takenOut(situation: Situation): readonly string[] {
   return established.filter((id) => !members.has(id) && !isProvenDead(nodeOf(situation, id), observed));
 }
 
-/** The facts without an earlier roll-back, which the new request replaces. */
+/** The facts without an earlier rollback, which the new request replaces. */
 function calm({ facts }: Observed): Observed['facts'] {
   return { ...facts, rollback: null };
 }

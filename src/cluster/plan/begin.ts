@@ -12,8 +12,8 @@ const ANEW: Partial<NodeFacts> = {
 
 /**
  * The facts with which a new operation starts. Waits and gate deadlines start again, and nodes that an automatic
- * roll-back took out get another chance. Facts that protect the cluster are kept, so that an interrupted operation goes
- * on where it stopped. A roll-back that an operator asked for stays in force until the stack wants other machines.
+ * rollback took out get another chance. Facts that protect the cluster are kept, so that an interrupted operation goes
+ * on where it stopped. A rollback that an operator asked for stays in use until the stack wants other machines.
  */
 export function beginOperation(facts: OperationFacts): OperationFacts {
   const nodes = changeEach(facts.nodes, ANEW);

@@ -120,6 +120,6 @@ function permit(situation: Situation, decision: Decision): Decision {
   return held(
     'QRT-PAUSED',
     `${paused.by} paused ${desired.environment} at ${paused.since}; the next step would be: ${describeStep(decision.steps[0].step)}, because ${decision.steps[0].reason}.`,
-    `Go on with: quorate resume ${desired.environment}, then deploy again.`,
+    `Continue with: quorate resume ${desired.environment}, then deploy again.`,
   );
 }

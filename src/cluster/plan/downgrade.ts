@@ -27,7 +27,7 @@ export function isLedByOther({ desired, observed }: Look): boolean {
 export function isPastReturn({ desired, observed }: Look): boolean {
   const history = observed.cluster?.membership?.versionHistory ?? [];
   const { version } = desired.engine;
-  // An older version has led before, so only the present leader counts. If that is unknown, it may be the older
+  // An older version has been the leader before, so only the current leader counts. If that is unknown, it may be the older
   // version.
   const leading = [activeVersion(observed) ?? version];
   const led = isReturning({ desired, observed }) ? leading : history;
@@ -45,7 +45,7 @@ function activeVersion({ nodes, cluster }: Observed): string | null {
   return nodes.find(({ id }) => id === cluster?.active)?.report?.version ?? null;
 }
 
-/** Whether a roll-back is in force, and to which members. */
+/** Whether a rollback is in use, and to which members. */
 type WayBack =
   | { readonly kind: 'none' }
   | { readonly kind: 'open'; readonly nodes: readonly string[] }
@@ -53,15 +53,16 @@ type WayBack =
   | { readonly kind: 'closed'; readonly reason: string };
 
 /**
- * The members that a roll-back returns to. The decision holds only while the stack wants the nodes that it was made
- * for. It can be carried out only while enough old nodes are left and no node of the new version has led (law 7).
+ * The members that a rollback returns to. The decision holds only while the stack wants the nodes that it was made
+ * for. It can be carried out only while enough old nodes are left and no node of the new version has been the leader (law 7).
  */
 export function wayBackOf(desired: Desired, observed: Observed, established: readonly string[]): WayBack {
   const { rollback, peakVoters } = observed.facts;
   const asked = desired.nodes.map(({ id }) => id);
   if (rollback === null || !asked.some((id) => rollback.nodes.includes(id))) return { kind: 'none' };
   if (!asked.every((id) => rollback.nodes.includes(id) || established.includes(id))) return { kind: 'none' };
-  if (isPastReturn({ desired, observed })) return { kind: 'closed', reason: `${desired.engine.version} has led` };
+  if (isPastReturn({ desired, observed }))
+    return { kind: 'closed', reason: `${desired.engine.version} has been the leader` };
   const members = new Set(observed.cluster?.membership?.servers.map(({ id }) => id));
   const left = established.filter((id) => members.has(id) && !rollback.nodes.includes(id) && !isDead(observed, id));
   const least = leastToGoBackTo(votingOf(asked, observed.facts), peakVoters);
@@ -70,7 +71,7 @@ export function wayBackOf(desired: Desired, observed: Observed, established: rea
   return { kind: 'closed', reason: `${voters} of the old nodes are left, expected at least ${least}` };
 }
 
-/** How many old nodes a roll-back needs: three, unless the cluster is meant to be smaller. */
+/** How many old nodes a rollback needs: three, unless the cluster is meant to be smaller. */
 export function leastToGoBackTo(asked: readonly string[], peakVoters: number): number {
   return Math.max(peakVoters, asked.length) >= 3 ? 3 : 1;
 }

@@ -13,7 +13,7 @@ export function isTrusted(situation: Situation, id: string): boolean {
   );
 }
 
-/** Why a new node fails the trust gate for good; null while it can still pass. */
+/** Why a new node fails the trust gate permanently; null while it can still pass. */
 export function findingOf(situation: Situation, id: string): string | null {
   const facts = factsOf(situation, id);
   if (facts.gateFailure !== null) return facts.gateFailure;
@@ -68,19 +68,19 @@ function silent(situation: Situation, id: string): string | null {
   return `its engine is ${report.process} and has been silent for ${SILENCE / 1000} s${withReason(report)}`;
 }
 
-/** Finds a joiner that goes on taking itself for removed although it was wiped for that (`renewSelfRemoved`). */
+/** Finds a joiner that continues taking itself for removed although it was wiped for that (`renewSelfRemoved`). */
 function selfRemoved(situation: Situation, id: string): string | null {
   const { resetAskedAt } = factsOf(situation, id);
   const gate = gateTime(situation);
   const removed = situation.members.has(id) && nodeOf(situation, id).report?.removed === true;
   if (!removed || resetAskedAt === null || situation.now - resetAskedAt <= gate) return null;
-  return `it thinks that it was removed; wiping it did not fix that within ${Math.round(gate / 1000)} s`;
+  return `it reports that it was removed; wiping it did not fix that within ${Math.round(gate / 1000)} s`;
 }
 
 /** Finds a member that ran out of time before it passed the gate; the finding has the last state seen. */
 function overdue(situation: Situation, id: string): string | null {
   if (!isLate(situation, id)) return null;
-  return `it was not trusted within ${Math.round(gateTime(situation) / 1000)} s: ${lastState(situation, id)}`;
+  return `it did not pass verification within ${Math.round(gateTime(situation) / 1000)} s: ${lastState(situation, id)}`;
 }
 
 /** Whether a member ran out of time at its gate. The time starts again whenever the node comes nearer to the leader. */
@@ -95,7 +95,7 @@ function lastState(situation: Situation, id: string): string {
   const { report } = node;
   if (report === null) return `its agent cannot be reached (machine ${node.machine})`;
   if (report.process !== 'running') return `its engine is ${report.process}${withReason(report)}`;
-  if (report.sealed === null) return `its engine answers nothing${withReason(report)}`;
+  if (report.sealed === null) return `its engine does not respond${withReason(report)}`;
   if (report.sealed) return `it is sealed${withReason(report)}`;
   const lag = lagOf(node, situation.observed);
   if (!isInSync(node, situation.observed)) return `it is ${lag ?? 'an unknown number of'} entries behind the leader`;

@@ -2,7 +2,7 @@ import type { Step } from '../../schema/index.js';
 import { NO_NODE_FACTS, type NodeFacts, type OperationFacts } from '../model/index.js';
 
 /**
- * How a step ended. `finding` is set when the failure rules the node out for good (it answered 307, it runs another
+ * How a step ended. `finding` is set when the failure rules the node out permanently (it answered 307, it runs another
  * version); null when another try may succeed.
  */
 export type StepOutcome = { readonly ok: true } | { readonly ok: false; readonly finding: string | null };

@@ -54,7 +54,7 @@ function noteNode(
   };
 }
 
-/** The lag has to shrink by a tenth to count as progress, so that a node that lags for ever makes none. */
+/** The lag has to shrink by a tenth to count as progress, so that a node that lags forever makes none. */
 const PROGRESS = 0.9;
 
 function nearestOf(facts: NodeFacts, node: ObservedNode | undefined, observed: Observed, now: number) {
@@ -84,7 +84,7 @@ export function noteDecision(situation: Situation, decision: Decision): Operatio
     const peakVoters = Math.max(facts.peakVoters, situation.voting.length);
     return { ...facts, waiting: null, established: wanted, peakVoters, rollback: null, returnTo: null };
   }
-  // The operator has been told that the roll-back is impossible, and has to decide again.
+  // The operator has been told that the rollback is impossible, and has to decide again.
   if (decision.kind !== 'steps') return situation.noWayBack === null ? facts : { ...facts, rollback: null };
   const wait = decision.steps[0].step;
   if (wait.type !== 'wait') return { ...facts, waiting: null };
@@ -93,8 +93,8 @@ export function noteDecision(situation: Situation, decision: Decision): Operatio
 }
 
 /**
- * The nodes that a roll-back would return to: those of the last converged plan. As long as no new node has joined, this
- * leaves out nodes that an unfinished scale-down has removed for good.
+ * The nodes that a rollback would return to: those of the last converged plan. As long as no new node has joined, this
+ * leaves out nodes that an unfinished scale-down has removed permanently.
  */
 function oldSet({ established, servers, members, desired, facts }: Situation): readonly string[] {
   if (servers.length === 0 || servers.some(({ id }) => !established.includes(id))) return established;

@@ -42,7 +42,7 @@ export function isLive(node: ObservedNode, observed: Observed): boolean {
   return isServing(node, cluster.clusterId) ? healthy !== false : isAhead(node) && healthy === true;
 }
 
-/** Whether a machine is proven to be down: by the platform, or because the operator declared it lost (law 9). */
+/** Whether a machine is verified to be down: by the platform, or because the operator declared it lost (law 9). */
 export function isProvenDead(node: ObservedNode, observed: Observed): boolean {
   return node.machine === 'gone' || node.machine === 'stopped' || observed.facts.declaredLost.includes(node.id);
 }

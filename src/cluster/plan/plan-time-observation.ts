@@ -55,7 +55,7 @@ export interface PlanTimeSettings {
   readonly returnTo: ReturnFact | null;
   /** Whether the configuration changes in a way that engines read only when they start. @default false */
   readonly restarts?: boolean;
-  /** Whether the second place leads, after a failover. @default false */
+  /** Whether the secondary site is the leader, after a failover. @default false */
   readonly secondLeads?: boolean;
 }
 
@@ -86,7 +86,7 @@ export function desiredLook(
   };
 }
 
-/** The presumed state of the cluster: members whose machines run do serve, and the first of them leads. */
+/** The presumed state of the cluster: members whose machines run do serve, and the first of them is the leader. */
 export function presumedLook(
   prior: readonly PriorMember[],
   fresh: readonly string[],

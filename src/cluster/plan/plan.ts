@@ -60,7 +60,7 @@ export function planned(
   return { plan: { kind: 'steps', steps, risks, outlook: null }, facts };
 }
 
-/** Projects steps one after the other and appends them with the figures after each. */
+/** Projects steps one at a time and appends them with the figures after each. */
 function advance(
   desired: Desired,
   capabilities: EngineCapabilities,
@@ -99,7 +99,7 @@ function risksOf(situation: Situation): readonly Risk[] {
     });
   }
   if (situation.voting.length === 1) {
-    risks.push({ code: 'QRT-RISK-SINGLE-NODE', message: 'One node tolerates no loss.' });
+    risks.push({ code: 'QRT-RISK-SINGLE-NODE', message: 'One node cannot survive any failure.' });
   }
   return risks;
 }

@@ -119,7 +119,7 @@ function clusterIdOf({ custody }: Observed): string {
 }
 
 /** What a step does to the keys of a peer seal. */
-export function projectPeerSeal(observed: Observed, step: Step): Observed {
+function projectPeerSeal(observed: Observed, step: Step): Observed {
   const { peerSeal } = observed;
   if (peerSeal === undefined) return observed;
   const { members, revision, generation } = peerSeal;

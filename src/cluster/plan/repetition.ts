@@ -21,7 +21,7 @@ const PASSING = /^(appliedIndex|activeSince|snapshotTime|nearest|since|at|from|t
 
 /**
  * Notices steps without effect during one convergence: a step that was carried out is planned again, although nothing
- * has changed since. Without a limit it would be run, and write, for ever.
+ * has changed since. Without a limit it would be run, and write, forever.
  */
 export class Repetition {
   #look = '';
@@ -31,7 +31,7 @@ export class Repetition {
   /**
    * Takes note of a look and judges the steps that were planned from it.
    *
-   * @returns why the convergence has to end here; null when it goes on
+   * @returns why the convergence has to end here; null when it continues
    */
   judge(observed: Observed, steps: readonly Step[]): PlanProblem | null {
     const look = pictureOf(observed);

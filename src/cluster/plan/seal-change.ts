@@ -37,7 +37,7 @@ export function formerSeal({ desired }: Situation): string | null {
   return desired.seal === 'shamir' ? desired.formerSeal : 'shamir';
 }
 
-/** Members that run with another seal than the desired one, in the order of the raft configuration. */
+/** Members that run with another seal than the desired one, in the order of the Raft configuration. */
 export function sealBehind(situation: Situation): readonly string[] {
   const { servers, desired, established } = situation;
   const members = servers.filter(({ id, voter }) => {
@@ -91,8 +91,8 @@ export function isLeftBehind(situation: Situation, { id, report, configuration }
 
 /** Says what a seal migration will cost. */
 export function sealGap({ voters, desired }: Situation, before: string): string {
-  const people = desired.unattendedUnseal ? '' : ', and every node waits for people with their shares';
-  if (voters.length === 1) return `there is no other node: nobody is served until it is unsealed${people}`;
+  const people = desired.unattendedUnseal ? '' : ', and every node has to be unsealed by the share holders';
+  if (voters.length === 1) return `there is no other node: no client is served until it is unsealed${people}`;
   const seconds = desired.seal === 'shamir' ? '0.5 to 2 s' : 'about 0.6 s';
   return `from ${before} to ${desired.seal} writes stop once, for ${seconds}, when leadership moves${people}`;
 }

@@ -21,7 +21,7 @@ export interface Situation {
   readonly capabilities: EngineCapabilities;
   readonly now: number;
   readonly facts: OperationFacts;
-  /** Ids of the nodes that are to be members, voters first: the old ones in a roll-back, else the desired ones. */
+  /** Ids of the nodes that are to be members, voters first: the old ones in a rollback, else the desired ones. */
   readonly wanted: readonly string[];
   /** Wanted ids that are to vote, and those that must not (law 14). */
   readonly voting: readonly string[];
@@ -30,7 +30,7 @@ export interface Situation {
   readonly returned: readonly string[];
   /** Wanted ids that were in no converged plan yet. */
   readonly newcomers: readonly string[];
-  /** The nodes that a roll-back would return to. */
+  /** The nodes that a rollback would return to. */
   readonly established: readonly string[];
   /** True during the cluster's first deploy, when no client uses it yet. */
   readonly founding: boolean;
@@ -39,13 +39,13 @@ export interface Situation {
   readonly voters: readonly string[];
   readonly members: ReadonlySet<string>;
   readonly live: ReadonlySet<string>;
-  /** Members that are not wanted, in the order of the raft configuration. */
+  /** Members that are not wanted, in the order of the Raft configuration. */
   readonly retirees: readonly string[];
   /** Members that are not wanted, and followers that vote: none of them may keep a vote, or lead. */
   readonly outgoing: readonly string[];
   readonly leader: string | null;
   readonly rollingBack: boolean;
-  /** Why a roll-back that was decided cannot be carried out any more. */
+  /** Why a rollback that was decided cannot be carried out any more. */
   readonly noWayBack: string | null;
 }
 
@@ -68,7 +68,7 @@ export function situationOf(
   const back = wayBackOf(desired, observed, established);
   const ids = (back.kind === 'open' ? back.nodes : asked).filter((id) => !isStale(id));
   const voting = votingOf(ids, facts);
-  // While Vault leads a move to OpenBao, it would give followers a vote: they join when OpenBao leads.
+  // While Vault leads a move to OpenBao, it would give followers a vote: they join when OpenBao is the leader.
   const following = capabilities.nonVoters ? ids.filter((id) => isFollower(id, facts)) : [];
   const wanted = [...voting, ...following];
   return {

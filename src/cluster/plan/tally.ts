@@ -23,7 +23,7 @@ export function tally(situation: Situation): Quorum {
   return { voters: voters.length, quorum: quorumOf(voters.length), tolerance: toleranceInHosts(voters.length, hosts) };
 }
 
-/** How many live voters law 1 demands once the raft configuration has only `voters` voters. */
+/** How many live voters law 1 demands once the Raft configuration has only `voters` voters. */
 function leastLive(situation: Situation, voters: number): number {
   const { facts, desired } = situation;
   const meant = Math.max(
@@ -48,7 +48,7 @@ export function canLoseVote(situation: Situation, id: string): boolean {
 }
 
 /**
- * Whether a voter whose data is lost may leave and join again: the others are a quorum of the present voters, live and
+ * Whether a voter whose data is lost may leave and join again: the others are a quorum of the current voters, live and
  * in sync, so that neither the quorum nor the last good copy depends on it. Once an operation, or a broken disk would
  * be filled again and again.
  */
@@ -61,7 +61,7 @@ export function mayRejoin(situation: Situation, id: string): boolean {
   return id !== leader && untried && able.length >= quorumOf(voters.length);
 }
 
-/** Whether a machine may be stopped for good; when not, why. */
+/** Whether a machine may be stopped permanently; when not, why. */
 export type StopVerdict = { readonly may: true } | { readonly may: false; readonly problem: PlanProblem };
 
 /**
@@ -100,7 +100,7 @@ export function mayStop(id: string, observed: Observed, confirmation: number): S
     return no(
       'QRT-STILL-MEMBER',
       `${id} cannot be stopped: it is still a ${server.voter ? 'voter' : 'non-voter'} of ${membership.servers.length} servers.`,
-      'Deploy, so that the convergence removes it first. If its block was removed or renamed on purpose, put the block back and deploy.',
+      'Deploy, which removes it from Raft first. If its block was removed or renamed on purpose, put the block back and deploy.',
     );
   }
   if (isRemovalConfirmed(facts, id, confirmation)) return { may: true };

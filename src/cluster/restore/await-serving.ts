@@ -60,7 +60,7 @@ function awaitVoters(
 function unproven({ spec }: StepContext, voter: string, last: string): QuorateError {
   return new QuorateError(
     'QRT-NOT-REACHED',
-    `${voter} was expected to take a write within ${PROOF_MS / 1000} s; last seen: ${last}`,
-    `Have it join afresh: quorate rejoin ${spec.environment} ${voter}, or move leadership: quorate step-down ${spec.environment}.`,
+    `${voter} was expected to pass a test write within ${PROOF_MS / 1000} s; last seen: ${last}`,
+    `Join it again: quorate rejoin ${spec.environment} ${voter}, or move leadership: quorate step-down ${spec.environment}.`,
   );
 }

@@ -10,7 +10,7 @@ import type { JobContext } from '../steps/context.js';
 /** A snapshot that can be restored. */
 export interface ChosenSnapshot {
   readonly manifest: SnapshotManifest;
-  /** The earlier shares that come back into force with the snapshot; null when it needs the present ones. */
+  /** The earlier shares that come back into force with the snapshot; null when it needs the current ones. */
   readonly former: ShareSet | null;
 }
 
@@ -42,7 +42,7 @@ export async function chooseSnapshot(
 }
 
 /**
- * What custody has to record once an empty machine has the storage of this snapshot: the cluster goes on with the seal of
+ * What custody has to record once an empty machine has the storage of this snapshot: the cluster continues with the seal of
  * the snapshot. That is another one than before if the snapshot is in escrow, or from before a seal migration.
  */
 export function recordedWith({ manifest, former }: ChosenSnapshot): readonly CustodyEvent[] {

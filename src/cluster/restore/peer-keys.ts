@@ -8,8 +8,8 @@ import type { StepContext } from '../steps/context.js';
 import { awaitServing } from './await-serving.js';
 
 /**
- * Gives the nodes the key of a snapshot's time in the place of their previous one. The leader seals the restored storage
- * with the present key at once, so the old one never seals again. Does nothing with another seal.
+ * Gives the nodes the key of a snapshot's time instead of their previous one. The leader seals the restored storage
+ * with the current key at once, so the old one never seals again. Does nothing with another seal.
  *
  * @param into the live voters of a cluster that serves, or the empty node that is to take the snapshot
  * @returns whether the restore has to be forced, because the checksums are sealed with a third key
@@ -26,7 +26,7 @@ export async function giveKeyOfSnapshot(
   const { storage, sums } = await generationsIn(access.snapshots.archiveOf(manifest.id), fingerprint);
   const live = 'live' in into ? into.live : [];
   await giveSealKey(work, 'live' in into ? live : [into.empty]);
-  // Until a rotation is finished, the present storage needs the previous key.
+  // Until a rotation is finished, the current storage needs the previous key.
   await restartForKeys(work, live);
   let held = [generation, previous];
   if (!held.includes(storage)) {

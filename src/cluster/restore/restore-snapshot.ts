@@ -17,9 +17,9 @@ import { sendAhead, upload } from './upload.js';
  * Restores a verified snapshot of this cluster. Waits until every voter that was live serves again, which a write
  * through each of them proves, and is healthy for its leader. Takes no safety snapshot: the caller has one.
  *
- * @returns milliseconds from the request until every voter was proven
+ * @returns milliseconds from the request until every voter was verified
  * @throws QuorateError `QRT-SNAPSHOT-OTHER-SEAL` when the engine cannot open the snapshot; nothing was changed then.
- * `QRT-UNSEAL-NEEDED` when people have to unseal nodes, with the snapshot's shares or the present ones.
+ * `QRT-UNSEAL-NEEDED` when people have to unseal nodes, with the snapshot's shares or the current ones.
  */
 export async function restoreSnapshot(work: StepContext, { manifest, former }: ChosenSnapshot): Promise<number> {
   const before = await situationOnceSettled(work);
@@ -52,7 +52,7 @@ function openVoters({ observed, voters }: Situation): string[] {
 }
 
 /**
- * Restarts every engine after a restore that needs earlier shares. An engine would go on with the key from the shares
+ * Restarts every engine after a restore that needs earlier shares. An engine would continue with the key from the shares
  * that unsealed it, although the storage now needs others: neither could open what it writes from then on.
  */
 async function closeForThem({ access: { platform } }: StepContext, nodes: readonly string[]): Promise<void> {
@@ -87,7 +87,7 @@ const LOOK_MS = 1_000;
 /**
  * Uploads the snapshot to the active node, and returns once it has replaced the storage.
  *
- * @param force set when the shares in force cannot open the snapshot, but the shares that can are known
+ * @param force set when the shares in use cannot open the snapshot, but the shares that can are known
  * @param hungMs the engine is restarted after it was silent for this long
  */
 export async function putBack(

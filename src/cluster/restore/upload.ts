@@ -6,7 +6,7 @@ import { throughStorage } from '../snapshots/through-storage.js';
 import type { StepContext } from '../steps/context.js';
 
 /**
- * Sends a snapshot of the environment's folder to a machine through object storage, where that is the better way. One in
+ * Sends a snapshot of the environment's directory to a machine through object storage, where that is the better way. One in
  * escrow never goes there: its shares open it without the seal.
  *
  * @returns the machine's agent, which has the snapshot now; null when it has to be uploaded from here
@@ -36,7 +36,7 @@ interface Upload {
   readonly engine: EngineClient;
   /** The engine's agent if it {@link sendAhead has the snapshot}; null to upload it from here. */
   readonly agent: AgentClient | null;
-  /** Set when the shares in force cannot open the snapshot, but the shares that can are known. */
+  /** Set when the shares in use cannot open the snapshot, but the shares that can are known. */
   readonly force: boolean;
   /** The upload from here is given up after the engine was silent for this long. @default two minutes */
   readonly hungMs?: number;

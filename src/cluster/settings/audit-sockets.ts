@@ -18,7 +18,7 @@ export function auditSocketSetting({ engine: release, engine_options: options }:
       const { missing, unwanted } = await compare(engine);
       const told = [
         ...missing.map(([path]) => `${path} is missing`),
-        ...unwanted.map((path) => `${path} is not wanted`),
+        ...unwanted.map((path) => `${path} is not in the stack`),
       ];
       return told.join(', ') || null;
     },

@@ -5,7 +5,7 @@ import type { ClusterSpec } from '../spec/cluster-spec.js';
 import { haveTheImage } from './plugins.js';
 import { compareSettings, compareStackSettings } from './reconcile.js';
 
-/** Answers of an engine that does not know the role, or the authority of its certificate. */
+/** Answers of an engine that does not know the role, or the CA of its certificate. */
 const REFUSALS = [400, 403];
 
 export type SettingsScope = 'all' | 'stack';

@@ -7,7 +7,7 @@ const PATH = 'identity/oidc/config';
 
 /**
  * The issuer of identity tokens: the URL at which clients reach the cluster. Without one the engine names the
- * `api_addr` of whichever node leads, and those who verify tokens refuse them after the next election.
+ * `api_addr` of whichever node is the leader, and those who verify tokens refuse them after the next election.
  *
  * An issuer that is set is never changed, not even ours when the stack gets other names: verifiers rely on it.
  */

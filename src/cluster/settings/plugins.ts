@@ -24,7 +24,7 @@ export function needingPlugin(spec: ClusterSpec, setting: Setting): Setting {
 }
 
 /**
- * The image's plugins in the engine's catalogue. OpenBao could register them from its configuration, but a node that
+ * The image's plugins in the engine's catalog. OpenBao could register them from its configuration, but a node that
  * fails at that does not unseal, and each new leader would remove the versions that only other images have.
  */
 export function pluginSettings(spec: ClusterSpec): readonly Setting[] {
@@ -37,7 +37,7 @@ export function pluginSettings(spec: ClusterSpec): readonly Setting[] {
   );
 }
 
-const OTHER_PROGRAM = 'is registered with another program';
+const OTHER_PROGRAM = 'is registered with a different binary';
 
 async function differenceOf(engine: EngineClient, plugin: CataloguePlugin): Promise<string | null> {
   try {
@@ -57,7 +57,7 @@ async function register(engine: EngineClient, plugin: CataloguePlugin): Promise<
   });
   // The engine files a plugin under the version that the plugin reports.
   if (plugin.version === null && (await engine.plugins.get(plugin)) === null) {
-    throw notRegistered(plugin, 'it reports a version, and the stack names none');
+    throw notRegistered(plugin, 'it reports a version, and the stack specifies none');
   }
 }
 

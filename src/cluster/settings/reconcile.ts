@@ -80,7 +80,7 @@ export function refused({ environment }: ClusterSpec, cause: EngineError): Quora
   return new QuorateError(
     'QRT-CONFIGURE-REFUSED',
     `the engine of ${environment} does not let the role configure change its settings: ${cause.message}`,
-    `Its policy or its login was changed by hand. The share holders make a root token (\`quorate keys root ${environment}\`); ` +
+    `Its policy or its login was changed manually. The share holders generate a root token (\`quorate keys root ${environment}\`); ` +
       `\`quorate configure ${environment} --root\` takes it on standard input, repairs the settings, and revokes it.`,
     { cause },
   );

@@ -24,9 +24,9 @@ import type { Setting } from './setting.js';
 const LEAST_LEFT_MS = 275 * 24 * 3600_000;
 
 /**
- * What nodes need to renew their own certificates: an issuer under the authority that signs now, whose key never leaves
+ * What nodes need to renew their own certificates: an issuer under the CA that signs now, whose key never leaves
  * the engine, and for every node a role, a policy and a login that allow exactly its own names. Nothing if the
- * authority was made before there were issuers.
+ * CA was made before there were issuers.
  */
 export async function renewalSettings(spec: ClusterSpec, signer: Signer): Promise<readonly Setting[]> {
   const authorities = await signer.authorities();
@@ -67,11 +67,11 @@ function issuer({ name }: ClusterSpec, signer: Signer, authority: string, nodes:
       if (present === null) return 'has no certificate';
       const certificate = new X509Certificate(present);
       const above = new X509Certificate(authority);
-      if (!certificate.verify(above.publicKey)) return 'is under another authority';
+      if (!certificate.verify(above.publicKey)) return 'is under another CA';
       if (!(await isBoundTo(present, namesOfAll(nodes)))) return 'can issue certificates for names that are not nodes';
       if ((await engine.list(`${RENEWAL_MOUNT}/keys`)).length > 1) return 'still has the keys of former issuers';
       const end = Date.parse(certificate.validTo);
-      // An issuer cannot outlast a customer's own authority, and neither could a new one.
+      // An issuer cannot outlast a customer's own CA, and neither could a new one.
       return end - Date.now() < LEAST_LEFT_MS && end < Date.parse(above.validTo) ? 'ends soon' : null;
     },
     mend: async (engine) => {
@@ -138,7 +138,7 @@ function formerNodes(renewals: readonly Renewal[]): Setting {
     what: 'renewals',
     differs: async (engine) => {
       const names = (await former(engine)).map(renewedBy);
-      return names.length === 0 ? null : `are there for ${names.join(', ')}, which no stack wants`;
+      return names.length === 0 ? null : `are there for ${names.join(', ')}, which no stack declares`;
     },
     mend: async (engine) => {
       for (const name of await former(engine)) {

@@ -15,7 +15,7 @@ export const loginMount: Setting = {
     }),
 };
 
-/** A role for certificate logins: which authorities and names it accepts, and which policies it gives. */
+/** A role for certificate logins: which CAs and names it accepts, and which policies it gives. */
 export function roleSetting({ name, body }: { readonly name: string } & Pick<CertificateRole, 'body'>): Setting {
   return {
     what: `role ${name}`,

@@ -10,19 +10,19 @@ type Access = Pick<ClusterAccess, 'platform' | 'snapshots'>;
 /** A snapshot, and where it is. */
 export interface StoredSnapshot {
   readonly manifest: SnapshotManifest;
-  /** The machine that has it on its own disk; null when it is in the environment's folder. */
+  /** The machine that has it on its own disk; null when it is in the environment's directory. */
   readonly machine: string | null;
 }
 
 /** All snapshots that are known of. */
 export interface KeptSnapshots {
-  /** Newest first, each listed once; as in the environment's folder if it is both there and on a machine. */
+  /** Newest first, each listed once; as in the environment's directory if it is both there and on a machine. */
   readonly kept: readonly StoredSnapshot[];
   /** Machines with their own disks that do not answer and may have more snapshots. */
   readonly silent: readonly string[];
 }
 
-/** Looks into the environment's folder and asks every machine that has a disk of its own. */
+/** Looks into the environment's directory and asks every machine that has a disk of its own. */
 export async function storedSnapshots({ platform, snapshots }: Access): Promise<KeptSnapshots> {
   const machines = (await platform.machines()).filter(({ ownDisk, state }) => ownDisk === true && state !== 'gone');
   const [here, ...answers] = await Promise.all([
@@ -64,7 +64,7 @@ export async function findStored(access: Access, id: string): Promise<StoredSnap
   );
 }
 
-/** Reads a snapshot to its end where it is kept. @throws QuorateError whose code says what is wrong with it */
+/** Reads a snapshot to its end where it is kept. @throws QuorateError whose code shows what is wrong with it */
 export async function verifyStored(
   { platform, snapshots }: Access,
   { manifest, machine }: StoredSnapshot,
@@ -73,7 +73,7 @@ export async function verifyStored(
   else await (await platform.agent(machine)).verifySnapshot(manifest.id);
 }
 
-/** Copies a snapshot to another folder, which verifies it. */
+/** Copies a snapshot to another directory, which verifies it. */
 export async function copyStored(
   { platform, snapshots }: Access,
   { manifest, machine }: StoredSnapshot,
@@ -90,7 +90,7 @@ export async function copyStored(
   }
 }
 
-/** Copies a snapshot to the environment's folder unless it is there, and protects it from deletion while it is read. */
+/** Copies a snapshot to the environment's directory unless it is there, and protects it from deletion while it is read. */
 export async function ensureLocal(access: Access, manifest: SnapshotManifest): Promise<void> {
   const { snapshots } = access;
   if (!(await snapshots.list()).some(({ id }) => id === manifest.id)) {

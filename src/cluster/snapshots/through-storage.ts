@@ -6,7 +6,7 @@ import type { StepContext } from '../steps/context.js';
 const VERDICTS = new Set(['QRT-SNAPSHOT-BROKEN', 'QRT-SNAPSHOT-BACKWARDS']);
 
 /**
- * Moves a snapshot between this computer and a machine through object storage, where machines are reached only by an
+ * Moves a snapshot between this host and a machine through object storage, where machines are reached only by an
  * EC2 Instance Connect endpoint: Amazon slows large transfers through it down.
  *
  * @param clusterId of the snapshot

@@ -7,7 +7,7 @@ import { desiredOf } from '../spec/desired.js';
 
 type Nodes = StatusReport['nodes'];
 
-/** The state behind the problems of all nodes, where a plain deploy is not the first cure; null when there is none. */
+/** The state behind the problems of all nodes, where a plain deploy is not the first fix; null when there is none. */
 export function causeOf(spec: ClusterSpec, observed: Observed, nodes: Nodes): Problem | null {
   const { recovery, movedTo, joining } = observed.facts;
   if (recovery?.quorum) return recovering(spec, recovery.node, nodes);
@@ -58,7 +58,7 @@ function lostSite(
   return {
     code: 'QRT-PLACE-LOST',
     message: 'no voter answers, and only followers are left',
-    fix: `If their machines are only switched off, \`${deployCommand(environment)}\` starts them and loses nothing. If their place is lost, run \`npx quorate failover ${environment} --to-followers\`.`,
+    fix: `If their machines are only switched off, \`${deployCommand(environment)}\` starts them and loses nothing. If their site is lost, run \`npx quorate failover ${environment} --to-followers\`.`,
   };
 }
 
@@ -71,7 +71,7 @@ function waiting({ standby_of: other, environment }: ClusterSpec, { custody }: O
   if (other === null || custody.state !== 'none' || !areEmpty) return null;
   const [what, command] =
     other === OUTSIDE
-      ? ['a cluster from outside', `adopt ${environment} --snapshot FILE`]
+      ? ['an external cluster', `adopt ${environment} --snapshot FILE`]
       : [other, `failover ${other} --to ${environment}`];
   return {
     code: 'QRT-STANDBY',
@@ -154,7 +154,7 @@ const SYMPTOMS = new Set([
 /** The survivors of a lost quorum also look as if a firewall had cut them off. */
 const OF_SURVIVORS = new Set(['QRT-UNREACHABLE', 'QRT-CUT-OFF']);
 
-/** Puts the cause first. Its symptoms stay for scripts that know their codes, and get its cure. */
+/** Puts the cause first. Its symptoms stay for scripts that know their codes, and get its fix. */
 export function withCause(cause: Problem | null, problems: readonly Problem[]): Problem[] {
   if (cause === null) return [...problems];
   const follows = (code: string) =>

@@ -21,11 +21,11 @@ type Facts = Omit<StatusReport, 'problems' | 'healthy'> & {
   readonly desired: readonly string[];
   readonly balancer_address: string | null;
   readonly seal_server: SealServerView | null;
-  /** Nodes whose own agent says what is wrong with them. */
+  /** Nodes whose own agent shows what is wrong with them. */
   readonly explained: readonly string[];
 };
 
-/** What is wrong, each with its cure; empty when nothing is. */
+/** What is wrong, each with its fix; empty when nothing is. */
 export function problemsOf(facts: Facts): readonly Problem[] {
   return [
     ...leadership(facts),
@@ -86,14 +86,14 @@ function nodeProblems({ environment, desired, seal }: Facts, node: StatusReport[
       return [
         {
           code: 'QRT-UNREACHABLE',
-          message: `${node.id} runs and does not answer, or does not hear its leader`,
+          message: `${node.id} runs and does not answer, or cannot reach the leader`,
           fix: `${deploy} It restarts an engine that hangs, and replaces no machine that may be alive. If that does not help, read logs/agent.log and logs/engine.log on the machine.`,
         },
       ];
   }
 }
 
-/** A node that runs although it is no member any more. */
+/** A node that runs although it is no longer a member. */
 export function removed(id: string, environment: string): Problem {
   const fix = `Run \`${deployCommand(environment)}\`.`;
   return { code: 'QRT-REMOVED', message: `${id} was removed from the cluster and still runs`, fix };
@@ -138,7 +138,7 @@ function sealServer({ seal_server, environment }: Facts): Problem[] {
   return [
     {
       code: 'QRT-SEAL-DOWN',
-      message: `the seal server ${id} ${how}: nodes go on serving, and one that restarts stays sealed`,
+      message: `the seal server ${id} ${how}: nodes continue to serve, and one that restarts stays sealed`,
       fix: `Run \`${deployCommand(environment)}\`: it starts the seal server, which unseals itself.`,
     },
   ];
@@ -164,7 +164,7 @@ export function expiringCertificates({ nodes }: Pick<Look, 'nodes'>, environment
   });
 }
 
-/** The part of its lifetime before which another authority's certificate has to be renewed; deploys do it sooner. */
+/** The part of its lifetime before which another CA's certificate has to be renewed; deploys do it sooner. */
 const LAST_PART = 1 / 4;
 
 /** Whether the certificate of the stack's own names ends soon, or has ended, on any node. */
@@ -225,7 +225,7 @@ function unsaved({ unsaved: count = 0 }: SnapshotState, environment: string): Pr
     {
       code: 'QRT-SECRETS-UNSAVED',
       message: `only the leader can read the secrets of ${count} key-value engines: they would be lost with its leadership`,
-      fix: `Restart no node. \`quorate step-down ${environment}\` refuses, and names the engines and the command that saves them.`,
+      fix: `Restart no node. \`quorate step-down ${environment}\` refuses, and lists the engines and the command that saves them.`,
     },
   ];
 }
@@ -236,7 +236,7 @@ function uncopied({ uncopied: count, copy_failure: failure }: SnapshotState): Pr
     {
       code: 'QRT-SNAPSHOT-UNCOPIED',
       message: `${count} snapshots have no copy in object storage: ${failure.reason}`,
-      fix: 'Fix the cause. The snapshots stay on the machine while its disk has room, and are copied as soon as that works.',
+      fix: 'Fix the cause. The snapshots stay on the machine while its disk has space, and are copied as soon as that works.',
     },
   ];
 }
@@ -252,18 +252,18 @@ export function unshippedAudit({ nodes }: Pick<Look, 'nodes'>): Problem[] {
     const { failure, pending, gaps, refusing } = audit;
     const away = {
       code: 'QRT-AUDIT-UNSHIPPED',
-      message: `${pending} bytes of the audit log of ${id} are not shipped: ${failure?.reason ?? 'the destination takes less than the engine writes'}; ${roomOf(audit)}`,
+      message: `${pending} bytes of the audit log of ${id} are not shipped: ${failure?.reason ?? 'the destination accepts less than the engine writes'}; ${roomOf(audit)}`,
       fix: 'Bring the destination back. The machine is not destroyed before its log is shipped.',
     };
     const full = {
       code: 'QRT-AUDIT-FULL',
-      message: `the engine of ${id} refuses every request: it has no room left for its audit log, of which ${pending} bytes are not shipped`,
-      fix: 'Bring the destination back: the engine answers again some seconds after it has taken the oldest lines.',
+      message: `the engine of ${id} refuses every request: it has no disk space left for its audit log, of which ${pending} bytes are not shipped`,
+      fix: 'Bring the destination back: the engine answers again some seconds after it has received the oldest lines.',
     };
     const gap = {
       code: 'QRT-AUDIT-GAP',
       message: `${gaps} times the audit log of ${id} was deleted before it was shipped, to keep the disk from filling`,
-      fix: 'These lines are lost. See why the destination was away for so long; replacing the machine ends the message.',
+      fix: 'These lines are lost. Find out why the destination was unavailable for so long; replacing the machine clears this problem.',
     };
     const isAway = failure !== null || pending > BEHIND_BYTES;
     return [...(refusing ? [full] : []), ...(isAway ? [away] : []), ...(gaps === 0 ? [] : [gap])];
@@ -275,8 +275,8 @@ function roomOf({ room_s, when_full }: AuditState): string {
   const then = when_full === 'refuse' ? 'its engine refuses every request' : 'the oldest lines are deleted';
   const room =
     room_s === null
-      ? 'there is room for about 300 MB'
-      : `at the rate of the last hour there is room for ${duration(room_s * 1_000)}`;
+      ? 'there is space for about 300 MB'
+      : `at the rate of the last hour there is space for ${duration(room_s * 1_000)}`;
   return `${room}, then ${then}`;
 }
 
@@ -292,13 +292,13 @@ export function fullDisks({ nodes }: Pick<Look, 'nodes'>): Problem[] {
       {
         code: 'QRT-NODE-DISK',
         message: `the disk of ${machine.id} has ${inMib(disk.free_bytes)} of ${inMib(disk.size_bytes)} left: when it is full, the node cannot store writes`,
-        fix: 'Make room on it, or deploy machines with a larger disk: an engine goes on by itself once it can write.',
+        fix: 'Free up space on it, or deploy machines with a larger disk: an engine continues by itself once it can write.',
       },
     ];
   });
 }
 
-/** Nodes whose clock differs from this computer's: certificates and leases begin and end at other times for them. */
+/** Nodes whose clock differs from this host's: certificates and leases begin and end at other times for them. */
 export function wrongClocks({ nodes }: Pick<Look, 'nodes'>): Problem[] {
   return nodes.flatMap(({ machine, skewMs }) => {
     if (skewMs === null || Math.abs(skewMs) <= TOLERATED_SKEW_MS) return [];
@@ -306,8 +306,8 @@ export function wrongClocks({ nodes }: Pick<Look, 'nodes'>): Problem[] {
     return [
       {
         code: 'QRT-CLOCK-SKEW',
-        message: `the clock of ${machine.id} is ${(Math.abs(skewMs) / 1_000).toFixed(1)} s ${how} this computer's`,
-        fix: "Synchronize both clocks with NTP. If all nodes differ by the same amount, this computer's clock is wrong.",
+        message: `the clock of ${machine.id} is ${(Math.abs(skewMs) / 1_000).toFixed(1)} s ${how} this host's`,
+        fix: "Synchronize both clocks with NTP. If all nodes differ by the same amount, this host's clock is wrong.",
       },
     ];
   });

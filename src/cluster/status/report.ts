@@ -121,7 +121,7 @@ function nodeFaults({ nodes, observed }: Look, environment: string): Problem[] {
   const servers = observed.cluster?.membership?.servers;
   return nodes.flatMap(({ machine, status }) =>
     faultsOf(status).map((fault) => {
-      // A removed node of OpenBao goes on as a standby, and its agent sees only that no log arrives.
+      // A removed node of OpenBao continues as a standby, and its agent sees only that no log arrives.
       if (fault.kind === 'log' && servers?.every(({ id }) => id !== machine.id))
         return removed(machine.id, environment);
       const { code, message, cure } = faultProblem(fault, machine.id, environment);
@@ -136,7 +136,7 @@ function staleNodes({ nodes, observed }: Look, environment: string): Problem[] {
   return [
     {
       code: 'QRT-STALE',
-      message: `the cluster went on without ${ids.join(', ')} in a failover: the data there is out of date`,
+      message: `the cluster continued without ${ids.join(', ')} in a failover: the data there is out of date`,
       fix: `When the machines can be reached, run \`${deployCommand(environment)}\`: it wipes them and lets them join.`,
     },
   ];
@@ -201,7 +201,7 @@ function recoveryProblems({ observed }: Look, environment: string) {
       {
         code: 'QRT-MOVED',
         message: `its cluster was taken over by ${movedTo}`,
-        fix: `It must never run beside that cluster: \`${destroyCommand(environment)}\` once you are sure.`,
+        fix: `It must never run at the same time as that cluster: \`${destroyCommand(environment)}\` once you are sure.`,
       },
     ];
   }
@@ -254,7 +254,7 @@ export function unfinished(spec: ClusterSpec, { observed }: Look, now = Date.now
   return [
     {
       code: 'QRT-UNFINISHED',
-      message: `a deploy has something to do: ${describeStep(step)}, because ${reason}`,
+      message: `a deploy is needed: ${describeStep(step)}, because ${reason}`,
       fix: `Run \`${deployCommand(spec.environment)}\`.`,
     },
   ];

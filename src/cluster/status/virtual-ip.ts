@@ -26,7 +26,7 @@ export function virtualIpProblems({ virtual_ip: entry }: Pick<StatusReport, 'vir
     return [
       {
         code: 'QRT-VIRTUAL-IP-SPLIT',
-        message: `${holders.join(', ')} all hold ${address}: they do not hear each other's VRRP announcements`,
+        message: `${holders.join(', ')} all hold ${address}: they do not receive each other's VRRP announcements`,
         fix: 'Let the network between them carry protocol 112 to 224.0.0.18. If it cannot, use Entry.at with a load balancer or a DNS name.',
       },
     ];

@@ -77,7 +77,7 @@ export async function shareNamesCertificate(context: Pick<StepContext, 'access' 
   );
 }
 
-/** Configures these nodes, one after the other. One that cannot be reached keeps none of the others from it. */
+/** Configures these nodes, one at a time. One that cannot be reached keeps none of the others from it. */
 export async function configureAll(
   context: Pick<StepContext, 'access' | 'spec'>,
   ids: readonly string[],

@@ -70,7 +70,7 @@ async function ask(context: StepContext, entry: EntryIn<'intent'>): Promise<Init
   });
 }
 
-/** The agent answers once no initialization is under way: it may still carry out the request of a killed deploy. */
+/** The agent answers once no initialization is in progress: it may still carry out the request of a killed deploy. */
 async function withdraw({ access }: StepContext, entry: EntryIn<'intent'>): Promise<void> {
   const agent = await access.platform.agent(entry.node_id);
   await agent.withdrawInitialization(entry.operation);

@@ -24,7 +24,7 @@ export async function listAs({ raft }: EngineClient, id: string, role: 'voter' |
   });
 }
 
-/** Makes this node step down if it still leads, so that a repeated step never moves leadership twice. */
+/** Makes this node step down if it still is the leader, so that a repeated step never moves leadership twice. */
 export async function stepDown({ access }: StepContext, id: string): Promise<void> {
   const machine = (await access.platform.machines()).find((candidate) => candidate.id === id);
   if (!machine) return;

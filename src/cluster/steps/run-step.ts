@@ -18,7 +18,7 @@ import { assertSavedIn, assertSecretsSaved, leads } from './unsaved-secrets.js';
 import { unseal } from './unseal.js';
 import { prove } from './verify-write.js';
 
-/** Carries out one step. Every step first looks whether its effect is there, so that it can be run again. */
+/** Carries out one step. Every step first looks whether its effect is there, so that it can be repeated. */
 export async function runStep(context: HookContext, step: Step): Promise<void> {
   const { platform } = context.access;
   switch (step.type) {
@@ -138,7 +138,7 @@ function seconds<N extends string>(name: N, value: number | undefined): Partial<
 /** The context of steps in a convergence: nothing else runs a hook. */
 type HookContext = Convergence & { readonly hook: HookRun };
 
-/** Starts the user's hook; the operation goes on looking after the cluster until it ends. */
+/** Starts the user's hook; the operation continues looking after the cluster until it ends. */
 function startHook({ access, spec, hook, progress }: HookContext, rollout: string): void {
   const { hook: wanted } = spec;
   if (wanted === null) throw new Error('a hook is started only where the stack has one');

@@ -23,7 +23,7 @@ export async function secure(context: StepContext, id: string): Promise<void> {
       await access.logins.as('operator', address);
       await revokeForGood(root);
     }
-    // If an earlier run revoked the root token, the operator's login has to work, or nobody could go on from here.
+    // If an earlier run revoked the root token, the operator's login has to work, or nobody could continue from here.
     await access.logins.as('operator', address);
     await access.sealed.apply({ event: 'root-revoked' });
   }
@@ -65,6 +65,6 @@ function rootLives(id: string): QuorateError {
   return new QuorateError(
     'QRT-ROOT-LIVES',
     `the root token was revoked on ${id} and still works`,
-    'Deploy again; the revocation is repeated until it is proven.',
+    'Deploy again; the revocation is repeated until it is verified.',
   );
 }

@@ -7,8 +7,8 @@ import { SNAPSHOT_MS } from './snapshot.js';
 type Context = Pick<StepContext, 'access' | 'spec' | 'signal'>;
 
 /**
- * Refuses to go on while secrets exist that only the process that leads can find: they would be lost as soon as another
- * node leads. A fresh snapshot tells, without anybody reading a secret. It is not kept.
+ * Refuses to continue while secrets exist that only the process that leads can find: they would be lost as soon as another
+ * node is the leader. A fresh snapshot tells, without anybody reading a secret. It is not kept.
  *
  * @throws QuorateError `QRT-SECRETS-UNSAVED`
  */
@@ -32,7 +32,7 @@ export async function assertSavedIn(
   refuseUnsaved(context, unreadable, await pathsOf(engine));
 }
 
-/** Whether this node leads now, so that ending its engine moves leadership. */
+/** Whether this node is the leader now, so that ending its engine moves leadership. */
 export async function leads(context: Context, address: string): Promise<boolean> {
   return (await activeAddress(context).catch(() => null)) === address;
 }
@@ -57,7 +57,7 @@ function refuseUnsaved({ spec }: Context, found: readonly StoredEngine[], paths:
   );
   throw new QuorateError(
     'QRT-SECRETS-UNSAVED',
-    `only the present leader can read the secrets in ${names.join(', ')}: they would be lost with its leadership`,
+    `only the current leader can read the secrets in ${names.join(', ')}: they would be lost with its leadership`,
     known.length > 0
       ? `First copy them to where every node can read them, with a token that has access (VAULT_TOKEN): ${commands.join('; ')}. Then run this again. Restart no node until then.`
       : 'First copy them to a new engine of that namespace, and disable this one. Then run this again. Restart no node until then.',

@@ -10,8 +10,8 @@ type Shares = Pick<ShareSet, 'messages' | 'threshold'> & { readonly generation?:
 
 /**
  * Unseals a node with the lab's own shares. Only a lab has a key that decrypts them without a person. After an
- * interrupted restore, the storage may need earlier shares than those that custody has as in force. They are tried,
- * too, and those that open it are in force from then on.
+ * interrupted restore, the storage may need earlier shares than those that custody has as in use. They are tried,
+ * too, and those that open it are in use from then on.
  */
 export async function unseal({ access, signal }: StepContext, id: string): Promise<void> {
   const entry = await access.sealed.read();

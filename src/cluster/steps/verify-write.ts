@@ -3,7 +3,7 @@ import { waitUntil } from '../../lib/index.js';
 import { CERTIFICATE_MOUNT, slownessOf } from '../../schema/index.js';
 import { addressOf, type StepContext } from './context.js';
 
-/** After an election a sound standby answers 307 for up to 3 s, until it has connected to the leader anew (measured). */
+/** After an election a sound standby answers 307 for up to 3 s, until it has connected to the leader again (measured). */
 const RECONNECT_MS = 5_000;
 const AGAIN_MS = 250;
 
@@ -12,7 +12,7 @@ const DURING_ELECTION = [307, 500];
 
 /**
  * Writes through the node with redirects off: a certificate login whose service token is revoked again. No mount of the
- * user's is touched. A standby that cannot forward goes on answering 307: that rules the node out, other errors do not.
+ * user's is touched. A standby that cannot forward continues answering 307: that rules the node out, other errors do not.
  */
 export async function prove(context: StepContext, id: string): Promise<void> {
   const client = await context.access.logins.connect('operator', await addressOf(context, id));
@@ -39,7 +39,7 @@ async function failureOfWrite(client: EngineClient): Promise<EngineError | undef
   }
 }
 
-/** Something final that a step found out about a node: it answered 307, it runs another version, it lags for ever. */
+/** Something final that a step found out about a node: it answered 307, it runs another version, it lags forever. */
 export class GateFinding extends Error {
   override readonly name = 'GateFinding';
 }

@@ -45,7 +45,7 @@ interface MachinesProps {
 }
 
 /**
- * One instance per slot (a block with `for_each`), spread over the zones, and the enrolment of each.
+ * One instance per slot (a block with `for_each`), spread over the zones, and the enrollment of each.
  *
  * Settings whose change would stop or alter a running instance are in the launch template or replace the instance, so
  * that a voter is never stopped before its successor is a voter. Termination protection is on from the start. The

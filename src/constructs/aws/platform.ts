@@ -53,20 +53,20 @@ export class AwsPlatform implements Platform {
     if (this.zones.length === 0) throw new Error('A platform has 1 or more zones, received none');
     if (vpc && vpc.subnetIds.length !== this.zones.length) {
       throw new Error(
-        `A given vpc has one subnet a zone, expected ${this.zones.length}, received ${vpc.subnetIds.length}`,
+        `An existing vpc needs one subnet per zone, expected ${this.zones.length}, received ${vpc.subnetIds.length}`,
       );
     }
-    if (operators.length === 0) throw new Error('Somebody has to reach the machines: operators is empty');
+    if (operators.length === 0) throw new Error('operators is empty: list the networks from which you deploy');
     for (const cidr of [...operators, ...clients, ...(publicBalancer?.allow ?? [])]) refuseTheWorld(cidr);
     if (publicBalancer && (!vpc || publicBalancer.allow.length === 0)) {
       throw new Error(
-        'A public balancer needs a vpc of yours with public subnets, and networks in allow: the VPC that Quorate creates has no internet gateway',
+        'A public balancer needs your own vpc with public subnets, and networks in allow: the VPC that Quorate creates has no internet gateway',
       );
     }
     for (const { network, port } of props.reach ?? []) {
       refuseTheWorld(network);
       if (!Number.isInteger(port) || port < 1 || port > 65_535) {
-        throw new Error(`reach names a port from 1 to 65535, received ${port} of ${network}`);
+        throw new Error(`reach expects a port from 1 to 65535, received ${port} of ${network}`);
       }
     }
     if (sealReplicaRegion === region) throw new Error(`sealReplicaRegion has to be another region than ${region}`);
@@ -78,7 +78,7 @@ export class AwsPlatform implements Platform {
     if (asked?.type === 'pgp') return asked;
     throw new Error(
       'On AWS people hold the shares: expected custody: Custody.pgp({ recipients, threshold }), received ' +
-        (asked === undefined ? 'none' : 'Custody.lab(), whose key lies beside the state'),
+        (asked === undefined ? 'none' : 'Custody.lab(), whose key is stored next to the state'),
     );
   }
 
@@ -88,7 +88,7 @@ export class AwsPlatform implements Platform {
     const { region, breakGlassRole, permissionsBoundary, renewKeyPolicies: renewsPolicy = false } = this.props;
     if (image.form === 'ami' && (image.base || image.signers)) {
       throw new Error(
-        "Images on EC2 start from an AMI and belong to the account: expected no base and no signedBy beside Platform.aws({ builder }). An AMI of your own is named there: builder: { baseImageId: 'ami-…' }",
+        "Images on EC2 start from an AMI and belong to the account: expected no base and no signedBy with Platform.aws({ builder }). Specify a custom AMI there: builder: { baseImageId: 'ami-…' }",
       );
     }
     const tags = { ...this.props.tags, 'quorate:environment': environment };

@@ -2,7 +2,7 @@ import { AwsProvider, type AwsProviderConfig } from '@cdktf/provider-aws/lib/pro
 import { TerraformProvider, TerraformStack, Token } from 'cdktf';
 import type { Construct } from 'constructs';
 
-/** The part of a synthesised configuration that declares providers, for JSON or HCL. */
+/** The part of a synthesized configuration that declares providers, for JSON or HCL. */
 interface Written {
   readonly provider?: { readonly aws: readonly Readonly<Record<string, unknown>>[] };
 }
@@ -56,7 +56,7 @@ function definedOf(attributes: Readonly<Record<string, unknown>>): Record<string
 function complaints(own: AwsProvider | undefined, region: string): string[] {
   if (!own || own.region === region || Token.isUnresolved(own.region)) return [];
   return [
-    `The cluster is in ${region}, and the stack's own AwsProvider (${own.node.path}) names ${own.region ?? 'no region'}: ` +
+    `The cluster is in ${region}, and the stack's own AwsProvider (${own.node.path}) specifies ${own.region ?? 'no region'}: ` +
       `give it region: '${region}', or an alias`,
   ];
 }

@@ -114,7 +114,7 @@ export function securityGroupOf(
 interface Service {
   readonly id: string;
   readonly subresource: 'vault' | 'blob';
-  /** The name to which its public name leads. */
+  /** The name to which its public name is the leader. */
   readonly privateName: string;
   /** Further networks that resolve it. */
   readonly alsoFor: readonly string[];

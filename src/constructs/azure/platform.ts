@@ -48,13 +48,13 @@ export class AzurePlatform extends CloudPlatform {
     );
     if (wrong !== undefined) {
       throw new Error(
-        `peers has virtual networks of the same subscription, as \`az network vnet show --query id\` prints them; received '${wrong}'. For one of another subscription, connect a subnet of yours and name that`,
+        `peers has virtual networks of the same subscription, as \`az network vnet show --query id\` prints them; received '${wrong}'. For one of another subscription, connect your own subnet and specify that`,
       );
     }
     for (const { network, port } of reach) {
       assertNetworks('reach', [network]);
       if (!tcpPort.safeParse(port).success)
-        throw new Error(`reach names a port from 1 to 65535, received ${port} of ${network}`);
+        throw new Error(`reach expects a port from 1 to 65535, received ${port} of ${network}`);
     }
     this.#size = props.size ?? SIZES[this.architecture];
   }

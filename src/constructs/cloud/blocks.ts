@@ -50,7 +50,7 @@ class OwnProvider extends TerraformProvider {
   }
 
   override toHclTerraform(): never {
-    throw new Error(`A cluster with the provider ${this.props.name} is synthesised as JSON: leave --hcl out`);
+    throw new Error(`A cluster with the provider ${this.props.name} is synthesized as JSON: leave --hcl out`);
   }
 }
 

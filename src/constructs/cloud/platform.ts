@@ -58,11 +58,11 @@ export abstract class CloudPlatform implements Platform {
     if (!Array.isArray(zones) || zones.length === 0) throw new Error('A platform has 1 or more zones, received none');
     if ((subnet === undefined) === (peers.length === 0)) {
       throw new Error(
-        `No machine has a public address, so operators need a way in: expected either peers (your networks, to which a new one is connected) or subnet (one of yours), received ${subnet ? 'both' : 'none'}`,
+        `No machine has a public address, so operators need a route to them: expected either peers (your networks, to which a new one is connected) or subnet (one of yours), received ${subnet ? 'both' : 'none'}`,
       );
     }
     if (subnet !== undefined && props.cidr === undefined)
-      throw new Error("Name the range of your subnet, for example cidr: '10.1.4.0/24'");
+      throw new Error("Specify the range of your subnet, for example cidr: '10.1.4.0/24'");
     for (const [name, networks] of Object.entries({ operators, clients, cidr: [cidr] })) assertNetworks(name, networks);
     if (Number(cidr.split('/')[1]) > 27)
       throw new Error(`An upgrade needs addresses for twice the machines: cidr is /27 or wider, received ${cidr}`);

@@ -15,7 +15,7 @@ export interface CloudPlatformProps {
   /**
    * Ids of your networks with which the cluster's new network is peered, in both directions. No machine has a public
    * address, so operators and clients come from there.
-   * @default none: name an existing `subnet`
+   * @default none: specify an existing `subnet`
    */
   readonly peers?: readonly string[];
   /**

@@ -21,7 +21,7 @@ import { type Access, accessOf, namedCustody, sealsOf } from '../self-managed.js
 import type { HostProps, HostsPlatformProps } from './props.js';
 
 /** A host whose properties were checked. */
-export interface CheckedHost extends Host {
+interface CheckedHost extends Host {
   readonly zone: string;
   readonly nodeAddresses: readonly string[];
   readonly gateway: string | undefined;
@@ -51,7 +51,7 @@ export class HostsPlatform implements Platform {
   constructor(hosts: readonly HostProps[], props: HostsPlatformProps) {
     if (!(props?.entry instanceof Entry)) {
       throw new Error(
-        "Platform.hosts needs an entry for clients, for example { entry: Entry.at('vault.example.com') }",
+        "Platform.hosts needs an endpoint for clients, for example { entry: Entry.at('vault.example.com') }",
       );
     }
     this.#entry = props.entry;
@@ -91,7 +91,7 @@ export class HostsPlatform implements Platform {
     };
   }
 
-  /** One machine and one enrolment per slot, each a block with `for_each`. Returns that of the enrolments. */
+  /** One machine and one enrollment per slot, each a block with `for_each`. Returns that of the enrolments. */
   #machines(
     scope: Construct,
     request: PlacementRequest,
@@ -153,7 +153,7 @@ function assertFit(hosts: readonly PlacedHost[], slots: readonly string[]): void
   const { length } = hosts;
   if (slots.length !== length) {
     throw new Error(
-      `Every host runs one node, and the stack has ${length} hosts for ${slots.length} nodes: name 1, 3, 5 or 7 hosts, and set \`nodes\` to their number`,
+      `Every host runs one node, and the stack has ${length} hosts for ${slots.length} nodes: list 1, 3, 5 or 7 hosts, and set \`nodes\` to their number`,
     );
   }
   if (length === 1 && hosts[0]?.nodeAddresses.length === 1) {
@@ -176,7 +176,7 @@ function assertBothPlacesFit(hosts: readonly PlacedHost[], slots: readonly strin
 }
 
 /** @throws Error when a property is wrong, or an address is named twice */
-export function checkedHosts(hosts: readonly HostProps[], entry: Entry): readonly CheckedHost[] {
+function checkedHosts(hosts: readonly HostProps[], entry: Entry): readonly CheckedHost[] {
   if (!Array.isArray(hosts) || hosts.length === 0) {
     throw new Error(`Platform.hosts takes a list with one host for each node, received ${JSON.stringify(hosts)}`);
   }
@@ -185,7 +185,7 @@ export function checkedHosts(hosts: readonly HostProps[], entry: Entry): readonl
   const twice = all.find((address, index) => all.indexOf(address, index + 1) > 0 && index > 0);
   const isShared = entry.packages.length > 0 && all.lastIndexOf(entry.address) > 0;
   if (twice === undefined && !isShared) return checked;
-  throw new Error(`Every host and every node has an address of its own, received ${twice ?? entry.address} twice`);
+  throw new Error(`Every host and every node needs its own address, received ${twice ?? entry.address} twice`);
 }
 
 function checkedHost({ address, zone = address, nodeAddresses, gateway, ...login }: HostProps): CheckedHost {
@@ -196,7 +196,7 @@ function checkedHost({ address, zone = address, nodeAddresses, gateway, ...login
     const wrong = error.issues.map(
       ({ path: [name = ''], message }) => `${NAMES[String(name)] ?? String(name)}: ${message}`,
     );
-    throw new Error(`The host ${address} has a wrong ${wrong.join('; ')}`);
+    throw new Error(`The host ${address} has an invalid ${wrong.join('; ')}`);
   }
   if (!Array.isArray(nodeAddresses) || nodeAddresses.length === 0 || !nodeAddresses.every((one) => isIPv4(one))) {
     throw new Error(
@@ -210,7 +210,7 @@ function checkedHost({ address, zone = address, nodeAddresses, gateway, ...login
 }
 
 /** @throws Error when the packet filter of a node would shut another node out */
-export function assertAdmitted(hosts: readonly CheckedHost[], members: readonly string[]): void {
+function assertAdmitted(hosts: readonly CheckedHost[], members: readonly string[]): void {
   const outside = hosts.flatMap(({ nodeAddresses }) => nodeAddresses).find((address) => !isWithin(address, members));
   if (outside === undefined) return;
   throw new Error(`members has to hold every node address, and ${outside} is in none of ${members.join(', ')}`);

@@ -11,7 +11,7 @@ export interface HostProps {
   readonly zone?: string;
   /**
    * Unused IPv4 addresses in a subnet of the server, one of which its node takes. With two, a new node runs beside the
-   * old one. With one, nodes are replaced one after the other, and a cluster of three can bear no loss meanwhile.
+   * old one. With one, nodes are replaced one at a time, and a cluster of three can bear no loss meanwhile.
    */
   readonly nodeAddresses: readonly string[];
   /**

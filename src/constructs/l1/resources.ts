@@ -38,7 +38,7 @@ export class QuorateLoadBalancer extends resourceClass(quorateLoadBalancer) {}
 /** `quorate_machine`: a machine of the local platform. */
 export class QuorateMachine extends resourceClass(quorateMachine) {}
 
-/** `quorate_member`: the enrolment of a machine. */
+/** `quorate_member`: the enrollment of a machine. */
 export class QuorateMember extends resourceClass(quorateMember) {}
 
 /** `quorate_operator`: the SSH key with which deploys reach machines. */

@@ -10,7 +10,7 @@ import type { Placement, PlacementRequest, Platform } from '../placement.js';
 import { Seal } from '../seal.js';
 
 /** Properties that all machines of a cluster share. */
-export interface LocalMachinesProps {
+interface LocalMachinesProps {
   readonly environment: string;
   readonly clusterName: string;
   /** Zone of each slot. */
@@ -23,8 +23,8 @@ export interface LocalMachinesProps {
   readonly limits: { readonly memory: number; readonly cpus: number } | undefined;
 }
 
-/** One machine, one enrolment and one load balancer attachment per slot, each a block with `for_each`. */
-export class LocalMachines {
+/** One machine, one enrollment and one load balancer attachment per slot, each a block with `for_each`. */
+class LocalMachines {
   readonly attachments: QuorateAttachment;
   /** Terraform expression for the `members` of `quorate_cluster`, by slot. */
   readonly members: string;
@@ -80,19 +80,19 @@ export interface LocalPlatformProps {
    */
   readonly machines?: 'process' | 'nspawn';
   /**
-   * Processor architecture of the machines. Another one than this computer's needs an emulator, and is for
+   * Processor architecture of the machines. Another one than this host's needs an emulator, and is for
    * tests only. A change replaces the machines.
-   * @default that of this computer if it runs Linux, else 'amd64'
+   * @default that of this host if it runs Linux, else 'amd64'
    */
   readonly architecture?: 'amd64' | 'arm64';
   /**
-   * Resources of each real machine: at least 256 MiB of memory and 0.1 processors. A change replaces the machines.
+   * Resources of each nspawn machine: at least 256 MiB of memory and 0.1 processors. A change replaces the machines.
    * @default 1024 MiB and one processor
    */
   readonly limits?: { readonly memory: number; readonly cpus: number };
 }
 
-/** A cluster on this computer. Machines, load balancer and seal server are resources of Quorate's own provider. */
+/** A cluster on this host. Machines, load balancer and seal server are resources of Quorate's own provider. */
 export class LocalPlatform implements Platform {
   readonly ownSeal = 'transit';
   /** @internal */
@@ -163,7 +163,7 @@ export class LocalPlatform implements Platform {
 
 function limitsFor(limits: { readonly memory: number; readonly cpus: number }, form: LocalPlatform['imageForm']) {
   if (form === 'process') {
-    throw new Error("Only real machines have limits: expected machines: 'nspawn' beside limits, received processes");
+    throw new Error("Only nspawn machines have limits: expected machines: 'nspawn' with limits, received processes");
   }
   const { success } = machineLimits.safeParse(limits);
   if (success) return limits;

@@ -21,7 +21,7 @@ export interface MachineRequest {
 export interface MachineAnswer {
   /** The server. */
   readonly resource: TerraformResource;
-  /** IPv4 address of one of the server's own network cards, which the other nodes and this computer reach. */
+  /** IPv4 address of one of the server's own network cards, which the other nodes and this host reach. */
   readonly address: string;
   /**
    * What the provider calls the server. It has to stay the same while the server exists, also after a restart.
@@ -60,7 +60,7 @@ export interface MachinesPlatformProps {
   /**
    * Shell command that asks the provider about a server that does not answer, and prints `running`, `stopped` or `gone`.
    * Deploys and `quorate heal` replace one that is stopped or gone; a command that fails, or takes more than 30 seconds,
-   * proves nothing. It runs in the project's folder with the caller's environment and `QUORATE_MACHINE_NAME`,
+   * proves nothing. It runs in the project's directory with the caller's environment and `QUORATE_MACHINE_NAME`,
    * `QUORATE_MACHINE_ID`, `QUORATE_MACHINE_ZONE` and `QUORATE_MACHINE_ADDRESS`. It is stored in Terraform's state, so do
    * not put secrets into it.
    * @default none: a server is lost when its provider has deleted it, or when you say so with `quorate remove --lost`

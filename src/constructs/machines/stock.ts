@@ -27,7 +27,7 @@ interface Servers {
   readonly dependsOn?: readonly TerraformResource[];
 }
 
-/** Declares a server for each slot, its set-up over SSH, and its enrolment. */
+/** Declares a server for each slot, its setup over SSH, and its enrollment. */
 export function stockMachines(
   scope: Construct,
   request: PlacementRequest,
@@ -37,7 +37,7 @@ export function stockMachines(
   const { site, address, dependsOn = [] } = servers;
   if (image.base) {
     throw new Error(
-      "This platform sets up the system that its provider boots: expected no image.base. Name your own image in the server's resource, or as the platform's `image`",
+      "This platform sets up the system that its provider boots: expected no image.base. Specify your own image in the server's resource, or as the platform's `image`",
     );
   }
   const needs = [

@@ -12,10 +12,10 @@ const LOCK_FILE = '.terraform.lock.hcl';
 
 /** Properties of the provider. */
 export interface QuorateProviderProps {
-  /** Folder of the built assets: `provider.mjs` and the files that it reads at run time. */
+  /** Directory of the built assets: `provider.mjs` and the files that it reads at run time. */
   readonly assets: string;
   /**
-   * Root folder of the project, which contains `.quorate`.
+   * Root directory of the project, which contains `.quorate`.
    * @default the working directory
    */
   readonly projectDir?: string;
@@ -28,7 +28,7 @@ export interface QuorateProviderProps {
 
 /**
  * Quorate's Terraform provider in a stack. `HaCluster` adds it by itself. Synthesis copies the provider into the
- * stack's output folder, so that plain `cdktf deploy ENV` needs no registry, flag or environment variable.
+ * stack's output directory, so that plain `cdktf deploy ENV` needs no registry, flag or environment variable.
  *
  * @example
  * new QuorateProvider(stack, 'quorate', { assets: path.join(root, 'dist') });

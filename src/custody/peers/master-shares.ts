@@ -69,7 +69,7 @@ export async function masterKeyFrom(shares: readonly string[], fingerprint: stri
   if (key) return key;
   throw new QuorateError(
     'QRT-WRONG-SHARE',
-    `these shares do not make the key ${fingerprint} of the peer seal: one is wrong, was given twice, or is a recovery share`,
+    `these shares do not reconstruct the key ${fingerprint} of the peer seal: one is wrong, was given twice, or is a recovery share`,
     'Give the shares from the files `seal-share-…` of one run of `quorate keys export`. Nothing was changed.',
   );
 }

@@ -12,7 +12,7 @@ export interface Holder {
   readonly key: string;
 }
 
-/** A file from the folder of share holders' keys. */
+/** A file from the directory of share holders' keys. */
 export interface KeyFile {
   readonly name: string;
   readonly content: Uint8Array;
@@ -86,14 +86,10 @@ function armored(bytes: Uint8Array): string {
 }
 
 const EXPORT = 'Expected the output of `gpg --export --armor NAME`, with or without --armor.';
-const ONCE = 'One person holds one share: take one of the files out.';
+const ONCE = 'One person holds one share: remove one of the files.';
 const PRIVATE =
-  'Take it out, and treat it as leaked if others could read it. Its owner exports the public half: gpg --export --armor NAME.';
+  'Remove it, and treat it as leaked if others could read it. Its owner exports the public half: gpg --export --armor NAME.';
 
 function refused(file: string, reason: string, cure: string): QuorateError {
-  return new QuorateError(
-    'QRT-HOLDER-FILE',
-    `${file} ${reason}; nobody is left out of the share holders silently`,
-    cure,
-  );
+  return new QuorateError('QRT-HOLDER-FILE', `${file} ${reason}; no share holder is skipped silently`, cure);
 }

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { QuorateError } from '../../schema/index.js';
 import { loadOpenPgp } from './load.js';
 
-/** A key pair of Quorate's own, as the working store keeps it. */
+/** A key pair of Quorate's own, as the credential store keeps it. */
 export const pgpKeyPair = z.object({
   /** Hexadecimal. */
   fingerprint: z.string(),
@@ -72,7 +72,7 @@ export async function decryptMessage(message: string, pair: PgpKeyPair): Promise
     throw new QuorateError(
       'QRT-PGP-DECRYPT',
       `a message of the engine's initialization cannot be opened with the key ${pair.fingerprint}`,
-      'It was encrypted to another key, or is damaged. Compare the fingerprint with the recipients that the sealed store lists.',
+      'It was encrypted to another key, or is damaged. Compare the fingerprint with the recipients that custody lists.',
     );
   }
 }

@@ -14,7 +14,7 @@ export interface ExportedKey {
 }
 
 /**
- * Splits a key ring into keys. A stack is synthesised synchronously, and OpenPGP.js is asynchronous, so this small
+ * Splits a key ring into keys. A stack is synthesized synchronously, and OpenPGP.js is asynchronous, so this small
  * parser is used there. OpenPGP.js checks every key later, before anything is created.
  *
  * @throws Error when the bytes are not complete keys of version 4 or 6 (RFC 9580, section 4.2).
@@ -48,7 +48,7 @@ function packetAt(bytes: Uint8Array, at: number): { tag: number; body: Uint8Arra
     if (end > bytes.length) throw new Error('it is cut off');
     return { tag, body: bytes.subarray(begin, end), end };
   };
-  if ((head & 0x80) === 0) throw new Error('it is no OpenPGP');
+  if ((head & 0x80) === 0) throw new Error('it is not OpenPGP');
   if ((head & 0x40) === 0) {
     // Old packet format: the first byte says how many bytes the length has. 3 means "until the end of the file".
     const size = [1, 2, 4][head & 3];

@@ -25,7 +25,7 @@ interface RecipientEngine {
   readonly modernPgpKeys: boolean;
 }
 
-/** A share holder whose key was proven to work by encrypting to it. */
+/** A share holder whose key was verified to work by encrypting to it. */
 export interface Recipient {
   readonly name: string;
   /** Hexadecimal. */
@@ -145,7 +145,7 @@ function explain(fault: KeyFault): [reason: string, cure: string] {
       return ['has no valid subkey for encryption', ASK];
     case 'algorithm':
       return [
-        `encrypts with ${fault.algorithm}, which this engine version is not known to take; expected RSA, a NIST curve or curve25519 in its old form (GnuPG makes that one)`,
+        `encrypts with ${fault.algorithm}, which this engine version is not known to accept; expected RSA, a NIST curve or curve25519 in its old form (GnuPG generates that one)`,
         'Ask its owner for such an encryption subkey.',
       ];
     case 'trial':
@@ -154,7 +154,7 @@ function explain(fault: KeyFault): [reason: string, cure: string] {
 }
 
 /** Error that refuses a share holder's key. It names the holder and never quotes the key. */
-export function keyError(recipient: string, fault: KeyFault): QuorateError {
+function keyError(recipient: string, fault: KeyFault): QuorateError {
   const [reason, cure] = explain(fault);
   return new QuorateError(
     'QRT-PGP-KEY',

@@ -74,7 +74,7 @@ const stateRules: PolicyRules = {
 };
 
 /**
- * Reads the state, and the settings that a deploy keeps as declared. A plan can so show changes made by hand without
+ * Reads the state, and the settings that a deploy keeps as declared. A plan can so show changes made manually without
  * being able to make any. Of the users' policies and auth methods it reads only those that the stack declares.
  */
 function observerRules({ policies, plugins = [] }: ConfigurableNames): PolicyRules {
@@ -97,7 +97,7 @@ function observerRules({ policies, plugins = [] }: ConfigurableNames): PolicyRul
 }
 
 /**
- * Allows the API calls of a convergence's steps. Policies and audit devices are out of reach, and auth methods can only
+ * Allows the API calls of a convergence's steps. Policies and audit devices are unreachable, and auth methods can only
  * be listed: a deploy can change the members, but never permissions. `promote` and `demote` exist on OpenBao only.
  */
 const operatorRules: PolicyRules = {
@@ -142,7 +142,7 @@ interface ConfigurableNames {
 
 /**
  * Changes Quorate's own policies, certificate roles and audit devices, and the policies and auth methods that the stack
- * declares. Everything else that users configured is out of reach. A holder of this role can give themselves more
+ * declares. Everything else that users configured is unreachable. A holder of this role can give themselves more
  * permissions, so it is not for CI. Its use is in the audit log.
  */
 function configureRules({ policies, auth_methods, plugins = [] }: ConfigurableNames): PolicyRules {
@@ -184,8 +184,8 @@ const ownRules: PolicyRules = {
   'auth/token/lookup-self': ['read'],
 };
 
-/** Lists the catalogue, and reads the entries of these plugins, for which the engine requires `sudo`. */
-export function catalogueReadingRules(plugins: readonly CataloguePlugin[]): PolicyRules {
+/** Lists the catalog, and reads the entries of these plugins, for which the engine requires `sudo`. */
+function catalogueReadingRules(plugins: readonly CataloguePlugin[]): PolicyRules {
   if (plugins.length === 0) return {};
   return {
     'sys/plugins/catalog': ['read'],
@@ -197,7 +197,7 @@ export function catalogueReadingRules(plugins: readonly CataloguePlugin[]): Poli
  * Registers these plugins and nothing else. To register is to run a program on the leader, so only the files and
  * checksums of the image are allowed, without arguments, variables or containers.
  */
-export function registeringRules(plugins: readonly CataloguePlugin[]): PolicyRules {
+function registeringRules(plugins: readonly CataloguePlugin[]): PolicyRules {
   return Object.fromEntries(
     plugins.map((plugin) => {
       const versions = plugins.filter((other) => pathOf(other) === pathOf(plugin));

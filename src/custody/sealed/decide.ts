@@ -18,7 +18,7 @@ export type InitDecision =
   | { readonly action: 'refuse'; readonly error: QuorateError };
 
 /**
- * Decides the next step of an initialization from the sealed store's entry, the servers' state and the state of the
+ * Decides the next step of an initialization from custody's entry, the servers' state and the state of the
  * node that the entry names. Pure.
  *
  * Only one node can ever be initialized, because the intent names it beforehand. Keys are never dropped silently,
@@ -115,22 +115,22 @@ function lost(entry: EntryIn<'intent'>): QuorateError {
   );
 }
 
-/** Error for keys in the sealed store while the servers are empty. */
+/** Error for keys in custody while the servers are empty. */
 function exists(entry: EntryIn<'reply' | 'confirmed'>): QuorateError {
   const what =
     entry.state === 'confirmed' ? `a confirmed cluster (${entry.cluster_id})` : `keys of a cluster not confirmed yet`;
   return new QuorateError(
     'QRT-INIT-EXISTS',
-    `the sealed store already holds ${what} named ${entry.cluster} (operation ${entry.operation}) while the servers are empty; expected no such entry, or the servers that belong to it`,
+    `custody already holds ${what} named ${entry.cluster} (operation ${entry.operation}) although the servers are empty; expected no such entry, or the servers that belong to it`,
     'Nothing was changed. If its data was lost, restore a snapshot into this environment: these keys open it. To start a new cluster, archive the entry first; it is never overwritten.',
   );
 }
 
-/** Error for servers that were initialized, but not by the operation in the sealed store. */
+/** Error for servers that were initialized, but not by the operation in custody. */
 function foreign(cluster: string, expected: string, received: string): QuorateError {
   return new QuorateError(
     'QRT-INIT-FOREIGN',
-    `the servers of ${cluster} are initialized by something that custody does not know: expected ${expected}, received ${received}`,
+    `the servers of ${cluster} are initialized with keys that are not in custody: expected ${expected}, received ${received}`,
     'Nothing was changed. Check that this checkout uses the right environment store; if it does, somebody else initialized these servers, and they must not be trusted.',
   );
 }

@@ -56,13 +56,13 @@ const shareSet = z.object({
 export type ShareSet = z.infer<typeof shareSet>;
 
 const rekeyed = z.object({
-  /** Generation of the shares in force. */
+  /** Generation of the shares in use. */
   generation,
   /** Shares that the engine returned. They come into force once their holders have verified them. */
   pending: shareSet.nullable().default(null),
-  /** Sets that are not in force, oldest first. A snapshot with a Shamir seal needs the shares of that time. */
+  /** Sets that are not in use, oldest first. A snapshot with a Shamir seal needs the shares of that time. */
   former: z.array(shareSet).default([]),
-  /** When each generation came into force (ISO 8601), oldest first. Before the first one, `initial` was in force. */
+  /** When each generation came into force (ISO 8601), oldest first. Before the first one, `initial` was in use. */
   in_force: z.array(z.object({ since: z.string(), generation: z.string() })).default([]),
 });
 
@@ -81,7 +81,7 @@ const archived = decided.extend({
 });
 
 /**
- * The sealed store's record of a cluster's keys. It is an `intent` before the engine is asked, a `reply` once the
+ * Custody's record of a cluster's keys. It is an `intent` before the engine is asked, a `reply` once the
  * encrypted shares are stored, `confirmed` once the id of their cluster is known, and `archived` when that cluster no
  * longer exists.
  */

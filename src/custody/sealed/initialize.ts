@@ -4,13 +4,13 @@ import { decideInitialization } from './decide.js';
 import type { EntryIn, Intent, NodeView, SealedEntry, ServersView } from './entry.js';
 import type { SealedStore } from './sealed-store.js';
 
-/** What an initialization does outside of the sealed store. */
+/** What an initialization does outside of custody. */
 export interface InitializationEffects {
   /** Throws unless the operation lock is held. Called before every change. */
   assertHeld(): Promise<void>;
   /** Gets the current state of the servers and of the node that the entry names. */
   observe(entry: SealedEntry | undefined): Promise<{ readonly servers: ServersView; readonly node: NodeView }>;
-  /** Chooses the node to initialize, after checking the share holders' keys and the working store. */
+  /** Chooses the node to initialize, after checking the share holders' keys and the credential store. */
   intend(): Promise<Intent>;
   /**
    * Makes sure that the entry's node will never carry out this request. If the node is just being initialized, waits

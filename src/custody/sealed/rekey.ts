@@ -16,7 +16,7 @@ export function rekey(entry: Confirmed, set: Omit<ShareSet, 'given'>, now: strin
   return { ...entry, pending: { ...set, given: now }, former: pending === null ? former : [...former, pending] };
 }
 
-/** Puts the pending shares in force. The replaced ones are kept, for snapshots of their time. */
+/** Puts the pending shares in use. The replaced ones are kept, for snapshots of their time. */
 export function rekeyProven(entry: Confirmed, now: string): Confirmed {
   const { pending, former, in_force } = entry;
   if (pending === null) return entry;
@@ -39,13 +39,13 @@ export function sharesOf(entry: Confirmed, generation: string): ShareSet | undef
   );
 }
 
-/** Generation of the shares that were in force at a time (ISO 8601). */
+/** Generation of the shares that were in use at a time (ISO 8601). */
 export function generationAt({ in_force }: Confirmed, time: string): string {
   const since = in_force.findLast((one) => Date.parse(one.since) <= Date.parse(time));
   return since?.generation ?? NOT_REKEYED.generation;
 }
 
-/** Puts an earlier set of shares in force again. The replaced ones are kept, for snapshots of their time. */
+/** Puts an earlier set of shares in use again. The replaced ones are kept, for snapshots of their time. */
 export function backInForce(entry: Confirmed, generation: string, now: string): Confirmed {
   const set = sharesOf(entry, generation);
   if (set === undefined || entry.generation === generation) return entry;

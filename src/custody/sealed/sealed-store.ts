@@ -74,7 +74,7 @@ export class SealedStore {
     throw new QuorateError(
       'QRT-CUSTODY-READBACK',
       `${key} was written to ${this.store.location}, but reading it back gave other content`,
-      'Do not go on: keys of this cluster may be kept nowhere else. Repair the store, then run the command again; the node still has the encrypted reply.',
+      'Do not continue: keys of this cluster may be kept nowhere else. Repair the store, then run the command again; the node still has the encrypted reply.',
     );
   }
 

@@ -111,7 +111,7 @@ function misfit(cluster: string, entry: SealedEntry | undefined, what: string): 
   const present = entry ? `state "${entry.state}" (operation ${entry.operation}, node ${entry.node_id})` : 'no entry';
   return new QuorateError(
     'QRT-CUSTODY-STATE',
-    `the sealed store has ${present} for cluster ${cluster}, which conflicts with ${what}; nothing was changed`,
+    `custody has ${present} for cluster ${cluster}, which conflicts with ${what}; nothing was changed`,
     'Run the command again. If the error persists, another operation worked on this cluster: read the journal first.',
   );
 }

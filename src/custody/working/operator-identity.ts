@@ -24,7 +24,7 @@ export const operatorIdentity = z.object({
 export type OperatorIdentity = z.infer<typeof operatorIdentity>;
 
 /**
- * Returns the identity for a role. The one in the working store is used as long as less than half of its lifetime has
+ * Returns the identity for a role. The one in the credential store is used as long as less than half of its lifetime has
  * passed and its CA is trusted; otherwise a new one is made. Two concurrent callers may get different identities, and
  * both work.
  */
@@ -44,7 +44,7 @@ export async function operatorIdentityFor(
 }
 
 /**
- * Returns the identity for jobs that plan: the present one while it is usable, by the same rule, otherwise a new one.
+ * Returns the identity for jobs that plan: the current one while it is usable, by the same rule, otherwise a new one.
  * The caller stores it.
  */
 export async function reviewerIdentityFor(

@@ -41,7 +41,7 @@ export class WorkingStore {
     } catch (error) {
       throw new QuorateError(
         'QRT-WORKING-STORE',
-        `the working store at ${this.location} cannot be used: ${reasonOf(error)}; expected to write, read back and delete a probe`,
+        `the credential store at ${this.location} cannot be used: ${reasonOf(error)}; expected to write, read back and delete a probe`,
         `Nothing was changed. ${error instanceof QuorateError ? error.cure : 'Give the deploying identity access to it, then run the command again.'}`,
         { cause: error },
       );
@@ -68,7 +68,7 @@ export class WorkingStore {
     if (kept !== undefined) return kept;
     throw new QuorateError(
       'QRT-WORKING-STORE',
-      `${keyOf(name)} was written to ${this.location} and is not there`,
+      `${keyOf(name)} was written to ${this.location} and does not exist`,
       'Check that nothing else deletes from this store, then run the command again.',
     );
   }
@@ -90,7 +90,7 @@ export class WorkingStore {
     throw new QuorateError(
       'QRT-WORKING-STORE',
       `${keyOf(name)} was deleted from ${this.location} and is still there`,
-      'Delete it by hand: it holds a secret that is no longer needed.',
+      'Delete it manually: it holds a secret that is no longer needed.',
     );
   }
 }
@@ -109,7 +109,7 @@ export function movedError(location: string): QuorateError {
   return new QuorateError(
     'QRT-STORE-MOVED',
     `the environment's store was moved away from ${location}; what is left there is out of date`,
-    'Pull the `cdktf.json` that names its new place. If the move was interrupted, run `quorate store move` with the name of the environment again, on the computer that started it.',
+    'Pull the `cdktf.json` that has its new location. If the move was interrupted, run `quorate store move` with the name of the environment again, on the computer that started it.',
   );
 }
 

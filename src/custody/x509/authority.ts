@@ -104,7 +104,7 @@ export function fingerprintOf(certificate: string): string {
   return new X509Certificate(certificate).fingerprint256;
 }
 
-/** Loads a CA from the working store, ready to sign. */
+/** Loads a CA from the credential store, ready to sign. */
 export async function opened({ key, ...authority }: StoredAuthority): Promise<SigningAuthority> {
   return { certificate: authority.certificate, followers: followersOf(authority), keys: await importKeyPair(key) };
 }

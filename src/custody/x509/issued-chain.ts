@@ -50,7 +50,7 @@ export async function vouched(
   const certificate = given.find(({ publicKey }) => publicKey.export({ type: 'spki', format: 'der' }).equals(own));
   if (certificate === undefined) throw refuse('it returned no certificate for the key of the request');
   const path = pathToRoot(certificate, given, trusted);
-  if (path === undefined) throw refuse(`'${certificate.subject}' does not chain to any of the named roots`);
+  if (path === undefined) throw refuse(`'${certificate.subject}' does not chain to any of the specified roots`);
   const [, ...above] = path;
   const anchor = above.pop();
   if (anchor === undefined) throw refuse('the certificate is a root itself');
@@ -138,8 +138,8 @@ export function pem(certificate: X509Certificate): string {
 function refused(environment: string, reason: string, cause: unknown): QuorateError {
   return new QuorateError(
     'QRT-AUTHORITY',
-    `the named authority did not certify the authority of ${environment}: ${reason}`,
-    'Return a CA certificate for this key (basicConstraints CA:true, pathlen 1 for renewals by the engine), followed by its chain to a named root. It has to be valid for at least 90 days. If it names key usages, they have to include servers and clients. Nothing was made.',
+    `the external CA did not certify the CA of ${environment}: ${reason}`,
+    'Return a CA certificate for this key (basicConstraints CA:true, pathlen 1 for renewals by the engine), followed by its chain to a specified root. It has to be valid for at least 90 days. If it lists key usages, they have to include servers and clients. Nothing was created.',
     { cause },
   );
 }

@@ -4,7 +4,7 @@ import { reasonOf } from '../../schema/index.js';
 import { certificatesIn, pathToRoot, pem } from './issued-chain.js';
 import { ECDSA, exportPrivateKey, loadX509, newKeyPair } from './keys.js';
 
-/** A certificate for names of the user's own, as another authority issued it. All texts are PEM. */
+/** A certificate for names of the user's own, as another CA issued it. All texts are PEM. */
 export interface NamesCertificate {
   /** PKCS #8, unencrypted. */
   readonly key: string;
@@ -23,7 +23,7 @@ export interface GivenCertificate {
 
 const SERVER_USAGE = '1.3.6.1.5.5.7.3.1';
 
-/** The clock of an authority that has just issued a certificate may be ahead by this much. */
+/** The clock of a CA that has just issued a certificate may be ahead by this much. */
 const TOLERATED_SKEW_MS = 60_000;
 
 /** A new key, and a request (PKCS #10, PEM) for a certificate of these names. */

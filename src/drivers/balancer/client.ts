@@ -42,7 +42,7 @@ export class BalancerClient {
       throw new QuorateError(
         'QRT-BALANCER-DOWN',
         `the load balancer did not answer ${method} ${path} on ${this.socket} within ${TIMEOUT_MS / 1_000} s`,
-        'Deploy again: a load balancer that has ended is started again with the targets it had.',
+        'Deploy again: a load balancer that has exited is started again with the targets it had.',
         { cause: error },
       );
     }

@@ -5,7 +5,7 @@ import { BALANCER_RULES } from './options.js';
 import { balancerFiles, readBalancerRecord } from './record.js';
 import { TargetStore } from './target-store.js';
 
-/** Runs the balancer of this folder until SIGTERM. */
+/** Runs the balancer of this directory until SIGTERM. */
 async function main(home: string): Promise<void> {
   const record = await readBalancerRecord(home);
   if (record === null) throw new Error(`${balancerFiles(home).record} is missing`);

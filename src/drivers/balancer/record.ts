@@ -11,13 +11,13 @@ export const balancerRecord = z.object({
   address: z.string(),
   /** Unix socket of its control API. */
   socket: z.string(),
-  /** Absolute path of its folder. It does not change when the environment's folder is copied elsewhere. */
+  /** Absolute path of its directory. It does not change when the environment's directory is copied elsewhere. */
   home: z.string().startsWith('/'),
   options: balancerOptions,
 });
 export type BalancerRecord = z.infer<typeof balancerRecord>;
 
-/** Folder of an environment's balancer. */
+/** Directory of an environment's balancer. */
 export function balancerFolder(root: string, environment: string): string {
   return join(root, environment, 'balancer');
 }
@@ -28,7 +28,7 @@ export function balancerSocket(root: string, environment: string): Promise<strin
   return socketPath(`balancer-${environment}-${checkout}`);
 }
 
-/** Files of a balancer's folder. */
+/** Files of a balancer's directory. */
 export function balancerFiles(home: string) {
   return {
     record: join(home, 'balancer.json'),
@@ -39,7 +39,7 @@ export function balancerFiles(home: string) {
 }
 
 /**
- * The record in a balancer's folder, or null when there is none.
+ * The record in a balancer's directory, or null when there is none.
  *
  * @throws QuorateError `QRT-BALANCER-RECORD` when it cannot be understood.
  */
@@ -52,7 +52,7 @@ export async function readBalancerRecord(folder: string): Promise<BalancerRecord
 }
 
 /**
- * The balancer's folders: the one where the record was found, and its home if that is another folder with a record of
+ * The balancer's directories: the one where the record was found, and its home if that is another directory with a record of
  * the same socket.
  */
 export async function balancerFolders({ home, socket }: BalancerRecord, folder: string): Promise<string[]> {

@@ -95,7 +95,7 @@ async function recordOf({ root, environment, address, options }: BalancerSpec): 
   });
 }
 
-/** The folder and the socket of a running balancer may differ: the environment may have been copied. */
+/** The directory and the socket of a running balancer may differ: the environment may have been copied. */
 function isAsWanted(running: BalancerRecord, wanted: BalancerRecord): boolean {
   return running.address === wanted.address && isDeepStrictEqual(running.options, wanted.options);
 }

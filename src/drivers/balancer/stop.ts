@@ -31,7 +31,7 @@ export async function removeBalancer(root: string, environment: string, signal?:
   for (const one of folders) await rm(one, { recursive: true, force: true });
 }
 
-/** Stops a balancer whose folder was removed by hand: the pid file is gone, but the balancer still reports its pid. */
+/** Stops a balancer whose directory was removed manually: the pid file is gone, but the balancer still reports its pid. */
 async function haltHomeless(socket: string, signal?: AbortSignal): Promise<void> {
   const status = await new BalancerClient(socket).status(signal).catch(() => null);
   const identity = status && identityOf(status.pid);

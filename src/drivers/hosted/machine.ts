@@ -7,7 +7,7 @@ import type { MachineState } from '../driver.js';
 import type { HostShell } from './shell.js';
 import { bootScriptOf, HOSTED, type HostedName, placesOf, unitOf } from './unit.js';
 
-/** One change of a host at a time. A lock on a folder that every host has leaves no file behind. */
+/** One change of a host at a time. A lock on a directory that every host has leaves no file behind. */
 const LOCK = 'exec 9< /var/lib; flock 9';
 const HOST_KEY = 'upper/etc/ssh/ssh_host_ed25519_key';
 const IDENTITY = 'environment-id';
@@ -46,7 +46,7 @@ done`;
   });
 }
 
-/** What `systemctl is-active` says, or that the machine's folder is gone. Anything else is on its way. */
+/** What `systemctl is-active` says, or that the machine's directory is gone. Anything else is on its way. */
 const STATES: Readonly<Record<string, MachineState>> = {
   active: 'running',
   inactive: 'stopped',
@@ -55,7 +55,7 @@ const STATES: Readonly<Record<string, MachineState>> = {
 };
 
 /**
- * A machine in a host: one folder and one unit of systemd there, and nothing else. Every call may be repeated, and
+ * A machine in a host: one directory and one unit of systemd there, and nothing else. Every call may be repeated, and
  * throws the errors of {@link HostShell.run}.
  */
 export class HostedMachine {
@@ -68,7 +68,7 @@ export class HostedMachine {
     this.#places = placesOf(name);
   }
 
-  /** Makes its folder, with its identity and its SSH host key. Returns the public half; the other stays on the host. */
+  /** Makes its directory, with its identity and its SSH host key. Returns the public half; the other stays on the host. */
   async prepare(identity: IdentityDocument, gateway: string | null): Promise<string> {
     const { home } = this.#places;
     const script = `${LOCK}
@@ -79,7 +79,7 @@ printf %s ${quotedWord(JSON.stringify(identity))} > upper${MACHINE_IDENTITY}
 printf %s ${quotedWord(bootScriptOf(this.name, identity.address, gateway))} > boot
 [ -e ${HOST_KEY} ] || ssh-keygen -q -t ed25519 -N '' -C '' -f ${HOST_KEY}
 cat ${HOST_KEY}.pub`;
-    return (await this.shell.run(`make the folder of ${this.name.id}`, script)).trim();
+    return (await this.shell.run(`make the directory of ${this.name.id}`, script)).trim();
   }
 
   /** Gives it its root file system: that of another machine of the host if it is the same, else this file. */

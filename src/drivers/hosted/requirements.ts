@@ -48,13 +48,13 @@ done`;
 function lackOf([kind, value = '']: readonly string[], { architecture }: HostNeeds): HostLack | null {
   switch (kind) {
     case 'systemd':
-      return { lacks: 'it does not run systemd', cure: 'Take a server with systemd, for example Debian 12.' };
+      return { lacks: 'it does not run systemd', cure: 'Use a server with systemd, for example Debian 12.' };
     case 'program':
       return { lacks: `${value} is not installed`, cure: `As root: apt-get install ${PROGRAMS[value]}` };
     case 'module':
       return { lacks: `its kernel has no ${value}`, cure: `Install or allow the kernel module ${value}.` };
     case 'loop':
-      return { lacks: 'it has no loop devices', cure: 'Take a server or a virtual machine, not a container.' };
+      return { lacks: 'it has no loop devices', cure: 'Use a server or a virtual machine, not a container.' };
     case 'processor':
       if (value === PROCESSORS[architecture]) return null;
       return {
@@ -67,10 +67,10 @@ function lackOf([kind, value = '']: readonly string[], { architecture }: HostNee
     case 'network':
       return {
         lacks: `${value} is in none of its networks`,
-        cure: 'Take `nodeAddresses` from the subnet of one of its interfaces.',
+        cure: 'Choose `nodeAddresses` from the subnet of one of its interfaces.',
       };
     case 'own':
-      return { lacks: `${value} is its own address`, cure: 'Take `nodeAddresses` that nothing else uses.' };
+      return { lacks: `${value} is its own address`, cure: 'Choose `nodeAddresses` that nothing else uses.' };
     default:
       return null;
   }
@@ -100,6 +100,6 @@ grep -ls '^address=${taken} ' ${HOSTED}/*/boot || true`;
   throw new QuorateError(
     'QRT-ADDRESS-IN-USE',
     `${taken} is in use, as ${address} sees it: ${user}`,
-    'Take `nodeAddresses` that nothing else uses, and that no DHCP server gives out.',
+    'Choose `nodeAddresses` that nothing else uses, and that no DHCP server gives out.',
   );
 }

@@ -19,7 +19,7 @@ type Credential = Pick<SshTarget, 'privateKey' | 'agent'>;
 
 /** How a host is reached. */
 interface Way {
-  /** Folder to which the host's `identity_file` is relative. */
+  /** Directory to which the host's `identity_file` is relative. */
   readonly project: string;
   readonly signal?: AbortSignal | undefined;
   /** Whether a login that took too long is tried again: a busy host is not a dead one. @default false */
@@ -73,7 +73,7 @@ export class HostShell {
       `${user}@${address} could not ${what}: ${endOfOutput(stderr) || `exit ${code ?? 'by a signal'}`}`,
       /\bsudo\b/.test(stderr)
         ? `Let ${user} use sudo without a password, or log in as root.`
-        : '`quorate doctor` with the name of the environment says what the host lacks.',
+        : '`quorate doctor` with the name of the environment shows what the host is missing.',
     );
   }
 }
@@ -101,7 +101,8 @@ async function logIn(
     if (!stranger) break;
   }
   if (stranger) {
-    const cure = 'Nothing was sent to it. If the host was installed anew, put its new key into the stack as `hostKey`.';
+    const cure =
+      'Nothing was sent to it. If the host was installed again, put its new key into the stack as `hostKey`.';
     throw new QuorateError(stranger.code, stranger.message, cure);
   }
   throw new QuorateError(

@@ -1,4 +1,4 @@
-/** Folder of all machines on a host. It goes with the last one. */
+/** Directory of all machines on a host. It goes with the last one. */
 export const HOSTED = '/var/lib/quorate-nodes';
 
 /** What names a machine on its host. */

@@ -5,7 +5,7 @@ import { minimalEnvironment, spawnDetached, waitUntil } from '../../lib/index.js
 import { DEFAULT_LIMITS, hasCode, type MachineLimits } from '../../schema/index.js';
 import { namespaceOfMachine } from './fabric.js';
 
-/** A machine that can be booted: its name on this host, its folder and its mounted root. */
+/** A machine that can be booted: its name on this host, its directory and its mounted root. */
 interface Container {
   /** At most 40 characters, unique on this host. */
   readonly name: string;
@@ -40,7 +40,7 @@ while :; do
   [ $code = 133 ] || exit $code
 done`;
 
-/** Boots the machine. It survives this process; its console is `console.log` in its folder. */
+/** Boots the machine. It survives this process; its console is `console.log` in its directory. */
 export async function boot({ name, home, root, limits = DEFAULT_LIMITS }: Container): Promise<void> {
   const console = join(home, 'console.log');
   await spawnDetached({

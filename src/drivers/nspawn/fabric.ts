@@ -49,7 +49,7 @@ function addressIn({ index }: Fabric, subnet: number, host: number): string {
 /**
  * Creates a fabric in the first free block. Only one process gets it: the kernel creates a namespace only once.
  *
- * @param owner folder of the environment or builder that the fabric belongs to
+ * @param owner directory of the environment or builder that the fabric belongs to
  * @throws Error when all blocks are taken.
  */
 export async function makeFabric(owner: string): Promise<Fabric> {

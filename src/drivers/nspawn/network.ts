@@ -28,7 +28,7 @@ import {
 const record = z.object({
   index: z.number().int(),
   zones: z.array(z.string()),
-  /** Folder of the environment that created the network. It does not change in a copy of that folder. */
+  /** Directory of the environment that created the network. It does not change in a copy of that directory. */
   owner: z.string().optional(),
 });
 
@@ -38,7 +38,7 @@ const METADATA_GRACE_MS = 2_000;
 export class EnvironmentNetwork {
   readonly #folder: string;
 
-  /** @param environmentFolder the environment's folder in the store */
+  /** @param environmentFolder the environment's directory in the store */
   constructor(environmentFolder: string) {
     this.#folder = join(environmentFolder, 'network');
   }
@@ -113,7 +113,7 @@ export class EnvironmentNetwork {
     throw new QuorateError(
       'QRT-NO-ZONE',
       `there is no zone ${name}: expected one of ${zones.join(', ') || 'none'}`,
-      'Name a zone that has machines: `quorate status ENV` lists them.',
+      'Specify a zone that has machines: `quorate status ENV` lists them.',
     );
   }
 
@@ -159,7 +159,7 @@ export class EnvironmentNetwork {
 function takenByAnother(fabric: Fabric): QuorateError {
   return new QuorateError(
     'QRT-NETWORK-TAKEN',
-    `the addresses of these machines belong to ${namespaceOf(fabric)}, which another environment made while they were off`,
+    `the addresses of these machines belong to ${namespaceOf(fabric)}, which another environment created while they were off`,
     'The alias in `ip link` names that environment: run `npx quorate down` there, then deploy both again, this one first.',
   );
 }

@@ -36,7 +36,7 @@ const HOST_KEY = 'root/etc/ssh/ssh_host_ed25519_key.pub';
 const inFlight = new InFlight();
 
 /**
- * Real machines on this host, run by systemd-nspawn: each has its own systemd, sshd and network, boots from a baked
+ * Nspawn machines on this host, run by systemd-nspawn: each has its own systemd, sshd and network, boots from a baked
  * image and keeps its changes in a layer above it. They survive the process that created them; only root can run them.
  */
 export class NspawnDriver implements MachineDriver {
@@ -224,7 +224,7 @@ export class NspawnDriver implements MachineDriver {
     throw new QuorateError(
       'QRT-MACHINE-START',
       `machine ${id} on ${address} was booted, and its agent did not answer within ${START_MS / 1_000} s. End of its console:\n${await logTail(join(home, 'console.log'))}`,
-      'Fix the error on the console, then deploy again. What the machine had made was removed.',
+      'Fix the error on the console, then deploy again. What the machine had created was removed.',
     );
   }
 
@@ -262,6 +262,6 @@ async function rootFileOf(imagePath: string): Promise<string> {
   throw new QuorateError(
     'QRT-IMAGE-MISSING',
     `there is no image in ${imagePath}: expected ${file}`,
-    'Deploy again: the image is baked when its folder is missing. Remove the folder first if it is incomplete.',
+    'Deploy again: the image is baked when its directory is missing. Remove the directory first if it is incomplete.',
   );
 }

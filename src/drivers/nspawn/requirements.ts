@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { QuorateError } from '../../schema/index.js';
-// Debian's package of each program that bakes or runs real machines.
+// Debian's package of each program that bakes or runs nspawn machines.
 import programs from './programs.json' with { type: 'json' };
 
 const FOLDERS = ['/usr/bin', '/usr/sbin', '/bin', '/sbin'];
 
-/** What this host lacks to run real machines, and how to cure that; null when nothing is missing. */
+/** What this host lacks to run nspawn machines, and how to fix that; null when nothing is missing. */
 export function lackedForMachines(
   folders: readonly string[] = FOLDERS,
   uid = process.getuid?.(),
@@ -16,18 +16,18 @@ export function lackedForMachines(
   );
   if (missing.length > 0) {
     return {
-      lacks: `real machines cannot be made here: ${missing.map(([name]) => name).join(', ')} not found`,
+      lacks: `nspawn machines cannot be created here: ${missing.map(([name]) => name).join(', ')} not found`,
       cure: `As root: apt-get install ${missing.map(([, name]) => name).join(' ')}`,
     };
   }
   if (uid === 0) return null;
   return {
-    lacks: 'real machines can only be made by root',
+    lacks: 'nspawn machines can only be created by root',
     cure: 'Machines as processes, the default, need no root.',
   };
 }
 
-/** @throws QuorateError `QRT-MACHINES-HERE` where no real machine can be made. */
+/** @throws QuorateError `QRT-MACHINES-HERE` where no nspawn machine can be made. */
 export function assertMachinesPossible(lacked = lackedForMachines()): void {
   if (lacked) throw new QuorateError('QRT-MACHINES-HERE', lacked.lacks, lacked.cure);
 }

@@ -8,9 +8,9 @@ const BUSY_MS = 10_000;
 
 /** Where the parts of a machine's root file system are. */
 export interface RootFiles {
-  /** The read-only part: a squashfs file, or the folder of an unpacked system. */
+  /** The read-only part: a squashfs file, or the directory of an unpacked system. */
   readonly lower: string;
-  /** Folder of the machine: its own changes are kept below it, and its root is mounted there. */
+  /** Directory of the machine: its own changes are kept below it, and its root is mounted there. */
   readonly home: string;
 }
 
@@ -21,7 +21,7 @@ const places = (home: string) => ({
   root: join(home, 'root'),
 });
 
-/** Folder with the machine's own changes to its image. */
+/** Directory with the machine's own changes to its image. */
 export function changesOf(home: string): string {
   return places(home).upper;
 }
@@ -42,7 +42,7 @@ export async function mountRoot({ lower, home }: RootFiles): Promise<string> {
   return root;
 }
 
-/** Unmounts everything below the machine's folder, the last mounted first. */
+/** Unmounts everything below the machine's directory, the last mounted first. */
 export async function unmountRoot(home: string): Promise<void> {
   for (const target of (await mountsBelow(home)).reverse()) await unmount(target);
 }
@@ -62,7 +62,7 @@ async function unmount(target: string): Promise<void> {
   if (!(await waitUntil(attempt, { deadlineMs: BUSY_MS, intervalMs: 100 }))) throw busy;
 }
 
-/** Mount points below a folder in the order in which they were made. */
+/** Mount points below a directory in the order in which they were made. */
 export async function mountsBelow(folder: string): Promise<string[]> {
   const lines = (await readFile('/proc/self/mounts', 'utf8')).split('\n');
   const targets = lines.map((line) => decoded(line.split(' ')[1] ?? ''));

@@ -7,7 +7,7 @@ const PATH = '/v1/status?engine=unasked';
 
 const status = z.object({ identity: z.object({ machine_id: z.string() }) });
 
-/** Whether the machine's own agent answers on its socket within the time-out (milliseconds). */
+/** Whether the machine's own agent answers on its socket within the timeout (milliseconds). */
 export async function agentAnswers(record: MachineRecord, timeoutMs: number, signal?: AbortSignal): Promise<boolean> {
   return await agentAnswersOn(unixChannel(record.socket), record.id, timeoutMs, signal);
 }

@@ -130,8 +130,8 @@ export class ProcessDriver implements MachineDriver {
   async cutOff(environment: string, zone: string): Promise<void> {
     throw new QuorateError(
       'QRT-NO-ZONE',
-      `zone ${zone} of ${environment} cannot be cut off: its machines are processes on this computer's own network`,
-      'Deploy the environment on real machines, with `machines: "nspawn"` (the lab: npm run up:machines).',
+      `zone ${zone} of ${environment} cannot be cut off: its machines are processes on this host's own network`,
+      'Deploy the environment on nspawn machines, with `machines: "nspawn"` (the lab: npm run up:machines).',
     );
   }
 
@@ -198,12 +198,12 @@ async function hasLiveAgent(machine: FoundMachine): Promise<boolean> {
 }
 
 /**
- * Removes the folder and the reserved address of a create that was killed before it wrote the machine's record. Nothing
+ * Removes the directory and the reserved address of a create that was killed before it wrote the machine's record. Nothing
  * is started before the record is written, so no process can be left.
  */
 export async function removeLeftovers(machines: string): Promise<void> {
   const folders = await subfolders(machines);
-  // Read after the folders: a create reserves the address before it makes the folder.
+  // Read after the directories: a create reserves the address before it makes the directory.
   const reservations = await reservationsOf(machines);
   for (const id of new Set([...folders, ...reservations.map(({ machine }) => machine)])) {
     const own = reservations.filter(({ machine }) => machine === id);

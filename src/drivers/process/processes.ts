@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { identityOf, type ProcessIdentity } from '../../lib/index.js';
 import { AGENT_PROGRAM } from '../../schema/index.js';
 
-/** The agent that was started for this machine's folder. Without the folder it cannot answer a request for its status. */
+/** The agent that was started for this machine's directory. Without the directory it cannot answer a request for its status. */
 export function agentRunningIn(home: string): ProcessIdentity | undefined {
   return processesWith('cmdline', (text) => text.endsWith(`/${AGENT_PROGRAM}\0${home}\0`))[0];
 }

@@ -4,7 +4,7 @@ import { writeFileAtomically } from '../../lib/index.js';
 import { machineId } from '../../schema/index.js';
 import { type MachineRecord, machineFiles, machineRecord, readRecord } from '../machine-record.js';
 
-/** A machine found under the store's root: its record, and the folder with it, which is not its home in a copy. */
+/** A machine found under the store's root: its record, and the directory with it, which is not its home in a copy. */
 export interface FoundMachine {
   readonly record: MachineRecord;
   readonly folder: string;
@@ -12,12 +12,12 @@ export interface FoundMachine {
   readonly hasMoved?: boolean;
 }
 
-/** Where an environment keeps the folders of its machines. */
+/** Where an environment keeps the directories of its machines. */
 export function machinesFolder(root: string, environment: string): string {
   return join(root, environment, 'machines');
 }
 
-/** Names of the folders in a folder that may be missing. */
+/** Names of the directories in a directory that may be missing. */
 export async function subfolders(path: string): Promise<string[]> {
   const entries = await readdir(path, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return [];
@@ -27,7 +27,7 @@ export async function subfolders(path: string): Promise<string[]> {
 }
 
 /**
- * Reads the machine of a folder, or null when the folder holds none. In a copy of the environment, the record in the
+ * Reads the machine of a directory, or null when the directory holds none. In a copy of the environment, the record in the
  * machine's home takes precedence. When that home is gone, the project was renamed or moved: the machine is here.
  *
  * @throws QuorateError `QRT-MACHINE-RECORD` when machine.json cannot be understood.
@@ -41,7 +41,7 @@ export async function readMachine(folder: string): Promise<FoundMachine | null> 
   return { record: (await readRecordAtHome(record, folder)) ?? record, folder };
 }
 
-/** An engine that runs in a folder that was moved may make parts of the old one again, but no record. */
+/** An engine that runs in a directory that was moved may make parts of the old one again, but no record. */
 async function isGone(home: string): Promise<boolean> {
   return await lstat(machineFiles(home).record).then(
     () => false,
@@ -76,7 +76,7 @@ export async function markMachine(root: string, id: string, identity: string): P
   await writeMachine({ ...found, record: { ...found.record, identity } });
 }
 
-/** Writes a record to the machine's home, and to the folder it was found in when that is a copy. */
+/** Writes a record to the machine's home, and to the directory it was found in when that is a copy. */
 export async function writeMachine({ record, folder }: FoundMachine): Promise<void> {
   const content = `${JSON.stringify(record, null, 2)}\n`;
   for (const path of await ownFolders({ record, folder })) {
@@ -85,7 +85,7 @@ export async function writeMachine({ record, folder }: FoundMachine): Promise<vo
 }
 
 /**
- * All folders of this machine: the one it was found in, and its home. The home only counts if it holds a record of the
+ * All directories of this machine: the one it was found in, and its home. The home only counts if it holds a record of the
  * same machine, because it will be deleted some day.
  */
 export async function ownFolders({ record, folder }: FoundMachine): Promise<string[]> {

@@ -9,7 +9,7 @@ import { releaseAddress, reserveAddress } from './reservation.js';
 const FOLDERS = ['data', 'tls', 'config', 'logs'];
 
 /**
- * Gives a new machine its id, address, folder and record. From then on the machine exists, and is stopped. Nothing is
+ * Gives a new machine its id, address, directory and record. From then on the machine exists, and is stopped. Nothing is
  * started before, so that no process ever runs without a record.
  */
 export async function recordNewMachine(
@@ -20,7 +20,7 @@ export async function recordNewMachine(
   const id = newMachineId(spec);
   const home = join(machinesFolder(root, spec.environment), id);
   const socket = await socketPath(id);
-  // First reserve the address: if this process is killed, the reservation still names the folder and its creator.
+  // First reserve the address: if this process is killed, the reservation still names the directory and its creator.
   const address = await reserveAddress({ machine: id, home, taken });
   try {
     await mkdir(home, { recursive: true, mode: 0o700 });
@@ -56,7 +56,7 @@ export async function recordNewMachine(
   }
 }
 
-/** Machines share the environment's folder of snapshots, which outlives them. The relative link survives a move. */
+/** Machines share the environment's directory of snapshots, which outlives them. The relative link survives a move. */
 async function shareSnapshots(home: string): Promise<void> {
   const shared = join('..', '..', 'snapshots');
   await mkdir(join(home, shared), { recursive: true, mode: 0o700 });

@@ -32,7 +32,7 @@ export async function withPlugins(
   for (const plugin of plugins) await terminateProcess(plugin, { graceMs: 0, signal });
 }
 
-/** Stops a machine whose folder, with its pid files, was removed by hand while it ran. */
+/** Stops a machine whose directory, with its pid files, was removed manually while it ran. */
 export async function stopHomeless(home: string, timings: DriverTimings, signal?: AbortSignal): Promise<void> {
   const agent = agentRunningIn(home);
   if (agent === undefined) return;
@@ -50,7 +50,7 @@ export async function removeMachine(machine: FoundMachine, timings: DriverTiming
   for (const folder of folders) await wipe(folder);
 }
 
-/** Deletes a folder, the record last: after a crash in between, the machine is still known and is removed next time. */
+/** Deletes a directory, the record last: after a crash in between, the machine is still known and is removed next time. */
 export async function wipe(folder: string): Promise<void> {
   const { record } = machineFiles(folder);
   const names = await readdir(folder).catch(() => []);

@@ -69,7 +69,7 @@ export interface Reservation {
   release(): Promise<void>;
 }
 
-/** The addresses reserved for machines whose homes are, or once were, in the folder. */
+/** The addresses reserved for machines whose homes are, or once were, in the directory. */
 export async function reservationsOf(machines: string): Promise<Reservation[]> {
   const reserved = await folder();
   const all = await Promise.all(

@@ -10,7 +10,7 @@ import type { DriverTimings } from './timings.js';
 /**
  * Path of the agent in an image.
  *
- * @throws QuorateError `QRT-IMAGE-MISSING` when it is not there.
+ * @throws QuorateError `QRT-IMAGE-MISSING` when it does not exist.
  */
 export async function agentOf(imagePath: string): Promise<string> {
   const agent = join(imagePath, AGENT_PROGRAM);
@@ -18,7 +18,7 @@ export async function agentOf(imagePath: string): Promise<string> {
     throw new QuorateError(
       'QRT-IMAGE-MISSING',
       `there is no image in ${imagePath}: expected the agent ${agent}`,
-      'Deploy again: the image is baked when its folder is missing. Remove the folder first if it is incomplete.',
+      'Deploy again: the image is baked when its directory is missing. Remove the directory first if it is incomplete.',
     );
   });
   return agent;
@@ -61,7 +61,7 @@ export async function awaitAgent({ record, timings, signal }: AgentStart): Promi
     async () => {
       if (await agentAnswers(record, timings.answerMs, signal)) return true;
       if ((await readLivePid(files.agentPid)) !== null) return undefined;
-      last = 'the process of its agent has ended';
+      last = 'the process of its agent has exited';
       return false;
     },
     { deadlineMs: timings.startMs, intervalMs: 20, signal },
@@ -70,6 +70,6 @@ export async function awaitAgent({ record, timings, signal }: AgentStart): Promi
   throw new QuorateError(
     'QRT-MACHINE-START',
     `machine ${record.id} on ${record.address} did not start: ${last}. End of its log:\n${await logTail(files.agentLog)}`,
-    'Fix the error in the log, then deploy again. What the machine had made was removed.',
+    'Fix the error in the log, then deploy again. What the machine had created was removed.',
   );
 }

@@ -38,7 +38,7 @@ export async function acquireEngine(release: EngineRelease, options: AcquireOpti
     if (!(error instanceof QuorateError) || !isUndelivered(error) || others.length === 0) throw error;
     throw new QuorateError(
       error.code,
-      `${error.message}\n${others.join(', ')}: not accepted, even from the cache: the vendor did not make that build, and only stacks with Custody.lab() run such builds`,
+      `${error.message}\n${others.join(', ')}: not accepted, even from the cache: the vendor did not produce that build, and only stacks with Custody.lab() run such builds`,
       `${error.cure}\nOr accept a binary yourself, with Engine.file({ name, version, path, sha256 }); \`npx quorate engine list\` shows those in the cache.`,
       { cause: error },
     );
@@ -46,7 +46,7 @@ export async function acquireEngine(release: EngineRelease, options: AcquireOpti
 }
 
 /**
- * Acquires one of an entry's artefacts, from the cache or from a source. Only one process at a time uses the sources.
+ * Acquires one of an entry's artifacts, from the cache or from a source. Only one process at a time uses the sources.
  */
 export async function acquireEntry(
   entry: LockEntry,

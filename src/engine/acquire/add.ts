@@ -135,7 +135,7 @@ function artefactFor(release: EngineRelease, platform: string, signed: ReadonlyM
   );
 }
 
-/** The recorded artefact if there is one, else the signed one. It is an error if they differ. */
+/** The recorded artifact if there is one, else the signed one. It is an error if they differ. */
 function unchanged(entry: LockEntry | undefined, signed: VendorArtefact): VendorArtefact {
   const known = entry?.artefacts.find(isVendor) ?? signed;
   if (known.sha256 === signed.sha256) return known;
@@ -154,7 +154,7 @@ const isVendor = (artefact: Artefact): artefact is VendorArtefact => artefact.so
  *
  * @param answer what the site said
  */
-export async function noSuchRelease(release: EngineRelease, answer: string, options: Options): Promise<QuorateError> {
+async function noSuchRelease(release: EngineRelease, answer: string, options: Options): Promise<QuorateError> {
   const listed = await publishedReleases(release.name, options).then(
     (all) => all.map(({ version }) => version),
     () => [],

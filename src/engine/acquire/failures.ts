@@ -45,7 +45,7 @@ export function orDiskFull(error: unknown, folder: string): unknown {
 }
 
 export const MAKE_ROOM =
-  'Make room (an engine needs 0.2 GB, a build from its Go module 5 GB in the Go caches), or move the caches with XDG_CACHE_HOME, GOCACHE, GOMODCACHE and TMPDIR.';
+  'Free up disk space (an engine needs 0.2 GB, a build from its Go module 5 GB in the Go caches), or move the caches with XDG_CACHE_HOME, GOCACHE, GOMODCACHE and TMPDIR.';
 
 /** How go and the kernel report a full disk or quota. */
 export const SAYS_DISK_FULL = /no space left on device|disk quota exceeded/i;

@@ -12,7 +12,14 @@ export { acquireOpenTofu, OPENTOFU } from './opentofu.js';
 export type { AcquireOptions } from './options.js';
 export { architectureOr, enginePlatform, platformFor } from './platform.js';
 export { acquirePlugin, cachePlugin, lockedPlugin, lockPlugin } from './plugins/acquire.js';
-export { PLUGIN_RELEASES, type PluginRelease, parsePlugin, pluginName, releasedFile, releaseOfFile } from './plugins/release.js';
+export {
+  PLUGIN_RELEASES,
+  type PluginRelease,
+  parsePlugin,
+  pluginName,
+  releasedFile,
+  releaseOfFile,
+} from './plugins/release.js';
 export { type AcquireEvent, describeProgress } from './progress.js';
 export { newestPublished, publishedChangelog } from './published.js';
 export { parseRelease, releaseName } from './release.js';

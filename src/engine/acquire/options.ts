@@ -4,15 +4,15 @@ import type { OnProgress } from './progress.js';
 
 /** How to acquire engines. */
 export interface AcquireOptions {
-  /** Which artefacts may run. */
+  /** Which artifacts may run. */
   readonly policy: EnginePolicy;
-  /** Of the machines that run the engine. @default that of this computer */
+  /** Of the machines that run the engine. @default that of this host */
   readonly architecture?: Architecture | undefined;
-  /** Folder with lock.json, keys and build recipes. @default that of the package */
+  /** Directory with lock.json, keys and build recipes. @default that of the package */
   readonly enginesDir?: string;
   /** Directory of the project, whose `quorate.lock.json` adds releases. @default the working directory */
   readonly projectDir?: string | undefined;
-  /** Folder in which engines are cached. @default `quorate/engines` in `$XDG_CACHE_HOME` or `~/.cache` */
+  /** Directory in which engines are cached. @default `quorate/engines` in `$XDG_CACHE_HOME` or `~/.cache` */
   readonly cacheDir?: string;
   /** Base URL to use instead of the vendors' sites. Its files are verified, too. @default `$QUORATE_ENGINE_MIRROR` */
   readonly mirror?: string;

@@ -7,7 +7,7 @@ import {
 } from '../../schema/index.js';
 
 /**
- * Platform of this computer as vendors name it, for example `linux_amd64`.
+ * Platform of this host as vendors name it, for example `linux_amd64`.
  *
  * @throws QuorateError `QRT-PLATFORM` where engines cannot run.
  */
@@ -21,12 +21,12 @@ export function enginePlatform(system: string = process.platform, architecture: 
   );
 }
 
-/** Platform of engines for machines of this architecture; without one, that of this computer. */
+/** Platform of engines for machines of this architecture; without one, that of this host. */
 export function platformFor(architecture: Architecture | undefined): string {
   return architecture === undefined ? enginePlatform() : platformOf(architecture);
 }
 
-/** This architecture; without one, that of this computer's processor, whatever its operating system. */
+/** This architecture; without one, that of this host's processor, whatever its operating system. */
 export function architectureOr(architecture: Architecture | undefined): Architecture {
   return architecture ?? ownArchitecture() ?? USUAL_ARCHITECTURE;
 }

@@ -54,7 +54,7 @@ const ofGitHub = z
  * What the vendor has released, highest version first, without pre-releases and Enterprise builds. A mirror holds the list
  * as `NAME/index.json`.
  *
- * @throws QuorateError `QRT-ENGINE-OFFLINE` or `-NOT-FOUND` when the list cannot be had or read
+ * @throws QuorateError `QRT-ENGINE-OFFLINE` or `-NOT-FOUND` when the list is not available or read
  */
 export async function publishedReleases(
   name: EngineName,
@@ -88,7 +88,7 @@ const CHANGELOGS: Readonly<Record<EngineName, { folder: string; files: readonly 
 /**
  * The vendor's changelog back to a version, as Markdown. A mirror holds its files below `NAME/`.
  *
- * @throws QuorateError `QRT-ENGINE-OFFLINE` or `-NOT-FOUND` when it cannot be had
+ * @throws QuorateError `QRT-ENGINE-OFFLINE` or `-NOT-FOUND` when it is not available
  */
 export async function publishedChangelog(name: EngineName, since: string, options: Options = {}): Promise<string> {
   const { folder, files } = CHANGELOGS[name];

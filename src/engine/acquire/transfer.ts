@@ -21,7 +21,7 @@ export function isProgramLocked(name: string, options: CacheOptions): boolean {
 }
 
 /**
- * Moves an engine from another cache into this one. Does nothing if the engine is there already.
+ * Moves an engine from another cache into this one. Does nothing if the engine already exists.
  *
  * @throws QuorateError `QRT-ENGINE-UNKNOWN` when the lock here does not accept it, `QRT-ENGINE-CHECKSUM`
  */
@@ -42,6 +42,6 @@ function artefactNamed(name: string, options: CacheOptions): { entry: LockEntry;
   throw new QuorateError(
     'QRT-ENGINE-UNKNOWN',
     `neither this version of Quorate nor ${projectLockPath(options.projectDir)} accepts ${name}`,
-    'Run the command in the project, with the same commit of it and the same version of Quorate in both places.',
+    'Run the command in the project, with the same commit of it and the same version of Quorate on both hosts.',
   );
 }

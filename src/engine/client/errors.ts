@@ -9,7 +9,7 @@ export class EngineError extends Error {
     readonly method: string,
     /** Path below `v1/`. */
     readonly path: string,
-    /** HTTP status. 307 means that another node leads; redirects are never followed. */
+    /** HTTP status. 307 means that another node is the leader; redirects are never followed. */
     readonly status: number,
     /** The engine's messages, with all secrets of the request removed. */
     readonly errors: readonly string[],

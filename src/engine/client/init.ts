@@ -71,7 +71,7 @@ function shareFields({ kind, shares, threshold, protection }: InitRequest): obje
 function rootField({ protection }: InitRequest): object {
   if (protection === 'plaintext') return {};
   if (protection.rootTokenKey === '') {
-    throw new Error('An empty root token key makes the engine answer the root token in clear; give a PGP key');
+    throw new Error('An empty root token key makes the engine return the root token in plain text; give a PGP key');
   }
   return { root_token_pgp_key: protection.rootTokenKey };
 }

@@ -3,7 +3,7 @@ import { EngineError } from './errors.js';
 import type { CallOptions } from './options.js';
 import type { Transport } from './transport.js';
 
-/** The keys below a path. The engine answers 404 without a message for an empty folder, which gives an empty list. */
+/** The keys below a path. The engine answers 404 without a message for an empty directory, which gives an empty list. */
 export async function listKeys(transport: Transport, path: string, options?: CallOptions): Promise<string[]> {
   try {
     return await transport.json({ method: 'GET', path, query: { list: 'true' } }, keysOf, options);

@@ -41,7 +41,7 @@ const entryBody = z.object({ data: z.object({ value: z.string() }) });
 export class RawApi {
   constructor(private readonly transport: Transport) {}
 
-  /** Names in a folder. An empty path is the root. */
+  /** Names in a directory. An empty path is the root. */
   list(folder: string, options?: CallOptions): Promise<readonly string[]> {
     return listKeys(this.transport, `${rawPath(folder)}/`, options);
   }

@@ -20,7 +20,7 @@ const mount = z.object({
   running_sha256: z.string().optional(),
   /** For example `v2.0.1+builtin.vault`; empty when the plugin is missing, absent before Vault 1.12. */
   running_plugin_version: z.string().optional(),
-  /** State of a built-in plugin in the engine's catalogue; absent for what is in no catalogue. */
+  /** State of a built-in plugin in the engine's catalog; absent for what is in no catalog. */
   deprecation_status: z.string().optional(),
 });
 export type Mount = z.infer<typeof mount>;

@@ -4,7 +4,7 @@ import { orNull } from './listing.js';
 import { segment } from './path.js';
 import type { Transport } from './transport.js';
 
-/** Which plugin of the catalogue is meant. */
+/** Which plugin of the catalog is meant. */
 interface PluginId {
   readonly type: string;
   readonly name: string;
@@ -23,7 +23,7 @@ const listBody = dataOf(z.object({ detailed: z.array(listed).default([]) }));
 
 const entry = z.object({ builtin: z.boolean(), command: z.string(), sha256: z.string() });
 
-/** The catalogue of plugins, `sys/plugins/catalog`. */
+/** The catalog of plugins, `sys/plugins/catalog`. */
 export class PluginsApi {
   constructor(private readonly transport: Transport) {}
 

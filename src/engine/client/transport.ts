@@ -37,7 +37,7 @@ export class Transport {
   static open(options: EngineClientOptions): Transport {
     const url = new URL(options.address);
     if (url.protocol !== 'https:' && !(options.allowHttp && url.protocol === 'http:')) {
-      throw new Error(`An engine is only talked to over TLS: expected https://host:port, received ${options.address}`);
+      throw new Error(`Engines are only accessed over TLS: expected https://host:port, received ${options.address}`);
     }
     const tls = options.tls ?? {};
     const connections = new Connections(url.origin, tls, options.dial, options.slowness);

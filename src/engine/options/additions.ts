@@ -13,7 +13,7 @@ import { type Stanza, writeStanza } from './stanza.js';
 /** Both the default and the longest lease of both engines, in seconds: 32 days. */
 const ENGINE_LEASE = 768 * 3600;
 
-/** Why these options cannot be used, with the cure; null when they can. It quotes no value. */
+/** Why these options cannot be used, with the fix; null when they can. It quotes no value. */
 export function optionsProblem(options: EngineOptions): string | null {
   const secret = Object.entries(options).find(([, value]) => hasSecret(value));
   if (secret) return `${secret[0]} has something that looks like a secret: ${IN_STATE}`;

@@ -27,9 +27,9 @@ import { runSteps, type Step } from './steps.js';
 
 /** What a builder is booted from. */
 export interface BuilderOrder {
-  /** Folder of the unpacked base; it stays as it is. */
+  /** Directory of the unpacked base; it stays as it is. */
   readonly lower: string;
-  /** Folder of the builder, empty; all that it changes is kept below it. */
+  /** Directory of the builder, empty; all that it changes is kept below it. */
   readonly home: string;
   /** Private half of the builder's host key, in OpenSSH format. No other host key is accepted. */
   readonly hostKey: string;
@@ -50,21 +50,21 @@ export interface Builder {
 /** Boots machines to make images on them, on this host or in a cloud. */
 export interface Builders {
   boot(order: BuilderOrder, signal?: AbortSignal): Promise<Builder>;
-  /** Removes the builder of this folder, complete or not, running or not. Nothing happens when there is none. */
+  /** Removes the builder of this directory, complete or not, running or not. Nothing happens when there is none. */
   remove(home: string): Promise<void>;
 }
 
-/** Files in the folder of an image: the root file system and the bill of materials. */
+/** Files in the directory of an image: the root file system and the bill of materials. */
 export const ROOT_FILE = 'root.squashfs';
 const SBOM_FILE = 'sbom.cdx.json';
 const BUILDER = 'builder';
 
 export interface MachineBake {
-  /** Folder that holds the images, one below each digest. */
+  /** Directory that holds the images, one below each digest. */
   readonly images: string;
-  /** Folder that is kept between bakes, with bases and the Node runtime. */
+  /** Directory that is kept between bakes, with bases and the Node runtime. */
   readonly cache: string;
-  /** Folder with the agent bundle and the templates. */
+  /** Directory with the agent bundle and the templates. */
   readonly assets: string;
   readonly inputs: ImageInputs;
   /** @default Debian 12, made from its packages */
@@ -134,8 +134,8 @@ class Bake {
       { name: 'shut it down', run: (signal) => this.shutDown(signal) },
       { name: 'clean it', run: () => this.clean() },
       { name: 'seal it', run: (signal) => seal(has(this.builder).root, join(this.draft, ROOT_FILE), signal) },
-      { name: 'write what is in it', run: () => this.describe() },
-      { name: 'put it in its place', run: () => this.publish(home) },
+      { name: 'write the SBOM', run: () => this.describe() },
+      { name: 'store the image', run: () => this.publish(home) },
     ];
   }
 

@@ -43,7 +43,7 @@ const record = z.object({ sha256: z.string(), packages: z.record(z.string(), z.s
 
 /** An unpacked Debian system that images are made from. */
 export interface Base {
-  /** Folder of the unpacked system; never changed, because machines are booted on top of it. */
+  /** Directory of the unpacked system; never changed, because machines are booted on top of it. */
   readonly root: string;
   /** sha256 of its archive. */
   readonly sha256: string;
@@ -52,7 +52,7 @@ export interface Base {
 }
 
 /**
- * The base in this cache folder, made from Debian's packages if it is missing. It is kept with its versions: two bakes
+ * The base in this cache directory, made from Debian's packages if it is missing. It is kept with its versions: two bakes
  * from the same base have the same packages.
  *
  * @param more packages beside {@link BASE_PACKAGES}
@@ -73,7 +73,7 @@ export async function debianBase(
 }
 
 /**
- * A base of the user's own, unpacked in this cache folder. It has to be a Debian that boots, with what the machines
+ * A base of the user's own, unpacked in this cache directory. It has to be a Debian that boots, with what the machines
  * need: systemd, an SSH server, nftables and dbus. If something is missing, setting up the builder fails and says so.
  *
  * @throws QuorateError `QRT-IMAGE-BASE` when the file is not the declared one.
@@ -97,13 +97,13 @@ export interface BaseKind {
 export const packedBase = ({ architecture, more }: BaseKind): string =>
   `${nameOf(architecture, more).slice(0, 16)}.tar`;
 
-/** Packs the Debian base of this cache folder for another one. */
+/** Packs the Debian base of this cache directory for another one. */
 export async function packBase(cache: string, archive: string, kind: BaseKind, signal: AbortSignal): Promise<void> {
   const { root } = await debianBase(cache, signal, kind.architecture, kind.more);
   await program('tar', ['-cpf', archive, '-C', dirname(root), '--numeric-owner', 'base.json', 'root'], { signal });
 }
 
-/** Unpacks what {@link packBase} made into this cache folder, unless it has the base already. */
+/** Unpacks what {@link packBase} made into this cache directory, unless it has the base already. */
 export async function takeInBase(cache: string, archive: string, kind: BaseKind, signal: AbortSignal): Promise<void> {
   await kept(cache, nameOf(kind.architecture, kind.more), async (draft) => {
     await program('tar', ['-xpf', archive, '-C', draft, '--numeric-owner'], { signal });
@@ -172,7 +172,7 @@ async function readBase(folder: string): Promise<Base | null> {
 function otherBase(file: string, expected: string, found: string): QuorateError {
   return new QuorateError(
     'QRT-IMAGE-BASE',
-    `${file} is not the base that the stack names: expected sha256 ${expected}, received ${found}`,
+    `${file} is not the base that the stack specifies: expected sha256 ${expected}, received ${found}`,
     "Get the right file, or put this file's checksum in the stack: `sha256sum` prints it.",
   );
 }

@@ -56,7 +56,7 @@ export interface DiskBake {
   readonly file: string;
   /** Called once the rest is known to be in order. */
   readonly programs: () => Promise<readonly ProgramFile[]>;
-  /** Folder for what is made on the way. */
+  /** Directory for what is made on the way. */
   readonly cache: string;
   readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
@@ -64,7 +64,7 @@ export interface DiskBake {
 
 /**
  * Writes a disk that boots by BIOS and by UEFI: today's Debian 12 for amd64 with cloud-init, and with the packages and
- * programs that a set-up would bring. It has no key and no identity.
+ * programs that a setup would bring. It has no key and no identity.
  *
  * @throws QuorateError `QRT-IMAGE-DISK`, `QRT-BAKE-PROGRAM`, both before anything is made
  */
@@ -105,10 +105,10 @@ async function formatOf(file: string): Promise<keyof typeof FORMATS> {
   const refuse = (message: string, cure: string) => new QuorateError('QRT-IMAGE-DISK', message, cure);
   const format = (Object.keys(FORMATS) as (keyof typeof FORMATS)[]).find((ending) => file.endsWith(`.${ending}`));
   if (!format)
-    throw refuse(`${file} names no format of a disk`, 'Name a file that ends with .qcow2, .raw, .vhd or .tar.gz.');
-  if (await stat(file).catch(() => null)) throw refuse(`${file} exists`, 'Name another file, or delete this one.');
+    throw refuse(`${file} has no known disk format`, 'Specify a file that ends with .qcow2, .raw, .vhd or .tar.gz.');
+  if (await stat(file).catch(() => null)) throw refuse(`${file} exists`, 'Specify another file, or delete this one.');
   if (!(await stat(dirname(file)).catch(() => null))?.isDirectory())
-    throw refuse(`there is no folder ${dirname(file)}`, 'Create it, or name a file in another one.');
+    throw refuse(`there is no directory ${dirname(file)}`, 'Create it, or specify a file in another one.');
   if (process.platform === 'linux' && process.arch === 'x64' && process.getuid?.() === 0) return format;
   throw refuse(
     'a disk is baked by root, on Linux for amd64',

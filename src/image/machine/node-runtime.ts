@@ -35,7 +35,7 @@ export interface NodeProgram {
 }
 
 /**
- * The Node runtime in this cache folder, downloaded if it is missing.
+ * The Node runtime in this cache directory, downloaded if it is missing.
  *
  * @throws QuorateError `QRT-NODE-RUNTIME` when the download is not the pinned release.
  */

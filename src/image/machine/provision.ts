@@ -4,9 +4,9 @@ import { MACHINE_HOME, MACHINE_PROGRAM, MACHINE_USERS } from '../../schema/index
 import { installedFiles } from './installed-files.js';
 import { putOn, type Runner, runOn } from './remote.js';
 
-/** A file of this host that goes into the image's program folder. */
+/** A file of this host that goes into the image's program directory. */
 export interface ProgramFile {
-  /** Relative to the program folder. */
+  /** Relative to the program directory. */
   readonly file: string;
   readonly from: string;
   readonly sha256: string;
@@ -48,7 +48,7 @@ ${MACHINE_PROGRAM}/bin/node --version`;
 
 interface Provisioning {
   readonly assets: string;
-  /** Path of the engine, relative to the program folder. */
+  /** Path of the engine, relative to the program directory. */
   readonly engineFile: string;
   readonly programs: readonly ProgramFile[];
   /**
@@ -79,7 +79,7 @@ export async function provision(
     path: join(MACHINE_PROGRAM, file),
     content: { from },
   }));
-  // One after the other: they share a connection, and two cores.
+  // One at a time: they share a connection, and two cores.
   for (const file of [...copied, ...rendered]) await put(session, file, signal);
   await runOn(session, 'set the services up', `${SERVICES}${quiet}`, signal);
   await runOn(session, 'check what was set up', CHECKS, signal);

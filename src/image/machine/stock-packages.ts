@@ -46,7 +46,7 @@ done`;
  * Installs the packages that machines need and the stock image lacks. This host sends them, because a private network
  * may have no way to a mirror; only others are taken from there. Returns the version of every package.
  *
- * @param cache folder of the packages on this host
+ * @param cache directory of the packages on this host
  * @throws QuorateError `QRT-BAKE-PACKAGES`
  */
 export async function installPackages(
@@ -67,7 +67,7 @@ export async function installPackages(
     throw new QuorateError(
       'QRT-BAKE-PACKAGES',
       `the builder's AMI lacks packages that a machine needs, and they could not be installed: ${reasonOf(error)}`,
-      'This computer fetches them from deb.debian.org, or from the mirror that QUORATE_DEBIAN_MIRROR names: check that it reaches one. For other packages, name a subnet that reaches a mirror: Platform.aws({ builder: { subnetId, securityGroupId } }).',
+      'This host fetches them from deb.debian.org, or from the mirror that QUORATE_DEBIAN_MIRROR specifies: check that it reaches one. For other packages, specify a subnet that reaches a mirror: Platform.aws({ builder: { subnetId, securityGroupId } }).',
       { cause: error },
     );
   }
@@ -104,7 +104,7 @@ interface Package {
   readonly sha256: string;
 }
 
-/** The packages to send, as files in this folder. Missing ones are downloaded. */
+/** The packages to send, as files in this directory. Missing ones are downloaded. */
 export async function carriedPackages(
   cache: string,
   signal: AbortSignal,

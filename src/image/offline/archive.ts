@@ -9,7 +9,7 @@ import * as z from 'zod';
 import { sha256Of } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 
-/** A file of this computer's cache. Its name in the archive tells where it belongs in another cache. */
+/** A file of this host's cache. Its name in the archive tells where it belongs in another cache. */
 export interface CarriedFile {
   readonly name: string;
   readonly path: string;
@@ -30,7 +30,7 @@ export async function writeArchive(
   files: readonly CarriedFile[],
   signal?: AbortSignal,
 ): Promise<string> {
-  if (existsSync(target)) throw new QuorateError('QRT-EXPORT', `${target} is there already`, 'Name another file.');
+  if (existsSync(target)) throw new QuorateError('QRT-EXPORT', `${target} already exists`, 'Specify another file.');
   const sums: Record<string, string> = {};
   for (const { name, path } of files) sums[name] = await sha256Of(path);
   const { pack } = await import('tar-stream');
@@ -68,7 +68,7 @@ export interface UnpackedArchive {
 }
 
 /**
- * Unpacks an archive into a folder and compares every file with its checksum. Files get names of our own there, so that
+ * Unpacks an archive into a directory and compares every file with its checksum. Files get names of our own there, so that
  * a name in the archive cannot lead elsewhere.
  *
  * @throws QuorateError `QRT-ARCHIVE` that names the first file that is cut off, changed or missing
@@ -152,7 +152,7 @@ async function* summed(source: AsyncIterable<unknown>, hash: Hash): AsyncGenerat
 function damaged(file: string, why: string): QuorateError {
   return new QuorateError(
     'QRT-ARCHIVE',
-    `${file} cannot be taken in: ${why}`,
-    'Nothing was kept. Copy the file again, or make it again with `quorate engine export`.',
+    `${file} cannot be imported: ${why}`,
+    'Nothing was kept. Copy the file again, or create it again with `quorate engine export`.',
   );
 }

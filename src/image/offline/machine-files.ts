@@ -20,7 +20,7 @@ const FOR_HOSTS = [[NSPAWN_PACKAGE], [NSPAWN_PACKAGE, VIRTUAL_IP_PACKAGE]];
  * All that machine images are baked from beside the engine: the Debian base, the Node runtime, and the packages that
  * images on EC2 need. What is missing in the cache is fetched.
  *
- * @param scratch folder for the packed bases
+ * @param scratch directory for the packed bases
  * @param hosts whether the bases of `Platform.hosts` are among them
  */
 export async function machineFiles(
@@ -68,7 +68,7 @@ export async function takeInMachineFile(cache: string, file: CarriedFile, signal
     throw new QuorateError(
       'QRT-ARCHIVE',
       `this version of Quorate uses another file than ${name}`,
-      'Work with the same version of Quorate in both places, or export again with this one.',
+      'Work with the same version of Quorate on both hosts, or export again with this one.',
     );
   }
   const [folder = ''] = name.split('/');

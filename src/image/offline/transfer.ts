@@ -19,9 +19,9 @@ import { isPinned, machineFiles, takeInMachineFile } from './machine-files.js';
 const ENGINES = 'engines/';
 const PLUGINS = 'plugins/';
 
-/** The caches on this computer. */
+/** The caches on this host. */
 export interface Caches extends Omit<AcquireOptions, 'policy' | 'signal'> {
-  /** Folder with bases, the Node runtime and packages. */
+  /** Directory with bases, the Node runtime and packages. */
   readonly cache: string;
   readonly signal: AbortSignal;
 }
@@ -58,7 +58,7 @@ export async function exportCaches(
 }
 
 /**
- * Takes such a file into the caches of this computer. Each part is compared with its checksum in the file, and with the
+ * Takes such a file into the caches of this host. Each part is compared with its checksum in the file, and with the
  * one that this version of Quorate or the lock has of it.
  *
  * @param sha256 of the whole file; required for parts whose checksum is known nowhere else
@@ -89,7 +89,7 @@ export async function importCaches(
   });
 }
 
-/** Runs `work` with an empty folder on the disk of the caches, from which files can be moved into them. */
+/** Runs `work` with an empty directory on the disk of the caches, from which files can be moved into them. */
 async function withScratch<T>(cache: string, work: (scratch: string) => Promise<T>): Promise<T> {
   await removeAbandonedDrafts(cache);
   const scratch = draftOf(join(cache, 'carried'));

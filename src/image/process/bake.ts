@@ -24,9 +24,9 @@ export interface AcquiredEngine {
 }
 
 export interface ProcessBake {
-  /** Folder that holds the images, one below each digest. */
+  /** Directory that holds the images, one below each digest. */
   readonly images: string;
-  /** Folder with the agent bundle and the templates. */
+  /** Directory with the agent bundle and the templates. */
   readonly assets: string;
   readonly inputs: ImageInputs;
   /** Called only when the image has to be baked. */
@@ -39,7 +39,7 @@ export function imageFolder(images: string, digest: string): string {
 }
 
 /**
- * Bakes the process form of an image: a folder with engine, agent, templates and a manifest with the sha256 of each. An
+ * Bakes the process form of an image: a directory with engine, agent, templates and a manifest with the sha256 of each. An
  * intact image of the same inputs is left as it is; a damaged one is baked again.
  */
 export async function bakeProcessImage(bake: ProcessBake): Promise<{ digest: string; path: string; baked: boolean }> {
@@ -91,7 +91,7 @@ async function fill(draft: string, digest: string, { assets, inputs, acquire }: 
   await writeFile(join(draft, 'manifest.json'), `${JSON.stringify(manifest, null, 2)}\n`);
 }
 
-/** The plugins with their places in an image. All are in one folder, which is the engine's `plugin_directory`. */
+/** The plugins with their places in an image. All are in one directory, which is the engine's `plugin_directory`. */
 export function pluginsIn({ plugins = [] }: AcquiredEngine): readonly (ImagePlugin & { readonly from: string })[] {
   return plugins.map((plugin) => ({ ...plugin, file: `plugins/${commandOf(plugin)}`, from: plugin.file }));
 }

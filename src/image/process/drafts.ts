@@ -5,7 +5,7 @@ import { identityOf, isAlive, processIdentity } from '../../lib/index.js';
 
 const DRAFT = /\.draft-(?<pid>\d+)-(?<startTime>\d+)-(?<bootId>[0-9a-f-]{36})-[0-9a-f]{8}$/;
 
-/** Folder where this process prepares the image for `path`. Its name identifies the process. */
+/** Directory where this process prepares the image for `path`. Its name identifies the process. */
 export function draftOf(path: string): string {
   const owner = identityOf();
   if (owner === null) throw new Error('a process that runs has an identity');

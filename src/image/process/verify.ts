@@ -8,7 +8,7 @@ import { type ImageManifest, imageManifest } from '../../schema/index.js';
 const MANIFEST = 'manifest.json';
 /** Size, time and inode of the files when they were last hashed. */
 const VERIFIED = 'verified.json';
-/** Name of a folder of the store: the digest of the image that belongs there. */
+/** Name of a directory of the store: the digest of the image that belongs there. */
 const DIGEST_NAME = /^[0-9a-f]{64}$/;
 
 /** The result of checking an image. */
@@ -27,7 +27,7 @@ export interface Inspection {
   readonly thorough?: boolean;
 }
 
-/** Compares every file of an image with its manifest, and the manifest's digest with the name of the folder. */
+/** Compares every file of an image with its manifest, and the manifest's digest with the name of the directory. */
 export async function inspectImage(folder: string, { thorough = true }: Inspection = {}): Promise<ImageCondition> {
   if (!existsSync(folder)) return { condition: 'absent' };
   const manifest = readManifest(folder);
@@ -39,7 +39,7 @@ export async function inspectImage(folder: string, { thorough = true }: Inspecti
   const looks = await looksOf(folder, Object.keys(manifest.files));
   if (!thorough && isDeepStrictEqual(readJson(join(folder, VERIFIED)), looks)) return { condition: 'intact', manifest };
   const wrong = await wrongFiles(folder, manifest);
-  if (wrong.length > 0) return { condition: 'damaged', reason: `${wrong.join(', ')} is not what the manifest says` };
+  if (wrong.length > 0) return { condition: 'damaged', reason: `${wrong.join(', ')} does not match the manifest` };
   // If the image cannot be written to, it is hashed again the next time.
   await writeFileAtomically(join(folder, VERIFIED), `${JSON.stringify(looks)}\n`).catch(() => undefined);
   return { condition: 'intact', manifest };

@@ -136,7 +136,7 @@ export class S3Bucket implements Bucket {
  * Uploads a file in parts, each with its checksum, and deletes them when that fails: S3 takes at most 5 GB in one
  * request. The file may not change meanwhile.
  */
-export async function uploadInParts(client: S3Client, place: Place, file: string, size: number): Promise<void> {
+async function uploadInParts(client: S3Client, place: Place, file: string, size: number): Promise<void> {
   const { AbortMultipartUploadCommand } = await import('@aws-sdk/client-s3');
   const { Upload } = await import('@aws-sdk/lib-storage');
   const upload = new Upload({

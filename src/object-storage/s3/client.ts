@@ -40,7 +40,7 @@ export async function openS3(
     ...(credentials && { credentials: async () => accessKeyIn(await credentials()) }),
     requestHandler: {
       connectionTimeout: CONNECT_MS,
-      // The client's `requestTimeout` would limit a whole upload, however well it goes on.
+      // The client's `requestTimeout` would limit a whole upload, however well it continues.
       socketTimeout: SILENCE_MS,
       ...(httpsAgent && { httpsAgent }),
     },

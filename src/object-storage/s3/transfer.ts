@@ -43,7 +43,7 @@ export async function uploadFile(
 
 /**
  * URL from which anybody can download an object of Amazon's S3 without credentials, if the download begins within 15
- * minutes: a secret. It names the region's own S3, which the endpoints of networks lead to, even if this computer is
+ * minutes: a secret. It names the region's own S3, which the endpoints of networks lead to, even if this host is
  * told to use another address.
  */
 export async function downloadUrl(place: Place, key: string): Promise<string> {

@@ -23,7 +23,7 @@ class NoObject extends Error {}
 const FAILURE = 4;
 
 /**
- * A folder on another host, reached by SFTP; an object is a file. Files have no tags and no versions, so it cannot
+ * A directory on another host, reached by SFTP; an object is a file. Files have no tags and no versions, so it cannot
  * replace one on a condition, and cannot hold an environment's store.
  */
 export class SftpBucket implements Bucket {
@@ -121,7 +121,7 @@ export class SftpBucket implements Bucket {
   }
 
   #pathOf(key: string): string {
-    if (key.split('/').includes('..')) throw new Error(`the key ${key} leads out of the folder`);
+    if (key.split('/').includes('..')) throw new Error(`the key ${key} leads out of the directory`);
     return posix.join(this.place.folder, key);
   }
 
@@ -136,9 +136,9 @@ export class SftpBucket implements Bucket {
     const { folder, host } = this.place;
     const connection = await SftpConnection.open(this.place, await this.privateKey(), this.silenceMs);
     try {
-      // A folder that is missing, for example because its disk is not mounted, must never look like an empty one.
+      // A directory that is missing, for example because its disk is not mounted, must never look like an empty one.
       if ((await statOf(connection, folder))?.isDirectory()) return connection;
-      throw new Error(`there is no folder ${folder} on ${host}; create it there`);
+      throw new Error(`there is no directory ${folder} on ${host}; create it there`);
     } catch (error) {
       connection.close();
       throw error;

@@ -52,7 +52,7 @@ export class SftpConnection {
       return connection;
     } catch (error) {
       session.close();
-      throw new Error(`${host} took the login and offers no SFTP: ${reasonOf(error)}`);
+      throw new Error(`${host} accepted the login but offers no SFTP: ${reasonOf(error)}`);
     }
   }
 
@@ -93,8 +93,8 @@ function explained(error: unknown, { user, host }: RemoteFolder): unknown {
   }
   if (code === 'QRT-HOST-KEY') {
     const keys = /expected the host key.*/.exec(reasonOf(error))?.[0];
-    return new Error(`${host} showed another key than hostKey, and nothing was sent to it: ${keys}`);
+    return new Error(`${host} presented a different key than hostKey, and nothing was sent to it: ${keys}`);
   }
   if (!/privateKey/.test(reasonOf(error))) return error;
-  return new Error('the credentials are no private key of OpenSSH without a passphrase');
+  return new Error('the credentials are not an OpenSSH private key without a passphrase');
 }

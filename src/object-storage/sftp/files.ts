@@ -6,7 +6,7 @@ import { type SftpConnection, STATUS, statusOf } from './connection.js';
 
 /** Every server takes requests of this size. */
 const PIECE_BYTES = 32 * 1024;
-/** Requests under way at a time; with one, each piece would wait for a round trip. */
+/** Requests in progress at a time; with one, each piece would wait for a round trip. */
 const PIECES_AT_ONCE = 32;
 /** A file has such a name until it is whole. */
 const DRAFT = /^\.[0-9a-f]{16}\.part$/;
@@ -24,7 +24,7 @@ export async function statOf(connection: SftpConnection, path: string): Promise<
   return await connection.ask<Stats>((sftp, done) => sftp.stat(path, done)).catch(unlessMissing);
 }
 
-/** Empty when there is no such folder. */
+/** Empty when there is no such directory. */
 export async function entriesOf(connection: SftpConnection, folder: string): Promise<FileEntryWithStats[]> {
   const entries = connection.ask<FileEntryWithStats[]>((sftp, done) => sftp.readdir(folder, done));
   return (await entries.catch(unlessMissing)) ?? [];

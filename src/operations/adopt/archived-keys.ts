@@ -8,7 +8,7 @@ import { readSnapshotFile, type SnapshotFile } from './snapshot-file.js';
 type Keys = EntryIn<'confirmed'>;
 
 /**
- * The archived keys of the snapshot's cluster, with the shares of the snapshot's time in force. Null when the store has
+ * The archived keys of the snapshot's cluster, with the shares of the snapshot's time in use. Null when the store has
  * none, or when the file has no manifest: the cluster id in the snapshot itself is encrypted.
  */
 export async function archivedKeysOf(access: ClusterAccess, { manifest }: SnapshotFile): Promise<Keys | null> {

@@ -33,7 +33,7 @@ export interface Candidate {
   readonly mounts: readonly string[];
   /** Plugins that its mounts use and that the engine of our machines lacks, as `ldap (auth/ldap/)`. */
   readonly missingPlugins: readonly string[];
-  /** External plugins that it needs and that the image of our machines does not have as its catalogue names them. */
+  /** External plugins that it needs and that the image of our machines does not have as its catalog names them. */
   readonly externalPlugins: readonly ForeignPlugin[];
   /** Whether a new leader could open an audit device of the cluster wherever it runs. */
   readonly audited: boolean;
@@ -45,7 +45,7 @@ export interface Candidate {
 type Obstacle = readonly [what: string, cure: string];
 
 /**
- * Asks the server for its cluster without a token, so that none goes to a server of another authority.
+ * Asks the server for its cluster without a token, so that none goes to a server of another CA.
  *
  * @returns id of the cluster
  * @throws QuorateError `QRT-ADOPT` when nothing answers there, or a sealed or empty server
@@ -59,7 +59,7 @@ export async function identify(server: EngineClient): Promise<string> {
       throw new QuorateError(
         'QRT-ADOPT',
         reasonOf(cause),
-        'Check the address, the network, and that --ca-file has the authority of its certificate. Nothing was changed.',
+        'Check the address, the network, and that --ca-file contains the CA that issued its certificate. Nothing was changed.',
         { cause },
       );
     });
@@ -67,14 +67,14 @@ export async function identify(server: EngineClient): Promise<string> {
   throw new QuorateError(
     'QRT-ADOPT',
     `${server.address} is ${body?.initialized === false ? 'not initialized' : 'sealed or not a member of a cluster'}`,
-    'Name a server that serves, for example the leader. Nothing was changed.',
+    'Specify an unsealed server, for example the leader. Nothing was changed.',
   );
 }
 
 /**
  * Refuses a cluster that our machines cannot join without a risk for it. Reads only.
  *
- * @throws QuorateError `QRT-ADOPT` with what is in the way and its cure
+ * @throws QuorateError `QRT-ADOPT` with what is in the way and its fix
  */
 export async function assertFits({ access, spec }: JobContext, { engine, members }: JointView): Promise<void> {
   const [health, seal, token, secrets, logins, devices, special] = await Promise.all([
@@ -125,12 +125,12 @@ function releaseOf({ enterprise, seal: { version } }: Pick<Candidate, 'enterpris
 export function wayToRoot(release: EngineRelease): string {
   const { ceremoniesByListener, ceremoniesByReload } = engineCapabilities(release);
   if (ceremoniesByListener) {
-    return 'Shares alone make one at `sys/generate-root/attempt` of a listener that has `disable_unauthed_generate_root_endpoints = false`.';
+    return 'Key shares generate one at `sys/generate-root/attempt` of a listener that has `disable_unauthed_generate_root_endpoints = false`.';
   }
   const first = ceremoniesByReload
     ? ' once the configuration has `enable_unauthenticated_access = ["generate-root"]`'
     : '';
-  return `\`vault operator generate-root\` makes one${first}.`;
+  return `\`vault operator generate-root\` generates one${first}.`;
 }
 
 /** The first thing that is in the way; null when nothing is. */
@@ -156,12 +156,12 @@ export function obstacleTo(
     [
       enterprise === true,
       'it is Vault Enterprise, and joining running Enterprise clusters is untested',
-      `Bring it from a snapshot: quorate adopt ${environment} --snapshot FILE.`,
+      `Import it from a snapshot: quorate adopt ${environment} --snapshot FILE.`,
     ],
     [
       running.name !== engine.name || running.version !== engine.version,
       `it runs ${running.name} ${running.version}, and the machines have ${engine.name} ${engine.version}: a leader of one could write data that the other cannot read`,
-      `Deploy the machines with Engine.${running.name}('${running.version}'); once the cluster is yours, a deploy upgrades it.`,
+      `Deploy the machines with Engine.${running.name}('${running.version}'); after the takeover, a deploy upgrades it.`,
     ],
     [
       seal.type !== 'shamir' && !canShare(seal.type, wanted.type),
@@ -171,16 +171,16 @@ export function obstacleTo(
     [
       seal.type === 'shamir' && wanted.type !== 'shamir',
       `it is sealed by Shamir, and the machines by ${wanted.type}: members of one cluster have the same seal`,
-      'Deploy the machines with Seal.shamir(). Once the cluster is yours, a deploy moves it to any other seal.',
+      'Deploy the machines with Seal.shamir(). After the takeover, a deploy can migrate it to any other seal.',
     ],
     [
       sick.length > 0,
       `its members ${sick.join(', ')} are not all healthy voters`,
-      'Repair it first: `vault operator raft autopilot state` says what is wrong.',
+      'Repair it first: `vault operator raft autopilot state` shows what is wrong.',
     ],
     [
       ours.length > 0,
-      `it has ${ours.join(' and ')}, which Quorate makes in its own clusters`,
+      `it has ${ours.join(' and ')}, which Quorate creates in its own clusters`,
       'If no Quorate manages it any more, disable these mounts.',
     ],
     [
@@ -190,18 +190,18 @@ export function obstacleTo(
     ],
     [
       externalPlugins.length > 0,
-      `the image of the machines lacks external plugins of it: ${externalPlugins.map(pluginLabel).join(', ')}`,
+      `the image of the machines is missing external plugins that it uses: ${externalPlugins.map(pluginLabel).join(', ')}`,
       `Copy their files from the \`plugin_directory\` of its servers to plugins/, deploy the stack with image: { plugins: [${externalPlugins.map(stackEntry).join(', ')}] }, and adopt again.`,
     ],
     [
       !audited && !engineCapabilities(running).auditByApi,
-      'none of its audit devices can be opened on other machines, and an engine that can open none refuses to lead',
+      'none of its audit devices can be opened on other machines, and an engine that can open none refuses to become active',
       'Add `audit "file" "anywhere" { options { file_path = "stdout" } }` to the configuration of each of its servers, and send them SIGHUP.',
     ],
     [
       strangers.length > 0,
-      `the machines let members in from ${networks?.join(', ')} only, and not ${strangers.map(({ id, address }) => `${id} (${address})`).join(', ')}`,
-      `Bring it from a snapshot: quorate adopt ${environment} --snapshot FILE.`,
+      `the machines accept members only from ${networks?.join(', ')}, which excludes ${strangers.map(({ id, address }) => `${id} (${address})`).join(', ')}`,
+      `Import it from a snapshot: quorate adopt ${environment} --snapshot FILE.`,
     ],
   ];
   const found = obstacles.find(([isThere]) => isThere);

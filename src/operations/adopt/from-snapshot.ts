@@ -138,7 +138,7 @@ function restoreSteps(adoption: Adoption, spec: ClusterSpec): JobStep[] {
   return [
     {
       step: { type: 'take-in-snapshot', file: basename(file.path), environment: spec.environment },
-      reason: `it is whole and ends at entry ${file.index}`,
+      reason: `it is intact and ends at index ${file.index}`,
       run: async (work) => void (await copyOf(work, adoption)),
     },
     {
@@ -172,7 +172,7 @@ function openStep(adoption: Adoption): JobStep {
   const unseals = type === 'shamir';
   return {
     step: { type: 'open-with-shares', threshold, of: all, recovery: !unseals },
-    reason: `they ${unseals ? 'unseal it and ' : ''}make a root token, which sets up the logins of this environment and is revoked at once`,
+    reason: `they ${unseals ? 'unseal it and ' : ''}generate a root token, which sets up the logins of this environment and is revoked at once`,
     run: async (work) => {
       const { shares } = adoption.given;
       for (let left = RESTORES; ; left -= 1) {
@@ -237,7 +237,7 @@ async function unsealWaiting(work: Work, shares: readonly string[]): Promise<boo
 
 /**
  * How often a node is restored once more. It knows the addresses of the original from the snapshot; when it reaches that
- * before it leads by itself, Vault has it take itself for removed, for good.
+ * before it leads by itself, Vault has it take itself for removed, permanently.
  */
 const RESTORES = 3;
 
@@ -260,10 +260,10 @@ async function assertSameFile({ access, spec: { environment } }: JobContext, fil
 function otherKey(spec: ClusterSpec, cause: unknown): QuorateError {
   return new QuorateError(
     'QRT-ADOPT',
-    `the cluster of this snapshot is sealed by another key than ${sealKeyOf(runtimeConfigurationOf(spec).seal, '').key}, which the stack names`,
+    `the cluster of this snapshot is sealed with a different key than ${sealKeyOf(runtimeConfigurationOf(spec).seal, '').key}, which the stack specifies`,
     spec.seal.type === 'static'
       ? 'Destroy these machines, which are still empty, and deploy again with the keyId and the file working/keys/seal of the original (docs/guides/restore.md, "What you must keep").'
-      : 'Name its key as the seal of the stack, deploy, and run the same command again. The machines are empty as before.',
+      : 'Specify its key as the seal of the stack, deploy, and run the same command again. The machines are empty as before.',
     { cause },
   );
 }
@@ -282,8 +282,8 @@ export async function assertWaits({ access, spec: { environment, standby_of } }:
   throw new QuorateError(
     'QRT-ADOPT',
     cluster === null
-      ? `the machines of ${environment} do not wait for a cluster from outside`
-      : `${environment} has a cluster already, ${cluster}`,
+      ? `the machines of ${environment} are not standby machines for an external cluster`
+      : `${environment} already has a cluster, ${cluster}`,
     `Deploy a new environment whose stack has standbyOf: '${OUTSIDE}': its machines stay empty. Nothing was changed.`,
   );
 }

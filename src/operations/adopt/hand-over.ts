@@ -52,7 +52,7 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
     const steps: JobStep[] = [
       {
         step: { type: 'take-foreign-snapshot', cluster: joining.clusterId },
-        reason: 'it is the way back, and shows which shares are valid',
+        reason: 'it allows a rollback, and shows which shares are valid',
         run: async (work) => {
           manifest = await untilIntact(work, () => taken(work, joint));
         },
@@ -71,7 +71,7 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
       {
         step: { type: 'set-up-logins', environment: context.spec.environment },
         reason:
-          'no other member is left: audit comes first, then policies and logins; the shares stay with their holders',
+          'no other member is left: audit devices are configured first, then policies and logins; the shares stay with their holders',
         run: async (work) => {
           const { engine, leader } = await cluster.look(work, joining);
           await setUp(work, engine);
@@ -95,7 +95,7 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
 function voting(joint: Joint, view: JointView, nodes: readonly string[]): JobStep {
   return {
     step: { type: 'let-vote', nodes },
-    reason: `so far they only followed: ${votesAfter(view, { joined: nodes })}`,
+    reason: `so far they were non-voters: ${votesAfter(view, { joined: nodes })}`,
     run: (work) => giveVotes(work, joint, nodes),
   };
 }
@@ -121,7 +121,7 @@ async function onceReady(
   if (seen !== undefined) return seen;
   throw new QuorateError(
     'QRT-ADOPT',
-    `${missing.join(', ')} ${missing.length === 1 ? 'is no healthy' : 'are no healthy'} ${voting ? 'voter' : 'member'}${missing.length === 1 ? '' : 's'} of the cluster`,
+    `${missing.join(', ')} ${missing.length === 1 ? 'is not a healthy' : 'are not healthy'} ${voting ? 'voter' : 'member'}${missing.length === 1 ? '' : 's'} of the cluster`,
     'Run `quorate adopt ENV --join URL` again: it continues where it stopped. No other member was removed.',
   );
 }

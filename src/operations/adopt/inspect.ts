@@ -77,8 +77,8 @@ export async function inspectExternal(engine: EngineClient): Promise<ForeignClus
 function auditObstacle(path: string, type: string, options: Readonly<Record<string, string>>): Obstacle[] {
   const file = options['file_path'] ?? '';
   if (type === 'file' && file.startsWith('/'))
-    return [image(`the folder ${dirname(file)}, into which audit device ${path} writes`)];
-  return type === 'socket' ? [image(`a way to ${options['address'] ?? 'the address'} of audit device ${path}`)] : [];
+    return [image(`the directory ${dirname(file)}, into which audit device ${path} writes`)];
+  return type === 'socket' ? [image(`a route to ${options['address'] ?? 'the address'} of audit device ${path}`)] : [];
 }
 
 function described(mounts: Readonly<Record<string, { readonly type: string }>>): string[] {

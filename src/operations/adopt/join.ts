@@ -19,10 +19,10 @@ export interface JointReport {
 
 /**
  * Has the empty machines of this environment join a running cluster that Quorate did not create. They join one after the
- * other, without a vote until all are proven; on OpenBao until they take the cluster over. The cluster serves on, and
+ * other, without a vote until all are verified; on OpenBao until they take the cluster over. The cluster serves on, and
  * keeps its leader and its members.
  *
- * @param from API address of one of its servers, and the authority of its certificate (PEM)
+ * @param from API address of one of its servers, and the CA of its certificate (PEM)
  * @param ask asks a person for as many shares as the threshold says, unless it has an auto-seal; they stay in the memory of
  * this process
  * @throws QuorateError `QRT-ADOPT` when they cannot join; nothing was changed then
@@ -60,15 +60,15 @@ export function joinOutsideJob(
       ...left.map(
         (node): JobStep => ({
           step: { type: 'join-foreign-cluster', node, cluster: clusterId },
-          reason: `it has no vote before all are proven: ${votesAfter(view, {})} until then`,
+          reason: `it has no vote before all are verified: ${votesAfter(view, {})} until then`,
           run: async (work) => await bringIn(work, joint, node, await given(work)),
         }),
       ),
       {
         step: { type: 'let-take-traffic', nodes: left, vote: !votesLast(context) },
         reason: votesLast(context)
-          ? `all are in sync and took a write; they vote once they take the cluster over: ${votesAfter(view, {})} until then`
-          : `all are in sync and took a write: ${votesAfter(view, { joined: left })}`,
+          ? `all are in sync and passed a test write; they vote once they take the cluster over: ${votesAfter(view, {})} until then`
+          : `all are in sync and passed a test write: ${votesAfter(view, { joined: left })}`,
         run: async (work) => {
           if (!votesLast(work)) await giveVotes(work, joint, left);
           for (const node of left) await (await access.platform.agent(node)).setAdmitted(true);
@@ -132,7 +132,8 @@ const BRIDGE = 'quorate-joining';
 function addingAudit({ cluster, joining }: Joint): JobStep {
   return {
     step: { type: 'add-audit-device', device: BRIDGE },
-    reason: 'it writes to the log of the engine: an engine that can open none of its audit devices refuses to lead',
+    reason:
+      'it writes to the log of the engine: an engine that can open none of its audit devices refuses to become active',
     run: async (work) => {
       const { engine } = await cluster.look(work, joining);
       await engine.audit.enable(BRIDGE, { type: 'file', options: { file_path: 'stdout' } });
@@ -151,6 +152,6 @@ function another({ clusterId, address }: JoiningFact, received: string): Quorate
   return new QuorateError(
     'QRT-ADOPT',
     `the machines join cluster ${clusterId} (${address}), and this is ${received}`,
-    'Take them out of that one first: quorate adopt ENV --leave. Nothing was changed.',
+    'Remove them from that one first: quorate adopt ENV --leave. Nothing was changed.',
   );
 }

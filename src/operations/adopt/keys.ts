@@ -16,7 +16,7 @@ export function canShare(seal: string, wanted: string): boolean {
 
 /** What to do with a cluster whose auto-seal has a key that the machines cannot use. */
 export function toShamir(seal: string): string {
-  const first = SHARED.includes(seal) ? 'Name the same key as the seal of the stack, or move' : 'Move';
+  const first = SHARED.includes(seal) ? 'Specify the same key as the seal of the stack, or move' : 'Move';
   return `${first} it to Shamir first: \`vault operator unseal -migrate\`, with \`disabled = "true"\` in its seal stanza.`;
 }
 

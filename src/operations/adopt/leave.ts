@@ -38,7 +38,7 @@ export function leaveOutsideJob(cluster: MixedCluster): Preparation<JointReport>
         })),
         {
           step: { type: 'wipe', nodes },
-          reason: 'once autopilot cannot add them again; then they wait for a cluster as before',
+          reason: 'once autopilot cannot add them again; then they are standby machines again',
           run: async (work) => {
             await staysWithout(work, joint, nodes);
             for (const node of nodes) await (await work.access.platform.agent(node)).wipe();
@@ -46,7 +46,7 @@ export function leaveOutsideJob(cluster: MixedCluster): Preparation<JointReport>
         },
         {
           step: { type: 'set-back-cluster' },
-          reason: 'its own stabilization time applies again, and the audit device for our machines goes',
+          reason: 'its own stabilization time applies again, and the audit device for these machines is disabled',
           run: async (work) => {
             await restoreSettings(work, joint);
             await remember(work, null);
@@ -64,8 +64,8 @@ export async function joiningOf({ access, spec }: JobContext): Promise<JoiningFa
   if (joining !== null) return joining;
   throw new QuorateError(
     'QRT-ADOPT',
-    `the machines of ${spec.environment} have not joined an outside cluster`,
-    `Have them join one: quorate adopt ${spec.environment} --join https://vault.example.com:8200. Nothing was changed.`,
+    `the machines of ${spec.environment} have not joined an external cluster`,
+    `Join them to one: quorate adopt ${spec.environment} --join https://vault.example.com:8200. Nothing was changed.`,
   );
 }
 
@@ -99,7 +99,7 @@ function alone({ members, clusterId }: JoiningFact): QuorateError {
 function leads({ clusterId }: JoiningFact, leader: string): QuorateError {
   return new QuorateError(
     'QRT-ADOPT',
-    `${leader} leads cluster ${clusterId} already, with the audit devices of these machines, which other servers may be unable to open`,
+    `${leader} is already the leader of cluster ${clusterId}, with the audit devices of these machines, which other servers may be unable to open`,
     'Finish the adoption: quorate adopt ENV --take-over. Nothing was changed.',
   );
 }

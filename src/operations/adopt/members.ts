@@ -8,7 +8,7 @@ import type { JointView, MixedCluster } from './mixed-cluster.js';
 
 export type Work = Parameters<JobStep['run']>[0];
 
-/** A foreign cluster under way into this environment, and how to reach its leader. */
+/** A foreign cluster in progress into this environment, and how to reach its leader. */
 export interface Joint {
   readonly cluster: MixedCluster;
   readonly joining: JoiningFact;
@@ -16,7 +16,7 @@ export interface Joint {
 
 /**
  * Whether the machines follow without a vote until they take the cluster over, so that none of them leads before. Where
- * the engine has no non-voters, they vote once all are proven.
+ * the engine has no non-voters, they vote once all are verified.
  */
 export function votesLast({ spec }: Pick<Work, 'spec'>): boolean {
   return engineCapabilities(spec.engine).nonVoters;
@@ -24,7 +24,7 @@ export function votesLast({ spec }: Pick<Work, 'spec'>): boolean {
 
 /**
  * Autopilot ignores a stabilization time for which it has not run itself yet. It begins some seconds after its leader
- * does, so that the time is shorter than the leader has led by this much.
+ * does, so that the time is shorter than the leader has been the leader by this much.
  */
 const HOLD_MARGIN_S = 10;
 /** How long the leader has to have led before a machine joins, so that it can be held back for a while. */
@@ -43,7 +43,7 @@ const SLACK = { entries: 100, share: 0.01 };
 const REDIRECTED_MS = 5_000;
 
 /**
- * Joins one machine, which gets no vote yet, and proves it: unsealed, in sync, and a write through it succeeds. Goes on
+ * Joins one machine, which gets no vote yet, and proves it: unsealed, in sync, and a write through it succeeds. Continues
  * where an interrupted run stopped.
  */
 export async function bringIn(work: Work, joint: Joint, node: string, shares: readonly string[]): Promise<void> {
@@ -110,7 +110,7 @@ async function prove(work: Work, joint: Joint, node: string): Promise<void> {
     }
   };
   if (await waitUntil(proof, { deadlineMs: ARRIVAL_MS, intervalMs: 300, signal })) return;
-  throw notReached(`${node} was expected to follow the leader and to take a write; last seen: ${last}`);
+  throw notReached(`${node} was expected to replicate and to pass a test write; last seen: ${last}`);
 }
 
 /** Lets autopilot give all of these nodes their votes, with the cluster's own settings, and waits for it. */
@@ -120,7 +120,7 @@ export async function giveVotes(work: Work, joint: Joint, nodes: readonly string
     await engine.autopilot.configure({ server_stabilization_time: joint.joining.stabilization });
     return await awaitVotes(work, joint, nodes);
   }
-  // One after the other: OpenBao can lose one of two promotions that are under way at the same time.
+  // One at a time: OpenBao can lose one of two promotions that are in progress at the same time.
   for (const node of nodes) {
     if (!members.some(({ id, voter }) => id === node && voter)) await engine.raft.promote(node);
     await awaitVotes(work, joint, [node]);
@@ -159,10 +159,10 @@ export async function takeOut(work: Work, joint: Joint, node: string): Promise<v
   await view.engine.raft.removePeer(node);
   const gone = async () => ((await look()).members.some(({ id }) => id === node) ? undefined : true);
   if (await waitUntil(gone, { deadlineMs: ELECTION_MS, intervalMs: 300, signal: work.signal })) return;
-  throw notReached(`${node} did not leave the raft configuration`);
+  throw notReached(`${node} did not leave the Raft configuration`);
 }
 
-/** The cluster once its leader has led for this long: a hold needs it, and leadership must not move twice in a row. */
+/** The cluster once its leader has been the leader for this long: a hold needs it, and leadership must not move twice in a row. */
 async function ledFor(work: Work, joint: Joint, leastMs: number): Promise<JointView> {
   const steady = async () => {
     const view = await joint.cluster.look(work, joint.joining);
@@ -177,6 +177,6 @@ function notReached(what: string): QuorateError {
   return new QuorateError(
     'QRT-NOT-REACHED',
     what,
-    'Look at the logs of both sides, and whether each reaches the other on ports 8200 and 8201; then run the same command again. `quorate adopt ENV --leave` takes the machines out again.',
+    'Check the logs of both sides, and whether each reaches the other on ports 8200 and 8201; then run the same command again. `quorate adopt ENV --leave` removes the machines again.',
   );
 }

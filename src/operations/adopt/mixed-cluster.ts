@@ -24,19 +24,19 @@ interface JointMember {
 export interface JointView {
   /** Node id of the leader. */
   readonly leader: string;
-  /** For how long it has led, milliseconds, by its own clock. */
+  /** For how long it has been the leader, milliseconds, by its own clock. */
   readonly ledFor: number;
   readonly appliedIndex: number;
   readonly members: readonly JointMember[];
   /** The leader's client, with the person's token. */
   readonly engine: EngineClient;
-  /** The authority of the leader's certificate; null when it is one of our machines. */
+  /** The CA of the leader's certificate; null when it is one of our machines. */
   readonly ca: string | null;
 }
 
 /**
  * Finds and asks the leader of a cluster that has members outside of this environment. Its leader may be any of them:
- * ours are known by the platform and have certificates of our authority, the others are only known to their cluster.
+ * ours are known by the platform and have certificates of our CA, the others are only known to their cluster.
  */
 export class MixedCluster {
   readonly #outside = new Map<string, EngineClient>();
@@ -66,7 +66,7 @@ export class MixedCluster {
     if (found !== undefined) return found;
     throw new QuorateError(
       'QRT-NO-LEADER',
-      `no member of cluster ${where.clusterId} leads it, as far as ${where.address} and the machines of ${context.spec.environment} know`,
+      `cluster ${where.clusterId} has no leader, according to ${where.address} and the machines of ${context.spec.environment}`,
       'Bring back a majority of its members, then run the same command again.',
     );
   }
@@ -100,7 +100,7 @@ export class MixedCluster {
   }
 }
 
-/** A leader that is about to change fails to answer; one that refuses the token goes on doing so. */
+/** A leader that is about to change fails to answer; one that refuses the token continues doing so. */
 function unlessPassing(error: unknown): undefined {
   if (error instanceof EngineUnreachable) return undefined;
   if (!(error instanceof EngineError)) throw error;
@@ -113,7 +113,7 @@ export function tokenRefused(cause: unknown): QuorateError {
   return new QuorateError(
     'QRT-ADOPT',
     'the cluster refuses the token in VAULT_TOKEN',
-    'Give a root token of that cluster: docs/guides/adopt.md says how to make one. Nothing was changed.',
+    'Give a root token of that cluster: docs/guides/adopt.md shows how to generate one. Nothing was changed.',
     { cause },
   );
 }

@@ -24,13 +24,13 @@ export async function neededPlugins(engine: Pick<EngineClient, 'mounts' | 'auth'
   return await Promise.all(
     [...distinct.values()].map(async (plugin): Promise<ForeignPlugin> => {
       const entry = await unlessRefused(engine.plugins.get(plugin));
-      // A new leader runs what the catalogue says, also where a mount was not reloaded since.
+      // A new leader runs what the catalog says, also where a mount was not reloaded since.
       return { ...plugin, command: entry?.command ?? null, sha256: entry?.sha256 || plugin.sha256 };
     }),
   );
 }
 
-/** Those that an image does not have as the cluster's catalogue names them. */
+/** Those that an image does not have as the cluster's catalog names them. */
 export function lackedByImage(needed: readonly ForeignPlugin[], image: readonly CataloguePlugin[]): ForeignPlugin[] {
   const fields = ['type', 'name', 'version', 'command', 'sha256'] as const;
   return needed.filter((plugin) => !image.some((ours) => fields.every((field) => ours[field] === plugin[field])));

@@ -19,7 +19,7 @@ import { certifiedBy, type Environment } from '../../environment/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { decodeJson, encodeJson } from '../../state/index.js';
 
-/** Time for the command to answer. An authority may first look for a record in the DNS. */
+/** Time for the command to answer. A CA may first look for a record in the DNS. */
 const ANSWER_MS = 600_000;
 /** A certificate is renewed when this part of its lifetime is over. */
 const DUE_AFTER = 2 / 3;
@@ -32,8 +32,8 @@ const record = z.object({ serial: z.string(), not_before: z.string(), not_after:
 const RECORD = 'cluster/names-certificate';
 
 /**
- * Has a certificate for the stack's own names at hand: the present one, or a new one once two thirds of its lifetime
- * are over, its files have changed, or the names have. While the present one can be used, a failure is only told.
+ * Has a certificate for the stack's own names available: the current one, or a new one once two thirds of its lifetime
+ * are over, its files have changed, or the names have. While the current one can be used, a failure is only told.
  *
  * @param reissue gets a new one in any case
  * @returns undefined when the stack names no source for one
@@ -59,7 +59,7 @@ export async function renewNamesCertificate(
   } catch (error) {
     const refusal = refused(names, source, error);
     if (state === 'unusable' || reissue) throw refusal;
-    progress(`${refusal.message}; the present one stays in use. ${refusal.cure}`);
+    progress(`${refusal.message}; the current one stays in use. ${refusal.cure}`);
   }
   const kept = await namesCertificate(working);
   if (kept) await store.put(RECORD, encodeJson(recordOf(kept.certificate)));
@@ -100,7 +100,7 @@ async function obtained(projectDir: string, environment: string, source: Source,
   return acceptableFor(names, { key: key ?? '', certificates: certificates ?? '', roots }, Date.now());
 }
 
-/** Whether the file has another certificate than the present one. A file that is not here changes nothing. */
+/** Whether the file has another certificate than the current one. A file that is not here changes nothing. */
 async function isOther(root: string, source: Source, present: KeptNamesCertificate | undefined): Promise<boolean> {
   const file = await leafIn(dirname(root), source).catch(() => undefined);
   return file !== undefined && file.serialNumber !== (present && new X509Certificate(present.certificate).serialNumber);

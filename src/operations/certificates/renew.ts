@@ -11,7 +11,7 @@ import type { Job, JobStep, Preparation } from '../job/job.js';
  * this also works when the certificates have expired.
  *
  * @param node id of one node, or null for all
- * @param renewNames has a certificate for the stack's own names at hand, a new one when it is due
+ * @param renewNames has a certificate for the stack's own names available, a new one when it is due
  */
 export function renewCertificatesJob(
   node: string | null,
@@ -24,7 +24,7 @@ export function renewCertificatesJob(
     const names = spec.names_certificate === null || node !== null ? undefined : spec.names?.[0];
     const forNames = (name: string): JobStep => ({
       step: { type: 'keep-names-renewed', names: name },
-      reason: 'another authority issues it; nodes get a new one when it is due',
+      reason: 'another CA issues it; nodes get a new one when it is due',
       run: async ({ access, lock, progress }) => {
         await lock.assertHeld();
         await renewNames(spec, progress);
@@ -59,7 +59,7 @@ function unknownNode(spec: ClusterSpec, node: string): QuorateError {
   const ids = membersOf(spec).map(({ machine_id }) => machine_id);
   return new QuorateError(
     'QRT-NOT-DESIRED',
-    `${node} is not a node that the stack wants; wanted are ${ids.join(', ')}`,
+    `${node} is not a node of the stack, whose nodes are ${ids.join(', ')}`,
     `\`quorate status ${spec.environment}\` lists the nodes. Nothing was changed.`,
   );
 }
@@ -73,7 +73,7 @@ export interface RenewedCertificate {
 }
 
 /**
- * Has the authority that signs now certify the key of a node, and tells the node which authorities to trust. Its engine
+ * Has the CA that signs now certify the key of a node, and tells the node which CAs to trust. Its engine
  * reads both without a restart, and does not have to answer. Can be repeated.
  */
 export async function certify(
@@ -95,7 +95,7 @@ export async function certify(
   if (certificate) return { node: machine_id, serial: certificate.serial, not_after: certificate.not_after };
   throw new QuorateError(
     'QRT-NOT-REACHED',
-    `${machine_id} was given a certificate and shows none`,
-    'Look at logs/agent.log of its machine, then run it again.',
+    `${machine_id} was sent a certificate, but reports none`,
+    'Check logs/agent.log of its machine, then run it again.',
   );
 }

@@ -7,28 +7,28 @@ import { type EnvironmentStore, encodeJson, readDocument } from '../../state/ind
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { certify, type RenewedCertificate } from './renew.js';
 
-/** What the caller of a roll-over has to provide. */
+/** What the caller of a rollover has to provide. */
 export interface RolloverTools {
   /** Renews the certificates of machines that are not members: the seal server. */
   certifyOthers(): Promise<void>;
-  /** Tells the clients on this computer which authorities to trust. */
+  /** Tells the clients on this host which CAs to trust. */
   publish(): Promise<void>;
 }
 
-/** State of a roll-over of the certificate authorities after one run of the command. */
+/** State of a rollover of the CAs after one run of the command. */
 export interface RolloverTurn {
-  /** `trusted`: all trust old and new authorities, and the old ones still sign; `done`: the old ones are forgotten. */
+  /** `trusted`: all trust old and new CAs, and the old ones still sign; `done`: the old ones are forgotten. */
   readonly state: 'trusted' | 'done';
   readonly nodes: readonly RenewedCertificate[];
 }
 
 /**
- * One of the two runs that replace both certificate authorities. The first makes new authorities, which all nodes then
+ * One of the two runs that replace both CAs. The first makes new CAs, which all nodes then
  * trust beside the old ones. It ends there, because clients elsewhere have to be told before any node shows a
- * certificate from a new authority. The second run renews the certificates of all nodes and forgets the old
- * authorities. A run that was interrupted can be repeated.
+ * certificate from a new CA. The second run renews the certificates of all nodes and forgets the old
+ * CAs. A run that was interrupted can be repeated.
  *
- * When the authorities have expired nobody trusts them any more, and one run does both.
+ * When the CAs have expired nobody trusts them any more, and one run does both.
  */
 export function rolloverJob(tools: RolloverTools): Preparation<RolloverTurn> {
   return async (context): Promise<Job<RolloverTurn>> => {
@@ -60,9 +60,9 @@ interface Turn {
 function first(turn: Turn, context: JobContext): JobStep[] {
   return [
     makeAuthorities(),
-    ...certifyAll(turn, context, 'it trusts the new authorities and the old ones, which still sign'),
-    mend('the engine accepts logins with certificates of both authorities'),
-    restart('an engine reads the authorities of its seal server only when it starts'),
+    ...certifyAll(turn, context, 'it trusts the new CAs and the old ones, which still sign'),
+    mend('the engine accepts logins with certificates of both CAs'),
+    restart('an engine reads the CAs of its seal server only when it starts'),
     note('trusted', 'every node trusts both'),
   ];
 }
@@ -76,33 +76,33 @@ function second(
   const reissue: JobStep[] = [
     {
       step: { type: 'sign-with-new-authorities' },
-      reason: 'everybody trusts them',
+      reason: 'all nodes trust them',
       run: async ({ access }) => {
         await noteRollover(access.store, 'reissuing');
         await access.signer.signWithNewest();
       },
     },
-    ...certifyAll(turn, context, 'its own key, which never leaves it, is certified by the new authority'),
+    ...certifyAll(turn, context, 'its own key, which never leaves it, is certified by the new CA'),
   ];
   return [
     ...(state === 'dropping' ? [] : reissue),
     {
       step: { type: 'forget-old-authorities' },
-      reason: 'no node shows a certificate of theirs any more',
+      reason: 'no node uses a certificate from them any more',
       run: async ({ access }) => {
         await noteRollover(access.store, 'dropping');
         await access.signer.dropOldAuthorities();
-        // The present connections show certificates from the old authorities.
+        // The current connections show certificates from the old CAs.
         await access.logins.close();
       },
     },
-    ...certifyAll(turn, context, 'it trusts the new authorities alone'),
+    ...certifyAll(turn, context, 'it trusts the new CAs alone'),
     ...before,
-    mend('the engine no longer accepts logins with certificates of the old authorities'),
-    restart('an engine trusts the old authorities of its seal server until it restarts'),
+    mend('the engine no longer accepts logins with certificates of the old CAs'),
+    restart('an engine trusts the old CAs of its seal server until it restarts'),
     {
       step: { type: 'end-rollover' },
-      reason: 'only the new authorities are left',
+      reason: 'only the new CAs are left',
       run: ({ access }) => endRollover(access.store),
     },
   ];
@@ -186,7 +186,7 @@ function note(state: Rollover['state'], reason: string): JobStep {
   };
 }
 
-/** Whether the server authority that signs has expired: then no node has a certificate that anybody accepts. */
+/** Whether the server CA that signs has expired: then no node has a certificate that anybody accepts. */
 async function hasExpired({ access }: JobContext): Promise<boolean> {
   const [signing = ''] = (await access.signer.authorities()).server;
   return Date.parse(new X509Certificate(signing).validTo) < Date.now();
@@ -195,13 +195,13 @@ async function hasExpired({ access }: JobContext): Promise<boolean> {
 const KEY = 'cluster/rollover';
 
 /**
- * Progress of a roll-over: the new authorities are being made known to the nodes (`trusting`), are known to all
+ * Progress of a rollover: the new CAs are being made known to the nodes (`trusting`), are known to all
  * (`trusted`), sign new certificates for the nodes (`reissuing`), or the old ones are being forgotten (`dropping`).
  */
 const rollover = z.object({ state: z.enum(['trusting', 'trusted', 'reissuing', 'dropping']), since: z.string() });
 export type Rollover = z.infer<typeof rollover>;
 
-/** Undefined while none is under way. */
+/** Undefined while none is in progress. */
 export async function readRollover(store: EnvironmentStore): Promise<Rollover | undefined> {
   return await readDocument(store, KEY, rollover);
 }

@@ -43,10 +43,10 @@ function whyNothing({ isLogWhole }: Storage): string {
   const reason = isLogWhole
     ? "the log still begins with the cluster's first entry, so that a new node's file would grow as large as the others"
     : 'less than a tenth of the data files is free';
-  return `nothing to gain: ${reason}; --all replaces the nodes even so`;
+  return `nothing to reclaim: ${reason}; --all replaces the nodes anyway`;
 }
 
-/** Replaces these nodes, one after the other. Without `all` it stops when a new node has gained nothing. */
+/** Replaces these nodes, one at a time. Without `all` it stops when a new node has gained nothing. */
 async function replaceAll(
   shell: Pick<Shell, 'cwd' | 'note'>,
   environment: Environment,
@@ -60,7 +60,7 @@ async function replaceAll(
     await assertHealthy(environment);
     // Leadership may have moved since the last one.
     const next = inOrder(await filesOf(environment)).find(({ slot }) => addresses.has(slot));
-    if (next === undefined) throw changed(environment.name, 'slots have gone meanwhile');
+    if (next === undefined) throw changed(environment.name, 'slots were removed in the meantime');
     const { node, slot } = next;
     shell.note(`${environment.name}: replacing ${node}, ${addresses.size} of ${files.length} to go`);
     const ended = await replaceMachines(shell, last, [slot], [addresses.get(slot) ?? '']);
@@ -89,7 +89,7 @@ async function addressesOf({ stack }: LastStack, files: readonly DataFile[]): Pr
   }
 }
 
-/** The data files of all nodes, and who leads. */
+/** The data files of all nodes, and who is the leader. */
 type Files = Omit<Storage, 'free'>;
 
 async function filesOf(environment: Environment): Promise<Files> {
@@ -119,7 +119,7 @@ async function assertHealthy(environment: Environment): Promise<void> {
   throw new QuorateError(
     'QRT-TOLERANCE',
     `a node of ${environment.name} is replaced only while all nodes vote and one of them may fail; ${voters} vote, and ${tolerance} may fail`,
-    `\`quorate status ${environment.name}\` says what is missing; \`${deployCommand(environment.name)}\` repairs it. A cluster of one node cannot be compacted.`,
+    `\`quorate status ${environment.name}\` shows what is missing; \`${deployCommand(environment.name)}\` repairs it. A cluster of one node cannot be compacted.`,
   );
 }
 
@@ -143,7 +143,7 @@ function notReplaced(name: string, node: string): QuorateError {
   return new QuorateError(
     'QRT-COMPACT-FAILED',
     `${node} was not replaced, for the reason above; the nodes after it were left as they are`,
-    `Deploy (\`${deployCommand(name)}\`), then run the command again: it goes on with the nodes that are left.`,
+    `Deploy (\`${deployCommand(name)}\`), then run the command again: it continues with the nodes that are left.`,
   );
 }
 
@@ -179,8 +179,8 @@ export function size(bytes: number | null): string {
   return bytes === null ? 'unknown' : `${(bytes / 1024 ** 2).toFixed(0)} MiB`;
 }
 
-/** How large the data files of all nodes are, who leads, and what its log is like; undefined before the first deploy. */
-export async function readFiles(environment: Environment): Promise<Omit<Storage, 'free'> | undefined> {
+/** How large the data files of all nodes are, who is the leader, and what its log is like; undefined before the first deploy. */
+async function readFiles(environment: Environment): Promise<Omit<Storage, 'free'> | undefined> {
   const seen = await observeCluster(environment);
   if (!seen) return undefined;
   const files = membersOf(seen.spec).map(({ machine_id: node, slot }) => {
@@ -197,7 +197,7 @@ export async function readFiles(environment: Environment): Promise<Omit<Storage,
 }
 
 /** Bytes in the leader's data file that hold nothing any more; null when its engine does not tell in half a minute. */
-export async function readFree(environment: Environment): Promise<number | null> {
+async function readFree(environment: Environment): Promise<number | null> {
   const seen = await observeCluster(environment);
   const leader = seen && leaderOf(seen.look);
   if (!leader) return null;

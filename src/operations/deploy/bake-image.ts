@@ -20,9 +20,9 @@ import {
 
 /** What the caller provides for baking an image. */
 export interface ImageWork {
-  /** Folder of the project. */
+  /** Directory of the project. */
   readonly projectDir: string;
-  /** Folder of the built assets. */
+  /** Directory of the built assets. */
   readonly assets: string;
   readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
@@ -34,7 +34,7 @@ type Contents = Pick<
   'form' | 'engine' | 'architecture' | 'base' | 'base_image_id' | 'packages' | 'provision' | 'plugins'
 >;
 
-/** The inputs of a declared image, with those of the assets in this folder and of the project's lock. */
+/** The inputs of a declared image, with those of the assets in this directory and of the project's lock. */
 export async function imageInputsOf(declared: Contents, assets: string, projectDir?: string): Promise<ImageInputs> {
   const { form, engine, base, base_image_id, packages, provision, plugins } = declared;
   const architecture = declared.architecture ?? USUAL_ARCHITECTURE;
@@ -46,7 +46,7 @@ export async function imageInputsOf(declared: Contents, assets: string, projectD
 /**
  * Bakes the declared image, unless an intact image of the same inputs exists.
  *
- * @throws QuorateError `QRT-IMAGE-INPUTS` when the inputs on this computer do not give the planned digest.
+ * @throws QuorateError `QRT-IMAGE-INPUTS` when the inputs on this host do not give the planned digest.
  */
 export async function bakeImage(declared: DeclaredImage, work: ImageWork): Promise<ReadyImage> {
   const { digest, form, environment } = declared;
@@ -80,7 +80,7 @@ async function acquire(
       return { ...plugin, file: path };
     }),
   );
-  // Processes run whatever this computer can run.
+  // Processes run whatever this host can run.
   const programs = form === 'process' ? [] : [found.path, ...checked.map(({ file }) => file)];
   for (const program of programs) await assertBuiltFor(program, architecture);
   return { ...found, plugins: checked };
@@ -104,7 +104,7 @@ function optionsOf(architecture: Architecture, { projectDir, assets, signal, pro
 function otherInputs(planned: string, found: string): QuorateError {
   return new QuorateError(
     'QRT-IMAGE-INPUTS',
-    `the image was planned as ${planned}, and the provider's own inputs make ${found}`,
+    `the image was planned as ${planned}, and the provider's own inputs give ${found}`,
     'The plan was made from another checkout or before a change: plan again.',
   );
 }

@@ -76,7 +76,7 @@ export async function startAfterOutage(environment: Environment, progress: (line
   // Elsewhere `quorate_member` starts machines.
   if (await isRemote(environment)) return;
   const { lastServers, declaredLost, movedTo, stale } = await new FactsStore(store).read();
-  // The cluster goes on in another environment, and must not run twice.
+  // The cluster continues in another environment, and must not run twice.
   if (movedTo !== null) return;
   const voters = lastServers.filter(({ voter }) => voter).map(({ id }) => id);
   const site = await environment.site();

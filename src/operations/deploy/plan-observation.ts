@@ -109,7 +109,7 @@ export async function viewToPlan(
   const logins = observerLogins(environment, access);
   const platform = site.elsewhere
     ? await platformFromOutside(environment, spec, logins)
-    : // Agents on this computer can be asked directly.
+    : // Agents on this host can be asked directly.
       clusterPlatform(environment);
   return { platform, store: environment.store, logins, reader: 'observer', keys: async () => access.keys };
 }

@@ -8,7 +8,7 @@ import { isRemote } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { DiskStore, isDenied } from '../../state/index.js';
 
-/** What Terraform records of the backend when a folder is initialised. */
+/** What Terraform records of the backend when a directory is initialised. */
 const initialised = z.looseObject({
   backend: z
     .looseObject({
@@ -26,21 +26,21 @@ export interface StateBackend {
   readonly bucket: string | null;
 }
 
-/** The backend that the folder in which Terraform runs was initialised with. */
+/** The backend that the directory in which Terraform runs was initialised with. */
 export function stateBackend(folder = process.cwd(), env: NodeJS.ProcessEnv = process.env): StateBackend {
   const file = join(resolve(folder, env['TF_DATA_DIR'] || '.terraform'), 'terraform.tfstate');
   const found = existsSync(file) ? initialised.safeParse(JSON.parse(readFileSync(file, 'utf8'))).data?.backend : null;
   return { type: found?.type ?? 'local', bucket: found?.config?.bucket ?? found?.config?.container_name ?? null };
 }
 
-/** What shows whether the folder of this deploy will still exist for the next one. */
+/** What shows whether the directory of this deploy will still exist for the next one. */
 export interface Surroundings {
   readonly backend: StateBackend;
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
 /**
- * Why the keys of a new cluster would be lost or could be read by others: the environment's store is a folder on a
+ * Why the keys of a new cluster would be lost or could be read by others: the environment's store is a directory on a
  * computer that may not last, or is in the bucket of Terraform's state. Null when the keys are safe.
  */
 export function storeProblem(
@@ -52,8 +52,8 @@ export function storeProblem(
     if (why === null) return null;
     return new QuorateError(
       'QRT-STORE-FOLDER',
-      `the store of ${name} is a folder of this computer, and ${why}: the shares of the cluster and the keys of its authorities would be lost with this computer`,
-      `Run \`quorate store move ${name}\` on a permanent computer to get a shared store, and commit cdktf.json.`,
+      `the store of ${name} is a directory of this host, and ${why}: the shares of the cluster and the keys of its CAs would be lost with this host`,
+      `Run \`quorate store move ${name}\` on a permanent host to get a shared store, and commit cdktf.json.`,
     );
   }
   const place = placesOf(join(paths.root, '..')).stores[name];
@@ -82,10 +82,10 @@ async function isFounded({ store }: Pick<Environment, 'store'>): Promise<boolean
 }
 
 /**
- * Checks that the keys of a cluster are stored safely, if its machines are not on this computer. Machines on this
+ * Checks that the keys of a cluster are stored safely, if its machines are not on this host. Machines on this
  * computer are lost with it anyway.
  *
- * @param elsewhere whether the stack says that its machines are not on this computer; else a deploy's record counts
+ * @param elsewhere whether the stack says that its machines are not on this host; else a deploy's record counts
  * @returns a problem to warn about, if the cluster exists already
  * @throws QuorateError `QRT-STORE-FOLDER` or `QRT-KEYS-BESIDE-STATE` if no cluster exists yet
  */
@@ -100,7 +100,7 @@ export async function checkStoreIsDurable(
   return problem;
 }
 
-/** Why this computer or its folder may be gone at the next deploy; null when nothing suggests that. */
+/** Why this host or its directory may be gone at the next deploy; null when nothing suggests that. */
 function passing({ type }: StateBackend, env: Surroundings['env']): string | null {
   if (type !== 'local') return `the Terraform state is elsewhere (${type})`;
   if (isSet(env['CI'])) return 'CI is set';

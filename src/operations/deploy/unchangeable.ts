@@ -19,7 +19,7 @@ export async function assertSameName({ store, name: environment }: Environment, 
   throw new QuorateError(
     'QRT-RENAMED',
     `the cluster of ${environment} is called "${spec.name}", and the stack calls it "${name}"`,
-    `Its keys and certificates bear its name: give the construct the id "${spec.name}" again. Another cluster belongs into another stack.`,
+    `Its keys and certificates contain its name: give the construct the id "${spec.name}" again. Another cluster belongs in another stack.`,
   );
 }
 

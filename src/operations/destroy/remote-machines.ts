@@ -21,7 +21,7 @@ export async function assertNoCloud(environment: Environment): Promise<void> {
   if (left.length === 0) return;
   throw new QuorateError(
     'QRT-ELSEWHERE',
-    `${name} is not on this computer and still has ${left.join(', ')}; expected an environment of this computer, or one that was destroyed`,
+    `${name} is not on this host and still has ${left.join(', ')}; expected an environment of this host, or one that was destroyed`,
     `Nothing was removed. \`quorate destroy ${name}\` destroys the cluster; then \`quorate down ${name}\` removes its keys and what is left here.`,
   );
 }
@@ -55,7 +55,7 @@ async function machinesOf({ name, site }: Environment): Promise<readonly string[
   } catch (cause) {
     throw new QuorateError(
       'QRT-ELSEWHERE',
-      `${name} is not on this computer, and its machines cannot be listed: ${reasonOf(cause)}`,
+      `${name} is not on this host, and its machines cannot be listed: ${reasonOf(cause)}`,
       `Nothing was removed. Sign in to the account in which ${name} runs, then run the command again.`,
       { cause },
     );

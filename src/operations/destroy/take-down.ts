@@ -9,7 +9,7 @@ import { assertCreatedHere, assertNoCloud } from './remote-machines.js';
 
 /**
  * Removes an environment of the local platform without Terraform: its processes, by their pid files and including those
- * of killed creates, its folder with its state, and its store if that is elsewhere. Can be repeated.
+ * of killed creates, its directory with its state, and its store if that is elsewhere. Can be repeated.
  *
  * @throws QuorateError `QRT-FOREIGN-STORE` for the records of another environment, `QRT-ELSEWHERE` while its machines
  * run in a cloud. Without `force` also when another project made
@@ -30,7 +30,7 @@ export async function takeDown(environment: Environment, force: boolean): Promis
   }
   await stopBalancer(paths.root, name);
   await driver.sweep(name);
-  // A store on disk is deleted with the folder below.
+  // A store on disk is deleted with the directory below.
   if (!(store instanceof DiskStore)) await store.erase('');
   for (const folder of [await drillSockets(environment), paths.home])
     await rm(folder, { recursive: true, force: true });

@@ -84,7 +84,7 @@ export function drillOf(before: Situation, leader: string, fault: Fault, { write
       try {
         await fault.begin();
         after = await awaitSituation(work, {
-          what: 'have a leader that clients reach',
+          what: 'have a leader that clients can reach',
           deadlineMs: LEADER_MS,
           seen: (now) => (now.leader !== null && fault.mayLead(now.leader) ? now.leader : undefined),
           last: whoServes,
@@ -98,11 +98,11 @@ export function drillOf(before: Situation, leader: string, fault: Fault, { write
   };
   const recover: JobStep = {
     step: { type: 'await-voters' },
-    reason: 'with the data it had, in sync, and without anybody’s help',
+    reason: 'with the data it had, in sync, and without intervention',
     run: async (work) => {
       const began = performance.now();
       await awaitSituation(work, {
-        what: 'be whole again',
+        what: 'be healthy again',
         deadlineMs: WHOLE_MS,
         seen: (now) => (isWhole(now) && before.voters.every((id) => now.voters.includes(id)) ? true : undefined),
         last: whoServes,

@@ -15,7 +15,7 @@ import { type DrillReport, type DrillTools, drillOf, type Fault, isWhole } from 
 /** Long enough for a leader that is cut off to give up, and for clients to notice. */
 const PARTITION_MS = 5_000;
 
-/** Power loss of the machine that leads, or of a whole zone. */
+/** Power loss of the machine that is the leader, or of a whole zone. */
 export function failoverDrill(tools: DrillTools, zone?: string): Preparation<DrillReport> {
   const { faults } = tools;
   return drill(tools, (situation, leader) => {
@@ -135,14 +135,14 @@ export function assertHealthy(situation: Situation): string {
   if (!isWhole(situation)) {
     throw new QuorateError(
       'QRT-NOT-WHOLE',
-      `a drill begins with a whole cluster: expected every voter to serve and be in sync, received ${whoServes(situation)}`,
+      `drills need a healthy cluster: expected every voter to serve and be in sync, received ${whoServes(situation)}`,
       `To undo an earlier drill: quorate drill heal ${desired.environment}. For everything else: ${deployCommand(desired.environment)}.`,
     );
   }
   if (desired.seal === 'shamir' && !desired.unattendedUnseal) {
     throw new QuorateError(
       'QRT-UNATTENDED',
-      'nodes that restart would stay sealed until people come with their shares',
+      'nodes that restart would stay sealed until the share holders unseal them',
       'Run the drill in an environment with an auto-seal.',
     );
   }

@@ -15,14 +15,14 @@ export const restoreDrill = z.object({
   /** Paths of the copy's secrets engines and authentication methods, and how many policies it had. */
   mounts: z.array(z.string()),
   policies: z.number().int(),
-  /** Network interfaces behind the fence, and the number of addresses that could not be reached from there. */
+  /** Network interfaces in the sandbox, and the number of addresses that could not be reached from there. */
   fence: z.object({ interfaces: z.array(z.string()), refused: z.number().int() }),
   /** Milliseconds that it took to initialize the copy, to restore the snapshot, to check it and to remove the copy. */
   phases: z.object({ founded: z.number(), restored: z.number(), checked: z.number(), removed: z.number() }),
 });
 export type RestoreDrill = z.infer<typeof restoreDrill>;
 
-/** Keeps the result of a drill for good. */
+/** Keeps the result of a drill permanently. */
 export async function keepDrill(store: EnvironmentStore, drill: RestoreDrill): Promise<void> {
   await store.put(`${FOLDER}/${drill.when.replace(/[:.]/g, '-')}`, encodeJson(drill), { absent: true });
 }

@@ -60,7 +60,7 @@ export function restoreDrillJob(environment: Environment): Preparation<RestoreDr
     };
     const drilling: JobStep = {
       step: { type: 'restore-fenced', snapshot: isOld ? null : (manifest?.id ?? null) },
-      reason: 'the copy has to serve all of its data; it reaches nothing but the seal',
+      reason: 'the copy has to serve all of its data; it can reach only the seal',
       run: async (work) => {
         if (!manifest || !canary) throw new Error('a snapshot with the canary is there once the steps before have run');
         // The snapshot may be older than what the cluster is about to lose.
@@ -121,7 +121,7 @@ async function check(
   expectFound(cluster_id === manifest.cluster_id, `cluster ${manifest.cluster_id}`, `cluster ${cluster_id}`);
   expectFound(applied_index >= manifest.index, `entries up to ${manifest.index}`, `up to ${applied_index}`);
   expectFound(held, 'the canary that was planted before the snapshot', 'none, or another');
-  expectFound(mounts.includes(authPath(`${CERTIFICATE_MOUNT}/`)), 'our own logins', mounts.join(', '));
+  expectFound(mounts.includes(authPath(`${CERTIFICATE_MOUNT}/`)), "Quorate's own auth method", mounts.join(', '));
   return {
     snapshot: manifest.id,
     cluster_id,
@@ -142,7 +142,7 @@ function expectFound(found: boolean, expected: string, received: string): void {
   throw new QuorateError(
     'QRT-DRILL',
     `the restored copy is incomplete: expected ${expected}, received ${received}`,
-    'Take another snapshot and run the drill again; until then do not rely on this one. Nothing of the cluster was touched.',
+    'Take another snapshot and run the drill again; until then do not rely on this one. The cluster was not changed.',
   );
 }
 
@@ -157,7 +157,7 @@ function stopwatch(): () => number {
   };
 }
 
-/** A client of the node that leads now, logged in with this role. @throws QuorateError `QRT-NO-LEADER` */
+/** A client of the node that is the leader now, logged in with this role. @throws QuorateError `QRT-NO-LEADER` */
 async function engineOfLeader(context: JobContext, role: 'configure'): Promise<EngineClient> {
   const leader = assertLed(await situationNow(context));
   return await context.access.logins.as(role, await addressOf(context, leader));
@@ -200,7 +200,7 @@ async function holdsCanary(engine: EngineClient, { value }: PlantedCanary): Prom
  * Key-value engines of version 2 with a secret that the copy lists and cannot read. One secret of each is tried, and nothing
  * but the answer "readable" or not leaves this function.
  */
-export async function unreadableIn(engine: EngineClient): Promise<readonly string[]> {
+async function unreadableIn(engine: EngineClient): Promise<readonly string[]> {
   const mounts = await engine.mounts.list();
   const versioned = Object.keys(mounts).filter((path) => placeOf(mounts, path).kind === 'kv2');
   const answers = await Promise.all(versioned.map((path) => isReadable(engine, path)));

@@ -142,9 +142,9 @@ function lossesOf({ losses, lost }: Records): readonly Loss[] {
 /** What nobody wrote down. A reader must not take silence for "it did not happen". */
 function missingIn({ operations }: Records, year: number, now: Date): readonly string[] {
   const notes = [
-    'Losses of machines while `quorate heal` did not run. It looks every 30 seconds, so that a loss may have begun up to 30 seconds earlier than it says.',
+    'Losses of machines while `quorate heal` did not run. It checks every 30 seconds, so a loss may have begun up to 30 seconds earlier than recorded.',
     'Certificates that nodes renewed by themselves. The audit log of the engine has them.',
-    'Shares that people gave with `quorate unseal`, and ceremonies that were held without Quorate. The audit log of the engine has the latter.',
+    'Shares that were entered with `quorate unseal`, and ceremonies that were held without Quorate. The audit log of the engine has the latter.',
   ];
   const firsts = operations.flatMap(([entry]) => (entry ? [entry] : []));
   const gaps = gapsIn(firsts.map(({ token }) => token));

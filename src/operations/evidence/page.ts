@@ -5,7 +5,7 @@ import type { Deed, DrillDeed, Evidence, Loss } from './evidence.js';
 /**
  * The evidence as one self-contained page.
  *
- * @param fingerprint - SHA-256 of the authority by which its signature is known
+ * @param fingerprint - SHA-256 of the CA by which its signature is known
  */
 export function evidencePage(evidence: Evidence, fingerprint: string): string {
   const { environment, year, collected, collector } = evidence;
@@ -25,7 +25,7 @@ export function evidencePage(evidence: Evidence, fingerprint: string): string {
     tag(
       'p',
       { class: 'meta' },
-      `${escaped("This page is signed by the operator of the environment. The authority that issued the operator's certificate has this SHA-256 fingerprint:")}<br><code>${escaped(fingerprint)}</code>`,
+      `${escaped("This page is signed by the operator of the environment. The CA that issued the operator's certificate has this SHA-256 fingerprint:")}<br><code>${escaped(fingerprint)}</code>`,
     ),
   ]);
 }
@@ -98,7 +98,7 @@ function cellsOf(deed: Deed, last: string): readonly string[] {
 
 function losses(all: readonly Loss[]): string {
   return table(
-    ['Machine', 'Seen lost', 'Made up for', 'Lasted'],
+    ['Machine', 'Seen lost', 'Recovered', 'Lasted'],
     all.map(({ machine, lost, whole, lasted_ms }) => ({
       bad: whole === null,
       cells: [

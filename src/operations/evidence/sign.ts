@@ -8,15 +8,15 @@ import { isDenied } from '../../state/index.js';
 export interface EvidenceSigner {
   /** The operator's certificate, PEM. */
   readonly certificate: string;
-  /** The environment's authority of operators, which signed it, PEM. */
+  /** The environment's CA of operators, which signed it, PEM. */
   readonly authority: string;
-  /** SHA-256 of the authority's certificate, as `openssl x509 -fingerprint -sha256` prints it. */
+  /** SHA-256 of the CA's certificate, as `openssl x509 -fingerprint -sha256` prints it. */
   readonly fingerprint: string;
   /** ECDSA over SHA-256, as `openssl dgst -verify` reads it. */
   readonly sign: (text: string) => Uint8Array;
 }
 
-/** Fingerprints of the environment's authorities of operators, also for those who may only plan. */
+/** Fingerprints of the environment's CAs of operators, also for those who may only plan. */
 export async function operatorAuthorities({ signer, store }: Environment): Promise<readonly string[]> {
   const { client } = await signer.authorities().catch(async (error: unknown) => {
     const known = isDenied(error) ? await readPlanningAccess(store) : undefined;
@@ -35,8 +35,8 @@ export async function evidenceSigner({ name, working, signer }: Environment): Pr
   if (authority === undefined) {
     throw new QuorateError(
       'QRT-NO-AUTHORITY',
-      `no authority of ${name} issued the operator's certificate`,
-      'Run the command again once no roll-over of the authorities is under way.',
+      `no CA of ${name} issued the operator's certificate`,
+      'Run the command again once no rollover of the CAs is in progress.',
     );
   }
   return {

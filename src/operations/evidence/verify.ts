@@ -8,7 +8,7 @@ import { statementIn } from './page.js';
 export interface SignedDocument {
   readonly text: Uint8Array;
   readonly signature: Uint8Array;
-  /** Certificate of who signed, and of the authority of operators that issued it. PEM. */
+  /** Certificate of who signed, and of the CA of operators that issued it. PEM. */
   readonly signer: Uint8Array;
   readonly authority: Uint8Array;
 }
@@ -24,7 +24,7 @@ export interface VerifiedEvidence {
   readonly role: 'operator';
   /** Serial number of that certificate. */
   readonly certificate: string;
-  /** SHA-256 of the authority's certificate, as `openssl x509 -fingerprint -sha256` prints it. */
+  /** SHA-256 of the CA's certificate, as `openssl x509 -fingerprint -sha256` prints it. */
   readonly authority: string;
 }
 
@@ -36,8 +36,8 @@ const statement = z.object({
 });
 
 /**
- * Checks that an operator signed a document. Jobs that may only plan have a certificate of the same authority, for the
- * role `observer`: what they sign is no evidence. Whether the authority is that of the environment is for the caller to
+ * Checks that an operator signed a document. Jobs that may only plan have a certificate of the same CA, for the
+ * role `observer`: what they sign is no evidence. Whether the CA is that of the environment is for the caller to
  * compare: whoever made the document may have made one as well.
  *
  * @throws QuorateError `QRT-EVIDENCE-SIGNATURE`
@@ -49,7 +49,7 @@ export function verifyEvidence({ text, signature, ...files }: SignedDocument): V
     throw unsigned('it was changed after it was signed, or signer.pem is that of another document');
   }
   if (!authority.ca || !signer.checkIssued(authority) || !signer.verify(authority.publicKey)) {
-    throw unsigned('the certificate in signer.pem was not issued by the authority in authority.pem');
+    throw unsigned('the certificate in signer.pem was not issued by the CA in authority.pem');
   }
   const role = roleOf(signer);
   if (role !== 'operator') {
@@ -85,14 +85,14 @@ function certificateIn(pem: Uint8Array, file: string): X509Certificate {
   try {
     return new X509Certificate(pem);
   } catch {
-    throw unsigned(`${file} beside it holds no certificate`);
+    throw unsigned(`${file} next to it contains no certificate`);
   }
 }
 
 function unsigned(reason: string): QuorateError {
   return new QuorateError(
     'QRT-EVIDENCE-SIGNATURE',
-    `this is no evidence: ${reason}`,
-    'Ask for the document again, with everything that `quorate evidence --out` writes into an empty folder.',
+    `this is not valid evidence: ${reason}`,
+    'Ask for the document again, with everything that `quorate evidence --out` writes into an empty directory.',
   );
 }

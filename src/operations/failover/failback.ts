@@ -41,7 +41,7 @@ export const backJob: Preparation<MovedBack> = async (context, interrupted): Pro
 
 const FOLLOW: JobStep = {
   step: { type: 'let-first-place-follow' },
-  reason: 'its nodes are wiped if they have data from before the failover, join empty, and prove themselves',
+  reason: 'its nodes are wiped if they have data from before the failover, join empty, and are verified',
   run: async (work) => void (await converge(work)),
 };
 
@@ -70,7 +70,7 @@ function assertMayMove(situation: Situation): void {
       `the followers of ${environment} have not taken its cluster over`,
       isTakingOver(facts)
         ? `Finish that first: quorate failover ${environment} --to-followers. Nothing was changed.`
-        : 'There is nothing to move back. Nothing was changed.',
+        : 'There is nothing to fail back. Nothing was changed.',
     );
   }
   assertLed(situation);
@@ -79,7 +79,7 @@ function assertMayMove(situation: Situation): void {
   if (first.length < Math.min(voters.length, 3)) {
     throw new QuorateError(
       'QRT-NODE-COUNT',
-      `the stack of ${environment} has ${first.length} nodes in the first place, and ${voters.length} vote now`,
+      `the stack of ${environment} has ${first.length} nodes in the primary site, and ${voters.length} vote now`,
       `Set \`nodes\` and run ${deployCommand(environment)}. Nothing was changed.`,
     );
   }
@@ -98,7 +98,7 @@ function assertAnswer(situation: Situation, isThere: (id: string) => boolean): v
   if (away.length === 0) return;
   throw new QuorateError(
     'QRT-NODE-UNREACHABLE',
-    `the first place is not back: no answer from ${list(away)}`,
-    `Run ${deployCommand(situation.desired.environment)}, which starts or replaces machines, then this command again. The second place goes on leading.`,
+    `the primary site is not back: no answer from ${list(away)}`,
+    `Run ${deployCommand(situation.desired.environment)}, which starts or replaces machines, then this command again. The secondary site stays active.`,
   );
 }

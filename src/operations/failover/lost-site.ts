@@ -15,7 +15,7 @@ export interface LostSite extends Pick<TakeoverFact, 'node' | 'number' | 'loss'>
   readonly stale: readonly string[];
 }
 
-/** Followers ask the leader every second and wait a second for it: one that was heard within this time still leads. */
+/** Followers ask the leader every second and wait a second for it: one that was heard within this time still is the leader. */
 export const HEARD_MS = 4_000;
 
 /**
@@ -63,10 +63,10 @@ export function lossInWords({
   node,
   loss: { index, entries, completeAt },
 }: Pick<TakeoverFact, 'node' | 'loss'>): string {
-  const since = completeAt === null ? 'shortly before the other place fell silent' : `after ${completeAt}`;
+  const since = completeAt === null ? 'shortly before the other site stopped responding' : `after ${completeAt}`;
   return [
     `${node} has the log up to entry ${index}. At least ${entries} ${entries === 1 ? 'entry is' : 'entries are'} lost; any write that was acknowledged ${since} may be missing.`,
-    'Credentials that were issued in that time have no lease and never expire: look for database users, cloud keys and certificates of that time, and revoke them by hand.',
+    'Credentials that were issued in that time have no lease and never expire: look for database users, cloud keys and certificates of that time, and revoke them manually.',
     'Tokens that were revoked in that time are valid again.',
   ].join('\n');
 }
@@ -84,9 +84,9 @@ function assertSilent({ leader, desired }: Situation, statuses: ReadonlyMap<stri
   throw new QuorateError(
     'QRT-FAILOVER-ALIVE',
     leader === null
-      ? `a leader still answers ${list(hearing)}: only this computer cannot reach it`
-      : `${leader} of ${desired.environment} leads and serves; a failover is for a place that is down`,
-    'A second cluster beside it would revoke its leases. If that place has to go, switch its machines off first. Nothing was changed.',
+      ? `a leader still answers ${list(hearing)}: only this host cannot reach it`
+      : `${leader} of ${desired.environment} is the leader and serves clients; a failover is for a site that is down`,
+    'A second cluster would revoke its leases. To abandon that site, switch its machines off first. Nothing was changed.',
   );
 }
 
@@ -118,7 +118,7 @@ function assertDown(situation: Situation, voters: readonly ObservedNode[], decla
   throw new QuorateError(
     'QRT-NODE-UNREACHABLE',
     `${list(unclear)} cannot be reached and may still serve clients: the platform does not report the machines as off`,
-    `Make sure that they are off or cut off from all clients, then say so: --lost ${[...declaredLost, ...unclear].join(' ')}. Nothing was changed.`,
+    `Make sure that they are off or cut off from all clients, then confirm it: --lost ${[...declaredLost, ...unclear].join(' ')}. Nothing was changed.`,
   );
 }
 

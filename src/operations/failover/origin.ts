@@ -47,15 +47,15 @@ export async function originOf(
     const ids = silent.map(({ id }) => id);
     throw new QuorateError(
       'QRT-NODE-UNREACHABLE',
-      `${list(ids)} of ${name} cannot be reached and may still serve: a second cluster beside it would revoke its leases`,
+      `${list(ids)} of ${name} cannot be reached and may still serve: a second cluster would revoke its leases`,
       `Bring it back, or declare it lost: --lost ${ids.join(' ')}. Nothing was changed.`,
     );
   }
   if (leader !== null && !stop) {
     throw new QuorateError(
       'QRT-FAILOVER-ALIVE',
-      `${leader} of ${name} leads and serves; a failover is for a cluster that is down`,
-      'To move on purpose add --stop: it takes a last snapshot and stops every engine first. Nothing was changed.',
+      `${leader} of ${name} is the leader and serves clients; a failover is for a cluster that is down`,
+      'For a planned move, add --stop: it takes a last snapshot and stops every engine first. Nothing was changed.',
     );
   }
   const reached = observed.nodes.filter(({ report }) => report !== null).map(({ id }) => id);
@@ -66,6 +66,6 @@ function noKeys(name: string): QuorateError {
   return new QuorateError(
     'QRT-NOT-DEPLOYED',
     `${name} has no keys in custody: it never had a cluster, or it was destroyed`,
-    'Name the environment whose cluster is to move. Nothing was changed.',
+    'Specify the environment whose cluster is to move. Nothing was changed.',
   );
 }

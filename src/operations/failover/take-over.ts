@@ -16,8 +16,8 @@ const ATTEMPT = 'takeover/attempt';
  * knows only the operators there. A quorum of shares unseals the node if it is sealed, and makes a root token for this,
  * which is revoked at once.
  *
- * @param shares the shares that are at hand, which may be too few
- * @param command the command that goes on here when it is run again
+ * @param shares the shares that are available, which may be too few
+ * @param command the command that continues here when it is run again
  * @throws QuorateError `QRT-SHARE-NEEDED` when more share holders have to run the same command
  */
 export async function takeOver(

@@ -34,7 +34,7 @@ import { HEARD_MS, hearingALeader, type LostSite, lossInWords, lostSite } from '
 
 /** What a failover to the followers did. */
 export interface TakenOver {
-  /** The follower whose data the cluster goes on with. */
+  /** The follower whose data the cluster continues with. */
   readonly node: string;
   readonly cluster_id: string | null;
   readonly leader: string | null;
@@ -89,7 +89,7 @@ export async function followersLoss(
 }
 
 /**
- * Makes the follower with the newest log the cluster, and the other followers its voters. A later run goes on where an
+ * Makes the follower with the newest log the cluster, and the other followers its voters. A later run continues where an
  * interrupted one stopped, with the same follower unless that is lost, too.
  *
  * @param lost nodes that do not run any more, as the operator says (law 9)
@@ -144,7 +144,7 @@ export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> 
 function announce({ stale, ...takeover }: LostSite): JobStep {
   return {
     step: { type: 'note-survivor', node: takeover.node },
-    reason: 'it is the follower with the newest log, and an interrupted failover has to go on with the same one',
+    reason: 'it is the non-voter with the newest log, and an interrupted failover has to continue with the same one',
     run: async (work) => {
       await assertSealAnswers(work, takeover.node);
       await change(work, (facts) => ({
@@ -177,7 +177,7 @@ async function assertSealAnswers({ access, spec }: StepContext, node: string): P
 function goApart(node: string, number: number): JobStep {
   return {
     step: { type: 'go-on-alone', node },
-    reason: 'it forgets all other members, and their agents stop every engine that still has the old data',
+    reason: 'it removes all other members, and their agents stop every engine that still has the old data',
     run: async (work) => {
       const agent = await work.access.platform.agent(node);
       const { recovery, engine } = await agent.status();
@@ -223,7 +223,7 @@ async function change({ access, lock }: StepContext, to: (facts: OperationFacts)
 }
 
 /** Whether the follower that an unfinished failover had chosen is lost as well. One that is only off can go on later. */
-export function isSurvivorLost({ observed }: Situation, { node }: TakeoverFact, declaredLost: readonly string[]) {
+function isSurvivorLost({ observed }: Situation, { node }: TakeoverFact, declaredLost: readonly string[]) {
   const found = observed.nodes.find(({ id }) => id === node);
   return found === undefined || found.machine === 'gone' || (found.report === null && declaredLost.includes(node));
 }
@@ -241,7 +241,7 @@ export function abandon(facts: OperationFacts, takeover: TakeoverFact): JobStep 
   } as const;
   return {
     step: { type: 'declare-lost', node: takeover.node },
-    reason: 'it was to take the cluster over; the other followers start again, and the failover begins anew',
+    reason: 'it was to take the cluster over; the other followers start again, and the failover begins again',
     run: async (work) => {
       const { platform } = work.access;
       const answering = (await observeNodes(platform, work.spec)).filter(({ status }) => status !== null);

@@ -82,7 +82,7 @@ export function failoverJob(
     if (origin.leader !== null) {
       steps.push({
         step: { type: 'take-last-snapshot', environment: from.name },
-        reason: `${origin.leader} still leads; what is written after it is lost`,
+        reason: `${origin.leader} is still the leader; what is written after it is lost`,
         run: async (work) => assertOpens(await lastSnapshot(origin, work), spec, origin),
       });
     }
@@ -209,15 +209,15 @@ function assertWaits({ environment, standby_of }: ClusterSpec, from: string): vo
   if (standby_of === from) return;
   throw new QuorateError(
     'QRT-FAILOVER-TARGET',
-    `${environment} does not wait for the cluster of ${from}: its stack says ${standby_of === null ? 'that it has one of its own' : `standbyOf: '${standby_of}'`}`,
-    `Name an environment whose stack has standbyOf: '${from}'. Nothing was changed.`,
+    `${environment} is not a standby for ${from}: its stack specifies ${standby_of === null ? 'its own cluster' : `standbyOf: '${standby_of}'`}`,
+    `Specify an environment whose stack has standbyOf: '${from}'. Nothing was changed.`,
   );
 }
 
 function hasCluster(name: string, id: string): QuorateError {
   return new QuorateError(
     'QRT-FAILOVER-TARGET',
-    `${name} has a cluster of its own, ${id}, which a failover would destroy`,
+    `${name} has its own cluster, ${id}, which a failover would destroy`,
     'If nobody needs it, destroy it, deploy new machines, then fail over. Nothing was changed.',
   );
 }
@@ -226,20 +226,20 @@ function noSnapshot(name: string): QuorateError {
   return new QuorateError(
     'QRT-NO-SNAPSHOT',
     `no snapshot of ${name} can be found, and it has no leader that could take one`,
-    'Look where its snapshots are shipped to: `quorate snapshot copies`. Nothing was changed.',
+    'Check where its snapshots are copied to: `quorate snapshot copies`. Nothing was changed.',
   );
 }
 
-/** The newest snapshot of a cluster, from its own folder, its machines or its object storage; null without any. */
-export async function newestOf(origin: Origin): Promise<SnapshotManifest | null> {
+/** The newest snapshot of a cluster, from its own directory, its machines or its object storage; null without any. */
+async function newestOf(origin: Origin): Promise<SnapshotManifest | null> {
   const own = (await ownKept(origin))[0]?.manifest ?? null;
   const shipped = await withShipped(origin, newestCopy);
   if (own === null || shipped === null) return own ?? shipped;
   return own.id >= shipped.id ? own : shipped;
 }
 
-/** Copies the newest snapshot into the folder of the environment that takes over, and verifies it there. */
-export async function bringNewest(origin: Origin, to: Environment): Promise<SnapshotManifest> {
+/** Copies the newest snapshot into the directory of the environment that takes over, and verifies it there. */
+async function bringNewest(origin: Origin, to: Environment): Promise<SnapshotManifest> {
   const newest = await newestOf(origin);
   if (newest === null) throw new Error('a failover begins with a snapshot that is there');
   if ((await to.snapshots.list()).some(({ id }) => id === newest.id)) return newest;

@@ -66,7 +66,7 @@ async function repair({ note }: Pick<Shell, 'note'>, environment: Environment, s
   const { name } = environment;
   try {
     const repaired = await interruptible((signal) => repairMembers(environment, spec, { signal, progress: note }));
-    note(`${name}: ${repaired === null ? 'no machine is lost' : `whole again: ${repaired}`}`);
+    note(`${name}: ${repaired === null ? 'no machine is lost' : `healthy again: ${repaired}`}`);
     return 'done';
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
@@ -93,7 +93,7 @@ async function repairMembers(
   if (differences.length > 0) {
     throw new QuorateError(
       'QRT-HEAL-MORE',
-      `settings of the engine were changed by hand, and a repair would put them back: ${differences.join('; ')}`,
+      `settings of the engine were changed manually, and a repair would revert them: ${differences.join('; ')}`,
       `Deploy from the project, where you see the whole plan: ${deployCommand(environment.name)}.`,
     );
   }

@@ -52,7 +52,7 @@ export async function readLastDeploy({ working, name }: Environment): Promise<La
   if (document === undefined) {
     throw new QuorateError(
       'QRT-HEAL-NOTHING-KEPT',
-      `no deploy of ${name} has left its configuration here`,
+      `no deploy of ${name} has stored its configuration`,
       'Deploy once with this version of Quorate. A configuration of more than 48 KiB (compressed) is not kept: its machines are replaced by a deploy.',
     );
   }
@@ -60,7 +60,7 @@ export async function readLastDeploy({ working, name }: Environment): Promise<La
   return { when: document.when, files: files.parse(JSON.parse(text)) };
 }
 
-/** Writes the configuration into a folder for Terraform to run in. */
+/** Writes the configuration into a directory for Terraform to run in. */
 export function layOut({ files: texts }: LastDeploy, folder: string): void {
   if (!existsSync(folder)) mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text, { mode: 0o600 });

@@ -83,7 +83,7 @@ export function decideHealing(
     const [all, down] = [votingOf(Object.keys(spec.members), facts).length, votingOf(slots, facts).length];
     const spare = all - down - quorumOf(all);
     if (spare < 0) {
-      const reason = `${down} of ${all} machines are lost: no quorum is left, and a person has to decide`;
+      const reason = `${down} of ${all} machines are lost: quorum is lost, and an operator has to decide`;
       return { kind: 'refuse', reason };
     }
     const newest = Math.max(...Object.values(present).map((when) => Date.parse(when)));
@@ -129,7 +129,7 @@ export function endedSince(before: { readonly lost: Lost }, now: { readonly lost
   return Object.fromEntries(Object.entries(before.lost).filter(([id]) => now.lost[id] === undefined));
 }
 
-/** Keeps the record of losses that have ended, for good. */
+/** Keeps the record of losses that have ended, permanently. */
 export async function keepLosses(store: EnvironmentStore, ended: Lost, whole: string): Promise<void> {
   for (const [machine, lost] of Object.entries(ended)) {
     const loss: PastLoss = { schema: 1, machine, lost, whole };

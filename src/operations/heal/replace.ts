@@ -12,7 +12,7 @@ import { type SynthesisedStack, stackFolder } from '../../terraform/synthesis.js
 import { layOut, readLastDeploy } from './last-deploy.js';
 import { machineAddress, otherChanges } from './only-replaces.js';
 
-/** The configuration that the last deploy applied, in a folder in which Terraform can run. */
+/** The configuration that the last deploy applied, in a directory in which Terraform can run. */
 export interface LastStack {
   readonly when: string;
   readonly stack: SynthesisedStack;
@@ -23,7 +23,7 @@ export async function lastStack({ cwd }: Pick<Shell, 'cwd'>, environment: Enviro
   const { name } = environment;
   const last = await readLastDeploy(environment);
   await chooseTerraform(cwd, name);
-  // As deep as the stack's own folder, because configurations contain relative paths.
+  // As deep as the stack's own directory, because configurations contain relative paths.
   const folder = join(stackFolder(projectFolder(cwd), name), '..', '..', 'heal', name);
   layOut(last, folder);
   writeImpliedMirror(folder, providerPackage(assetsFolder()));
@@ -35,7 +35,7 @@ export async function busyWith({ store, paths }: Environment): Promise<string | 
   const pause = await readPause(store);
   if (pause !== null) return `paused by ${pause.by} since ${pause.since}`;
   const holder = await currentHolder(store);
-  if (holder) return `${holder.operation} of ${holder.who} is under way`;
+  if (holder) return `${holder.operation} of ${holder.who} is in progress`;
   return (await terraformLockHolder(paths)) === null ? null : 'Terraform is working on it';
 }
 
@@ -67,7 +67,7 @@ export async function replaceMachines(
       `as for the deploy of ${when}, repeated`,
     );
     for (const problem of applied.problems) note(problem);
-    note(`${stack.name}: ${applied.succeeded ? 'whole again' : 'failed'} after ${applied.seconds.toFixed(0)} s`);
+    note(`${stack.name}: ${applied.succeeded ? 'healthy again' : 'failed'} after ${applied.seconds.toFixed(0)} s`);
     return applied.succeeded ? 'done' : 'failed';
   } finally {
     plan.dispose();

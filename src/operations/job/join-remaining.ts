@@ -4,6 +4,6 @@ import type { JobStep } from './job.js';
 /** The last step of commands that leave one node with the cluster's data: the others join as in any deploy. */
 export const joinRemaining: JobStep = {
   step: { type: 'let-others-join' },
-  reason: 'they join empty, catch up, prove themselves, and get their votes and their traffic',
+  reason: 'they join empty, catch up, are verified, and get their votes and their traffic',
   run: async (work) => void (await converge(work)),
 };

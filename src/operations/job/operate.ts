@@ -82,7 +82,7 @@ async function leaveForOthers(environment: Environment, { lock, journal }: Opera
   }
 }
 
-/** The error as the journal records it, with its code and its cure if it has them. */
+/** The error as the journal records it, with its code and its fix if it has them. */
 function resultOf(error: unknown): string {
   return error instanceof QuorateError ? `${error.code}: ${error.message} ${error.cure}` : reasonOf(error);
 }
@@ -99,7 +99,7 @@ async function copiedFrom({ driver, name, paths }: Environment): Promise<Environ
   return [...others].map((folder) => new DiskStore(folder));
 }
 
-/** Resolves links, because a folder that is reached through a link is not a copy. Null when it does not exist. */
+/** Resolves links, because a directory that is reached through a link is not a copy. Null when it does not exist. */
 async function whereItIs(folder: string): Promise<string | null> {
   return await realpath(folder).catch(() => null);
 }

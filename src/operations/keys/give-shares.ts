@@ -44,7 +44,7 @@ export interface Leader {
 
 export async function leaderWithoutToken(context: JobContext): Promise<Leader> {
   const situation = await situationOnceLed(context);
-  // It is enough to know who leads. The operator's login may not work any more, which is when people need their shares.
+  // It is enough to know who is the leader. The operator's login may not work any more, which is when people need their shares.
   const leader = situation.leader ?? assertLed(situation);
   const { engine: ceremonies, caution } = await ceremonyEngine(context, leader);
   const engine = await context.access.logins.connect('operator', await addressOf(context, leader));

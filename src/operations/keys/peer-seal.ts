@@ -68,7 +68,7 @@ async function masterKeyOf({ store, working }: Environment, spec: ClusterSpec, f
   const master = await masterKeyFrom(await source.ask(shares?.threshold ?? spec.custody.threshold), fingerprint);
   // Without it no deploy could give a new node the key.
   await keepMasterKey(working, master);
-  source.progress(`the shares make the key ${fingerprint}${kept ? '' : ', which is in the store again'}`);
+  source.progress(`the shares reconstruct the key ${fingerprint}${kept ? '' : ', which is in the store again'}`);
   return master;
 }
 
@@ -100,7 +100,7 @@ async function giveTo(
     return {
       node,
       state: 'failed',
-      reason: `it has the key and stays sealed: ${last ?? 'its engine does not say why'}`,
+      reason: `it has the key and stays sealed: ${last ?? 'its engine reports no reason'}`,
     };
   } catch (error) {
     return { node, state: 'failed', reason: reasonOf(error) };
@@ -111,6 +111,6 @@ function noMember(environment: string, node: string): QuorateError {
   return new QuorateError(
     'QRT-NOT-A-MEMBER',
     `${node} is not a member of ${environment}, and only members get the key of the seal`,
-    `\`quorate peers ${environment}\` lists them; \`${deployCommand(environment)}\` lets in every node that the stack has.`,
+    `\`quorate peers ${environment}\` lists them; \`${deployCommand(environment)}\` adds every node of the stack.`,
   );
 }

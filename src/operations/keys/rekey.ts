@@ -23,7 +23,7 @@ export interface RekeyTurn {
 
 /**
  * The turn of one present share holder in a rekeying, which makes new shares for the holders that the stack names now.
- * The new shares are kept, encrypted, before anybody verifies them; until that is done the old ones stay in force.
+ * The new shares are kept, encrypted, before anybody verifies them; until that is done the old ones stay in use.
  *
  * @param share the share that a person gave; null where the lab's own key decrypts them
  */
@@ -45,13 +45,13 @@ export function rekeyJob(share: string | null): Preparation<RekeyTurn> {
     const names = holders.map(({ name }) => name);
     return shareGiving(
       shares,
-      `${leader} makes ${holders.length} new ${entry.kind} shares of which ${threshold} are needed, for ${[...new Set(names)].join(', ')}${caution}`,
+      `${leader} generates ${holders.length} new ${entry.kind} shares of which ${threshold} are needed, for ${[...new Set(names)].join(', ')}${caution}`,
       async (work) => ({ ...(await giveAll(work, ceremonies.rekey(entry.kind), shares, holders)), holders: names }),
     );
   };
 }
 
-/** Cancels a rekeying; the shares in force stay in force. */
+/** Cancels a rekeying; the shares in use stay in use. */
 export const cancelRekeyJob: Preparation<{ readonly cancelled: boolean }> = async (context) => {
   const { access, spec } = context;
   const entry = await confirmedKeys(access, spec);
@@ -60,7 +60,7 @@ export const cancelRekeyJob: Preparation<{ readonly cancelled: boolean }> = asyn
   const steps: JobStep[] = [
     {
       step: { type: 'cancel-rekeying' },
-      reason: `${leader} forgets the shares that were given to it; the present shares stay valid`,
+      reason: `${leader} discards the shares that were entered; the current shares stay valid`,
       run: async (work: StepContext) => {
         await work.lock.assertHeld();
         // Custody first: as long as the engine still knows the rekeying, this command can be run again.
@@ -127,7 +127,7 @@ async function begun(
 function waiting(environment: string): QuorateError {
   return new QuorateError(
     'QRT-REKEY-WAITS',
-    'new shares were made already and wait for their holders to prove them',
-    `Each new holder runs: quorate keys verify ${environment}. To give them up: quorate keys rekey ${environment} --cancel.`,
+    'new shares were already generated, and their holders have to verify them',
+    `Each new holder runs: quorate keys verify ${environment}. To discard them: quorate keys rekey ${environment} --cancel.`,
   );
 }

@@ -11,7 +11,7 @@ export interface KeysReport {
   readonly seal: string;
   /** `recovery` where an auto-seal unseals. */
   readonly kind: 'unseal' | 'recovery';
-  /** Name of the shares in force, as snapshots record it: the initial ones, or those of a rekey. */
+  /** Name of the shares in use, as snapshots record it: the initial ones, or those of a rekey. */
   readonly generation: string;
   readonly shares: number;
   readonly threshold: number;
@@ -31,7 +31,7 @@ export interface KeysReport {
     /** Names the master key. */
     readonly fingerprint: string;
     readonly generation: number;
-    /** Whether a node that is no member any more has had the present key. */
+    /** Whether a node that is no longer a member has had the current key. */
     readonly rotation_due: boolean;
     /** The nodes that get the key. */
     readonly members: readonly string[];
@@ -87,7 +87,7 @@ export interface KeptShares {
 }
 
 /**
- * The shares in force, or the new ones that are not verified yet.
+ * The shares in use, or the new ones that are not verified yet.
  *
  * @throws QuorateError `QRT-NOT-DEPLOYED` or `QRT-NO-REKEY`
  */
@@ -102,7 +102,7 @@ export async function readShares({ store }: Environment, spec: ClusterSpec, pend
   throw new QuorateError(
     'QRT-NO-REKEY',
     'no new shares wait for their holders',
-    `Make some: quorate keys rekey ${spec.environment}.`,
+    `Generate them: quorate keys rekey ${spec.environment}.`,
   );
 }
 

@@ -3,7 +3,7 @@ import { CURRENT, type Environment, operatorKey, sshKeyPair } from '../../enviro
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import type { Preparation } from '../job/job.js';
 
-/** The new key, stored while a rotation is under way. */
+/** The new key, stored while a rotation is in progress. */
 const NEXT = 'ssh/operator-next';
 
 /**

@@ -13,13 +13,13 @@ export const rotateKeyJob: Preparation<RotatedKey> = async (context): Promise<Jo
   const leader = assertLed(await situationOnceLed(context));
   const { engine, standby_reads } = context.spec;
   const isReadByStandbys = standby_reads === true && engineCapabilities(engine).standbysAnswerThemselves;
-  const gap = isReadByStandbys ? '; standbys refuse for up to 10 s to read what was written with it' : '';
+  const gap = isReadByStandbys ? '; standbys cannot read new writes for up to 10 s' : '';
   let rotated: RotatedKey | undefined;
   return {
     steps: [
       {
         step: { type: 'rotate-encryption-key' },
-        reason: `${leader} writes with a new key from now on; older ones stay for reading, shares and seal stay as they are${gap}`,
+        reason: `${leader} encrypts with a new key from now on; older keys still decrypt, and shares and seal do not change${gap}`,
         run: async (work) => {
           const { encryptionKey } = await activeEngine(work);
           const { term: before } = await encryptionKey.status();

@@ -10,7 +10,7 @@ const ATTEMPT = 'proof/attempt';
 
 /** Progress in proving shares after one share holder's turn. */
 export interface ProofTurn {
-  /** Whether these are new shares, which come into force once they are proven, or the shares in force. */
+  /** Whether these are new shares, which come into force once they are verified, or the shares in use. */
   readonly of: 'new shares' | 'shares in force';
   readonly given: number;
   readonly required: number;
@@ -18,7 +18,7 @@ export interface ProofTurn {
 }
 
 /**
- * One share holder's turn in proving that the shares work. New shares come into force by this; the shares in force make
+ * One share holder's turn in proving that the shares work. New shares come into force by this; the shares in use make
  * a root token, which is revoked at once.
  *
  * @param share the share that a person gave; null where the lab's own key decrypts them
@@ -88,8 +88,8 @@ function isWrong(error: unknown): boolean {
 function notInForce(environment: string, cause: unknown): QuorateError {
   return new QuorateError(
     'QRT-REKEY-LOST',
-    'the engine has discarded the new shares: leadership has moved since they were made, or a share was wrong',
-    `The previous shares stay valid. Make new ones again: quorate keys rekey ${environment}.`,
+    'the engine has discarded the new shares: leadership has moved since they were generated, or a share was wrong',
+    `The previous shares stay valid. Generate new ones again: quorate keys rekey ${environment}.`,
     { cause },
   );
 }

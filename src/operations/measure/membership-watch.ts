@@ -25,7 +25,7 @@ interface Sight {
 
 type Servers = readonly { readonly node_id: string; readonly voter: boolean }[];
 
-/** Watches who is a member and who leads, without changing anything: batch tokens and reads only. */
+/** Watches who is a member and who is the leader, without changing anything: batch tokens and reads only. */
 export class MembershipWatch {
   readonly moments: MembershipSighting[] = [];
   #running = true;

@@ -73,7 +73,7 @@ function wipe(node: string): JobStep {
 function joining(node: string): JobStep {
   return {
     step: { type: 'let-join', node },
-    reason: 'it joins empty, catches up, proves itself, gets its vote and then its traffic',
+    reason: 'it joins empty, catches up, is verified, gets its vote and then its traffic',
     run: async (work) => void (await converge(work)),
   };
 }
@@ -89,7 +89,7 @@ function assertMayRejoin(situation: Situation, node: string) {
   if (!desired.nodes.some(({ id }) => id === node)) {
     throw new QuorateError(
       'QRT-NOT-DESIRED',
-      `${node} is not a node that the stack wants; wanted are ${desired.nodes.map(({ id }) => id).join(', ')}`,
+      `${node} is not a node of the stack, whose nodes are ${desired.nodes.map(({ id }) => id).join(', ')}`,
       `\`quorate status ${environment}\` lists the nodes. Nothing was changed.`,
     );
   }
@@ -98,7 +98,7 @@ function assertMayRejoin(situation: Situation, node: string) {
     throw new QuorateError(
       'QRT-NODE-UNREACHABLE',
       `${node} does not answer, and only its own agent can wipe its data`,
-      `If its machine is gone, deploy: ${deployCommand(environment)} makes another.`,
+      `If its machine is gone, deploy: ${deployCommand(environment)} creates another.`,
     );
   }
   if (voters.includes(node) && live.has(node) && !canLoseVote(situation, node)) {
@@ -114,7 +114,7 @@ function assertMayRejoin(situation: Situation, node: string) {
 function oldData({ desired }: Situation, node: string): QuorateError {
   return new QuorateError(
     'QRT-OLD-DATA',
-    `${node} is not a member, and cannot join with the raft data of its earlier membership`,
-    `Wipe it by name and let it join: quorate rejoin ${desired.environment} ${node}.`,
+    `${node} is not a member, and cannot join with the Raft data of its earlier membership`,
+    `Wipe it and join it again: quorate rejoin ${desired.environment} ${node}.`,
   );
 }

@@ -53,7 +53,7 @@ export function removeJob(node: string, lost: boolean): Preparation<RemovedMembe
   };
 }
 
-/** Takes the node out of the raft configuration and reads twice that it is gone: autopilot can undo it (law 2). */
+/** Takes the node out of the Raft configuration and reads twice that it is gone: autopilot can undo it (law 2). */
 export function removal(node: string, reason: string): JobStep {
   return {
     step: { type: 'remove', node },
@@ -81,7 +81,7 @@ function declareLost(node: string): JobStep {
 async function confirmRemoval(work: JobContext, node: string): Promise<void> {
   const memory = new FactsStore(work.access.store);
   await awaitSituation(work, {
-    what: `be without ${node} in two readings`,
+    what: `not list ${node} in two consecutive reads`,
     deadlineMs: CONFIRMATION_MS,
     last: whoServes,
     seen: async ({ facts, members, desired }) => {
@@ -110,7 +110,7 @@ export function assertMayBeRemoved(situation: Situation, node: string, leader: s
     throw new QuorateError(
       'QRT-QUORUM-AT-RISK',
       node === leader
-        ? `${node} leads the cluster, and the leader cannot be removed`
+        ? `${node} is the leader, and the leader cannot be removed`
         : `without ${node} there would be ${after.tolerance + after.quorum} live of ${after.voters.length} voters, and ${after.quorum} are needed`,
       node === leader
         ? `Move leadership first: quorate step-down ${desired.environment}.`
@@ -148,7 +148,7 @@ function failures(tolerance: number): string {
 function notAMember({ members, desired }: Situation, node: string): QuorateError {
   return new QuorateError(
     'QRT-NOT-A-MEMBER',
-    `${node} is not in the raft configuration; members are ${[...members].join(', ')}`,
+    `${node} is not in the Raft configuration; members are ${[...members].join(', ')}`,
     `\`quorate peers ${desired.environment}\` lists them. Nothing was changed.`,
   );
 }

@@ -17,7 +17,7 @@ import type { Job, JobStep, Preparation } from '../job/job.js';
 
 const SUCCESSION_MS = 30_000;
 
-/** Who led, and who leads now. */
+/** Who led, and who is the leader now. */
 export interface LeadershipMove {
   readonly from: string;
   readonly to: string;
@@ -44,7 +44,7 @@ export const stepDownJob: Preparation<LeadershipMove> = async (context): Promise
   };
 };
 
-/** The steps with which the leader gives up leadership. @param moved is told who leads after them */
+/** The steps with which the leader gives up leadership. @param moved is told who is the leader after them */
 export function leadershipMove(
   situation: Situation,
   from: string,
@@ -62,7 +62,7 @@ export function leadershipMove(
         const asked = performance.now();
         await stepDown(work, from);
         const to = await awaitSituation(work, {
-          what: `have another leader than ${from}`,
+          what: `have a leader other than ${from}`,
           deadlineMs: SUCCESSION_MS,
           seen: ({ leader }) => (leader !== null && leader !== from ? leader : undefined),
           last: whoServes,
@@ -95,7 +95,7 @@ function assertSuccessor(situation: Situation, leader: string): void {
   if (able.length > 0 && situation.voters.filter((id) => live.has(id)).length > voters.length / 2) return;
   throw new QuorateError(
     'QRT-NO-SUCCESSOR',
-    `${leader} leads ${voters.length} voters, and no other live voter is in sync: the cluster would be without a leader`,
+    `${leader} is the leader of ${voters.length} voters, and no other live voter is in sync: the cluster would be without a leader`,
     `Bring back its voters first: ${deployCommand(desired.environment)}.`,
   );
 }

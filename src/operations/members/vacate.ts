@@ -15,7 +15,7 @@ export function vacateJob(node: string, address: string): Preparation<void> {
     const conclude = async () => undefined;
     if (!situation.members.has(node)) return { steps: [], conclude };
     assertMayVacate(situation, node);
-    const move = leader === node ? leadershipMove(situation, node, `${node} leads, and has to leave`) : [];
+    const move = leader === node ? leadershipMove(situation, node, `${node} is the leader, and has to leave`) : [];
     return { steps: [...move, removal(node, `its replacement needs its address ${address}`)], conclude };
   };
 }
@@ -28,7 +28,7 @@ export function assertMayVacate({ voters, live, observed, desired }: Situation, 
   if (lacking.length === 0 && voters.length >= 3) return;
   throw new QuorateError(
     'QRT-QUORUM-AT-RISK',
-    `${node} has to leave before its replacement can start, and ${lacking.length > 0 ? `${lacking.join(', ')} does not serve in sync` : `there are only ${voters.length} voters`}`,
+    `${node} has to leave before its replacement can start, and ${lacking.length > 0 ? `${lacking.join(', ')} is not healthy and in sync` : `there are only ${voters.length} voters`}`,
     `Bring back the voters that are down, or give the host a second address; then ${deployCommand(desired.environment)}.`,
   );
 }

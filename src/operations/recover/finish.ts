@@ -18,7 +18,7 @@ export interface FinishedRecovery {
 
 /**
  * Brings every node back after a recovery. In recovery mode the engine throws its log away, so that the other nodes can
- * never follow it again, and could elect a leader without it. So the recovered node goes on alone, and the others join
+ * never follow it again, and could elect a leader without it. So the recovered node continues alone, and the others join
  * again, empty, once it serves.
  */
 export const finishRecoveryJob: Preparation<FinishedRecovery> = async (

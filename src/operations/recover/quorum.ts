@@ -11,7 +11,7 @@ export interface RecoveredQuorum {
   readonly node: string;
   readonly wiped: readonly string[];
   readonly lost: readonly string[];
-  /** From the first stop until a write was proven, milliseconds; null when an interrupted run had got that far. */
+  /** From the first stop until a write was verified, milliseconds; null when an interrupted run had got that far. */
   readonly recovery_ms: number | null;
 }
 
@@ -19,7 +19,7 @@ const LAST_STEP = { type: 'forget-lost' } as const;
 
 /**
  * Finds the surviving nodes of a cluster without a quorum, and what is lost by going on with them. An interrupted
- * recovery goes on with its first choice. Null when an interrupted run had finished the recovery.
+ * recovery continues with its first choice. Null when an interrupted run had finished the recovery.
  */
 export async function quorumLoss(
   context: JobContext,
@@ -35,8 +35,8 @@ export async function quorumLoss(
 
 /**
  * Makes the survivor with the newest log forget every other member, so that it leads alone. Writes that had not reached
- * it are lost. Other nodes that still have data are wiped, because they would stand for election for ever; but only
- * after the survivor has proven that it serves.
+ * it are lost. Other nodes that still have data are wiped, because they would stand for election forever; but only
+ * after the survivor has verified that it serves.
  */
 export function recoverQuorumJob(declaredLost: readonly string[]): Preparation<RecoveredQuorum> {
   return async (context, interrupted): Promise<Job<RecoveredQuorum>> => {
@@ -63,7 +63,7 @@ export function recoverQuorumJob(declaredLost: readonly string[]): Preparation<R
         ...others.map(wipe),
         {
           step: LAST_STEP,
-          reason: 'the next deploy makes new machines in their place and lets them join',
+          reason: 'the next deploy creates new machines and joins them',
           // The lost nodes are a majority among themselves: started again, they would lead a second cluster.
           run: (work) => forgetLostNodes(work, lost),
         },
@@ -76,7 +76,7 @@ export function recoverQuorumJob(declaredLost: readonly string[]): Preparation<R
 function announce(quorum: LostQuorum): JobStep {
   return {
     step: { type: 'note-survivor', node: quorum.node },
-    reason: 'an interrupted recovery has to go on with the same node',
+    reason: 'an interrupted recovery has to continue with the same node',
     run: (work) =>
       remember(work, (facts) => ({
         ...facts,

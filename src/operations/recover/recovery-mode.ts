@@ -2,7 +2,7 @@ import { addressOf, type ClusterAccess, FactsStore, type JobContext, type Recove
 import type { EngineClient } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
 
-/** The recovery that is under way. @throws QuorateError `QRT-NO-RECOVERY` */
+/** The recovery that is in progress. @throws QuorateError `QRT-NO-RECOVERY` */
 export async function recoveryUnderWay({ access, spec }: JobContext): Promise<RecoveryFact> {
   const { recovery } = await new FactsStore(access.store).read();
   if (recovery !== null && recovery.quorum === undefined) return recovery;
@@ -25,6 +25,6 @@ export async function forgetToken({ working }: ClusterAccess): Promise<void> {
   await working.delete(ATTEMPT);
 }
 
-/** Documents of the working store. */
+/** Documents of the credential store. */
 export const TOKEN = 'recovery/token';
 export const ATTEMPT = 'recovery/attempt';

@@ -16,7 +16,7 @@ export function halt(node: string, reason: string): JobStep {
   };
 }
 
-/** Wipes a node whose log differs from that of the node that goes on alone. */
+/** Wipes a node whose log differs from that of the node that continues alone. */
 export function wipe(node: string): JobStep {
   return {
     step: { type: 'wipe', nodes: [node] },
@@ -40,7 +40,7 @@ export async function continueAlone(work: StepContext, node: string): Promise<vo
   }
   work.access.logins.forget();
   await awaitSituation(work, {
-    what: `be led by ${node}, its only member`,
+    what: `have ${node} as its leader and only member`,
     deadlineMs: ACTIVE_MS,
     last: whoServes,
     seen: ({ leader, members }) => (leader === node && members.size === 1 ? true : undefined),

@@ -40,7 +40,7 @@ export function startRecoveryJob(node: string): Preparation<StartedRecovery> {
 function safety(leader: string): JobStep {
   return {
     step: { type: 'take-safety-snapshot', before: null },
-    reason: `${leader} still leads, and only a snapshot can undo a deletion in recovery mode`,
+    reason: `${leader} is still the leader, and only a snapshot can undo a deletion in recovery mode`,
     run: async (work) => void (await snapshot(work, 'safety', 'before a recovery')),
   };
 }
@@ -73,7 +73,7 @@ function assertRecoverable(situation: Situation, node: string): void {
   if (silent.length > 0) {
     throw new QuorateError(
       'QRT-NODE-UNREACHABLE',
-      `${silent.map(({ id }) => id).join(', ')} does not answer and may go on serving`,
+      `${silent.map(({ id }) => id).join(', ')} does not answer and may continue to serve`,
       'Bring its agent back, or stop its machine. Nothing was changed.',
     );
   }
@@ -88,7 +88,7 @@ function assertRecoverable(situation: Situation, node: string): void {
   if (leader === null || (voters.includes(node) && (node === leader || isInSync(found, observed)))) return;
   throw new QuorateError(
     'QRT-NOT-IN-SYNC',
-    `${node} lacks writes that the leader ${leader} has acknowledged: they would be lost`,
+    `${node} is missing writes that the leader ${leader} has acknowledged: they would be lost`,
     `Recover ${leader} instead, or let ${node} catch up first.`,
   );
 }

@@ -8,7 +8,7 @@ import { ATTEMPT, recoveryEngine, recoveryUnderWay, TOKEN } from './recovery-mod
 
 const kept = z.object({ token: z.string() });
 
-/** The names below a path of the storage; folders end with a slash. */
+/** The names below a path of the storage; directories end with a slash. */
 export async function listStorage(context: JobContext, path: string): Promise<readonly string[]> {
   const engine = await storageOf(context);
   return await answered(context, engine.raw.list(path));
@@ -62,7 +62,7 @@ async function answered<T>({ spec }: JobContext, answer: Promise<T>): Promise<T>
 function noToken(environment: string): QuorateError {
   return new QuorateError(
     'QRT-NO-RECOVERY-TOKEN',
-    'there is no recovery token yet, or the node was started again since it was made',
+    'there is no recovery token yet, or the node was started again since it was generated',
     `Generate one from a quorum of shares: quorate recover token ${environment}.`,
   );
 }
@@ -71,11 +71,11 @@ function noEntry(path: string): QuorateError {
   return new QuorateError(
     'QRT-NO-ENTRY',
     `there is no entry ${path} in the storage`,
-    'Folders end with a slash; `quorate recover list ENV PATH` shows what is there. Nothing was changed.',
+    'Directories end with a slash; `quorate recover list ENV PATH` shows what is there. Nothing was changed.',
   );
 }
 
-/** How many shares were given; the token itself is kept in the working store and never shown. */
+/** How many shares were given; the token itself is kept in the credential store and never shown. */
 export type RecoveryTokenTurn = Omit<CeremonyTurn, 'token'> & { readonly made: boolean };
 
 /**

@@ -56,10 +56,10 @@ export function lostQuorum(situation: Situation, declaredLost: readonly string[]
 
 function statement(node: string, index: number, others: readonly string[], lost: readonly string[]): string {
   return [
-    `${node} goes on alone with its log up to entry ${index}.`,
-    `Lost for good: every write that was acknowledged by ${list(lost)} and had not reached ${node}; nobody can say how many there are.`,
+    `${node} continues alone with its log up to entry ${index}.`,
+    `Lost permanently: every write that was acknowledged by ${list(lost)} and had not reached ${node}; their number is unknown.`,
     'Writes that were answered with an error may turn out to have been kept.',
-    others.length === 0 ? '' : `${list(others)} is wiped and joins afresh.`,
+    others.length === 0 ? '' : `${list(others)} is wiped and joins again.`,
     `${list(lost)} must never be started again with its data.`,
   ]
     .filter((sentence) => sentence !== '')
@@ -71,7 +71,7 @@ function stillThere({ leader, desired }: Situation, alive: number, quorum: numbe
     'QRT-QUORUM-THERE',
     leader === null
       ? `${alive} voters hold data and ${quorum} are needed: they elect a leader by themselves once they are unsealed and reach each other`
-      : `${leader} leads: the quorum is not lost`,
+      : `${leader} is the leader: the quorum is not lost`,
     `${deployCommand(desired.environment)} brings back what is missing and loses nothing. Nothing was changed.`,
   );
 }

@@ -23,7 +23,7 @@ export async function givenFile(path: string, what: string, largest = LARGEST_BY
     if (bytes.length > largest) throw new Error(`${path} has more than ${largest / 2 ** 20} MB`);
     return bytes;
   } catch (cause) {
-    throw refusal(`${what} cannot be read: ${reasonOf(cause)}`, 'Name a file that this user can read.', cause);
+    throw refusal(`${what} cannot be read: ${reasonOf(cause)}`, 'Specify a file that this user can read.', cause);
   }
 }
 

@@ -32,7 +32,7 @@ export interface RehearsalOrder extends RunOrder {
 const SPACE_FACTOR = 4;
 
 /**
- * Opens a snapshot in a fenced copy with the release that wrote it, then upgrades that copy. What works with the first
+ * Opens a snapshot in an isolated copy with the release that wrote it, then upgrades that copy. What works with the first
  * release is tried with each later one. Nothing is left afterwards.
  *
  * @throws QuorateError when the rehearsal cannot be made. What breaks is no error, but in the report.
@@ -105,7 +105,7 @@ async function snapshotOf(
       `the snapshot is sealed by ${type}, and ${settings.traits ? `the configuration has ${settings.seal}` : 'no configuration was given'}`,
       type === 'shamir'
         ? 'Give the configuration of the servers that the snapshot is from, or none.'
-        : `Name a file with the servers' \`seal "${type}"\` stanza: --config FILE. Recovery shares do not unseal; only the seal's key opens this snapshot.`,
+        : `Specify a file with the servers' \`seal "${type}"\` stanza: --config FILE. Recovery shares do not unseal; only the seal's key opens this snapshot.`,
     );
   }
   return running ? { ...snapshot, release: { name: snapshot.release?.name ?? 'vault', version: running } } : snapshot;

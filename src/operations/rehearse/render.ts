@@ -22,7 +22,7 @@ const KINDS: Readonly<Record<CheckKind, readonly [one: string, many: string]>> =
   login: ['login', 'logins'],
   secret: ['secret', 'secrets'],
   ciphertext: ['transit key', 'transit keys'],
-  certificate: ['certificate authority', 'certificate authorities'],
+  certificate: ['CA', 'CAs'],
   database: ['database connection', 'database connections'],
   identity: ['list of identities', 'lists of identities'],
   audit: ['audit devices of', 'audit devices'],
@@ -57,7 +57,7 @@ function rowsOf({ runs }: RehearsalReport): { readonly cells: string[]; readonly
     cells: [
       index === 0 ? `${release} (now)` : release,
       ...(restart_ms === null
-        ? ['does not lead', '', '']
+        ? ['does not become active', '', '']
         : [seconds(restart_ms), megabytes(memory_bytes), `${passed} passed${failed > 0 ? `, ${failed} failed` : ''}`]),
     ],
   }));
@@ -75,7 +75,7 @@ function sectionsOf({ breaks, untried, notes, changelog, steps }: RehearsalRepor
       title: 'What breaks',
       style: 'failure',
       items: breaks.map(({ release, kind, subject, reason, cure }) => [
-        kind === 'start' ? `${release} does not come to lead` : `${named(kind, subject)}, with ${release}`,
+        kind === 'start' ? `${release} does not become active` : `${named(kind, subject)}, with ${release}`,
         ...reason.split('\n'),
         `Cure: ${cure}`,
       ]),

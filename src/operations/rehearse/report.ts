@@ -23,15 +23,15 @@ export interface RehearsalReport {
     readonly nodes: number;
     readonly seal: { readonly type: string; readonly shares: number; readonly threshold: number };
   };
-  /** The network interfaces that the copy had, the addresses that it could reach, and how many were proven out of reach. */
+  /** The network interfaces that the copy had, the addresses that it could reach, and how many were verified unreachable. */
   readonly fence: {
     readonly interfaces: readonly string[];
     readonly reaches: readonly string[];
     readonly refused: number;
   };
-  /** The present release first. Those after one that does not serve are missing. */
+  /** The current release first. Those after one that does not serve are missing. */
   readonly runs: readonly Run[];
-  /** How many checks of each kind passed with the present release. */
+  /** How many checks of each kind passed with the current release. */
   readonly tried: Readonly<Partial<Record<CheckKind, number>>>;
   readonly breaks: readonly Break[];
   readonly untried: readonly Untried[];
@@ -53,7 +53,7 @@ export interface Run {
   readonly failed: number;
 }
 
-/** Something that works with the present release, and not with a later one. */
+/** Something that works with the current release, and not with a later one. */
 export interface Break {
   /** The first release with which it fails. */
   readonly release: string;
@@ -95,7 +95,7 @@ export function cureOfStart(release: EngineRelease, seal: string, reason: string
   }
   if (/audit/i.test(reason))
     return 'Enable an audit device that this release accepts, and disable the one that it names, before the upgrade.';
-  return 'Remove what the error names before the upgrade, or pass a release in between with --via.';
+  return 'Remove what the error mentions before the upgrade, or pass a release in between with --via.';
 }
 
 /** What breaks in a move although one node with our configuration does not show it. */
@@ -132,7 +132,7 @@ export function foreseenBreaks(
   ];
 }
 
-/** The upgrade of this cluster by hand, in order. */
+/** The upgrade of this cluster manually, in order. */
 export function stepsOf(
   route: readonly EngineRelease[],
   { breaks, runs, snapshot }: Pick<RehearsalReport, 'breaks' | 'runs' | 'snapshot'>,
@@ -144,8 +144,8 @@ export function stepsOf(
     const cli = from.name === 'openbao' ? 'bao' : 'vault';
     const took = runs[index + 1]?.restart_ms;
     const replace = `stop it, start ${releaseName(to)}${unseal}`;
-    const time = took ? ` The copy led ${seconds(took)} after its start.` : '';
-    const save = `Take a snapshot with \`${cli} operator raft snapshot save\`. Once ${releaseName(to)} has led, restoring it with ${releaseName(from)} is the only way back.`;
+    const time = took ? ` The copy was active ${seconds(took)} after its start.` : '';
+    const save = `Take a snapshot with \`${cli} operator raft snapshot save\`. Once ${releaseName(to)} has been the leader, restoring it with ${releaseName(from)} is the only way to roll back.`;
     if (nodes <= 1) return [save, `Upgrade the server: ${replace}. Clients wait meanwhile.${time}`];
     const atOnce = from.name === to.name ? '' : ' Do this at once: Vault cannot follow a leader that runs OpenBao.';
     return [
@@ -156,18 +156,18 @@ export function stepsOf(
   });
   if (moves.length === 0) return [];
   return [
-    ...(breaks.length > 0 ? ['Cure what breaks, then rehearse again with a new snapshot.'] : []),
+    ...(breaks.length > 0 ? ['Fix what breaks, then rehearse again with a new snapshot.'] : []),
     ...(seal.type === 'shamir'
       ? [
-          `Have ${seal.threshold} share ${seal.threshold === 1 ? 'holder' : 'holders'} at hand: each restart needs them.`,
+          `Have ${seal.threshold} share ${seal.threshold === 1 ? 'holder' : 'holders'} available: each restart needs them.`,
         ]
       : []),
     ...moves,
   ];
 }
 
-/** The proof of the fence, in words. */
+/** The proof of the sandbox, in words. */
 export function isolationLine({ interfaces, reaches, refused }: RehearsalReport['fence']): string {
   const way = reaches.length === 0 ? 'nothing' : `only its seal, ${reaches.join(' and ')}`;
-  return `Fenced: the copy reaches ${way}. Verified from inside: its only interface is ${interfaces.join(', ')}, and ${refused} ${refused === 1 ? 'address' : 'addresses'} of the cluster cannot be reached. It has a file system of its own.`;
+  return `Isolated: the copy reaches ${way}. Verified from inside: its only interface is ${interfaces.join(', ')}, and ${refused} ${refused === 1 ? 'address' : 'addresses'} of the cluster cannot be reached. It has its own file system.`;
 }

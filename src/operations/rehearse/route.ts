@@ -20,9 +20,9 @@ export function unrecordedRelease(given: readonly Program[]): EngineRelease {
 }
 
 /**
- * The releases to run one after the other, beginning with the present one. Vault 2 follows 1.21, so that is passed.
+ * The releases to run one at a time, beginning with the current one. Vault 2 follows 1.21, so that is passed.
  *
- * @param via releases to pass in the place of those that are known here
+ * @param via releases to pass instead of those that are known here
  * @throws QuorateError `QRT-REHEARSE` when one of the moves leads back
  */
 export function routeOf(from: EngineRelease, to: EngineRelease, via: readonly EngineRelease[]): EngineRelease[] {
@@ -33,7 +33,7 @@ export function routeOf(from: EngineRelease, to: EngineRelease, via: readonly En
     if (last.name === next.name ? semver.lt(last.version, next.version) : next.name === 'openbao') continue;
     throw refusal(
       `${releaseName(last)} to ${releaseName(next)} is not an upgrade: ${last.name === next.name ? 'older releases do not read the data of newer ones' : 'Vault cannot read what OpenBao writes'}`,
-      `This cluster runs ${releaseName(from)}. Name a later release with --to.`,
+      `This cluster runs ${releaseName(from)}. Specify a later release with --to.`,
     );
   }
   return route;
@@ -76,7 +76,7 @@ export async function programOf(
     if (!(cause instanceof QuorateError) || !(isUndelivered(cause) || cause.code === 'QRT-ENGINE-UNKNOWN')) throw cause;
     throw new QuorateError(
       cause.code,
-      `the vendor's program of ${releaseName(release)} cannot be had: ${cause.message}`,
+      `the vendor's binary of ${releaseName(release)} is not available: ${cause.message}`,
       `${cause.code === 'QRT-ENGINE-OFFLINE' ? 'Check the network and HTTPS_PROXY, or set QUORATE_ENGINE_MIRROR.' : cause.cure} Or give a binary of that release, such as the one on your servers, with --program FILE.`,
       { cause },
     );

@@ -5,7 +5,7 @@ import { type Endpoint, endpointIn, keyServicesOf, PLUGINS, type SandboxSettings
 import { reasonOf } from '../../schema/index.js';
 import { givenFile, givenText, refusal } from './input-files.js';
 
-/** What a copy takes from the configuration of the user's servers: seal, plugins and licence. */
+/** What a copy takes from the configuration of the user's servers: seal, plugins and license. */
 export interface ServerSettings extends SandboxSettings {
   /** The addresses of the seal's key service. */
   readonly endpoints: readonly Endpoint[];
@@ -46,7 +46,7 @@ const PATHS = [
 ];
 
 /**
- * Reads a server's configuration, in HCL or JSON, and the files that its seal names. Paths count from its folder.
+ * Reads a server's configuration, in HCL or JSON, and the files that its seal names. Paths count from its directory.
  *
  * @param credentials file with what the seal needs to use its key; it replaces what the stanza says
  * @throws QuorateError `QRT-REHEARSE`
@@ -117,7 +117,7 @@ async function sealIn(items: readonly HclItem[], credentials: string | undefined
   const kind = SEALS[type];
   if (kind === undefined) {
     throw refusal(
-      `a fenced copy cannot use a seal of the type ${type}`,
+      `an isolated copy cannot use a seal of the type ${type}`,
       `It can use ${Object.keys(SEALS).join(', ')} and Shamir. Rehearse with a snapshot of a cluster that has one of these.`,
     );
   }
@@ -173,7 +173,7 @@ function itemsIn(text: string, file: string): readonly HclItem[] {
     const why = isJson ? 'it is not valid JSON' : reasonOf(error);
     throw refusal(
       `${file} is not the configuration of a server: ${why}`,
-      'Name the file that the servers are started with, or one with only its seal stanza.',
+      'Specify the file that the servers are started with, or one with only its seal stanza.',
     );
   }
 }

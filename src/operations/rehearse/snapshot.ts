@@ -33,7 +33,7 @@ export interface ForeignSnapshot {
 const metaDocument = z.object({ Configuration: z.object({ Servers: z.array(z.object({ Address: z.string() })) }) });
 
 const NOT_RAFT =
-  'Name a file that `vault operator raft snapshot save` wrote. With other storage, copy it to Raft first with `vault operator migrate`, as docs/guides/adopt.md shows.';
+  'Specify a file that `vault operator raft snapshot save` wrote. With other storage, copy it to Raft first with `vault operator migrate`, as docs/guides/adopt.md shows.';
 
 /** Reads a snapshot to its end. @throws QuorateError `QRT-REHEARSE` for another kind of file, `QRT-SNAPSHOT-BROKEN` */
 export async function inspectSnapshot(file: string, signal: AbortSignal): Promise<ForeignSnapshot> {
@@ -62,7 +62,7 @@ export async function inspectSnapshot(file: string, signal: AbortSignal): Promis
 const TELLING = /^core\/(versions\/|root-key$|mounts\/)|^sys\/policy\/default-ceiling$/;
 
 /**
- * The highest release that has led the cluster. Both engines have a version 2.0. Only OpenBao has `core/root-key` or an
+ * The highest release that has been the leader the cluster. Both engines have a version 2.0. Only OpenBao has `core/root-key` or an
  * entry for each mount, and Vault 2 always has the policy `default-ceiling` (measured with Vault 2.0.1, OpenBao 2.6.2).
  */
 export function releaseIn(names: readonly string[]): EngineRelease | null {
@@ -76,7 +76,7 @@ export function releaseIn(names: readonly string[]): EngineRelease | null {
 
 /** Backup tools gzip what the engine has gzipped already, or unpack it. */
 async function layersOf(file: string): Promise<number> {
-  if (!(await stat(file)).isFile()) throw new Error('it is a folder or a pipe');
+  if (!(await stat(file)).isFile()) throw new Error('it is a directory or a pipe');
   const handle = await open(file);
   const { buffer, bytesRead } = await handle.read(Buffer.alloc(8192)).finally(() => handle.close());
   let head: Buffer = buffer.subarray(0, bytesRead);
@@ -176,7 +176,7 @@ export async function takeSnapshot(
   let active = server;
   try {
     const { sealed, storage_type: storage } = await server.sealStatus({ signal });
-    if (sealed) throw refusal(`${from} is sealed`, 'Name a server that serves.');
+    if (sealed) throw refusal(`${from} is sealed`, 'Specify an unsealed server.');
     if (storage !== 'raft') throw refusal(`the storage of ${from} is ${storage}, which has no snapshots`, NOT_RAFT);
     const { is_self, leader_address } = await server.leader({ signal });
     if (!is_self && leader_address) active = await reachable(connect(leader_address), server, signal);
@@ -188,7 +188,7 @@ export async function takeSnapshot(
     if (cause instanceof EngineUnreachable) {
       throw refusal(
         reasonOf(cause),
-        'Check the address, the network, and that --ca-file has the authority of its certificate.',
+        'Check the address, the network, and that --ca-file contains the CA that issued its certificate.',
         cause,
       );
     }
@@ -196,14 +196,14 @@ export async function takeSnapshot(
     const cure =
       cause.status === 403
         ? 'Put a token into VAULT_TOKEN that may read sys/storage/raft/snapshot.'
-        : 'Name the address of the active node.';
-    throw refusal(`${active.address} gives no snapshot: ${reasonOf(cause)}`, cure, cause);
+        : 'Specify the address of the active node.';
+    throw refusal(`${active.address} returns no snapshot: ${reasonOf(cause)}`, cure, cause);
   } finally {
     await Promise.all([server.close(), active.close()]);
   }
 }
 
-/** Behind a load balancer the leader's own address may be out of reach. Then the balancer may lead there. */
+/** Behind a load balancer the leader's own address may be unreachable. Then the balancer may lead there. */
 async function reachable(leader: EngineClient, otherwise: EngineClient, signal: AbortSignal): Promise<EngineClient> {
   const health = await leader
     .withToken(() => undefined)

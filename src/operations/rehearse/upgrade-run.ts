@@ -20,7 +20,7 @@ import { archiveOf, type ForeignSnapshot } from './snapshot.js';
 export interface RunOrder {
   readonly settings: ServerSettings;
   readonly logins: readonly NamedLogin[];
-  /** With an auto-seal: a token of the cluster, to use in the copy in the place of recovery shares. */
+  /** With an auto-seal: a token of the cluster, to use in the copy instead of recovery shares. */
   readonly token: string | undefined;
   /** Asks for the unseal shares or recovery shares. */
   shares(seal: ForeignSnapshot['seal']): Promise<readonly string[]>;
@@ -47,7 +47,7 @@ export class UpgradeRun {
   ) {}
 
   async along([present, ...later]: readonly Program[]): Promise<Inventory> {
-    if (present === undefined) throw new Error('a route begins with the present release');
+    if (present === undefined) throw new Error('a route begins with the current release');
     const watch = setInterval(() => {
       this.#memory = Math.max(this.#memory, this.copy.isolation.memory());
     }, 100);
@@ -57,8 +57,8 @@ export class UpgradeRun {
       // Everything fails with a token that has ended, which is no fault of a release.
       if (Date.now() < this.#tokenEnds) return baseline.inventory;
       throw refusal(
-        'the token in VAULT_TOKEN ended during the rehearsal',
-        'Give one that lives longer, or recovery shares.',
+        'the token in VAULT_TOKEN expired during the rehearsal',
+        'Use one with a longer TTL, or recovery shares.',
       );
     } finally {
       clearInterval(watch);
@@ -78,7 +78,7 @@ export class UpgradeRun {
         kind: 'version',
         subject: name,
         reason:
-          'it stands in for the present release: Vault before 1.9 does not record its version. Give yours with --program FILE',
+          'it stands in for the current release: Vault before 1.9 does not record its version. Give yours with --program FILE',
       });
     }
     if (snapshot.seal.type === 'shamir' || !order.token) this.#shares = await order.shares(snapshot.seal);
@@ -88,7 +88,7 @@ export class UpgradeRun {
     const logins = order.logins.map((login) => loginCheck(login, (tls) => this.copy.client(tls)));
     const baseline = await Baseline.record(this.#engine, logins, order.signal);
     const { inventory, passing, failing } = baseline;
-    order.progress(`${name} leads after ${seconds(took)}; ${passing.length + failing.size} checks`);
+    order.progress(`${name} is active after ${seconds(took)}; ${passing.length + failing.size} checks`);
     untried.push(...inventory.unseen.map((list) => ({ kind: 'list' as const, ...list })));
     for (const [{ kind, subject }, why] of failing) {
       untried.push({ kind, subject, reason: `it fails with ${name} in the copy: ${why}` });
@@ -104,9 +104,9 @@ export class UpgradeRun {
       return await this.#open(program, true);
     } catch (error) {
       if (!(await this.copy.auditFailed())) throw error;
-      const reason = 'none of them works behind the fence, so the copy ran without them';
+      const reason = 'none of them works in the sandbox, so the copy ran without them';
       this.untried.push({ kind: 'audit', subject: 'sys/audit', reason });
-      this.order.progress('no audit device works behind the fence: beginning again without them');
+      this.order.progress('no audit device works in the sandbox: starting again without them');
       return await this.#open(program, false);
     }
   }
@@ -115,7 +115,7 @@ export class UpgradeRun {
   async #open(program: Program, audit: boolean): Promise<number> {
     const { copy, order, snapshot } = this;
     order.progress(
-      `restoring ${Math.ceil(snapshot.bytes / 1e6)} MB into ${releaseName(program.release)}, the present release`,
+      `restoring ${Math.ceil(snapshot.bytes / 1e6)} MB into ${releaseName(program.release)}, the current release`,
     );
     const { raft } = await copy.initialize(program, order.settings);
     const limits = { signal: order.signal, deadlineMs: SERVING_MS };
@@ -125,7 +125,7 @@ export class UpgradeRun {
     const { ttl } = await this.#engine.token.lookupSelf().catch((cause: unknown) => {
       throw refusal(
         `the copy refuses the token: ${reasonForReport(cause)}`,
-        'A token in VAULT_TOKEN has to be older than the snapshot, valid now, and not bound to addresses. Or give recovery shares, from which the copy makes a root token of its own: unset VAULT_TOKEN, or add --shares FILE.',
+        'A token in VAULT_TOKEN has to be older than the snapshot, valid now, and not bound to addresses. Or give recovery shares, from which the copy generates its own root token: unset VAULT_TOKEN, or add --shares FILE.',
         cause,
       );
     });
@@ -163,7 +163,7 @@ export class UpgradeRun {
       this.#record(program, null, 0, checks);
       return false;
     }
-    this.order.progress(`${name} leads after ${seconds(took)}; ${checks} checks`);
+    this.order.progress(`${name} is active after ${seconds(took)}; ${checks} checks`);
     const failures = await baseline.regressions(this.#engine);
     for (const [check, reason] of failures) {
       const { kind, subject } = check;
@@ -189,7 +189,7 @@ export class UpgradeRun {
   }
 }
 
-/** Whether the engine has failed, and not the fence or this computer. */
+/** Whether the engine has failed, and not the sandbox or this host. */
 function isOfEngine(error: unknown): boolean {
   if (hasCode(error, 'QRT-WRONG-SHARE')) return true;
   return [NotServing, EngineError, EngineUnreachable].some((kind) => error instanceof kind);
@@ -197,9 +197,9 @@ function isOfEngine(error: unknown): boolean {
 
 function notOpened(release: string, seal: string, cause: NotServing): QuorateError {
   const key =
-    "Check that the seal's stanza and credentials name the key of this cluster, and that this computer reaches it. ";
+    "Check that the seal's stanza and credentials specify the key of this cluster, and that this host reaches it. ";
   return refusal(
-    `${release}, the present release, does not serve the copy:\n${cause.reason}`,
+    `${release}, the current release, does not serve the copy:\n${cause.reason}`,
     `${seal === 'shamir' ? '' : key}If the servers run another build, such as Enterprise, give it with --program FILE.`,
     cause,
   );

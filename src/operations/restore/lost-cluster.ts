@@ -75,6 +75,6 @@ function assertNewMachines(situation: Situation): void {
   throw new QuorateError(
     'QRT-NO-MACHINE',
     `the machines ${list(missing)} are gone or do not answer; a restore needs empty machines that run`,
-    `Make new ones: ${deployCommand(environment)} makes them and ends with QRT-KEYS-WITHOUT-CLUSTER; then restore.`,
+    `Create new ones: ${deployCommand(environment)} creates them and ends with QRT-KEYS-WITHOUT-CLUSTER; then restore.`,
   );
 }

@@ -10,11 +10,11 @@ export interface Restored {
   readonly lost: Loss;
   readonly leader: string;
   readonly voters: readonly string[];
-  /** From the request to restore until every voter was proven to serve, milliseconds. */
+  /** From the request to restore until every voter was verified to serve, milliseconds. */
   readonly recovery_ms: number;
 }
 
-/** Reports a restore that has ended, with the present leader and voters. */
+/** Reports a restore that has ended, with the current leader and voters. */
 export async function restoredReport(
   context: JobContext,
   { id, cluster_id }: SnapshotManifest,

@@ -21,7 +21,7 @@ import { type Restored, restoredReport } from './report.js';
 import { endOfTotalLoss, isEndOfTotalLoss, totalLossJob } from './total-loss.js';
 
 /**
- * Restores a snapshot of this cluster: into the running cluster, after a safety snapshot of its present data, or into
+ * Restores a snapshot of this cluster: into the running cluster, after a safety snapshot of its current data, or into
  * empty machines when everything was lost.
  *
  * @param id of the snapshot, or `latest`
@@ -49,7 +49,7 @@ function assertNotWaiting({ standby_of, environment }: ClusterSpec, { observed }
   if (standby_of !== OUTSIDE || observed.custody.state !== 'none') return;
   throw new QuorateError(
     'QRT-ADOPT',
-    `${environment} has no cluster yet: its machines wait for one`,
+    `${environment} has no cluster yet: its machines are on standby`,
     `Restore the snapshot from its file: \`npx quorate adopt ${environment} --snapshot FILE\`. Nothing was changed.`,
   );
 }
@@ -64,7 +64,7 @@ function ofTheRunning(situation: Situation, leader: string, fitting: ChosenSnaps
   const steps: JobStep[] = [
     {
       step: { type: 'take-safety-snapshot', before: manifest.id },
-      reason: `what is there now is replaced: ${lost.text}`,
+      reason: `the current data is replaced: ${lost.text}`,
       run: async (work) => {
         await ensureLocal(work.access, manifest);
         safety = await snapshot(work, 'safety', `before the restore of ${manifest.id}`);
@@ -72,7 +72,7 @@ function ofTheRunning(situation: Situation, leader: string, fitting: ChosenSnaps
     },
     {
       step: { type: 'restore-cluster', snapshot: manifest.id },
-      reason: `${again}it was taken from this cluster at ${manifest.taken}; ${leader} leads and stays, writes stop for about six seconds${needs}`,
+      reason: `${again}it was taken from this cluster at ${manifest.taken}; ${leader} stays the leader, writes stop for about six seconds${needs}`,
       run: async (work) => {
         recovery = await restoreSnapshot(work, fitting);
       },
@@ -93,7 +93,7 @@ function ofTheRunning(situation: Situation, leader: string, fitting: ChosenSnaps
 function listFollowers({ voting, following, members }: Situation): JobStep {
   return {
     step: { type: 'list-followers' },
-    reason: 'the snapshot has the list of non-voters of its own time, and autopilot acts on it',
+    reason: 'the snapshot has the list of non-voters from when it was taken, and autopilot acts on it',
     run: async (work) => {
       const engine = await activeEngine(work);
       for (const id of voting.filter((one) => members.has(one))) await listAs(engine, id, 'voter');

@@ -11,7 +11,7 @@ export interface Throwaway {
   readonly operation: string;
   /** Logged in as root. */
   readonly engine: EngineClient;
-  /** Id of its machine; null for an engine on this computer. */
+  /** Id of its machine; null for an engine on this host. */
   readonly node: string | null;
 }
 

@@ -51,7 +51,7 @@ export async function restoreAlone(
 
 /**
  * Restores a lost cluster into empty machines. One of them takes the snapshot and restarts, or the others would stay
- * sealed for ever. Only then do the others join. Until then the restore can begin again without any loss.
+ * sealed forever. Only then do the others join. Until then the restore can begin again without any loss.
  */
 export async function totalLossJob(
   context: JobContext,

@@ -6,7 +6,7 @@ import type { Job, Preparation } from '../job/job.js';
 
 /**
  * Allows the next deploy to go back to the snapshot's older version; that deploy ends by restoring the snapshot. Until
- * then the cluster does not change, and a deploy of its present version withdraws the permission.
+ * then the cluster does not change, and a deploy of its current version withdraws the permission.
  *
  * @param id of a snapshot of an older version
  */
@@ -37,7 +37,7 @@ function assertHasLed({ desired, observed }: Situation): void {
   if (history.some((active) => compareVersions(active, version) === 0)) return;
   throw new QuorateError(
     'QRT-RESTORE-NEEDLESS',
-    `no node of ${version} has led: nothing has to be restored`,
-    `quorate rollback ${desired.environment} takes the new nodes out and loses nothing.`,
+    `no node of ${version} has been the leader: nothing has to be restored`,
+    `quorate rollback ${desired.environment} removes the new nodes and loses nothing.`,
   );
 }

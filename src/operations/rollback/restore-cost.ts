@@ -57,7 +57,7 @@ function otherEngine({ environment, engine }: ClusterSpec, { id, engine: before 
   return new QuorateError(
     'QRT-NO-WAY-BACK',
     `${before.name} ${before.version} cannot read what ${engine.name} ${engine.version} has written, and cannot join its cluster`,
-    `Everything since snapshot ${id} is lost on the way back: delete the machines of the members, deploy ${before.name} ${before.version}, then run quorate restore ${environment} --snapshot ${id}.`,
+    `Everything since snapshot ${id} is lost in a rollback: delete the machines of the members, deploy ${before.name} ${before.version}, then run quorate restore ${environment} --snapshot ${id}.`,
   );
 }
 

@@ -23,7 +23,7 @@ import { operate } from '../job/operate.js';
  * new order by the operator.
  *
  * @returns the message with which the convergence ends
- * @throws QuorateError `QRT-NO-WAY-BACK` when a roll-back is not possible, or no longer possible while it runs.
+ * @throws QuorateError `QRT-NO-WAY-BACK` when a rollback is not possible, or no longer possible while it runs.
  */
 export async function rollBack(
   environment: Environment,
@@ -54,21 +54,21 @@ export async function rollBack(
         if (hasCode(error, 'QRT-ROLLED-BACK')) return error.message;
         throw error;
       }
-      throw new Error('a roll-back ends with the new nodes out, or says why not');
+      throw new Error('a rollback ends with the new nodes out, or says why not');
     });
   });
 }
 
-/** An observation of the cluster with updated facts, and the roll-back that is possible from there. */
+/** An observation of the cluster with updated facts, and the rollback that is possible from there. */
 export interface JudgedRollBack {
   readonly noted: Observed;
   readonly rollback: RollbackFact;
 }
 
 /**
- * Decides from one observation whether the new nodes can be removed again. The roll-back names the current operator.
+ * Decides from one observation whether the new nodes can be removed again. The rollback names the current operator.
  *
- * @throws QuorateError with the reason why a roll-back is not possible
+ * @throws QuorateError with the reason why a rollback is not possible
  */
 export function judgeRollBack(spec: ClusterSpec, observed: Observed, now: number): JudgedRollBack {
   const noted = { ...observed, facts: noteObservation(observed, now) };

@@ -48,7 +48,7 @@ export async function onceReady(call: () => Promise<unknown>): Promise<void> {
 }
 
 interface Content {
-  /** What can be read and written, below the path of the mount. With a slash at its end it is a folder. */
+  /** What can be read and written, below the path of the mount. With a slash at its end it is a directory. */
   readonly trees: readonly string[];
   /** What an engine never gives out, so that nobody can bring it back: in the words of its documentation. */
   readonly lost: string;
@@ -65,8 +65,8 @@ const CONTENTS: Readonly<Record<string, Content>> = {
   oidc: ROLES,
   kubernetes: { trees: ['config', 'role/', 'roles/'], lost: 'tokens in its configuration' },
   ldap: { trees: ['config', 'groups/', 'users/'], lost: 'the password in its configuration' },
-  pki: { trees: ['roles/'], lost: 'authorities and their keys: make new ones' },
-  ssh: { trees: ['roles/'], lost: 'the key of its authority: make a new one' },
+  pki: { trees: ['roles/'], lost: 'CAs and their keys: generate new ones' },
+  ssh: { trees: ['roles/'], lost: 'the key of its CA: generate a new one' },
   database: { trees: ['config/', 'roles/', 'static-roles/'], lost: 'passwords of connections: write them again' },
   rabbitmq: { trees: ['roles/'], lost: 'its connection: write it again' },
   transit: { trees: [], lost: 'keys, and with them what they encrypted: only `quorate restore` brings them back' },

@@ -16,7 +16,7 @@ export interface SecretRescue {
   readonly secrets: number;
 }
 
-/** Where the engine is while it is replaced. A run that was interrupted left these behind, and the next one goes on. */
+/** Where the engine is while it is replaced. A run that was interrupted left these behind, and the next one continues. */
 const placesOf = (path: string) => {
   const name = path.replace(/\/$/, '');
   return { path: `${name}/`, fresh: `${name}-rescued/`, former: `${name}-unsaved/` };
@@ -38,7 +38,7 @@ export function secretRescueJob(path: string, token: string | undefined): Prepar
       steps: [
         {
           step: { type: 'copy-secrets', from: places.path, to: places.fresh },
-          reason: 'a new engine stores its salt correctly; clients keep using the present one',
+          reason: 'a new engine stores its salt correctly; clients keep using the current one',
           run: withEngine(async (engine) => {
             const source = await sourceOf(engine, places);
             if (source === null) return;
@@ -99,7 +99,7 @@ async function makeLike(engine: EngineClient, { path, mount }: Source, to: strin
 }
 
 /**
- * Copies one after the other: in a new engine, requests that meet could cause the very fault that this is about.
+ * Copies one at a time: in a new engine, requests that meet could cause the very fault that this is about.
  *
  * @param copied what an earlier pass has copied, so that only what has changed since is copied again
  * @returns how many secrets there are
@@ -138,7 +138,7 @@ async function move(engine: EngineClient, from: string, to: string): Promise<voi
   if (status === 'success') return;
   throw new QuorateError(
     'QRT-SECRET-ACCESS',
-    `the engine did not move ${from} to ${to}: ${status ?? 'it is still at it'}`,
+    `the engine did not move ${from} to ${to}: ${status ?? 'it is still in progress'}`,
     "Run the command again: it continues where it stopped. The leader's log has the reason.",
   );
 }

@@ -131,7 +131,7 @@ function secretJob<R>(
       steps: [
         {
           step: { type: 'open-secrets', verb, path, snapshot: manifest.id },
-          reason: 'it is opened in a copy that reaches nothing but the seal; nothing else of the cluster is touched',
+          reason: 'it is opened in a copy that can reach only the seal; nothing else in the cluster is changed',
           run: async (work) => {
             const copy = await ClusterCopy.restore(work, environment, { manifest, shares });
             try {
@@ -233,7 +233,7 @@ async function compared(
 function unknown(asked: string, isFolder: boolean): QuorateError {
   return new QuorateError(
     'QRT-SECRET-UNKNOWN',
-    isFolder ? `${asked} is a folder` : `there is nothing at ${asked}, neither in the snapshot nor in the cluster`,
+    isFolder ? `${asked} is a directory` : `there is nothing at ${asked}, neither in the snapshot nor in the cluster`,
     isFolder ? `Write ${asked}/ for everything below it.` : 'Choose an older snapshot, or check the path.',
   );
 }
@@ -274,7 +274,7 @@ function changedMeanwhile(path: string) {
     throw new QuorateError(
       'QRT-SECRET-EXISTS',
       `somebody changed ${path} after it was compared with the snapshot; it was left as it is`,
-      'Run `quorate secret diff` again, then the restore: it goes on with what is still missing.',
+      'Run `quorate secret diff` again, then the restore: it continues with what is still missing.',
     );
   };
 }
@@ -287,7 +287,7 @@ function existing(changed: readonly SecretDifference[]): QuorateError {
   return new QuorateError(
     'QRT-SECRET-EXISTS',
     `${names.join(', ')}${more} exist with other content than in the snapshot; nothing was changed`,
-    '`quorate secret diff` names the fields that differ. Add --overwrite to restore these as well.',
+    '`quorate secret diff` lists the fields that differ. Add --overwrite to restore these as well.',
   );
 }
 

@@ -20,8 +20,8 @@ import { who } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 
 /**
- * Takes a snapshot that shares alone open, for the day on which the cluster's auto-seal is gone for good. It is taken
- * from a fenced copy of the cluster's present data that has moved to the Shamir seal: the recovery shares in force are
+ * Takes a snapshot that shares alone open, for the day on which the cluster's auto-seal is gone permanently. It is taken
+ * from an isolated copy of the cluster's present data that has moved to the Shamir seal: the recovery shares in use are
  * its unseal shares. The cluster itself is not touched.
  *
  * @param ask asks people for as many shares as are needed; they stay in the memory of this process
@@ -43,7 +43,7 @@ export function escrowJob(
     let taken: SnapshotManifest | undefined;
     const asking: JobStep = {
       step: { type: 'ask-for-shares', threshold, of: all },
-      reason: 'they are going to open the snapshot in escrow; until then they stay in the memory of this process',
+      reason: 'they will unseal the escrow snapshot; until then they stay in the memory of this process',
       run: async () => {
         shares = await ask(threshold);
       },
@@ -51,14 +51,14 @@ export function escrowJob(
     const steps: JobStep[] = [
       {
         step: { type: 'take-snapshot', verify: false },
-        reason: "the escrow snapshot needs the cluster's present data",
+        reason: "the escrow snapshot needs the cluster's current data",
         run: async (work) => {
           source = await snapshot(work, 'manual', 'for one in escrow');
         },
       },
       {
         step: { type: 'reseal-copy' },
-        reason: `shares alone open that snapshot, even if ${seal} is lost; the cluster is not touched`,
+        reason: `the key shares alone unseal that snapshot, even if ${seal} is lost; the cluster is not changed`,
         run: async (work) => {
           if (!source || !shares) throw new Error('shares and a snapshot are there once the steps before have run');
           taken = await movedToShamir(work, environment, source, shares);
@@ -115,7 +115,7 @@ async function keep(
 function needless({ environment }: ClusterSpec): QuorateError {
   return new QuorateError(
     'QRT-ESCROW-NEEDLESS',
-    `${environment} has the Shamir seal, or is moving to it: its ordinary snapshots are opened by shares alone`,
-    `Nothing has to be put in escrow: \`quorate snapshot take ${environment}\` after the last deploy has ended well, and \`quorate snapshot pull\` to copy it elsewhere.`,
+    `${environment} has the Shamir seal, or is moving to it: its ordinary snapshots are unsealed by the key shares alone`,
+    `No escrow snapshot is needed: \`quorate snapshot take ${environment}\` after the last deploy has succeeded, and \`quorate snapshot pull\` to copy it elsewhere.`,
   );
 }

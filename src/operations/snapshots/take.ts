@@ -11,7 +11,7 @@ export function takeSnapshotJob(reason: string): Preparation<SnapshotManifest> {
       steps: [
         {
           step: { type: 'take-snapshot', verify: true },
-          reason: `${leader} leads and holds every acknowledged write`,
+          reason: `${leader} is the leader and has every acknowledged write`,
           run: async (work) => {
             taken = await snapshot(work, 'manual', reason);
           },

@@ -170,7 +170,7 @@ async function bury(store: EnvironmentStore): Promise<void> {
   for (const key of AUTHORITIES) await store.put(key, TOMBSTONE);
 }
 
-/** Keeps the signing keys where they are: nodes trust the authorities that they were enrolled with. */
+/** Keeps the signing keys where they are: nodes trust the CAs that they were enrolled with. */
 function keptSigner(name: string, here: StorePlace | undefined, to: StorePlace): StorePlace {
   const place = { ...to, signing_keys: here?.signing_keys ?? to.signing_keys };
   if (here === undefined || isDeepStrictEqual(here, place)) return place;
@@ -179,9 +179,9 @@ function keptSigner(name: string, here: StorePlace | undefined, to: StorePlace):
   throw new QuorateError(
     'QRT-STORE-PLACE',
     isOtherRegion
-      ? `the authorities of ${name} have keys of KMS in ${here.region}, and its store would be in ${to.region}`
-      : `the keys of ${name} would stay in the same place, which the move marks as abandoned`,
-    'Nothing was moved. Name a place in the same region, with another `--secrets-prefix`.',
+      ? `the CAs of ${name} have KMS keys in ${here.region}, and its store would be in ${to.region}`
+      : `the keys of ${name} would stay in the same location, which the move marks as abandoned`,
+    'Nothing was moved. Specify a location in the same region, with another `--secrets-prefix`.',
   );
 }
 
@@ -209,15 +209,15 @@ function nowhere(name: string): QuorateError {
   return new QuorateError(
     'QRT-STORE-PLACE',
     `no destination is given for the store of ${name}`,
-    `Name an existing bucket: quorate store move ${name} --bucket BUCKET --region REGION. The default is the bucket of the stack's Terraform state, if that is in S3 and the stack was synthesised.`,
+    `Specify an existing bucket: quorate store move ${name} --bucket BUCKET --region REGION. The default is the bucket of the stack's Terraform state, if that is in S3 and the stack was synthesized.`,
   );
 }
 
 function taken(name: string, location: string, key: string): QuorateError {
   return new QuorateError(
     'QRT-STORE-TAKEN',
-    `there is something in ${location} already, for example ${key}; expected an empty place for the store of ${name}`,
-    'Nothing was moved. Name another `--prefix` and `--secrets-prefix`; if another checkout has moved this store there, pull its cdktf.json.',
+    `there is something in ${location} already, for example ${key}; expected an empty location for the store of ${name}`,
+    'Nothing was moved. Specify another `--prefix` and `--secrets-prefix`; if another checkout has moved this store there, pull its cdktf.json.',
   );
 }
 

@@ -49,7 +49,7 @@ export async function preflight(order: PreflightOrder): Promise<readonly Account
   const names = named.map((one) => [`the name ${one.name}`, () => taken(site, one)] as const);
   return [
     ...first,
-    ...(await findingsOf({ 'the room for machines': () => room(site, order), ...Object.fromEntries(names) })),
+    ...(await findingsOf({ 'the quota for machines': () => room(site, order), ...Object.fromEntries(names) })),
   ];
 }
 
@@ -87,7 +87,7 @@ async function room(site: AzureSite, order: PreflightOrder): Promise<AccountFind
   const capability = (wished: string) => size?.capabilities.find(({ name }) => name === wished)?.value;
   const message = size ? unfit(size, capability, order) : `${region} has no size ${order.instance_type}`;
   if (message) {
-    const cure = `Name another \`size\`, \`architecture\` or \`zones\` in Platform.azure; az vm list-skus --location ${region} --zone lists what there is.`;
+    const cure = `Specify another \`size\`, \`architecture\` or \`zones\` in Platform.azure; az vm list-skus --location ${region} --zone lists what there is.`;
     return [{ severity: 'error', code: 'QRT-NO-CAPACITY', message, cure }];
   }
   const usages = await armList(`${compute}/locations/${region}/usages?${COMPUTE}`, usage);
@@ -106,8 +106,8 @@ function unfit(
 ): string | null {
   const processor = capability('CpuArchitectureType');
   if (processor && processor !== PROCESSORS[order.architecture ?? 'amd64'])
-    return `${name} has a processor of the kind ${processor}`;
-  if (capability('PremiumIO') === 'False') return `${name} takes no Premium SSD`;
+    return `${name} has the architecture ${processor}`;
+  if (capability('PremiumIO') === 'False') return `${name} does not support Premium SSD`;
   const isBarred = (zone: string) =>
     restrictions.some(({ type, restrictionInfo }) => type === 'Location' || restrictionInfo?.zones.includes(zone));
   const lacking = order.zones.filter(
@@ -141,10 +141,10 @@ async function taken(
         severity: 'warning',
         code: 'QRT-NAME-TAKEN',
         message,
-        cure: `Go on, and earlier snapshots can be opened. ${other} for a new key.`,
+        cure: `Continue, and earlier snapshots can be opened. ${other} for a new key.`,
       },
     ];
   }
-  const message = `the name ${name} is taken${was ? ` by the deleted key vault ${was}` : ''}: names of ${type} are unique in the world`;
+  const message = `the name ${name} is taken${was ? ` by the deleted key vault ${was}` : ''}: names of ${type} are globally unique`;
   return [{ severity: 'error', code: 'QRT-NAME-TAKEN', message, cure: `${other}.` }];
 }

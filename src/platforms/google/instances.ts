@@ -5,7 +5,7 @@ import { type GoogleSite, reasonOf } from '../../schema/index.js';
 import type { Generation } from '../machines/records.js';
 import type { ServerProvider, Told } from '../machines/state-command.js';
 
-/** A suspended instance, or one under repair, may go on with what it has in memory. */
+/** A suspended instance, or one under repair, may continue with what it has in memory. */
 const STATES: Readonly<Record<string, Told['state']>> = {
   PROVISIONING: 'running',
   STAGING: 'running',

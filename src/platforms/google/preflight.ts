@@ -27,7 +27,7 @@ export async function preflight(order: PreflightOrder): Promise<readonly Account
   const first = await findingsOf({ 'the APIs': () => notEnabled(site, services) });
   if (first.some(({ severity }) => severity === 'error')) return first;
   const others = await findingsOf({
-    'the room for machines': () => room(site, order),
+    'the quota for machines': () => room(site, order),
     ...(key && { 'the key': () => keyLeft(key) }),
     ...(storage && { 'the name of the bucket': () => bucketTaken(storage) }),
   });
@@ -58,9 +58,9 @@ async function room({ project, region }: GoogleSite, order: PreflightOrder): Pro
   const type = lacking.length === 0 ? machineType.parse(types[0]) : undefined;
   if (!type || (type.architecture && (type.architecture === 'ARM64') !== (order.architecture === 'arm64'))) {
     const message = type
-      ? `${name} has a processor of the kind ${type.architecture}`
+      ? `${name} has the architecture ${type.architecture}`
       : `there is no ${name} in ${lacking.join(', ')}`;
-    const cure = `Name another \`machineType\`, \`architecture\` or \`zones\` in Platform.google; gcloud compute machine-types list --filter name=${name} lists its zones.`;
+    const cure = `Specify another \`machineType\`, \`architecture\` or \`zones\` in Platform.google; gcloud compute machine-types list --filter name=${name} lists its zones.`;
     return [{ severity: 'error', code: 'QRT-NO-CAPACITY', message, cure }];
   }
   const wanted = wantedOf(
@@ -103,7 +103,7 @@ async function keyLeft(key: string): Promise<AccountFinding[]> {
     {
       severity: 'error',
       code: 'QRT-NAME-TAKEN',
-      message: `the key ${key} exists and cannot be used (${state}); a key ring stays for ever`,
+      message: `the key ${key} exists and cannot be used (${state}); a key ring stays forever`,
       cure: `For a new cluster give ${OTHER_NAME}. If a cluster or a snapshot needs this key, restart no node, and within 30 days run gcloud kms keys versions restore, then enable.`,
     },
   ];
@@ -115,7 +115,7 @@ async function bucketTaken(bucket: string): Promise<AccountFinding[]> {
     return [];
   } catch (error) {
     if (!isRefusal(error, 403)) throw error;
-    const message = `there is a bucket ${bucket}, and these credentials may not read it: names of buckets are unique in the world`;
+    const message = `there is a bucket ${bucket}, and these credentials may not read it: names of buckets are globally unique`;
     return [
       {
         severity: 'error',

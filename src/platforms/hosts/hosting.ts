@@ -33,7 +33,7 @@ export function hostingOf(owner: SiteOwner, pins: Pins, start: Hosting['start'])
     await assertNoOtherNodes(shell, owner, order.addresses ?? { nodes: [address], virtual: undefined });
     for (const { id } of (await leftBehind()).filter(({ instance }) => instance === host.address)) {
       await wipeIn(shell, id);
-      progress(`machine ${id} had stayed on ${host.address} with old data, and is wiped`);
+      progress(`machine ${id} was left on ${host.address} with old data, and is wiped`);
     }
     const manifest = await readManifest(order.imagePath);
     await assertHostFit(shell, { architecture: order.architecture, addresses: [address] }, waits ? null : address);
@@ -109,7 +109,7 @@ const ABSENT = ['QRT-HOST-UNREACHABLE', 'QRT-HOST-KEY', 'QRT-HOST-UNKNOWN', 'QRT
  *
  * @throws QuorateError `QRT-STORE-MISSING`, `QRT-STORE-OUTDATED` or `QRT-ADDRESS-IN-USE`; also those of the login
  */
-export async function assertNoOtherNodes(
+async function assertNoOtherNodes(
   shell: HostShell,
   owner: Pick<SiteOwner, 'name' | 'store'>,
   addresses: HostAddresses,

@@ -9,7 +9,7 @@ export const hosts: Platform = {
   resources: hostsResources,
   imageForms: [],
   site: async (environment) => new (await import('./site.js')).HostsSite(environment),
-  images: () => Promise.reject(new Error('hosts boot the machine images that this computer bakes')),
+  images: () => Promise.reject(new Error('hosts boot the machine images that this host bakes')),
   discovery: () => null,
   account: null,
 };

@@ -20,7 +20,7 @@ export async function listens(address: string): Promise<boolean> {
   }
 }
 
-/** Shares looks that are under way, and remembers those that found nothing out. */
+/** Shares looks that are in progress, and remembers those that found nothing out. */
 export class Sightings {
   readonly #looks = new Map<string, { readonly state: Promise<MachineState>; until: number }>();
 

@@ -90,7 +90,7 @@ export class HostsSite implements Site {
     throw new QuorateError(
       'QRT-MACHINE-START',
       `the agent of ${id} in ${pin.instance} does not answer: ${reason}. End of its console:\n${written}`,
-      "If it has booted: this computer has to be in `operators` and must not be the host itself, and the host's network has to carry more hardware addresses than the host's own. Then deploy again.",
+      "If it has booted: this host has to be in `operators` and must not be the host itself, and the host's network has to allow additional MAC addresses. Then deploy again.",
     );
   }
 
@@ -183,7 +183,7 @@ function listed({ id, slot, zone, image, address, claimed, instance, phase }: Pi
 async function noPartition(): Promise<never> {
   throw new QuorateError(
     'QRT-NO-FAULTS',
-    'drills cannot cut the network of a host: Quorate leaves its packet filter alone',
-    'Exercise that on the local platform.',
+    'drills cannot cut the network of a host: Quorate does not change its firewall',
+    'Run that drill on the local platform.',
   );
 }

@@ -13,7 +13,7 @@ import { cacheDirectory } from '../../lib/index.js';
 import { type ImageForm, QuorateError } from '../../schema/index.js';
 import type { Images, SiteOwner } from '../platform.js';
 
-/** Images in the project's own folder, named by their digests. */
+/** Images in the project's own directory, named by their digests. */
 export const localImages: Images = {
   assignsIds: false,
   recipe: () => undefined,
@@ -52,7 +52,7 @@ export const localImages: Images = {
 
 const KINDS = {
   process: { name: 'processes', choice: 'Platform.local()' },
-  nspawn: { name: 'real machines', choice: "Platform.local({ machines: 'nspawn' })" },
+  nspawn: { name: 'nspawn machines', choice: "Platform.local({ machines: 'nspawn' })" },
 } as const;
 
 /**

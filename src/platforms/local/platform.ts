@@ -3,7 +3,7 @@ import type { Platform } from '../platform.js';
 import { localResources } from './resources.js';
 import { localSite } from './site.js';
 
-/** This computer: machines are processes, or systemd-nspawn machines. */
+/** This host: machines are processes, or systemd-nspawn machines. */
 export const local: Platform = {
   type: 'local',
   place: z.object({ type: z.literal('local') }),

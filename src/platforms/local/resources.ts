@@ -1,4 +1,4 @@
-/** The Terraform resources of a cluster on this computer. All platforms use `quorate_member`. */
+/** The Terraform resources of a cluster on this host. All platforms use `quorate_member`. */
 export const localResources = {
   provider: 'quorate',
   created: {

@@ -5,7 +5,7 @@ import type { StatusReport } from '../../schema/index.js';
 import type { SiteOwner } from '../platform.js';
 import { noMachine, type Site } from '../site.js';
 
-/** The site of machines on this computer, with their load balancer. */
+/** The site of machines on this host, with their load balancer. */
 export function localSite({ name, driver, paths }: SiteOwner): Site {
   const start = async (id: string): Promise<void> => {
     const record = await driver.get(id);

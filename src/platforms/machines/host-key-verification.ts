@@ -81,7 +81,7 @@ async function vouchedKey(meeting: Meeting, word: string): Promise<string> {
     if (received.length === expected.length && timingSafeEqual(received, expected)) return hostKey;
     throw new QuorateError(
       'QRT-NOT-VOUCHED',
-      `whoever answers on ${address} has not proven that it is ${generation.name}: ${code === 0 ? 'it does not know the word in its user data, or shows a host key that is not its own' : `the question failed: ${endOfOutput(stderr, 2)}`}`,
+      `the server at ${address} could not be verified as ${generation.name}: ${code === 0 ? 'it failed the bootstrap token check, or presented a host key that is not its own' : `the check failed: ${endOfOutput(stderr, 2)}`}`,
       'Nothing was sent to it. Check that `address` is that of the new server, that `userData` reaches it unchanged and that its image has sudo; then deploy again.',
     );
   } finally {
@@ -101,7 +101,7 @@ async function shownKey({ generation, console, signal, deadlineMs = BOOT_MS }: M
   throw new QuorateError(
     'QRT-CONSOLE-SILENT',
     `the SSH host key of ${generation.name} is not known: ${reason}`,
-    'Nothing was sent to it. A server writes its key to its serial console when it boots: look there, see that the deploy can read it, then deploy again.',
+    'Nothing was sent to it. A server writes its key to its serial console when it boots: check that it is there and that the deploy can read it, then deploy again.',
   );
 }
 
@@ -122,7 +122,7 @@ export async function onceBooted<T>(meeting: Meeting, connect: () => Promise<T>)
     'QRT-MACHINE-START',
     `${generation.name} (${address}) ${isRefused ? `has no login for ${SET_UP_USER}` : `does not answer over SSH: ${reasonOf(last)}`}`,
     isRefused
-      ? 'Its cloud-init did not get the user data: pass `userData` to the server, encoded as its provider expects, and take an image with cloud-init.'
-      : "Check that this computer reaches its port 22, and look at the server's console; then deploy again.",
+      ? 'Its cloud-init did not get the user data: pass `userData` to the server, encoded as its provider expects, and use an image with cloud-init.'
+      : "Check that this host reaches its port 22, and look at the server's console; then deploy again.",
   );
 }

@@ -11,7 +11,7 @@ import { cacheDirectory } from '../../lib/index.js';
 import type { Images } from '../platform.js';
 import { STOCK_RECIPE } from './recipe.js';
 
-/** Folders of the project with the files from which servers are set up. Nothing is uploaded to the provider. */
+/** Directories of the project with the files from which servers are set up. Nothing is uploaded to the provider. */
 export const stockImages: Images = {
   assignsIds: false,
   recipe: () => STOCK_RECIPE,

@@ -143,7 +143,7 @@ async function withServer(owner: Owner, { generation: id, server_id, address }: 
     throw new QuorateError(
       'QRT-SERVER-TWIN',
       `the server ${server_id} has the name and the user data of ${known.name}, which another server has used`,
-      `Nothing was sent to it. Deploy again: the slot gets a server with a new name. If the first one does not exist any more, say so before: quorate remove ${owner.name} ${id} --lost.`,
+      `Nothing was sent to it. Deploy again: the slot gets a server with a new name. If the first one does not exist any more, declare it lost first: quorate remove ${owner.name} ${id} --lost.`,
     );
   }
   if (known.set_up === 'done') return known;

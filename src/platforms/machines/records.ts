@@ -17,7 +17,7 @@ const record = z.object({
   word: z.string().nullable(),
   /** Null until a deploy has seen the server. `since` is ISO 8601. */
   server: z.object({ id: z.string(), address: z.string(), since: z.string() }).nullable(),
-  /** The only SSH host key that this machine may ever show; null until it is proven. */
+  /** The only SSH host key that this machine may ever show; null until it is verified. */
   host_key: z.string().nullable(),
   /** `begun`: the server may be half set up, and is never used. */
   set_up: z.enum(['no', 'begun', 'done']),

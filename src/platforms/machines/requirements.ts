@@ -9,7 +9,7 @@ export interface Found {
   readonly system: string;
   /** As `dpkg` names it. */
   readonly architecture: string;
-  /** The address from which it sees this computer. */
+  /** The address from which it sees this host. */
   readonly caller: string;
   /** Its own IPv4 addresses. */
   readonly addresses: readonly string[];
@@ -23,7 +23,7 @@ hostname --all-ip-addresses`;
 
 /** @param login not root's, because sudo drops the variable with the caller's address */
 export async function lookAt(login: Runner, signal: AbortSignal): Promise<Found> {
-  const lines = (await runOn(login, 'say what it is', LOOK, signal)).split('\n');
+  const lines = (await runOn(login, 'report its system', LOOK, signal)).split('\n');
   const [system = '', architecture = '', caller = '', own = ''] = lines.map((line) => line.trim());
   return { system, architecture, caller, addresses: own.split(' ').filter((address) => isIPv4(address)) };
 }
@@ -37,7 +37,7 @@ interface Expected {
 }
 
 /**
- * Refuses a server that could not become a machine, or whose packet filter would shut this computer out for ever.
+ * Refuses a server that could not become a machine, or whose packet filter would shut this host out forever.
  *
  * @throws QuorateError `QRT-SERVER-UNFIT`
  */
@@ -47,8 +47,8 @@ export function assertFit(found: Found, { name, address, architecture, operators
   }
   if (found.architecture !== architecture) {
     throw unfit(
-      `${name} has a processor of the kind ${found.architecture}, and the image is for ${architecture}`,
-      'Set `architecture` of Platform.machines, or take another type of server.',
+      `${name} has the architecture ${found.architecture}, and the image is for ${architecture}`,
+      'Set `architecture` of Platform.machines, or use another type of server.',
     );
   }
   if (!found.addresses.includes(address)) {
@@ -59,8 +59,8 @@ export function assertFit(found: Found, { name, address, architecture, operators
   }
   if (!isWithin(found.caller, operators)) {
     throw unfit(
-      `${name} sees this computer as ${found.caller}, and would only admit operators from ${operators.join(', ')}`,
-      `Name the network in Platform.machines: operators: ['${found.caller}/32'].`,
+      `${name} sees this host as ${found.caller}, and would only admit operators from ${operators.join(', ')}`,
+      `Specify the network in Platform.machines: operators: ['${found.caller}/32'].`,
     );
   }
 }
@@ -76,7 +76,7 @@ export function assertAddress(name: string, address: string, members: readonly s
   if (isWithin(address, members)) return;
   throw unfit(
     `${name} has the address ${address}, and machines would only admit members from ${members.join(', ')}`,
-    "Return the server's address in a private network as `address`, or name its network in Platform.machines: members: ['…'].",
+    "Return the server's address in a private network as `address`, or list its network in Platform.machines: members: ['…'].",
   );
 }
 

@@ -53,7 +53,7 @@ export async function installMissing(
     await bringPackages(root, join(cacheDirectory(), 'packages'), work.signal, work.carried).catch((cause: unknown) => {
       work.signal.throwIfAborted();
       const cure =
-        'This computer fetches it from deb.debian.org, or from the mirror in QUORATE_DEBIAN_MIRROR: see that it reaches one, then deploy again.';
+        'This host fetches it from deb.debian.org, or from the mirror in QUORATE_DEBIAN_MIRROR: check that it reaches one, then deploy again.';
       throw new QuorateError('QRT-BAKE-PACKAGES', `the server lacks nftables: ${reasonOf(cause)}`, cure, { cause });
     });
     missing = await lacking();
@@ -81,7 +81,7 @@ interface Work {
 
 /** What a server is set up from. */
 interface Order extends Work {
-  /** Folder of the image, and its checked manifest. */
+  /** Directory of the image, and its checked manifest. */
   readonly folder: string;
   readonly manifest: ImageManifest;
   readonly architecture: Architecture;
@@ -124,7 +124,7 @@ find . ! -type d | while read -r file; do
   line=$(sha256sum "$file" || true)
   case $line in ${lines.map(quotedWord).join('|')}) echo "$line" ;; *) rm -f "$file" ;; esac
 done`;
-  const there = (await runOn(root, 'list its programs', script, signal)).split('\n');
+  const there = (await runOn(root, 'list its binaries', script, signal)).split('\n');
   return programs.filter((_, at) => !there.includes(lines[at] ?? ''));
 }
 

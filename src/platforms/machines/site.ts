@@ -20,7 +20,7 @@ const refuse = async (): Promise<never> => {
   throw new QuorateError(
     'QRT-NO-FAULTS',
     "drills cannot cause faults on another provider's machines",
-    "Exercise on the local platform, or switch a server off with the provider's own tools.",
+    "Run drills on the local platform, or switch a server off with the provider's own tools.",
   );
 };
 
@@ -84,7 +84,7 @@ export class StockSite implements Site {
     throw new QuorateError(
       'QRT-MACHINE-START',
       `the agent of ${id} does not answer: ${reason}`,
-      'Check that the server runs, and that this computer is in a network that the stack names among `operators`; then deploy again.',
+      'Check that the server runs, and that this host is in a network that the stack lists in `operators`; then deploy again.',
     );
   }
 
@@ -105,7 +105,7 @@ export class StockSite implements Site {
     await this.#records.change(id, { claimed: false });
   }
 
-  /** Only its provider can delete a server: a node that answers is emptied and stopped for good. */
+  /** Only its provider can delete a server: a node that answers is emptied and stopped permanently. */
   async sweep(id: string): Promise<void> {
     const all = await this.#records.machines();
     const record = all.find((one) => one.id === id);

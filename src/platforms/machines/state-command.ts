@@ -18,7 +18,7 @@ export interface Told {
 /** What the provider of the servers can be asked, beside what Terraform does. No question throws. */
 export interface ServerProvider {
   readonly state?: ((generation: Generation) => Promise<Told>) | undefined;
-  /** What a server has written on its serial console. Without it, a server proves itself with a word. */
+  /** What a server has written on its serial console. Without it, a server is verified with a word. */
   readonly console?: ((generation: Generation) => Promise<Answer>) | undefined;
   /** Forbids or allows the deletion of a server. Can be repeated. */
   readonly protect?: (generation: Generation, isProtected: boolean) => Promise<void>;
@@ -44,7 +44,7 @@ export function askedBy(
   };
 }
 
-/** Runs a command of the stack about one server, in the project's folder, with the credentials of the caller. */
+/** Runs a command of the stack about one server, in the project's directory, with the credentials of the caller. */
 async function askProvider(command: string, folder: string, { name, zone, server }: Generation): Promise<Answer> {
   const env = {
     QUORATE_MACHINE_NAME: name,
@@ -55,11 +55,11 @@ async function askProvider(command: string, folder: string, { name, zone, server
   const options = { shell: true, cwd: folder, env, stdin: 'ignore', timeout: COMMAND_MS, reject: false } as const;
   const { failed, timedOut, exitCode, stdout, stderr } = await inTime(execa(command, options), COMMAND_MS);
   if (!failed) return { printed: stdout };
-  if (timedOut) return { failure: `it did not end within ${COMMAND_MS / 1000} s` };
-  return { failure: `it ended with ${exitCode}: ${maskShapes(endOfOutput(stderr, 3))}` };
+  if (timedOut) return { failure: `it did not finish within ${COMMAND_MS / 1000} s` };
+  return { failure: `it exited with ${exitCode}: ${maskShapes(endOfOutput(stderr, 3))}` };
 }
 
-/** The state in a command's answer. A failure proves nothing: a provider that is out of reach has lost no server. */
+/** The state in a command's answer. A failure proves nothing: a provider that is unreachable has lost no server. */
 function stateIn(answer: Answer): Told {
   if (answer.failure !== undefined) return { state: 'unknown', failure: answer.failure };
   const word = answer.printed.trim();

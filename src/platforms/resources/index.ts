@@ -15,7 +15,7 @@ export interface PlatformResources {
   readonly provider: string;
   /** The types that its constructs create. Machines, members and attachments have their slot as key. */
   readonly created: Readonly<Record<string, ResourceRole>>;
-  /** Other types that a configuration written by hand may use. Reviews know them; healing never changes them. */
+  /** Other types that a configuration written manually may use. Reviews know them; healing never changes them. */
   readonly alike: Readonly<Record<string, ResourceRole>>;
 }
 

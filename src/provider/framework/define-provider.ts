@@ -92,7 +92,7 @@ function isInterruption(summary: string): boolean {
   return summary.startsWith(new Interrupted('').message);
 }
 
-/** The errors among the diagnostics, each with its cure; null when there are none. */
+/** The errors among the diagnostics, each with its fix; null when there are none. */
 function refusalIn(diagnostics: readonly Diagnostic[]): string | null {
   const errors = diagnostics.filter(({ severity, summary }) => severity === 'ERROR' && !isInterruption(summary));
   return errors.length === 0 ? null : errors.map(({ summary, detail }) => `${summary}\n${detail}`).join('\n');

@@ -98,7 +98,7 @@ async function validateResource<A extends Attributes, TContext>(
 }
 
 /** Refreshes an object: what the handler read replaces the values in the state. */
-export async function readResource<A extends Attributes, TContext>(
+async function readResource<A extends Attributes, TContext>(
   schema: ObjectSchema<A>,
   handlers: Handlers<A, TContext>,
   request: ReadCall['request'],
@@ -118,7 +118,7 @@ export async function readResource<A extends Attributes, TContext>(
 }
 
 /** Imports an existing object into the state. */
-export async function importResource<A extends Attributes, TContext>(
+async function importResource<A extends Attributes, TContext>(
   schema: ObjectSchema<A>,
   handlers: Handlers<A, TContext>,
   request: ImportCall['request'],
@@ -137,7 +137,7 @@ export async function importResource<A extends Attributes, TContext>(
 }
 
 /** Converts stored state to the current schema: attributes that were added since then are null. */
-export async function upgradeResource<A extends Attributes>(
+async function upgradeResource<A extends Attributes>(
   schema: ObjectSchema<A>,
   request: UpgradeCall['request'],
   work: CallWork<unknown>,

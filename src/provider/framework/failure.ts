@@ -14,7 +14,7 @@ export class PartialFailure extends Error {
   }
 }
 
-/** An error as Terraform prints it: operational ones with code and cure, others with what was being done. */
+/** An error as Terraform prints it: operational ones with code and fix, others with what was being done. */
 export function failureDiagnostic(error: unknown, doing: string): Diagnostic {
   const cause = error instanceof PartialFailure ? error.cause : error;
   if (cause instanceof QuorateError) {

@@ -2,6 +2,13 @@ export type { CtyObject, CtyType, CtyValue } from './cty.js';
 export { isUnknown, isWhollyKnown, UNKNOWN, type Unknown } from './cty.js';
 export { decodeDynamicValue, decodeStoredState, encodeDynamicValue } from './dynamic-value.js';
 export { Interrupted } from './interruption.js';
-export type { CallContext, DynamicValue, ProviderCalls, ProviderService, WireAttribute, WireSchema } from './messages.js';
+export type {
+  CallContext,
+  DynamicValue,
+  ProviderCalls,
+  ProviderService,
+  WireAttribute,
+  WireSchema,
+} from './messages.js';
 export { type Diagnostic, formatPath, type PathStep, type WirePath } from './messages.js';
 export { serveProvider } from './server.js';

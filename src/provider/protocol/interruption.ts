@@ -14,7 +14,7 @@ const GRACE_MS = 10;
  * All work that runs in this process, with one signal that interrupts it.
  *
  * After an interruption the caller gets an answer at once, because Terraform would not receive a later one. The work
- * itself may still go on, for example to close its journal.
+ * itself may still continue, for example to close its journal.
  */
 export class InFlight {
   readonly #controller = new AbortController();
@@ -49,7 +49,7 @@ export class InFlight {
     }
   }
 
-  /** Waits until no work is under way, at most the given milliseconds. */
+  /** Waits until no work is in progress, at most the given milliseconds. */
   async finished(withinMs: number): Promise<void> {
     let timer: NodeJS.Timeout | undefined;
     const deadline = new Promise<void>((resolve) => {

@@ -22,7 +22,7 @@ export class Terminal {
       writeSync(this.#file, `${visible(line.replace(/\s*[\r\n]+\s*/g, ' ')).trimEnd()}\r\n`);
       return true;
     } catch {
-      // The terminal went away or is full: the work goes on without it.
+      // The terminal went away or is full: the work continues without it.
       return false;
     }
   }

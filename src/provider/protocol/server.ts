@@ -47,7 +47,7 @@ async function serveTerraform(service: ProviderService, { clientCertificatePem }
   process.stdout.write(handshakeLine(await serve(service, credentials, () => process.ppid === parent), handshake));
 }
 
-/** Terraform speaks no TLS to a provider that runs already. The socket is in a folder that only this user can open. */
+/** Terraform speaks no TLS to a provider that runs already. The socket is in a directory that only this user can open. */
 async function serveCommand(service: ProviderService, command: number): Promise<void> {
   let isNeeded = () => process.ppid === command;
   createInterface({ input: process.stdin }).once('line', (line) => {

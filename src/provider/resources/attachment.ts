@@ -32,6 +32,6 @@ async function balancerOf(provider: Deployment, environment: string): Promise<Ba
   throw new QuorateError(
     'QRT-BALANCER-DOWN',
     `${name} has no load balancer`,
-    'Deploy again: it is made before its targets.',
+    'Deploy again: it is created before its targets.',
   );
 }

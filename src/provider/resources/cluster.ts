@@ -184,13 +184,13 @@ function holdersOf(custody: PlanWork['config']['custody']): string | null {
   return isKnown(custody) && custody.type === 'pgp' ? describeHolders(custody) : null;
 }
 
-/** Warns when the stack names other share holders: only the present holders can make new shares for them. */
+/** Warns when the stack names other share holders: only the current holders can make new shares for them. */
 function warnOfOtherHolders({ prior, config, warn }: PlanWork, holders: string | null): void {
   if (prior === null || holders === null || isUnknown(config.custody)) return;
   if (isDeepStrictEqual(prior.custody, config.custody)) return;
   warn(
-    `the stack of ${prior.environment} names other share holders: ${holders}`,
-    `The present shares stay in force until their holders make new ones: quorate keys rekey ${prior.environment}`,
+    `the stack of ${prior.environment} specifies other share holders: ${holders}`,
+    `The current shares stay in use until their holders generate new ones: quorate keys rekey ${prior.environment}`,
   );
 }
 

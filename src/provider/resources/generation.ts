@@ -11,7 +11,10 @@ export const generation = defineResource(quorateGeneration).handledBy({
     if (prior === null || prior.status === 'usable') return;
     replace('status');
     if (prior.status === 'stopped' || prior.status === 'gone')
-      warn(`${prior.id} is ${prior.status}`, 'It is replaced: its peer leaves the cluster once the new machine is in.');
+      warn(
+        `${prior.id} is ${prior.status}`,
+        'It is replaced: its peer leaves the cluster once the new machine has joined.',
+      );
   },
   create: async ({ provider, config }) => {
     const environment = await provider.usable(config.environment);
@@ -31,7 +34,7 @@ export const generation = defineResource(quorateGeneration).handledBy({
       const why = 'failure' in condition ? `${condition.failure}. ` : '';
       warn(
         `${id} does not answer`,
-        `${why}It is kept, because silence does not prove that it is down. If ${name} will not come back: quorate remove ${environment.name} ${id} --lost, then deploy.`,
+        `${why}It is kept, because it is not known to be down. If ${name} will not come back: quorate remove ${environment.name} ${id} --lost, then deploy.`,
       );
     }
     if (state === 'stopped' && (await isOutage(environment))) {

@@ -36,13 +36,13 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     if (movedTo !== null) {
       return warn(
         `${prior.id} stays as it is`,
-        `Its cluster was taken over by ${movedTo}, and must not run beside it.`,
+        `Its cluster was taken over by ${movedTo}, and must not run at the same time.`,
       );
     }
     if (prior.status === 'unknown') {
       return warn(
         `neither ${prior.id} nor its host ${prior.host} answers`,
-        `It may still run, so it stays a member. If the host is dead, say so first: quorate remove ${prior.environment} ${prior.id} --lost`,
+        `It may still run, so it stays a member. If the host is dead, declare it lost first: quorate remove ${prior.environment} ${prior.id} --lost`,
       );
     }
     set('status', 'running');
@@ -101,8 +101,8 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     await updateMonitoring(environment).catch(() => undefined);
     if (left === undefined) return progress(`machine ${prior.id} is gone`);
     warn(
-      `${prior.id} is no member any more, and its data is still on ${prior.host}`,
-      `${left.reason}. Once the host answers, the next deploy that makes a machine on it or removes any machine wipes that data.`,
+      `${prior.id} is no longer a member, and its data is still on ${prior.host}`,
+      `${left.reason}. Once the host answers, the next deploy that creates a machine on it or removes any machine wipes that data.`,
     );
   },
 });

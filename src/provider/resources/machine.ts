@@ -22,19 +22,19 @@ export const machine = defineResource(quorateMachine).handledBy({
     if (movedTo !== null && prior.role === 'member')
       return warn(
         `${prior.id} stays as it is`,
-        `Its cluster was taken over by ${movedTo}, and must not run beside it.`,
+        `Its cluster was taken over by ${movedTo}, and must not run at the same time.`,
       );
     if (prior.status === 'halted') return set('status', 'running');
     if (prior.status === 'unknown') {
       return warn(
         `${prior.id} does not answer`,
-        'It runs, so it is kept: a machine that cannot be reached is not known to be down. Look at its agent.log.',
+        'It runs, so it is kept: a machine that cannot be reached is not known to be down. Check its agent.log.',
       );
     }
     set('status', 'running');
     replace('status');
     if (config.role === 'member')
-      warn(`${prior.id} has stopped`, 'It is replaced: its peer leaves the cluster once the new machine is in.');
+      warn(`${prior.id} has stopped`, 'It is replaced: its peer leaves the cluster once the new machine has joined.');
   },
   create: async ({ provider, config, signal, progress }) => {
     const environment = await provider.usableHere(config.environment);
@@ -98,7 +98,7 @@ async function isWorthStarting(environment: Environment, id: string): Promise<bo
   const { declaredLost, established } = await new FactsStore(environment.store).read();
   if (declaredLost.includes(id)) return false;
   const record = await environment.driver.get(id);
-  // A real machine that is off is intact and is switched on again; a process may have ended because of a fault.
+  // An nspawn machine that is off is intact and is switched on again; a process may have ended because of a fault.
   if (record?.driver === 'nspawn') return true;
   // Its deploy was killed. A replacement would only adopt it.
   if (record?.claimed === false && !established?.includes(id)) return true;

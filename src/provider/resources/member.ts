@@ -6,7 +6,7 @@ import { quorateMember } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 import { assertMayStop, isStillWanted } from '../stop-guard.js';
 
-/** The enrolment of a machine: our signer certifies the machine's own key for what the machine is. */
+/** The enrollment of a machine: our signer certifies the machine's own key for what the machine is. */
 export const member = defineResource(quorateMember).handledBy({
   plan: ({ prior, set }) => {
     if (prior === null || !prior.enrolled) set('enrolled', true);
@@ -20,7 +20,7 @@ export const member = defineResource(quorateMember).handledBy({
       await site.meet(config.machine_id, signal);
       await enrol(environment, config);
     } catch (error) {
-      // Terraform keeps nothing of a failed enrolment, so nobody would release the machine before its end.
+      // Terraform keeps nothing of a failed enrollment, so nobody would release the machine before its end.
       await site.abandon(config.machine_id).catch(() => undefined);
       throw error;
     }
@@ -51,7 +51,7 @@ export const member = defineResource(quorateMember).handledBy({
     try {
       return { enrolled: (await (await environment.agent(prior.machine_id)).status()).enrolled };
     } catch {
-      warn(`the agent of ${prior.machine_id} did not answer`, 'Its enrolment is assumed to be unchanged.');
+      warn(`the agent of ${prior.machine_id} did not answer`, 'Its enrollment is assumed to be unchanged.');
       return {};
     }
   },

@@ -8,7 +8,7 @@ import { defineResource } from '../deployment.js';
 /** In another account the machines that exist would not be found, and so seem to be gone (law 9). */
 const ACCOUNT = ['subscription', 'resource_group', 'project'] as const;
 
-/** The operator's key, created once. The private half stays in the working store. */
+/** The operator's key, created once. The private half stays in the credential store. */
 export const operator = defineResource(quorateOperator).handledBy({
   plan: async ({ prior, config, provider, warn, error }) => {
     if (typeof config.environment !== 'string' || config.site === null) return;
@@ -18,7 +18,7 @@ export const operator = defineResource(quorateOperator).handledBy({
     );
     if (moved) {
       error(
-        `QRT-SITE-CHANGED: ${config.environment} is in the ${moved.replace('_', ' ')} ${prior?.site?.[moved]}, and its stack names ${next[moved]}`,
+        `QRT-SITE-CHANGED: ${config.environment} is in the ${moved.replace('_', ' ')} ${prior?.site?.[moved]}, and its stack specifies ${next[moved]}`,
         'Change it back. To move a cluster, deploy another environment there and restore a snapshot into it.',
       );
     }
@@ -45,6 +45,6 @@ export const operator = defineResource(quorateOperator).handledBy({
   read: async ({ provider, prior }) => ({
     public_key: (await operatorKeyToPlan(provider.environment(prior.environment))) ?? prior.public_key,
   }),
-  // The key stays in the working store, where another stack of this environment will find it.
+  // The key stays in the credential store, where another stack of this environment will find it.
   delete: async () => undefined,
 });

@@ -89,7 +89,7 @@ export async function checkDeployed(
     if (name === undefined || name === after.names?.[kind]) continue;
     warn(
       `QRT-STORAGE-REMOVED: the stack no longer has ${name}, which holds its ${holds}`,
-      `Probably ${edit}. That deletes the storage and all ${holds} in it, which deletionProtection refuses. To keep them, undo the edit. To give them up, deploy deletionProtection: false first, and the edit afterwards.`,
+      `Probably ${edit}. That deletes the storage and all ${holds} in it, which deletionProtection refuses. To keep them, undo the edit. To delete them, deploy deletionProtection: false first, and the edit afterwards.`,
     );
   }
   // Until machines have been handed to a cluster, there are no nodes to keep and nothing is encrypted.
@@ -115,6 +115,6 @@ async function assertKeyKept(
   throw new QuorateError(
     'QRT-SEAL-IN-USE',
     `this plan would destroy the key ${key}, which unseals ${name} and decrypts its snapshots`,
-    'Undo the change of `seal` or `uniqueName`. The platform keeps its own key only while the stack has no `seal`, even one that names this key. To give up the cluster and its key, destroy the environment first.',
+    'Undo the change of `seal` or `uniqueName`. The platform keeps its own key only while the stack has no `seal`, even one that specifies this key. To give up the cluster and its key, destroy the environment first.',
   );
 }

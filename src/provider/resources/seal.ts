@@ -78,7 +78,7 @@ function specOf({ environment, image }: SealConfig) {
 function missing(machineId: string): QuorateError {
   return new QuorateError(
     'QRT-SEAL-GONE',
-    `the seal server ${machineId} or its image is not there`,
-    'Without its key the cluster cannot be unsealed. Bring the folder of this machine back from a copy, or start anew.',
+    `the seal server ${machineId} or its image does not exist`,
+    'Without its key the cluster cannot be unsealed. Bring the directory of this machine back from a copy, or start again.',
   );
 }

@@ -36,7 +36,7 @@ export const stockMachine = defineResource(quorateStockMachine).handledBy({
     if (provider.run.created.has(prior.id)) return;
     const environment = provider.environment(prior.environment);
     const site = await environment.site();
-    // The end of its enrolment has released it, unless it had none, or `-target` has left that out.
+    // The end of its enrollment has released it, unless it had none, or `-target` has left that out.
     const isListed = (await site.machine(prior.id)) !== null;
     if (isListed) {
       await assertMayStop(environment, prior.id);

@@ -41,7 +41,7 @@ export function refusesDeletion(values: unknown): boolean {
   return protectionsOf(values).length > 0;
 }
 
-/** True for an object that goes on existing when Terraform destroys its resource. */
+/** True for an object that continues existing when Terraform destroys its resource. */
 export function outlivesResource(values: unknown): boolean {
   return field(values, 'deletion_policy') === 'ABANDON' || KEPT.some((name) => field(values, name) === true);
 }

@@ -9,7 +9,7 @@ import { canonicalChanges, FINGERPRINT, fingerprintOf, type Substance } from './
  * It is not enough that the plan does the same as the approved one: it must have no new findings either.
  */
 export function refusalOf(approved: Review, planned: Review): string[] | null {
-  if (planned.plan.errored) return ['planning failed; a plan that is not whole is never applied'];
+  if (planned.plan.errored) return ['planning failed; a plan that is incomplete is never applied'];
   if (planned.decision === 'blocked') return [`the plan is blocked: ${planned.headline}`];
   const outdated = whyAgain(approved, planned);
   if (outdated !== null) return [outdated, 'review the plan again, and have that review approved'];

@@ -9,7 +9,7 @@ import { secretNameBeside, soundsSecret } from './sensitive-attributes.js';
 
 /** Masks the secrets of one plan in what is said about it later: errors of its apply, and outputs. */
 export interface PlanMask {
-  /** Masks a message, without its colours. */
+  /** Masks a message, without its colors. */
   message(text: string): SafeText;
   /** Masks an address. Ordinary words in it are left, even if a password is the same word. */
   name(address: string): SafeText;

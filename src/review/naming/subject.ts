@@ -130,7 +130,7 @@ function textIn(places: ReturnType<typeof placesIn>, name: string): string | und
 }
 
 /** Why the destruction of an object cannot be undone, for a badge: it is protected, or it holds something. */
-export function stakeOf({ type, change: { before } }: ResourceChange): SafeText {
+function stakeOf({ type, change: { before } }: ResourceChange): SafeText {
   if (refusesDeletion(before)) return say`protected`;
   const holding = holdingIn(type, before);
   return (holding === null ? undefined : HOLDS[holding]) ?? say`holds data`;

@@ -37,7 +37,7 @@ export function parseJson(text: string): unknown {
   if (log.length === 1) return log[0]?.value;
   throw notAPlan(
     `it contains ${log.length} plans, one after the other`,
-    'Name a file with one plan; only `quorate review` reads several.',
+    'Specify a file with one plan; only `quorate review` reads several.',
   );
 }
 

@@ -14,7 +14,7 @@ export function partlyRead(complete: number): QuorateError {
   return new QuorateError(
     'QRT-REVIEW-TRUNCATED',
     `the input has several plans, and only ${complete} of them can be read: another is cut off or mixed with other output`,
-    'Write each plan to a file of its own, and name them all: `quorate review plans/*.json`.',
+    'Write each plan to a separate file, and pass them all: `quorate review plans/*.json`.',
   );
 }
 
@@ -62,7 +62,7 @@ function positionIn(text: string, reason: string): number | undefined {
 }
 
 /**
- * True when the last string before the error goes on behind letters that are not English, over the end of its object.
+ * True when the last string before the error continues behind letters that are not English, over the end of its object.
  *
  * PowerShell reads the output of programs in the encoding of its console. In those of East Asia, the last byte of a letter
  * in UTF-8 and the quotation mark behind it become one letter.

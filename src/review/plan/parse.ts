@@ -75,7 +75,7 @@ function describe(json: unknown): string {
  *
  * @see https://github.com/hashicorp/terraform/pull/28975
  */
-export function withAddresses(plan: JsonRecord): JsonRecord {
+function withAddresses(plan: JsonRecord): JsonRecord {
   const drift = listField(plan, 'resource_drift');
   if (drift.every((one) => !isRecord(one) || 'address' in one)) return plan;
   // The key of an instance is missing, too. A planned change starts from the values that the drifted object has now.

@@ -21,7 +21,7 @@ export function isHeavy(findings: readonly Finding[]): boolean {
   return findings.some(({ severity, acknowledged }) => severity !== 'note' && acknowledged === null);
 }
 
-/** A sign before each decision and severity, so that colour is never the only difference. */
+/** A sign before each decision and severity, so that color is never the only difference. */
 export const SIGNS: Readonly<Record<Decision | Severity, string>> = {
   nothing: '🟢',
   changes: '🟢',

@@ -34,7 +34,7 @@ const SHAPES: Readonly<Record<TopologyNode['kind'], string>> = {
 
 /**
  * The topology in Graphviz' language: balancer, then zones with their machines, then the cluster, then seal and stores.
- * The page sets the colours: every node and line has what happens to it (`create`, `destroy` …) as a class.
+ * The page sets the colors: every node and line has what happens to it (`create`, `destroy` …) as a class.
  */
 function dotOf({ nodes, edges }: Topology, prefix: string): string {
   const lines = [

@@ -36,9 +36,13 @@ export const CATALOGUE = {
     'blocked',
     'Something that is protected against deletion is destroyed.',
   ),
-  'QRV-BALANCER-STALE': rule('quorum', 'blocked', 'The load balancer keeps sending traffic to a machine that goes.'),
+  'QRV-BALANCER-STALE': rule(
+    'quorum',
+    'blocked',
+    'The load balancer keeps sending traffic to a machine that is destroyed.',
+  ),
 
-  'QRV-PLAN-ERRORED': rule('plan', 'unclear', 'Planning failed; the plan is not whole.'),
+  'QRV-PLAN-ERRORED': rule('plan', 'unclear', 'Planning failed; the plan is incomplete.'),
   'QRV-PLAN-INCOMPLETE': rule('plan', 'unclear', 'The plan leaves something out: more changes will follow.'),
   'QRV-PLAN-STALE': rule(
     'plan',
@@ -47,7 +51,7 @@ export const CATALOGUE = {
   ),
   'QRV-QUORUM-UNKNOWN': rule('quorum', 'unclear', 'The plan does not say how the membership changes.'),
 
-  'QRV-DATA-DESTROYED': rule('destruction', 'approval', 'Something that cannot be made again is destroyed.'),
+  'QRV-DATA-DESTROYED': rule('destruction', 'approval', 'Something that cannot be recreated is destroyed.'),
   'QRV-NET-WORLD': rule('security', 'approval', 'Anybody on the internet is let in.'),
   'QRV-PUBLIC-STORE': rule('security', 'approval', 'A store is open to the public, or no longer closed to it.'),
   'QRV-IAM-PUBLIC': rule('security', 'approval', 'Everybody may use something: a function, a queue, a key, a role.'),
@@ -70,7 +74,7 @@ export const CATALOGUE = {
   'QRV-IAM-ATTACHED': rule('security', 'approval', 'Somebody is given a role or a managed policy.'),
   'QRV-IAM-BROADENED': rule('security', 'approval', 'A policy allows more than before.'),
   'QRV-NET-WIDENED': rule('security', 'approval', 'More traffic is let through.'),
-  'QRV-FORGOTTEN': rule('destruction', 'approval', 'Terraform forgets something stateful that goes on existing.'),
+  'QRV-FORGOTTEN': rule('destruction', 'approval', 'Terraform forgets something stateful that continues to exist.'),
   'QRV-IMDS-OPTIONAL': rule('security', 'approval', 'Instance metadata is served without a token.'),
   'QRV-IMDS-HOPS': rule('security', 'approval', 'Instance metadata can be reached from containers and proxies.'),
   'QRV-KEY-WINDOW': rule('security', 'approval', 'There will be less time to notice that a key or secret was deleted.'),
@@ -81,17 +85,17 @@ export const CATALOGUE = {
   'QRV-ENGINE-ONE-WAY': rule(
     'quorum',
     'note',
-    'Once a node of the new version has been active, going back means a restore.',
+    'Once a node of the new version has been active, a rollback requires a restore.',
   ),
-  'QRV-ENGINE-UNSUPPORTED': rule(
-    'security',
-    'note',
-    'The engine gets no more fixes, or has security faults that are public.',
-  ),
+  'QRV-ENGINE-UNSUPPORTED': rule('security', 'note', 'The engine gets no more fixes, or has known vulnerabilities.'),
   'QRV-INTERNET-FACING': rule('security', 'note', 'Something new is meant to be reached from the internet.'),
   'QRV-IAM-UNSEEN': rule('security', 'note', 'What somebody new may do is known only after the apply.'),
-  'QRV-PLAN-OLD': rule('plan', 'note', 'The plan is of Terraform 0.12 to 1.0, whose format says less.'),
-  'QRV-NOT-JUDGED': rule('plan', 'note', 'Objects of providers that no rule knows: no finding means nothing there.'),
+  'QRV-PLAN-OLD': rule('plan', 'note', 'The plan is of Terraform 0.12 to 1.0, whose format has less information.'),
+  'QRV-NOT-JUDGED': rule(
+    'plan',
+    'note',
+    'Objects of providers that no rule knows: the absence of findings says nothing about them.',
+  ),
   'QRV-ACK-EXPIRED': rule('plan', 'note', 'An acknowledgement has expired and no longer counts.'),
 } as const satisfies Record<string, Rule>;
 

@@ -2,7 +2,7 @@ import type { SafeText } from '../mask/safe-text.js';
 import type { Finding } from '../model.js';
 import { CATALOGUE, type Code } from './catalogue.js';
 
-/** A finding as a rule writes it. Severity and area come from the catalogue. */
+/** A finding as a rule writes it. Severity and area come from the catalog. */
 export interface Draft {
   readonly code: Code;
   readonly title: SafeText;

@@ -29,7 +29,7 @@ export const WEIGHT: Readonly<Record<Severity, number>> = { blocked: 0, unclear:
 
 const CODES = Object.keys(CATALOGUE);
 
-/** Place in the catalogue, which lists the gravest first. */
+/** Place in the catalog, which lists the gravest first. */
 function gravityOf({ code }: Finding): number {
   return CODES.indexOf(code);
 }

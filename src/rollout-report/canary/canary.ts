@@ -44,7 +44,7 @@ export interface CanaryOptions<T> {
   readonly connection?: 'fresh' | 'kept';
   /** Milliseconds from one write to the next; a write that hangs does not delay the next. @default 50 */
   readonly intervalMs?: number;
-  /** Stops the canary at once and aborts requests that are under way. @default nothing does */
+  /** Stops the canary at once and aborts requests that are in progress. @default nothing does */
   readonly signal?: AbortSignal;
 }
 
@@ -79,7 +79,7 @@ export class Canary<T> {
     this.#intervalMs = options.intervalMs ?? 50;
     this.policy = options.policy ?? POLICIES.none;
     this.#signal = AbortSignal.any(options.signal ? [options.signal] : []);
-    // Every request under way listens to this signal. Without this line, Node.js warns about too many listeners.
+    // Every request in progress listens to this signal. Without this line, Node.js warns about too many listeners.
     setMaxListeners(0, this.#signal);
     this.#kept = options.connect(options.address);
     const call = { deadlineMs: POLICIES.none.deadlineMs, signal: this.#signal };
@@ -99,7 +99,7 @@ export class Canary<T> {
     this.start();
   }
 
-  /** Starts no new write, waits for those under way, proves the remaining writes, and returns all samples in order. */
+  /** Starts no new write, waits for those in progress, proves the remaining writes, and returns all samples in order. */
   async stop(): Promise<readonly Sample[]> {
     clearInterval(this.#timer);
     await Promise.all(this.#underWay);

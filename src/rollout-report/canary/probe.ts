@@ -68,7 +68,7 @@ export function valueProbe(mount: string, folder: string): Probe<null> {
   };
 }
 
-/** Makes clients with this client certificate and trusted authority, each with its own connections. */
+/** Makes clients with this client certificate and trusted CA, each with its own connections. */
 export function clientsWith(tls: EngineTls): (address: string) => EngineClient {
   return (address) => new EngineClient({ address, tls });
 }

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { CallOptions, EngineClient } from '../../engine/index.js';
 import type { Probe } from './probe.js';
 
-/** An acknowledged write that was not proven yet. */
+/** An acknowledged write that was not verified yet. */
 interface Unproven<T> {
   readonly number: number;
   readonly receipt: T;

@@ -23,7 +23,7 @@ export function figureList(figures: readonly (readonly [name: string, value: str
   return tag('dl', { class: 'figures' }, list.join(''));
 }
 
-/** The pages' own style; colours follow what the reader's system prefers. */
+/** The pages' own style; colors follow what the reader's system prefers. */
 const STYLE = `
 :root { color-scheme: light dark; --back: #fcfcfb; --panel: #fff; --text: #22262b; --faint: #6b737d; --line: #e3e6ea;
   --blue: #2f6fd0; --pale: #b9d0f1; --gold: #d99a10; --green: #1d8a5b; --red: #c6362f; --band: #c6362f22; }

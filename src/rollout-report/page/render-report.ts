@@ -81,7 +81,7 @@ function outcome({ interval_ms: interval, connection, policy, failed, unproven, 
     failed === 0
       ? 'Every one was acknowledged.'
       : `${failed} failed: ${[...errors].map(([error, times]) => `${times} × ${error}`).join(', ')}.`,
-    ...(unproven === 0 ? [] : [`${unproven} acknowledged ones could not be proven either way.`]),
+    ...(unproven === 0 ? [] : [`${unproven} acknowledged ones could not be verified either way.`]),
   ];
 }
 

@@ -10,7 +10,7 @@ const ROW = 20;
 const LEAST_WIDTH = 3;
 /** Steps of one type share a row. These rows have other names than their type. */
 const ROWS: Partial<Record<string, string>> = {
-  hold: 'hold joiners back',
+  hold: 'delay promotions',
   release: 'let them become voters',
   'step-down': 'move leadership',
   intend: 'record the intent',
@@ -93,7 +93,7 @@ function lookOf({ leader, nodes }: MembershipMoment, id: string): string {
 
 const dead = ({ member }: NodeMoment): string => `${member} dead`;
 
-/** What the colours mean. */
+/** What the colors mean. */
 export function nodeLegend(frame: Frame): string {
   const looks = ['leader', 'voter', 'non-voter', 'outside', 'dead'];
   return looks
@@ -159,15 +159,15 @@ export function safetyStrip(report: RolloutReport, frame: Frame): Strip | null {
 
 function stretchesOf({ from, to, risk_window: risk, no_return: point, before, after }: RolloutReport): SafetyBar[] {
   if (before.version === null || before.version === after.version || isReturn({ before, after })) return [];
-  const back = { name: 'way back: roll-back', look: 'back', from, to: point ?? to };
-  const found: SafetyBar[] = [{ ...back, text: 'the old version leads: a failed gate rolls back by itself' }];
+  const back = { name: 'rollback possible', look: 'back', from, to: point ?? to };
+  const found: SafetyBar[] = [{ ...back, text: 'the old version is the leader: a failed gate rolls back by itself' }];
   if (risk) {
     const text = `${seconds(risk.to - risk.from)} in which an unplanned election could have made the new version the leader`;
     found.push({ name: 'risk window', look: 'risk', ...risk, text });
   }
   if (point !== null) {
-    const text = 'the new version has led: forward, or restore the snapshot taken before';
-    found.push({ name: 'way back: restore', look: 'restore', from: point, to, text });
+    const text = 'the new version has been the leader: finish the upgrade, or restore the snapshot taken before';
+    found.push({ name: 'restore needed', look: 'restore', from: point, to, text });
   }
   return found;
 }

@@ -22,7 +22,8 @@ async function main(file: string): Promise<void> {
   // Nobody may listen any more.
   process.stdout.on('error', () => undefined);
   const interfaces = namesOfInterfaces();
-  if (interfaces.some((name) => name !== 'lo')) throw new Error(`there is a way out: ${interfaces.join(', ')}`);
+  if (interfaces.some((name) => name !== 'lo'))
+    throw new Error(`the sandbox has a network interface: ${interfaces.join(', ')}`);
   for (const { socket, ...at } of order.seal) await relay(at, () => connect({ path: socket }));
   await relay({ path: order.engine.socket }, () => connect({ host: order.engine.address, port: order.engine.port }));
   let engine: ChildProcess | undefined;
@@ -96,4 +97,4 @@ function fail(error: unknown): never {
 
 const file = process.argv[2];
 if (file) await main(file).catch(fail);
-else fail(new Error('The fence is started by a drill: fence.mjs FILE'));
+else fail(new Error('The sandbox is started by a drill: fence.mjs FILE'));

@@ -19,17 +19,17 @@ import {
 /** A program in a network of its own, from which it can only reach its seal. */
 export interface IsolatedNetwork {
   readonly proof: IsolationReport;
-  /** Connects to the engine. No port of this computer leads there, so other users cannot reach it. */
+  /** Connects to the engine. No port of this host leads there, so other users cannot reach it. */
   dial(): Promise<Socket>;
   /** Stops the program that runs, and starts another one. */
   run(turn: NextProgram): Promise<IsolationReport>;
-  /** Stops everything behind the fence and waits for its end. */
+  /** Stops everything in the sandbox and waits for its end. */
   close(): Promise<void>;
 }
 
 /**
- * The seal of real machines has an address in their network: inside the fence, loopback gets that address. A seal that
- * has a name is found by a file of its own in the place of `/etc/hosts`.
+ * The seal of nspawn machines has an address in their network: inside the sandbox, loopback gets that address. A seal that
+ * has a name is found by a file of its own instead of `/etc/hosts`.
  */
 const LOOPBACK = `ip link set lo up || exit
 for at in $SEAL; do case $at in 127.* | ::1) ;; *) ip address replace "$at" dev lo || exit ;; esac; done
@@ -41,7 +41,7 @@ export interface Opening extends Endpoint {
   readonly server?: Server;
 }
 
-/** What to run behind the fence. `sockets` is a folder with a short path, for the sockets and the order. */
+/** What to run in the sandbox. `sockets` is a directory with a short path, for the sockets and the order. */
 export interface NetworkSpec extends Omit<NetworkOrder, 'seal' | 'engine'> {
   readonly program: string;
   readonly sockets: string;
@@ -51,7 +51,7 @@ export interface NetworkSpec extends Omit<NetworkOrder, 'seal' | 'engine'> {
 
 /**
  * Starts a program in a network namespace that has only loopback. Root may create one, and other users may if the
- * kernel allows them user namespaces. The fence verifies from inside that there is no way out, then starts the program.
+ * kernel allows them user namespaces. The sandbox verifies from inside that there is no way out, then starts the program.
  *
  * @throws QuorateError `QRT-FENCE` when there can be no such network, or when it has a way out.
  */
@@ -111,7 +111,7 @@ export async function openNetwork(spec: NetworkSpec): Promise<IsolatedNetwork> {
     const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
     const next = async (): Promise<IsolationReport> => {
       const line = await lines.next();
-      if (line.done) throw new Error((await said).trim() || 'it ended without a word');
+      if (line.done) throw new Error((await said).trim() || 'it exited without output');
       return isolationReport.parse(JSON.parse(line.value));
     };
     const run = (turn: NextProgram): Promise<IsolationReport> => {
@@ -131,12 +131,12 @@ export async function openNetwork(spec: NetworkSpec): Promise<IsolatedNetwork> {
   }
 }
 
-/** Where an address of the seal is inside the fence, and its socket. A name gets an address of the loopback network. */
+/** Where an address of the seal is inside the sandbox, and its socket. A name gets an address of the loopback network. */
 function insideOf({ address, port }: Endpoint, index: number, sockets: string): Endpoint & { readonly socket: string } {
   return { address: isIP(address) ? address : `127.0.0.${index + 2}`, port, socket: join(sockets, `seal${index}`) };
 }
 
-/** Writes the file that gives the seal its names inside the fence. @returns its path; empty if there are no names */
+/** Writes the file that gives the seal its names inside the sandbox. @returns its path; empty if there are no names */
 async function hostsFile(holes: readonly (Endpoint & { readonly outside: Endpoint })[], sockets: string) {
   const named = holes.filter(({ address, outside }) => address !== outside.address);
   if (named.length === 0) return '';
@@ -145,7 +145,7 @@ async function hostsFile(holes: readonly (Endpoint & { readonly outside: Endpoin
   return join(sockets, 'hosts');
 }
 
-/** Ends the fence that a killed run has left, if it is still cleaning up. @param sockets folder of its sockets */
+/** Ends the sandbox that a killed run has left, if it is still cleaning up. @param sockets directory of its sockets */
 export async function stopLeftoverNetwork(sockets: string): Promise<void> {
   await terminate(pidFileIn(sockets), { graceMs: 0 });
 }

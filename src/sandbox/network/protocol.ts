@@ -3,25 +3,25 @@ import * as z from 'zod';
 const endpoint = z.object({ address: z.string(), port: z.number().int() });
 export type Endpoint = z.infer<typeof endpoint>;
 
-/** What runs behind the fence, and its holes: unix sockets, which belong to no network. */
+/** What runs in the sandbox, and its holes: unix sockets, which belong to no network. */
 export const networkOrder = z.object({
   /** The first program and its arguments. */
   command: z.array(z.string()).min(1),
   home: z.string(),
   /** Gets what programs print, and a line when one ends by itself. */
   log: z.string(),
-  /** The seal's key service: behind the fence, connections to each of these addresses go through its socket. */
+  /** The seal's key service: in the sandbox, connections to each of these addresses go through its socket. */
   seal: z.array(endpoint.extend({ socket: z.string() })),
   /** The engine: connections to the socket reach it. */
   engine: endpoint.extend({ socket: z.string() }),
-  /** Files and folders to delete if whoever started the fence does not live to do so. */
+  /** Files and directories to delete if whoever started the sandbox does not live to do so. */
   leftovers: z.array(z.string()),
   /** What must not be reachable: this is verified before anything is started. */
   forbidden: z.array(endpoint),
 });
 export type NetworkOrder = z.infer<typeof networkOrder>;
 
-/** A line on the fence's standard input: stop the program that runs, and start this one. */
+/** A line on the sandbox's standard input: stop the program that runs, and start this one. */
 export const nextProgram = z.object({
   /** Empty to start none. */
   command: z.array(z.string()),
@@ -32,7 +32,7 @@ export const nextProgram = z.object({
 });
 export type NextProgram = z.infer<typeof nextProgram>;
 
-/** What the fence reports each time it is verified and has started a program. */
+/** What the sandbox reports each time it is verified and has started a program. */
 export const isolationReport = z.object({ interfaces: z.array(z.string()), refused: z.number().int() });
 export type IsolationReport = z.infer<typeof isolationReport>;
 

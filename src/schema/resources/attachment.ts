@@ -14,7 +14,7 @@ export const quorateAttachment = resourceSchema('quorate_attachment', 'A machine
   load_balancer_id: required(z.string(), { requiresReplace: true, description: 'Balancer that sends it traffic.' }),
   machine_id: required(machineId, {
     requiresReplace: true,
-    description: 'Machine that gets traffic once it is admitted.',
+    description: 'Machine that gets traffic once it is verified.',
   }),
   address: required(z.string(), { requiresReplace: true, description: 'Address of the machine.' }),
   id: computed(z.string(), { description: 'Identity of the attachment.' }),

@@ -29,7 +29,7 @@ export type ComputedOf<A extends Attributes> = { readonly [N in ComputedName<A>]
 /** An object as Terraform's state holds it. */
 export type StateOf<A extends Attributes> = ConfigOf<A> & ComputedOf<A>;
 
-/** Reads the attributes of a resource in a synthesised stack, and fills in those that it leaves out. */
+/** Reads the attributes of a resource in a synthesized stack, and fills in those that it leaves out. */
 export function configSchema<A extends Attributes>(attributes: A): z.ZodType<ConfigOf<A>> {
   const shape = Object.entries(attributes)
     .filter(([, { kind }]) => kind !== 'computed')

@@ -84,9 +84,9 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
   engine: required(engineRelease, { description: 'The engine and its version.' }),
   seal: required(clusterSeal, { description: 'What wraps the root key.' }),
   former_seal: optional(clusterSeal, {
-    description: "The cluster's previous auto-seal; needed to migrate from it, and to open older snapshots.",
+    description: "The cluster's previous auto-seal; needed to migrate from it, and to restore older snapshots.",
   }),
-  custody: required(clusterCustody, { anyLineEnds: true, description: 'Who holds the shares of the key.' }),
+  custody: required(clusterCustody, { anyLineEnds: true, description: 'Who holds the key shares.' }),
   balancer_address: optional(z.string(), { description: 'Address of the balancer, a SAN of every certificate.' }),
   names: optional(z.array(serverName), {
     description: 'Your own names for the cluster; they are SANs of every certificate.',
@@ -105,7 +105,7 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
   }),
   follower_reads: optional(z.boolean(), {
     description:
-      'Whether followers answer reads themselves, possibly with stale data; when left out, they ask the leader.',
+      'Whether non-voters (followers) answer reads themselves, possibly with stale data; when left out, they ask the leader.',
   }),
   max_entry_size: optional(entrySize, {
     description: 'Bytes that one entry of the storage may have; 1 MiB when left out.',
@@ -116,11 +116,10 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
       'Further settings of the engine, with times in seconds and sizes in bytes; a change restarts one node after the other.',
   }),
   members: required(z.record(z.string(), clusterMember), {
-    description: 'Desired nodes by slot: `a` to `g` for voters, `fa` to `fg` for followers.',
+    description: 'Desired nodes by slot: `a` to `g` for voters, `fa` to `fg` for non-voters (followers).',
   }),
   hosts: optional(z.record(z.string(), z.object({ address: z.string(), node_addresses: z.array(z.string()) })), {
-    description:
-      'The server of each slot, where nodes run in servers of your own: tolerance is then counted in servers.',
+    description: 'The server of each slot, where nodes run on existing servers: tolerance is then counted in servers.',
   }),
   snapshots: optional(snapshotSchedule, { description: 'When the leader takes scheduled snapshots.' }),
   audit: optional(auditShipping, { description: 'Where the nodes ship their audit logs to.' }),
@@ -131,17 +130,17 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
   policies: optional(z.record(policyName, z.string().min(1)), {
     default: {},
     anyLineEnds: true,
-    description: 'Policies (HCL) by name; one that is taken out is deleted.',
+    description: 'Policies (HCL) by name; one that is removed is deleted.',
   }),
   auth_methods: optional(z.record(authPath, authMethod), {
     default: {},
-    description: 'Auth methods by path; one that is taken out is disabled with all that is in it.',
+    description: 'Auth methods by path; one that is removed is disabled, with all its data.',
   }),
   image_plugins: optional(z.array(cataloguePlugin), {
-    description: 'Plugins in the image of the members that are registered in the catalogue of the engine.',
+    description: 'Plugins in the image of the members that are registered in the catalog of the engine.',
   }),
   hook: optional(rolloutHook, {
-    description: 'Runs on the operator’s computer, after the trust gate and before promotion.',
+    description: 'Runs on the operator’s computer, after the new nodes are verified and before they vote.',
   }),
   standby_of: optional(environmentName, {
     description: 'Environment whose cluster these machines wait for: they are not initialized before a failover.',
@@ -152,7 +151,7 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
   }),
   deletion_protection: optional(z.boolean(), {
     default: true,
-    description: 'Refuses to delete the cluster; switching it off is a deploy of its own.',
+    description: 'Refuses to delete the cluster; switching it off is a separate deploy.',
   }),
   id: computed(z.string(), { description: 'Identity of the cluster in the state.' }),
   cluster_id: computed(z.string(), { description: 'Identity that the engine gave the cluster; it never changes.' }),
@@ -172,7 +171,7 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
     description: 'Audit devices with an executable mode, which newer engines refuse, for the plan of an upgrade.',
   }),
   second_leads: computed(z.boolean().nullable(), {
-    description: 'True while the followers have taken the cluster over, for reviews; else null.',
+    description: 'True while the non-voters (followers) have taken the cluster over, for reviews; else null.',
   }),
   membership_plan: computed(z.array(membershipStep).nullable(), {
     description: 'Steps that this change takes; a known empty list means nothing to do.',

@@ -15,7 +15,7 @@ export const quorateGeneration = resourceSchema(
     environment: required(environmentName, { ...fixed, description: 'Name of the environment that it belongs to.' }),
     slot: required(z.string().regex(/^[a-z]+$/, 'a slot is named with lower-case letters'), {
       ...fixed,
-      description: 'Place in the cluster; a machine is replaced, its slot stays.',
+      description: 'Position in the cluster; a machine is replaced, its slot stays.',
     }),
     zone: required(z.string(), { ...fixed, description: 'Name of the zone that the machine is in.' }),
     image: required(imageDigest, { ...fixed, description: 'Digest of the image that the machine is set up from.' }),
@@ -28,7 +28,7 @@ export const quorateGeneration = resourceSchema(
     }),
     id: computed(machineId, { description: "Id of the machine's node, never used again." }),
     name: computed(z.string(), { description: 'Name for the server: the environment, a dash and the id.' }),
-    user_data: computed(z.string(), { description: 'For cloud-init. It is good for one server, once.' }),
+    user_data: computed(z.string(), { description: 'For cloud-init. It is valid for one server, once.' }),
     ssh_key: computed(z.string(), { description: 'The public key in the user data, for a provider that demands one.' }),
     status: computed(z.enum(['usable', 'unused', 'spoiled', 'stopped', 'gone']), {
       description: 'Planned as usable: anything else seen is a reason to replace.',

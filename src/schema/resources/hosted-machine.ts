@@ -8,12 +8,15 @@ import { machineStatus } from './machine.js';
 const fixed = { requiresReplace: true };
 
 /** A machine inside a server that exists already. Only the login to the server can change during its life. */
-export const quorateHostedMachine = resourceSchema('quorate_hosted_machine', 'A machine in a server of your own.', {
+export const quorateHostedMachine = resourceSchema('quorate_hosted_machine', 'A machine on an existing server.', {
   environment: required(environmentName, { ...fixed, description: 'Name of the environment that it belongs to.' }),
-  slot: required(z.string(), { ...fixed, description: 'Place in the cluster; a machine is replaced, its slot stays.' }),
+  slot: required(z.string(), {
+    ...fixed,
+    description: 'Position in the cluster; a machine is replaced, its slot stays.',
+  }),
   zone: required(z.string(), { ...fixed, description: 'Name of the zone that its host is in.' }),
   image: required(imageDigest, { ...fixed, description: 'Digest of the image that it boots from.' }),
-  architecture: optional(architecture, { ...fixed, description: 'That of its image; without it, amd64.' }),
+  architecture: optional(architecture, { ...fixed, description: 'Architecture of its image; amd64 by default.' }),
   host: required(serverName, { ...fixed, description: 'Address or name of the server that runs it.' }),
   login: required(hostLogin, { description: 'How deploys log in to the server with SSH.' }),
   node_addresses: required(z.array(z.ipv4()).min(1), {

@@ -5,18 +5,18 @@ import { engineRelease, environmentName, imageDigest } from '../names.js';
 import { declaredPlugin } from '../plugin.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
-/** Placeholder for the digest of the provider's own inputs, which a configuration written by hand cannot know. */
+/** Placeholder for the digest of the provider's own inputs, which a configuration written manually cannot know. */
 export const OWN_INPUTS = `sha256:${'f'.repeat(64)}`;
 
 /** An image in the project's image store. A new digest is baked beside the old one, so it changes in place. */
 export const quorateImage = resourceSchema('quorate_image', 'A machine image, identified by its declared inputs.', {
   digest: optional(imageDigest, {
     default: OWN_INPUTS,
-    description: 'Digest of the declared inputs, known before the image is baked; it need not be written by hand.',
+    description: 'Digest of the declared inputs, known before the image is baked; it need not be written manually.',
     cure: 'Leave the digest out: the provider knows it.',
   }),
   form: required(imageForm, {
-    description: 'A folder for processes, a bootable machine, a machine of EC2, or the files for a stock system.',
+    description: 'A directory for processes, a bootable machine, a machine of EC2, or the files for a stock system.',
   }),
   engine: required(
     engineRelease.extend({
@@ -26,22 +26,22 @@ export const quorateImage = resourceSchema('quorate_image', 'A machine image, id
       file: z.string().nullable(),
       sha256: z.string().nullable(),
     }),
-    { description: 'The engine release in the image, and which artefacts of it are accepted.' },
+    { description: 'The engine release in the image, and which artifacts of it are accepted.' },
   ),
   architecture: optional(architecture, { description: 'Processor architecture of the machines; without it, amd64.' }),
   base: optional(ownBase, {
-    description: 'Root file system that a machine image is made from, in place of Debian 12.',
+    description: 'Root file system that a machine image is made from, instead of Debian 12.',
   }),
   base_image_id: optional(z.string(), {
-    description: "AMI that the builder of an image on EC2 starts from, in place of Debian's own.",
+    description: "AMI that the builder of an image on EC2 starts from, instead of Debian's own.",
   }),
   packages: optional(z.array(z.string().regex(/^[a-z0-9][a-z0-9+.-]+$/)), {
-    description: 'Debian packages that the platform needs in its machines, beside those of every machine.',
+    description: 'Debian packages that the platform needs in its machines, in addition to those of every machine.',
   }),
   provision: optional(z.array(provisioningStep), {
     default: [],
     anyLineEnds: true,
-    description: 'What is done on the builder of a machine image once everything else is in place.',
+    description: "Provisioning steps that run on the builder after Quorate's own.",
   }),
   plugins: optional(z.array(declaredPlugin), {
     description: 'Plugins of the engine: for auth methods, secrets engines, databases and key services.',
@@ -53,9 +53,9 @@ export const quorateImage = resourceSchema('quorate_image', 'A machine image, id
   }),
   environment: optional(environmentName, {
     description:
-      'Environment whose machines boot it. On this computer they are all processes, or all real ones; on EC2 the bucket of its store passes large files on to the builder.',
+      'Environment whose machines boot it. On this host they are all processes, or all nspawn machines; on EC2 the bucket of its store passes large files on to the builder.',
   }),
   ec2: optional(bakePlace, { description: 'Where an image of the form ami is baked, and what regions get a copy.' }),
   ami: computed(z.string().nullable(), { description: 'Id of the AMI; null for other forms.' }),
-  id: computed(z.string(), { description: 'The digest of the image that is there.' }),
+  id: computed(z.string(), { description: 'The digest of the image that was baked.' }),
 });

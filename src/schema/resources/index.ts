@@ -2,7 +2,15 @@ export * from './attachment.js';
 export type { AttributeType, ObjectMember } from './attribute-type.js';
 export type { ComputedName, ComputedOf, ConfigOf, PlannedName, PlannedOf, StateOf } from './attribute-values.js';
 export { configSchema } from './attribute-values.js';
-export { type Attribute, type Attributes, computed, optional, type ResourceSchema, required, resourceSchema } from './attributes.js';
+export {
+  type Attribute,
+  type Attributes,
+  computed,
+  optional,
+  type ResourceSchema,
+  required,
+  resourceSchema,
+} from './attributes.js';
 export * from './cluster.js';
 export * from './generation.js';
 export * from './hosted-machine.js';

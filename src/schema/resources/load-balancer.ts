@@ -18,6 +18,6 @@ export const quorateLoadBalancer = resourceSchema('quorate_load_balancer', 'A lo
     description: 'Whether nodes serve its clients with the certificate of the cluster’s own names.',
   }),
   id: computed(z.string(), { description: 'Identity of the balancer.' }),
-  status: computed(machineStatus, { description: 'Planned as running: a balancer that ended is started again.' }),
+  status: computed(machineStatus, { description: 'Planned as running: a balancer that exited is started again.' }),
   address: computed(z.string(), { description: 'Address on which clients reach the cluster.' }),
 });

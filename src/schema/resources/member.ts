@@ -2,18 +2,18 @@ import * as z from 'zod';
 import { environmentName, imageDigest, machineId, serverName } from '../names.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
-/** The enrolment of one machine: host key pinned, certificate signed, runtime configuration delivered. */
-export const quorateMember = resourceSchema('quorate_member', 'A machine enrolled as a member-to-be.', {
+/** The enrollment of one machine: host key pinned, certificate signed, runtime configuration delivered. */
+export const quorateMember = resourceSchema('quorate_member', 'A machine enrolled to become a member.', {
   environment: required(environmentName, {
     requiresReplace: true,
     description: 'Name of the environment that it belongs to.',
   }),
-  machine_id: required(machineId, { requiresReplace: true, description: 'Machine to enrol.' }),
+  machine_id: required(machineId, { requiresReplace: true, description: 'Machine to enroll.' }),
   address: required(z.string(), {
     requiresReplace: true,
     description: 'Address of the machine, a name in its certificate.',
   }),
-  slot: required(z.string(), { requiresReplace: true, description: 'Place in the cluster.' }),
+  slot: required(z.string(), { requiresReplace: true, description: 'Position in the cluster.' }),
   zone: required(z.string(), { requiresReplace: true, description: 'Zone of the machine.' }),
   image: required(imageDigest, {
     requiresReplace: true,

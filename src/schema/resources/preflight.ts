@@ -7,26 +7,26 @@ import { computed, optional, required, resourceSchema } from './attributes.js';
 /** Checks that the account of a cloud has room and permission for a deploy, before the deploy creates anything there. */
 export const quoratePreflight = resourceSchema(
   'quorate_preflight',
-  'Refuses a plan that the account has no room or no permission for.',
+  'Refuses a plan that the account has no quota or no permission for.',
   {
     environment: required(environmentName, {
       requiresReplace: true,
       description: 'Name of the environment that it belongs to.',
     }),
-    region: required(z.string(), { description: 'Region that is asked.' }),
-    site: optional(anySite, { description: 'That of the quorate_operator; without it, the account is on AWS.' }),
+    region: required(z.string(), { description: 'Region to check.' }),
+    site: optional(anySite, { description: 'The site of the quorate_operator; without it, the account is on AWS.' }),
     instance_type: required(z.string(), { description: 'Type of the machines.' }),
     architecture: optional(architecture, { description: 'Processor architecture of the image; without it, amd64.' }),
     image: required(imageDigest, { description: 'Machines of another image are replaced.' }),
     base_image_id: optional(z.string(), {
-      description: "AMI from which a missing image is baked, in place of Debian's own.",
+      description: "AMI from which a missing image is baked, instead of Debian's own.",
     }),
     slots: required(z.array(z.string()), { description: 'One machine each, spread over the zones in turn.' }),
     zones: required(z.array(z.string()), { description: 'Zones of the machines.' }),
     subnet_ids: required(z.array(z.string()), { description: 'One a zone.' }),
-    own_network: required(z.boolean(), { description: 'Whether the network is made by the first deploy.' }),
+    own_network: required(z.boolean(), { description: 'Whether the network is created by the first deploy.' }),
     interfaces: required(z.number().int(), {
-      description: 'Addresses that a first deploy takes in each subnet beside those of machines.',
+      description: 'Addresses that a first deploy takes in each subnet in addition to those of machines.',
     }),
     tags: optional(z.record(z.string(), z.string()), {
       default: {},

@@ -10,7 +10,7 @@ export const PROVIDER = { name: 'quorate', source: 'registry.terraform.io/quorat
 /** Configuration of the provider block. */
 export const providerAttributes = {
   project_dir: required(z.string().min(1), {
-    description: "The project's root, relative to the folder that Terraform runs in, so that a saved plan can move.",
+    description: "The project's root, relative to the directory that Terraform runs in, so that a saved plan can move.",
   }),
 };
 

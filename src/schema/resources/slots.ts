@@ -10,7 +10,7 @@ const slottedHost = z.object({
 });
 
 /** Remembers which slot each existing server has, so that the order in which a stack lists them does not matter. */
-export const quorateSlots = resourceSchema('quorate_slots', 'Gives each server of your own a slot, which it keeps.', {
+export const quorateSlots = resourceSchema('quorate_slots', 'Gives each existing server a slot, which it keeps.', {
   environment: required(environmentName, { description: 'Name of the environment that it belongs to.' }),
   hosts: optional(z.array(slottedHost), {
     default: [],

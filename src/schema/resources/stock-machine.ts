@@ -12,7 +12,10 @@ export const quorateStockMachine = resourceSchema(
   'A server of another provider, set up as a machine.',
   {
     environment: required(environmentName, { ...fixed, description: 'Name of the environment that it belongs to.' }),
-    generation: required(machineId, { ...fixed, description: 'Id of the generation that the server was made with.' }),
+    generation: required(machineId, {
+      ...fixed,
+      description: 'Id of the generation that the server was created with.',
+    }),
     server_id: required(z.string(), {
       ...fixed,
       description: 'What its provider calls the server. It must stay the same as long as the server exists.',
@@ -21,10 +24,10 @@ export const quorateStockMachine = resourceSchema(
       ...fixed,
       description: 'IPv4 address of the server. Ignore its changes: a provider may report none while a server is off.',
     }),
-    slot: required(z.string(), { ...fixed, description: 'That of the generation.' }),
-    zone: required(z.string(), { ...fixed, description: 'That of the generation.' }),
-    image: required(imageDigest, { ...fixed, description: 'That of the generation.' }),
-    architecture: optional(architecture, { ...fixed, description: 'That of the image; without it, amd64.' }),
+    slot: required(z.string(), { ...fixed, description: 'The same as in the quorate_generation.' }),
+    zone: required(z.string(), { ...fixed, description: 'The same as in the quorate_generation.' }),
+    image: required(imageDigest, { ...fixed, description: 'The same as in the quorate_generation.' }),
+    architecture: optional(architecture, { ...fixed, description: 'Architecture of the image; amd64 by default.' }),
     identity: required(z.string(), {
       ...fixed,
       description:
@@ -33,13 +36,13 @@ export const quorateStockMachine = resourceSchema(
     packages: optional(z.array(z.string().regex(/^[a-z0-9][a-z0-9.+-]+$/, 'expected the name of a Debian package')), {
       ...fixed,
       default: [],
-      description: 'Packages that are installed beside those that every machine needs.',
+      description: 'Packages that are installed in addition to those that every machine needs.',
     }),
     provision: optional(z.array(provisioningStep), {
       ...fixed,
       default: [],
       anyLineEnds: true,
-      description: 'Those of the image. They run on the server once everything else is in place.',
+      description: "The provisioning steps of the image. They run on the server after Quorate's own.",
     }),
     id: computed(machineId, { description: 'Id of the node.' }),
   },

@@ -4,7 +4,7 @@ import { isOrdinary, superfluous } from '../retention.js';
 import type { SnapshotCopies } from './snapshot-copies.js';
 
 /**
- * Copies every snapshot of the folder that has no copy yet, the newest first.
+ * Copies every snapshot of the directory that has no copy yet, the newest first.
  *
  * @throws QuorateError `QRT-SNAPSHOT-STORAGE`; or, after all other snapshots are copied, what is wrong with an archive.
  */
@@ -32,7 +32,7 @@ export async function uncopied(folder: SnapshotFolder, { place }: Pick<SnapshotC
   return own.filter((_, index) => !marked[index]);
 }
 
-/** Deletes expired snapshots in the folder, except those that somebody reads and those whose copy is still missing. */
+/** Deletes expired snapshots in the directory, except those that somebody reads and those whose copy is still missing. */
 export async function thinOut(
   folder: SnapshotFolder,
   copies: Pick<SnapshotCopies, 'place'> | null,

@@ -25,7 +25,7 @@ interface CopiesOptions {
 }
 
 /**
- * Copies of one cluster's snapshots in object storage, or in a folder on another host. Every object is checked against its
+ * Copies of one cluster's snapshots in object storage, or in a directory on another host. Every object is checked against its
  * checksum, and written only if nothing has its key yet: a copy is never replaced.
  */
 export class ObjectCopies implements SnapshotCopies {
@@ -112,7 +112,7 @@ export class ObjectCopies implements SnapshotCopies {
       throw new QuorateError(
         'QRT-SNAPSHOT-STORAGE',
         `${this.place}: could not ${what}: ${reasonOf(error)}`,
-        'Check that the storage can be reached, has room, and that the credentials may list, read, write and delete there. Snapshots stay on the machine meanwhile.',
+        'Check that the storage can be reached, has free space, and that the credentials may list, read, write and delete there. Snapshots stay on the machine meanwhile.',
         { cause: error },
       );
     }

@@ -27,7 +27,7 @@ export async function newestCopy(copies: SnapshotCopies): Promise<SnapshotManife
 }
 
 /**
- * Downloads a snapshot into the folder unless it is there, and verifies it. Retention then leaves it there for as long as
+ * Downloads a snapshot into the directory unless it is there, and verifies it. Retention then leaves it there for as long as
  * somebody may need to restore it.
  *
  * @throws QuorateError `QRT-SNAPSHOT-STORAGE`, or what is wrong with the archive

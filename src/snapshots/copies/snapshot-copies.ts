@@ -6,7 +6,7 @@ import type { Dated } from '../retention.js';
 export type StoredCopy = Dated;
 
 /**
- * A second place for snapshots. Every call throws `QRT-SNAPSHOT-STORAGE` while the place cannot be used, and may be
+ * A secondary site for snapshots. Every call throws `QRT-SNAPSHOT-STORAGE` while the place cannot be used, and may be
  * repeated.
  */
 export interface SnapshotCopies {

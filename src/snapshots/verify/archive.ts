@@ -99,11 +99,11 @@ function judge(
   const listed = new Set<string>();
   for (const line of (texts.get('SHA256SUMS') ?? '').split('\n').filter(Boolean)) {
     const [expected, name = ''] = line.split(/\s+/);
-    if (sums.get(name) !== expected) throw broken(`${name} is not what SHA256SUMS says`);
+    if (sums.get(name) !== expected) throw broken(`${name} does not match SHA256SUMS`);
     listed.add(name);
   }
   const unsummed = SUMMED.filter((member) => !listed.has(member));
-  if (unsummed.length > 0) throw broken(`SHA256SUMS says nothing of ${unsummed.join(', ')}`);
+  if (unsummed.length > 0) throw broken(`SHA256SUMS has no entry for ${unsummed.join(', ')}`);
   const meta = metaDocument.safeParse(parse(texts.get('meta.json') ?? ''));
   if (!meta.success) throw broken('its meta.json has no index and term');
   return { index: meta.data.Index, term: meta.data.Term };
@@ -120,7 +120,7 @@ function parse(text: string): unknown {
 function broken(why: string, cause?: unknown): QuorateError {
   return new QuorateError(
     'QRT-SNAPSHOT-BROKEN',
-    `the snapshot is not whole: ${why}`,
+    `the snapshot is damaged: ${why}`,
     'Take another one; this one was not kept and nothing on the cluster was changed.',
     { cause },
   );

@@ -30,8 +30,8 @@ export function assertFits({ id, cluster_id, engine, seal, kind }: SnapshotManif
       'QRT-SNAPSHOT-OTHER-SEAL',
       `snapshot ${id} is sealed by ${seal.type} ${seal.key}, this cluster by ${target.seal.type} ${target.seal.key}`,
       kind === 'escrow'
-        ? 'Use it only when that seal is lost for good: name Seal.shamir() in the stack, and deploy new machines. Nothing was changed.'
-        : 'Only the key that sealed it opens it: choose a snapshot from after the change of keys, or one in escrow. Nothing was changed.',
+        ? 'Use it only when that seal is lost permanently: specify Seal.shamir() in the stack, and deploy new machines. Nothing was changed.'
+        : 'Only the key that sealed it can decrypt it: choose a snapshot from after the change of keys, or one in escrow. Nothing was changed.',
     );
   }
 }

@@ -28,7 +28,7 @@ export async function verifyStored(file: string, { id, size, sha256, index }: Sn
   if (sum !== sha256) {
     throw new QuorateError(
       'QRT-SNAPSHOT-ALTERED',
-      `the archive of snapshot ${id} is not what was taken: expected sha256 ${sha256}, found ${sum}`,
+      `the archive of snapshot ${id} was modified: expected sha256 ${sha256}, found ${sum}`,
       CURE,
     );
   }
@@ -44,7 +44,7 @@ export async function verifyStored(file: string, { id, size, sha256, index }: Sn
 export function missing(id: string): QuorateError {
   return new QuorateError(
     'QRT-SNAPSHOT-MISSING',
-    `the archive of snapshot ${id} is not there, only its manifest`,
+    `the archive of snapshot ${id} does not exist, only its manifest`,
     CURE,
   );
 }

@@ -17,7 +17,7 @@ const NAMED_BY = { versions: 'salt', metadata: 'policy/metadata' } as const;
 /**
  * Finds key-value engines whose secrets no other node can find. The names of their entries are derived from a salt and a
  * key of the engine. If the first request to a new engine fails, OpenBao takes back the transaction that stored these two,
- * and goes on with them from memory: what is written from then on is lost with the process that leads.
+ * and continues with them from memory: what is written from then on is lost with the process that is the leader.
  */
 export class VersionedSecrets {
   private readonly engines = new Map<string, { readonly engine: StoredEngine; readonly has: Set<string> }>();

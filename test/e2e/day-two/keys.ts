@@ -83,7 +83,7 @@ export function keysAndCertificates({ lab, access, balancer, admin, put, succeed
     test('two runs of a rollover replace the certificate authorities', async () => {
       const authorities = async () => (await access.environment.signer.authorities()).server;
       const [old] = await authorities();
-      expect(await succeeds('certs rollover')).toContain('both authorities');
+      expect(await succeeds('certs rollover')).toContain('both CAs');
       expect(await authorities()).toHaveLength(2);
       expect(await succeeds('certs rollover')).toContain('only the new');
       expect(await authorities()).toEqual([expect.not.stringContaining(old ?? '')]);

@@ -32,7 +32,7 @@ export function healing({ lab, access }: SharedLab): void {
     expect(await heal()).toMatchObject({ exitCode: 0, text: expect.stringContaining('for it to come back') });
     const { exitCode, text } = await heal('--patience', '0');
     expect(exitCode, text).toBe(0);
-    expect(text).toContain('whole again');
+    expect(text).toContain('healthy again');
     const after = await lab.status();
     expect(after).toMatchObject({ healthy: true, voters: 3, cluster_id: before.cluster_id });
     const ids = after.nodes.map(({ id }) => id);

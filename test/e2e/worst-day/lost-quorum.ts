@@ -24,7 +24,9 @@ export function lostQuorum({ lab, access }: SharedLab): void {
     access.cluster.logins.forget();
     expect(await recover()).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-NODE-UNREACHABLE') });
     const lost = ['--lost', leader, follower];
-    expect((await recover('--plan', ...lost)).stdout).toContain('Lost for good: every write that was acknowledged by');
+    expect((await recover('--plan', ...lost)).stdout).toContain(
+      'Lost permanently: every write that was acknowledged by',
+    );
     expect((await recover('--yes', ...lost)).text).toContain('QRT-CONFIRM');
     expect((await recover('--accept-loss', ...lost)).text).toContain('QRT-CONFIRM');
     expect((await lab.status()).leader).toBeNull();

@@ -43,7 +43,7 @@ export function totalLoss({ lab, access, admin }: SharedLab): void {
     process.kill(-killed.pid, 'SIGKILL');
     await killed.ended;
     const plan = await lab.quorate(['restore', lab.environment, '--snapshot', snapshot, '--plan']);
-    expect(plan.text).toContain(`discard what an earlier try left on ${founder}`);
+    expect(plan.text).toContain(`discard what an earlier attempt left on ${founder}`);
   });
 
   test('the newest snapshot is restored into one new machine, and the others join it', async () => {

@@ -36,7 +36,9 @@ describe.each(present)('ceremonies of a real $name $version', (release) => {
   it('work through its agent, and need no warning but of standbys that pass them on', async () => {
     const { engine, caution } = await throughAgent();
     expect(caution).toEqual(
-      release.name === 'vault' ? '' : expect.stringMatching(/port 8200 of a standby can end this .*upgrade to 2\.7\.3/),
+      release.name === 'vault'
+        ? ''
+        : expect.stringMatching(/port 8200 of a standby can cancel this .*upgrade to 2\.7\.3/),
     );
     const ceremony = engine.generateRoot();
     const { nonce } = await ceremony.start();

@@ -63,9 +63,9 @@ describe('quorate review', () => {
 
   test.concurrent.each([
     ['no plan', [], 'QRT-REVIEW-INPUT', 'there is nothing to review'],
-    ['a file that is not there', ['none.json'], 'QRT-REVIEW-INPUT', 'there is no file none.json'],
+    ['a file that does not exist', ['none.json'], 'QRT-REVIEW-INPUT', 'there is no file none.json'],
     ['two sources', ['update.json', '--stack', 'lab'], 'QRT-REVIEW-INPUT', 'a plan and --stack were both given'],
-    ['a folder', ['.'], 'QRT-REVIEW-INPUT', 'is a folder'],
+    ['a folder', ['.'], 'QRT-REVIEW-INPUT', 'is a directory'],
     ['a base without its counterpart', ['update.json', '--base-config', 'state.json'], 'QRT-REVIEW-INPUT', '--config'],
     ['a state file', ['terraform.tfstate'], 'QRT-REVIEW-NOT-A-PLAN', 'a state file (.tfstate)'],
     ['a plan as plain text', ['people.json'], 'QRT-REVIEW-NOT-A-PLAN', 'the input is not JSON'],

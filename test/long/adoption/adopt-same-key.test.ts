@@ -13,7 +13,7 @@ import { engineOf } from '../../support/labs/openbao.js';
 
 const HOST = `127.98.${randomInt(256)}.${randomInt(1, 255)}`;
 
-describe.each(['from its snapshot', 'while it serves'])(
+describe.each(['from its snapshot', 'while it runs'])(
   'a server whose KMS key the stack names, too, comes %s',
   (way) => {
     let aws: EmulatedAws;
@@ -71,14 +71,14 @@ seal "awskms" {
       await lab.deploy({ OTHER_KEY: '1' });
       const { exitCode, text } = await adopt('--snapshot', 'vault.snap');
       expect(exitCode, text).toBe(1);
-      expect(text).toMatch(/QRT-ADOPT: the cluster of this snapshot is sealed by another key/);
+      expect(text).toMatch(/QRT-ADOPT: the cluster of this snapshot is sealed with a different key/);
     });
 
     test('with its data, and is a normal cluster afterwards', async () => {
       await lab.deploy();
       if (way === 'from its snapshot') {
         const { text } = await adopt('--snapshot', 'vault.snap', '--plan');
-        expect(text).toContain('open it with 3 of its 5 recovery shares');
+        expect(text).toContain('unseal it with 3 of its 5 recovery shares');
         await succeeds('--snapshot', 'vault.snap');
       } else {
         await succeeds('--join', old.address, '--ca-file', 'ca.pem');

@@ -50,7 +50,7 @@ describe.runIf(HAS_MACHINES)('an instance with a real machine behind it', () => 
   }, LONG_MS);
 
   test('gets no request before a deploy has recorded its host key', () => {
-    expect(told.before).toContain('no deploy has met');
+    expect(told.before).toContain('the SSH host key of');
   });
 
   test('is known by the host key on its console, and gets its identity from the metadata service', () => {

@@ -65,7 +65,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER).each(RELEASES)(
 
     test('is opened with its shares by machines that wait, and sealed by the key of the stack', async () => {
       const text = await deploy();
-      expect(text).toContain('image: make an image of it');
+      expect(text).toContain('image: create an image from it');
       // The builder has got the engine by way of the bucket, in which nothing of it is left.
       expect(text).not.toContain('large files go');
       expect(await account.world.buckets.leftByBakes()).toEqual([]);
@@ -108,7 +108,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER).each(RELEASES)(
       const instances = await world.instancesOf(lab.environment);
       await world.lose(instances.map(({ instance }) => instance).filter((one) => one.endsWith(lost.slice(2))));
       const healed = await quorate(['heal', lab.environment, '--patience', '0']);
-      expect(healed, healed.text).toMatchObject({ exitCode: 0, text: expect.stringContaining('whole again') });
+      expect(healed, healed.text).toMatchObject({ exitCode: 0, text: expect.stringContaining('healthy again') });
       const after = await status();
       expect(after).toMatchObject({ voters: 3, failure_tolerance: 1, cluster_id: clusterId });
       expect(after.nodes.map(({ id }) => id)).not.toContain(lost);

@@ -92,7 +92,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the stack prod on emulated AWS', D
     annotate,
   }) => {
     const { text, seconds } = await deploy();
-    expect(text).toContain('image: make an image of it');
+    expect(text).toContain('image: create an image from it');
     await annotate(`image and five voters after ${seconds} s (aim 240)`);
     before = await well();
     expect(before).toMatchObject({ healthy: true, voters: 5, failure_tolerance: 2, seal: { type: 'awskms' } });

@@ -71,7 +71,7 @@ describe('while one deploy is under way', () => {
     expect(exitCode).toBe(1);
     const told = unframed(text);
     const { holder: held } = await lease();
-    expect(told).toContain(`QRT-LOCKED: ${original.store} is being operated on by ${held?.who} (process ${held?.pid},`);
+    expect(told).toContain(`QRT-LOCKED: ${original.store} is locked by ${held?.who} (process ${held?.pid},`);
     expect(told).toContain(`since ${held?.since}`);
     expect(await trailingLogs()).toBe(5_000);
   });

@@ -80,7 +80,7 @@ describe.each(CASES)('a snapshot in escrow, $engine sealed by $auto', ({ engine,
     expect((await restore('latest', '--plan')).text).toContain(`restore ${ordinary}`);
     expect(await restore(escrow)).toMatchObject({
       exitCode: 1,
-      text: expect.stringMatching(/QRT-SNAPSHOT-OTHER-SEAL[\s\S]*that seal is lost for good/),
+      text: expect.stringMatching(/QRT-SNAPSHOT-OTHER-SEAL[\s\S]*that seal is lost permanently/),
     });
   });
 

@@ -74,7 +74,7 @@ describe.each(ENGINES)('a cluster of %s that another environment takes over', (e
     for (const { id } of (await lab.status()).nodes) await killMachine(here, id);
     const plan = await failover(lab.environment, other, '--plan');
     expect(plan.exitCode, plan.text).toBe(0);
-    expect(plan.text).toContain(`bring keys and newest snapshot to ${other}`);
+    expect(plan.text).toContain(`copy the keys and the newest snapshot to ${other}`);
 
     const program = path.join(lab.folder, 'bin/quorate.mjs');
     const args = ['failover', lab.environment, '--to', other, '--yes'];

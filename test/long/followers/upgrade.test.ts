@@ -18,7 +18,7 @@ describe('a follower of a cluster with the Shamir seal', () => {
     const client = await SteadyWrites.start(places.access, 10);
     const { text } = await places.lab.cdktfDeploy();
     expect(await client.missing()).toEqual([]);
-    expect(text).toMatch(/keep new fa as a follower/);
+    expect(text).toMatch(/keep new fa as a non-voter/);
     expect(text).not.toMatch(/promote (new )?fa/);
     const { nodes } = await places.expectLedBy('first');
     expect(nodes.map(({ version }) => version)).toEqual(Array(4).fill('2.7.2'));

@@ -103,7 +103,7 @@ describe('quorate compact', () => {
     const before = await lab.status();
     const { exitCode, text } = await compact();
     expect(exitCode, text).toBe(0);
-    expect(text).toContain('nothing to gain');
+    expect(text).toContain('nothing to reclaim');
     expect((await lab.status()).nodes.map(({ id }) => id)).toEqual(before.nodes.map(({ id }) => id));
   });
 });

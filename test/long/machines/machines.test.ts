@@ -252,7 +252,7 @@ describe.runIf(HAS_MACHINES)('a lab on real machines', () => {
     );
     expect(full).toMatchObject({
       message: expect.stringContaining(follower),
-      fix: expect.stringContaining('Make room'),
+      fix: expect.stringContaining('Free up space'),
     });
     const kv = (await access.admin(await access.balancer())).kv2(MOUNT);
     await kv.put('while full', { yes: true });

@@ -101,8 +101,8 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
 
     test('compaction', () =>
       reader.page('guides/compaction', async () => {
-        await reader.next(/nothing to gain/);
-        await reader.next(/nothing to gain/);
+        await reader.next(/nothing to reclaim/);
+        await reader.next(/nothing to reclaim/);
       }));
 
     test('monitoring', () =>
@@ -140,8 +140,8 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
       reader.page('guides/lost-quorum', async () => {
         reader.fill['NODE NODE'] = (await reader.lose('prod', 2, 'power')).join(' ');
         await reader.type('until npx quorate status prod | grep "recover quorum prod --lost"; do sleep 1; done');
-        await reader.next(/Lost for good/);
-        await reader.next(/leads alone and takes writes/);
+        await reader.next(/Lost permanently/);
+        await reader.next(/is the only voter and accepts writes/);
         expect(await reader.next(/gets its voters back/)).not.toContain('quorum kept');
         await hasSecret();
       }));
@@ -171,7 +171,7 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
         for (const id of await reader.lose('prod', 3, 'power')) await (await site()).faults.start(id);
         await reader.next(/(\S+ unsealed ?){3}/);
         const { seal } = await sharesBelow(path.join(reader.folder, 'shares'), working);
-        await reader.next(/the shares make the key/, { shares: seal });
+        await reader.next(/the shares reconstruct the key/, { shares: seal });
         await reader.next(/the seal has generation 1/);
         await reader.type('until npx quorate status prod; do sleep 1; done');
         await hasSecret();
@@ -189,13 +189,13 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
             code: 1,
           });
           await reader.next(/waits for a restore.*QRT-KEYS-WITHOUT-CLUSTER/, { code: 1 });
-          await reader.next(/leads 3 voters/);
+          await reader.next(/is the leader of 3 voters/);
           await reader.next();
           await hasSecret();
         };
         reader.fill[' ID'] = ` ${idIn(await reader.type('npx quorate snapshot take prod'))}`;
         await reader.next(/not in the snapshot/);
-        await reader.next(/leads 3 voters/);
+        await reader.next(/is the leader of 3 voters/);
         await reader.type('vault kv delete secret/app/db');
         await reader.next(/- secret\/app\/db/);
         await reader.next(/secret\/app\/db/);
@@ -221,7 +221,7 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
         const { faults, voters } = await reader.losePlace('prod');
         await reader.next(/At least \d+ entr.* has taken over the cluster of prod.* voters 3/);
         for (const id of voters) await faults.start(id);
-        await reader.next(/first place of prod leads again/);
+        await reader.next(/primary site of prod is active again/);
         await reader.type('npx quorate status prod', /prod: healthy.* follower/);
       }));
   });
@@ -266,13 +266,13 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
       stack(`${OPENBAO}, seal: Seal.shamir(), standbyOf: 'outside'`);
       await reader.type('npx quorate deploy prod');
       await reader.next();
-      await reader.next(/leads 3 voters/, { shares });
+      await reader.next(/is the leader of 3 voters/, { shares });
       await hasSecret();
       await down();
       await reader.type('npx quorate deploy prod');
       await reader.next();
       await reader.next(/Now move its clients/, { shares });
-      await reader.next(/their owner can stop them/);
+      await reader.next(/can be stopped/);
       await hasSecret();
     }));
 

@@ -78,9 +78,6 @@ describe('three people who have only the package', { timeout: 1_800_000 }, () =>
     const said = await reader.type('npx quorate keys rekey lab', /3 new shares/);
     await reader.type(`npx ${/`(quorate keys export[^`]+)`/.exec(said)?.[1]}`);
     await reader.type('gpg --decrypt new-shares/share-1-* | npx quorate keys verify lab', /1\/2 shares/);
-    await reader.type(
-      'gpg --decrypt new-shares/share-2-* | npx quorate keys verify lab',
-      /the new shares are in force/,
-    );
+    await reader.type('gpg --decrypt new-shares/share-2-* | npx quorate keys verify lab', /the new shares are in use/);
   });
 });

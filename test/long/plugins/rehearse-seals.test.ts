@@ -61,7 +61,7 @@ describe('a rehearsal', () => {
     expect(report.printed).not.toContain(transit.token);
 
     const wrong = await laptop.rehearse([...args, '--config', 'other.json'], { env });
-    expect([wrong.exitCode, wrong.all]).toEqual([2, expect.stringContaining('name the key of this cluster')]);
+    expect([wrong.exitCode, wrong.all]).toEqual([2, expect.stringContaining('specify the key of this cluster')]);
 
     await original.root.policies.put('backup', 'path "sys/storage/raft/snapshot" { capabilities = ["read"] }');
     const { client_token } = await original.root.token.create({ policies: ['backup'] });

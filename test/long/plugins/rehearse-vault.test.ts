@@ -81,7 +81,7 @@ describe.runIf(hasVault('1.19.0'))('a rehearsal of Vault 1.19 that somebody else
     ]);
     expect(report.steps.join('\n')).toContain('unseal it with 2 of the 3 shares');
     expect(report.printed).toMatch(
-      /Fenced: the copy reaches nothing\. .* only interface is lo, and 1 address of the cluster cannot be reached/s,
+      /Isolated: the copy reaches nothing\. .* only interface is lo, and 1 address of the cluster cannot be reached/s,
     );
 
     const said = [report.printed, ...files.map((file) => laptop.read(file))];
@@ -121,7 +121,7 @@ describe.runIf(hasVault('1.19.0'))('a rehearsal of Vault 1.19 that somebody else
     const other = Buffer.alloc(33, 7).toString('base64');
     const args = ['--snapshot', 'sound.snap.gz', '--to', 'vault@1.21.4', ...vaults];
     const { exitCode, all } = await laptop.rehearse(args, { input: `${original.shares[0]}\n${other}\n` });
-    expect([exitCode, all]).toEqual([2, expect.stringContaining('QRT-WRONG-SHARE: the copy refuses the shares')]);
+    expect([exitCode, all]).toEqual([2, expect.stringContaining('QRT-WRONG-SHARE: the copy rejects the key shares')]);
     expect(laptop.leftovers()).toEqual([]);
   });
 
@@ -129,7 +129,7 @@ describe.runIf(hasVault('1.19.0'))('a rehearsal of Vault 1.19 that somebody else
     const { exitCode, all } = await laptop.rehearse(['--snapshot', 'sound.snap', '--to', 'vault@1.21.4']);
     expect([exitCode, all]).toEqual([
       2,
-      expect.stringMatching(/vendor's program of vault@1\.19\.0 cannot be had.*--program FILE/s),
+      expect.stringMatching(/vendor's binary of vault@1\.19\.0 is not available.*--program FILE/s),
     ]);
   });
 

@@ -45,7 +45,7 @@ const IMAGES: readonly BadImage[] = [
   },
   {
     what: 'whose engine stalls again and again',
-    finding: /it was not trusted within \d+ s: its engine answers nothing/,
+    finding: /it did not pass verification within \d+ s: its engine does not respond/,
     spoil: (lab) => {
       writeFileSync(engineIn(lab, 'stalling'), stalling(engineIn(lab, GOOD)));
       useEngine(lab, engineIn(lab, 'stalling'));

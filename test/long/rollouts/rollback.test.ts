@@ -73,7 +73,7 @@ describe('a hook that refuses the new nodes', () => {
   test('rolls the rollout back automatically, with the reason', async () => {
     expect(outcome.exitCode).not.toBe(0);
     expect(outcome.text).toContain('QRT-ROLLED-BACK');
-    expect(outcome.text).toContain('the hook said no: it ended with 3');
+    expect(outcome.text).toContain('the hook rejected them: it exited with 3');
     await expectOldSetWhole();
   });
 
@@ -108,7 +108,7 @@ describe('a rollout that is paused while the hook runs', () => {
     expect((await lab.status()).paused).toMatchObject({ by: expect.stringMatching(/.+@.+/) });
     const { text } = await lab.quorate(['plan', lab.environment]);
     expect(text).toMatch(/paused by .+@.+ since/);
-    expect(text).toMatch(ENGINE.name === 'vault' ? /let joiners become voters/ : /promote [abc]-/);
+    expect(text).toMatch(ENGINE.name === 'vault' ? /let new nodes become voters/ : /promote [abc]-/);
   });
 
   test('rollback --plan shows the steps and changes nothing', async () => {

@@ -118,16 +118,14 @@ describe.each(ENGINES)('certificates of a cluster of %s', (engine) => {
   test('--plan shows the steps of a roll-over and changes nothing', async () => {
     const planned = await lab.quorate(['certs', 'rollover', lab.environment, '--plan', '--json']);
     expect(planned.exitCode, planned.text).toBe(0);
-    expect(JSON.parse(planned.stdout).steps.map(({ step }: { step: string }) => step)).toContain(
-      'make new authorities',
-    );
+    expect(JSON.parse(planned.stdout).steps.map(({ step }: { step: string }) => step)).toContain('create new CAs');
     expect((await access.environment.signer.authorities()).server).toHaveLength(1);
   });
 
   test('a client that trusts both authorities does not fail during a roll-over, even if that is killed', async () => {
     const [old = ''] = (await access.environment.signer.authorities()).server;
     const first = await rollover();
-    expect(first, first.text).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('both authorities') });
+    expect(first, first.text).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('both CAs') });
     const ca = bundle((await access.environment.signer.authorities()).server);
     expect(readFileSync(path.join(lab.store, 'ca.pem'), 'utf8')).toBe(ca);
     const client = await Client.start(access, balancer, ca);

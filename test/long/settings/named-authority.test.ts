@@ -134,7 +134,7 @@ describe('a cluster under the customer’s own certificate authority', () => {
   });
 
   test('gets its new authorities certified by that root, too, in a roll-over', async () => {
-    for (const said of ['both authorities', 'only the new']) {
+    for (const said of ['both CAs', 'only the new']) {
       const turn = await lab.quorate(['certs', 'rollover', lab.environment]);
       expect(turn, turn.text).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(said) });
     }

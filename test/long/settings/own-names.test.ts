@@ -174,7 +174,7 @@ describe.each(ENGINES)('a cluster of %s that clients know by a name of their own
     copyFileSync(corporate.roots, at('leaf.pem'));
     const { exitCode, text } = await lab.quorate(['certs', 'renew', lab.environment]);
     expect(exitCode, text).toBe(0);
-    expect(text).toContain('the present one stays in use');
+    expect(text).toContain('the current one stays in use');
   });
 
   test('goes back to its own certificates when the stack names none', async () => {

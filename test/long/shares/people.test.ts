@@ -38,7 +38,7 @@ describe.each(ENGINES)('a cluster whose shares are with people, %s', (engine) =>
     expect(await holders.inTurn(['keys', 'rekey'])).toMatchObject({ made: true });
     expect(await holders.inTurn(['keys', 'verify'], 'pending')).toMatchObject({ proven: true });
     const plan = await holders.quorate('restore', lab.environment, '--snapshot', id, '--plan');
-    expect(plan.text).toContain('2 of the shares of that time are needed, which are with');
+    expect(plan.text).toContain('2 of the shares from that time are needed, which are held by');
     const restored = await holders.quorate('restore', lab.environment, '--snapshot', id);
     expect(restored).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-UNSEAL-NEEDED') });
     expect(await holders.entry()).toMatchObject({ generation: 'initial', former: [{ shares: 3 }] });

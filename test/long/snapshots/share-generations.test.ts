@@ -77,7 +77,7 @@ describe.each(sealed('shamir'))('snapshots before and after a rekey, %s, seal %s
 
   test('the older snapshot can be restored into the running cluster, and its shares are valid again', async () => {
     const { generation } = await keys();
-    expect((await restore(older, '--plan')).text).toContain('shares of that time');
+    expect((await restore(older, '--plan')).text).toContain('shares from that time');
     const done = await restore(older, '--json');
     expect(done.exitCode, done.text).toBe(0);
     expect(await value('one')).toBe('before the rekeying');

@@ -74,7 +74,7 @@ describe.each(['static', 'transit'])('a snapshot of a %s seal, with its key', (t
     if (type === 'static') {
       await other.deploy(WAITING);
       const { text } = await other.quorate(adopt, { input: shares.join('\n') });
-      expect(text).toMatch(/QRT-ADOPT.*sealed by another key[\s\S]*working\/keys\/seal/);
+      expect(text).toMatch(/QRT-ADOPT.*sealed with a different key[\s\S]*working\/keys\/seal/);
       await succeeds(other, ['down', other.environment]);
       mkdirSync(path.join(other.store, 'working/keys'), { recursive: true, mode: 0o700 });
       cpSync(path.join(origin.store, 'working/keys/seal'), path.join(other.store, 'working/keys/seal'));

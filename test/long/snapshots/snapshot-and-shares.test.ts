@@ -117,7 +117,9 @@ describe.each(ENGINES)('a snapshot and shares of %s', (engine) => {
   test('bring back a peer seal on a new computer, after wrong shares, and it is a normal cluster', async () => {
     const { seal, recovery } = shares;
     const lab = await newComputer('Seal.peers()', 3, files.rotated);
-    expect(await refusal(lab, adopt(lab), [...recovery, ...seal.slice(2)])).toMatch(/QRT-WRONG-SHARE.*do not make it/);
+    expect(await refusal(lab, adopt(lab), [...recovery, ...seal.slice(2)])).toMatch(
+      /QRT-WRONG-SHARE.*do not reconstruct it/,
+    );
     expect(await refusal(lab, adopt(lab), seal)).toContain('2 recovery shares are needed, and standard input had 0');
     const foreign = 'ab'.repeat(33);
     expect(await refusal(lab, adopt(lab), [...seal, foreign, ...recovery])).toContain('recovery shares do not open');

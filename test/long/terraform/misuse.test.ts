@@ -33,7 +33,7 @@ describe('a stack that cannot be deployed', () => {
     [
       'an even number of nodes',
       { QUORATE_LAB_NODES: '4' },
-      /1 \(development\), 3, 5 or 7 nodes, received 4.*take 3 or 5/s,
+      /1 \(development\), 3, 5 or 7 nodes, received 4.*use 3 or 5/s,
     ],
     ['no number of nodes', { QUORATE_LAB_NODES: 'many' }, /received NaN.*Give a whole number/s],
     [

@@ -76,7 +76,7 @@ describe('a cluster in use, when Terraform is used in ways that bypass the conve
     const { exitCode, text } = await terraform('apply', '-auto-approve', `-target=${a}`, `-replace=${a}`);
     expect(exitCode, text).toBe(1);
     expect(text).toContain('QRT-STILL-MEMBER');
-    expect(text).toMatch(/Deploy, so that the convergence\s+.*removes it first/s);
+    expect(text).toMatch(/Deploy, which\s+.*removes it from Raft first/s);
     expect(members(await lab.status())).toEqual(expect.arrayContaining(members(before)));
     const deployed = await cdktf();
     expect(deployed.exitCode, deployed.text).toBe(0);

@@ -76,7 +76,7 @@ export class Reader {
       shown += text;
       unanswered = (unanswered + text).slice(-2_000);
       const [question, yes, name] =
-        /(?:("yes" is accepted:|\[Y\/n\])|Type (\S+) to go on:|not shown\):) $/.exec(unanswered) ?? [];
+        /(?:("yes" is accepted:|\[Y\/n\])|Type (\S+) to continue:|not shown\):) $/.exec(unanswered) ?? [];
       const answer = question
         ? `${yes ? 'yes' : (name ?? secrets.shift())}\n`
         : interrupt && says.test(unanswered) && '\x03';

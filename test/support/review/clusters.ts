@@ -28,9 +28,9 @@ export function foreseen(nodes: number) {
     return { step: what, reason, voters, quorum, tolerance: voters - quorum };
   };
   return [
-    step('hold joiners back', 'they must be in sync before they vote', nodes),
+    step('delay the promotion of new nodes', 'they must be in sync before they vote', nodes),
     ...names.map((slot) => step(`join new ${slot}`, 'a new machine takes over the slot', nodes)),
-    step('let joiners become voters', 'all new nodes are in sync and trusted', nodes * 2),
+    step('let new nodes become voters', 'all new nodes are in sync and trusted', nodes * 2),
     ...names.map((slot, index) => step(`remove old ${slot}`, 'every new node votes', nodes * 2 - index - 1)),
   ];
 }

@@ -26,7 +26,7 @@ describe('a durable file', () => {
   it('keeps its old content when the new one cannot be written', () => {
     const root = folder();
     writeDurably(join(root, 'one'), 'old');
-    const unwritable = Symbol('no text') as unknown as string;
+    const unwritable = Symbol('not a string') as unknown as string;
     expect(() => writeDurably(join(root, 'one'), unwritable)).toThrow();
     expect(readFileSync(join(root, 'one'), 'utf8')).toBe('old');
   });

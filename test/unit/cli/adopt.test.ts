@@ -8,13 +8,13 @@ const URL = 'https://vault.example.com:8200';
 
 test.each<[string, readonly string[], Readonly<Record<string, string>>, RegExp]>([
   ['two ways at once', ['test', '--join', URL, '--leave'], TOKEN, /one of --snapshot FILE, --join URL/],
-  ['no environment', ['--take-over'], TOKEN, /it takes an environment/],
+  ['no environment', ['--take-over'], TOKEN, /expected an environment/],
   ['no token', ['test', '--join', URL, '--ca-file', 'ca.pem'], {}, /VAULT_TOKEN is empty/],
   ['no TLS', ['test', '--join', 'http://vault.example.com:8200'], TOKEN, /a server with TLS/],
-  ['no authority', ['test', '--join', URL], TOKEN, /no authority was given/],
-  ['a file that is not there', ['test', '--join', URL, '--ca-file', 'none.pem'], TOKEN, /none\.pem/],
-  ['nothing to take over', ['test', '--take-over'], TOKEN, /have not joined an outside cluster/],
-  ['nothing to leave', ['test', '--leave'], TOKEN, /have not joined an outside cluster/],
+  ['no CA certificate', ['test', '--join', URL], TOKEN, /no CA certificate was given/],
+  ['a file that does not exist', ['test', '--join', URL, '--ca-file', 'none.pem'], TOKEN, /none\.pem/],
+  ['nothing to take over', ['test', '--take-over'], TOKEN, /have not joined an external cluster/],
+  ['nothing to leave', ['test', '--leave'], TOKEN, /have not joined an external cluster/],
 ])('adopt with %s is refused before anything is asked', async (_, args, env, message) => {
   const { folder } = await deployedProject({ standby_of: 'outside' });
   const { exitCode, stderr } = await call(adoptCommand, folder, args, env);

@@ -28,8 +28,8 @@ test('credentials are stored before the first deploy, without the line end of th
 
 test.each([
   ['', [], false, 'standard input is empty'],
-  [SECRET, ['--id', '../1'], false, '"../1" is no name'],
-  [SECRET, [], true, 'a terminal, which would show them'],
+  [SECRET, ['--id', '../1'], false, '"../1" is not a valid id'],
+  [SECRET, [], true, 'a terminal, which would display the credentials'],
   ['x'.repeat(40_000), [], false, 'more than'],
 ])('nothing is stored of %j', async (given, args, isTTY, why) => {
   const folder = await temporaryFolder();

@@ -97,5 +97,5 @@ test('keeps a Terraform state that holds other resources, and says which of ours
 
 test('says what is left to do in a state that is kept elsewhere', async () => {
   const { folder } = await withState({ type: 's3', config: { bucket: 'states' } }, []);
-  expect((await call(downCommand, folder, ['test'])).stderr).toContain('The state of test is kept elsewhere (s3)');
+  expect((await call(downCommand, folder, ['test'])).stderr).toContain('The state of test is in a remote backend (s3)');
 });

@@ -45,7 +45,7 @@ test('add records a signed release, with progress on standard error and the resu
   expect(printed.join('\n')).toContain('is now in engines/lock.json');
   expect(noted).toContain("vault@1.2.3: trying the vendor's release");
   expect(await quorateEngine('add', 'vault@1.2.3')).toBe(0);
-  expect(printed.join('\n')).toContain('is locked already');
+  expect(printed.join('\n')).toContain('is already locked');
 });
 
 test('--json prints one document and no progress', async () => {

@@ -19,7 +19,7 @@ test('prints exports for the load balancer and the authorities, and nothing else
 test('every program may read the file of authorities, and it is updated', async () => {
   const { folder, environment } = await deployedProject();
   const file = join(folder, '.quorate', 'test', 'ca.pem');
-  await writeFile(file, 'an authority of yesterday');
+  await writeFile(file, 'an CA of yesterday');
   await call(envCommand, folder, ['test']);
   expect((await stat(file)).mode & 0o777).toBe(0o644);
   expect(await readFile(file, 'utf8')).toBe(bundle((await environment.signer.authorities()).server));

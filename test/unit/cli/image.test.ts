@@ -48,6 +48,8 @@ test('verify reports an image that was changed, and inspect refuses it', async (
   for (const args of [['verify'], ['inspect', 'aaa']]) {
     const { exitCode, stderr, stdout } = await call(imageCommand, project, args);
     expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
-    expect(stderr).toContain('QRT-IMAGE-DAMAGED: image sha256:aaaaaaaaaaaa is not what was baked: agent is not');
+    expect(stderr).toContain(
+      'QRT-IMAGE-DAMAGED: image sha256:aaaaaaaaaaaa was modified after it was baked: agent does not match',
+    );
   }
 });

@@ -9,11 +9,13 @@ test('a pause lasts until resume, and both commands say what to do next', async 
   const { folder, environment } = await deployedProject();
   const paused = await call(pauseCommand, folder, ['test']);
   expect(paused).toMatchObject({ exitCode: 0, stdout: '' });
-  expect(paused.stderr).toContain('test is paused: nothing was under way');
+  expect(paused.stderr).toContain('test is paused: nothing was in progress');
   expect(paused.stderr).toContain('quorate resume test');
   expect(await readPause(environment.store)).toMatchObject({ by: expect.stringMatching(/.+@.+/) });
   const resumed = await call(resumeCommand, folder, ['test']);
-  expect(resumed.stderr).toMatch(/test is no longer paused \(.+@.+, since .+\); go on with: npx quorate deploy test/);
+  expect(resumed.stderr).toMatch(
+    /test is no longer paused \(.+@.+, since .+\); continue with: npx quorate deploy test/,
+  );
   expect(await readPause(environment.store)).toBeNull();
   expect((await call(resumeCommand, folder, ['test'])).stderr).toContain('test was not paused');
 });

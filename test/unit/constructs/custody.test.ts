@@ -22,7 +22,7 @@ describe('custody', () => {
     [{ shares: 2.5, threshold: 2 }, 'received 2.5'],
     [{ shares: 3, threshold: 4 }, '1 to the number of shares (3), received 4'],
     [{ shares: 3, threshold: 0 }, '(3), received 0'],
-    [{ shares: 3, threshold: 1 }, 'makes every share the whole key; expected at least 2'],
+    [{ shares: 3, threshold: 1 }, 'lets any single share unseal the cluster; expected at least 2'],
   ])('cannot be %j', (props, message) => {
     expect(() => Custody.lab(props)).toThrow(message);
   });

@@ -7,7 +7,7 @@ test('a hook has a timeout of five minutes by default', () => {
 });
 
 test.each([[[]], [['']]])('the command %j is refused', (command) => {
-  expect(() => hookOf({ command })).toThrow(/names a program/);
+  expect(() => hookOf({ command })).toThrow(/needs an executable/);
 });
 
 test.each([0, 3601, 1.5])('a timeout of %s s is refused', (timeoutSeconds) => {

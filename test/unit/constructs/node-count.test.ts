@@ -16,7 +16,7 @@ describe('the slots of a cluster', () => {
   });
 
   it('do not exist for an even number of nodes, which tolerates no more losses than one node less', () => {
-    expect(() => slotsFor(4)).toThrow('take 3 or 5');
+    expect(() => slotsFor(4)).toThrow('use 3 or 5');
   });
 
   it('do not exist for more than seven nodes', () => {

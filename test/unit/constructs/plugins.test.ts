@@ -22,7 +22,7 @@ it.each([
   [[{ ...LDAP, version: '1.0' }], 'written like v1.2.3'],
   [[{ ...LDAP, version: 'v1.0.0+builtin' }], 'received "v1.0.0+builtin"'],
   [[{ ...LDAP, name: 'ld*' }], 'invalid name'],
-  [[{ ...LDAP, command: '../engine/bao' }], 'without folder and arguments'],
+  [[{ ...LDAP, command: '../engine/bao' }], 'without directory and arguments'],
   [[{ ...LDAP, path: '' }], 'invalid path'],
   [[LDAP, LDAP], 'auth ldap v1.0.0 is in the image twice'],
   [[LDAP, { ...LDAP, name: 'b', command: 'auth-ldap-v1.0.0', sha256: 'b'.repeat(64) }], 'Two different plugins'],

@@ -44,7 +44,7 @@ describe('a seal of a key service', () => {
   it('is in the binary of earlier releases, but for PKCS#11', () => {
     for (const engine of ['openbao@2.6.2', 'openbao@2.5.5', 'vault@1.21.1']) expect(asked(engine, KMS)).not.toThrow();
     expect(asked('openbao@2.6.2', HSM)).toThrow('only as a plugin');
-    expect(asked('openbao@2.5.5', HSM)).toThrow('Take OpenBao 2.6 or later');
+    expect(asked('openbao@2.5.5', HSM)).toThrow('Use OpenBao 2.6 or later');
   });
 
   it('needs its plugin also when the stack leaves the choice to AWS, or moves away from it', () => {
@@ -55,7 +55,7 @@ describe('a seal of a key service', () => {
   });
 
   it('is refused for PKCS#11 on Vault, with the reason', () => {
-    expect(asked('vault@1.21.1', HSM)).toThrow('Enterprise edition alone, which Quorate does not run');
+    expect(asked('vault@1.21.1', HSM)).toThrow('Enterprise edition, which Quorate does not run');
   });
 
   it('needs credentials on machines, which have no identity in Azure or at Google', () => {

@@ -65,7 +65,7 @@ const distant = (keys: () => DistantKeys | undefined): Make => {
   return (store, clock) => new KmsSigner(new WorkingStore(store), 'lab', opened, names, clock);
 };
 const SIGNERS: readonly (readonly [string, Make])[] = [
-  ['keys of the working store', (store, clock) => new FileSigner(new WorkingStore(store), 'lab', clock)],
+  ['keys of the credential store', (store, clock) => new FileSigner(new WorkingStore(store), 'lab', clock)],
   ['keys that are elsewhere', distant(() => inMemory)],
   ...(EVERYTHING ? [['keys of the emulated KMS', distant(() => emulated)] as const] : []),
 ];

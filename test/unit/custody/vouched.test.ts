@@ -84,7 +84,7 @@ describe('a server CA that an external CA certifies', () => {
   });
 
   test.each([
-    ['is no authority', ['basicConstraints=critical,CA:false'], 365, 'may not sign certificates of nodes'],
+    ['is no CA certificate', ['basicConstraints=critical,CA:false'], 365, 'may not sign certificates of nodes'],
     [
       'may vouch for servers only',
       ['basicConstraints=critical,CA:true', 'extendedKeyUsage=serverAuth'],
@@ -109,7 +109,7 @@ describe('a server CA that an external CA certifies', () => {
     const other = mkdtempSync(path.join(folder, 'other-'));
     const roots = readFileSync(corporateAuthority(other).roots, 'utf8');
     const elsewhere = signerBy(async (request) => ({ ...(await own(request)), roots }));
-    await expect(elsewhere.prepare()).rejects.toThrow('does not chain to any of the named roots');
+    await expect(elsewhere.prepare()).rejects.toThrow('does not chain to any of the specified roots');
     const silent = signerBy(async () => ({ certificates: '', roots }));
     await expect(silent.prepare()).rejects.toMatchObject({ code: 'QRT-AUTHORITY' });
   });

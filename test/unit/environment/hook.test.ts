@@ -21,8 +21,8 @@ test('a hook agrees by exiting with 0, and its output is shown', async () => {
 });
 
 test.each([
-  ['exit 3', 'it ended with 3'],
-  ['kill -9 $$', 'it was ended by SIGKILL'],
+  ['exit 3', 'it exited with 3'],
+  ['kill -9 $$', 'it was killed by SIGKILL'],
 ])('a hook that runs "%s" refuses and says why', async (script, finding) => {
   expect((await run(script)).finding).toBe(finding);
 });
@@ -51,7 +51,7 @@ test('a hook gets only the variables that programs need, and runs in the folder 
 
 test('after its timeout a hook is ended with all its child processes', async () => {
   const { folder, finding } = await run('(sleep 20; touch survived) & echo $! > child; wait', 1);
-  expect(finding).toBe('it did not end within 1 s');
+  expect(finding).toBe('it did not finish within 1 s');
   const child = Number(await readFile(join(folder, 'child'), 'utf8'));
   await vi.waitFor(() => expect(() => process.kill(child, 0)).toThrow('ESRCH'), { timeout: 60_000 });
   expect(existsSync(join(folder, 'survived'))).toBe(false);
@@ -61,5 +61,5 @@ test('a hook ends when the operation is aborted', async () => {
   const abort = new AbortController();
   const running = run('sleep 20', 30, abort.signal);
   setTimeout(() => abort.abort(), 200);
-  expect((await running).finding).toBe('it was ended by SIGTERM');
+  expect((await running).finding).toBe('it was killed by SIGTERM');
 });

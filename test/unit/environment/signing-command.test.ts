@@ -32,7 +32,7 @@ test('a signing command that fails leaves its exit code in error and journal, an
   const error: unknown = await signing.catch((thrown: unknown) => thrown);
   expect(error).toMatchObject({ code: 'QRT-AUTHORITY' });
   const journal = (await readJournal(environment.store)).map(({ entry }) => entry.result).join('\n');
-  expect(journal).toContain('it ended with 7: the authority refused passphrase=(masked) of ci');
+  expect(journal).toContain('it exited with 7: the authority refused passphrase=(masked) of ci');
   // As a developer's console would show it, with all causes.
   const everything = `${inspect(error, { depth: 10 })}\n${journal}`;
   expect(SECRETS.filter((secret) => everything.includes(secret))).toEqual([]);

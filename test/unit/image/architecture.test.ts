@@ -54,7 +54,7 @@ describe('a program of the user’s own', () => {
     await assertBuiltFor(process.execPath, OWN);
     await expect(assertBuiltFor(process.execPath, OTHER)).rejects.toMatchObject({
       code: 'QRT-PLATFORM',
-      message: expect.stringContaining(`expected a program for ${OTHER}, received one for ${OWN}`),
+      message: expect.stringContaining(`expected a binary for ${OTHER}, received one for ${OWN}`),
     });
   });
 

@@ -24,7 +24,7 @@ test('sends the body of a DELETE with its length in bytes, and a stream in chunk
 
 test("fails with the signal's reason before, during and after the head of the response", async () => {
   const { url } = await serving((request, response) => request.url === '/begun' && response.write('half'));
-  const reason = new Error('given up');
+  const reason = new Error('abandoned');
   await expect(httpText({ url, signal: AbortSignal.abort(reason) })).rejects.toBe(reason);
   await expect(httpText({ url, signal: AbortSignal.timeout(20) })).rejects.toMatchObject({ name: 'TimeoutError' });
   const abort = new AbortController();

@@ -28,19 +28,19 @@ describe('how a command of the user’s failed', () => {
     howItFailed(await execa('sh', ['-c', script], { reject: false, timeout, encoding: 'buffer' }));
 
   test.each([
-    ['exit 3', 'it ended with 3'],
-    ['echo not this; exit 3', 'it ended with 3'],
+    ['exit 3', 'it exited with 3'],
+    ['echo not this; exit 3', 'it exited with 3'],
     ['echo first >&2; echo "x509: signed by unknown authority, see /etc/pki/ca.pem" >&2; exit 1', undefined],
-    ['echo hunter2 >&2; exit 1', 'it ended with 1'],
-    ['echo "cannot log in as ci with hunter2" >&2; exit 1', 'it ended with 1: cannot log in as ci with (masked)'],
-    ['echo "key is kJx9QmZp and aBcDeFgHiJk" >&2; exit 1', 'it ended with 1: key is (masked) and (masked)'],
-    ['kill -9 $$', 'it was ended by SIGKILL'],
-  ])('%s', async (script, expected = 'it ended with 1: x509: signed by unknown authority, see /etc/pki/ca.pem') => {
+    ['echo hunter2 >&2; exit 1', 'it exited with 1'],
+    ['echo "cannot log in as ci with hunter2" >&2; exit 1', 'it exited with 1: cannot log in as ci with (masked)'],
+    ['echo "key is kJx9QmZp and aBcDeFgHiJk" >&2; exit 1', 'it exited with 1: key is (masked) and (masked)'],
+    ['kill -9 $$', 'it was killed by SIGKILL'],
+  ])('%s', async (script, expected = 'it exited with 1: x509: signed by unknown authority, see /etc/pki/ca.pem') => {
     expect(await failure(script)).toBe(expected);
   });
 
   test('names a program that is missing, and one that takes too long', async () => {
     expect(howItFailed(await execa('/not/there', { reject: false }))).toBe('it could not be started (ENOENT)');
-    expect(await failure('exec sleep 60', 100)).toBe('it did not end in time');
+    expect(await failure('exec sleep 60', 100)).toBe('it did not finish in time');
   });
 });

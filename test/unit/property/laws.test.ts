@@ -179,7 +179,7 @@ describe('the laws of the planner', () => {
       reaction: 'roll-back',
     });
     expect(violations).toEqual([]);
-    expect(world.log.join('\n')).toContain('QRT-ROLLED-BACK The new nodes a-6, b-7 and c-8 were taken out again: a-6:');
+    expect(world.log.join('\n')).toContain('QRT-ROLLED-BACK The new nodes a-6, b-7 and c-8 were removed again: a-6:');
   });
 
   test('let no new node vote before the hook has passed, even if the last old node cannot be reached', () => {

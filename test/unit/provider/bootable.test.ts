@@ -32,6 +32,6 @@ test('an image that was changed is not booted', async () => {
   appendFileSync(root, ' and more');
   await expect(bootable(images, DIGEST)).rejects.toMatchObject({
     code: 'QRT-IMAGE-DAMAGED',
-    message: expect.stringContaining(`${ROOT_FILE} is not what the manifest says`),
+    message: expect.stringContaining(`${ROOT_FILE} does not match the manifest`),
   });
 });

@@ -15,9 +15,9 @@ function ledBy(release: EngineRelease): Look {
 test.each([
   ['an engine of before leads again', OPENBAO, VAULT, VAULT, true],
   ['an older version leads again', VAULT, { ...VAULT, version: '1.19.0' }, { ...VAULT, version: '1.19.0' }, true],
-  ['a move forward is under way', VAULT, OPENBAO, OPENBAO, false],
+  ['a move forward is in progress', VAULT, OPENBAO, OPENBAO, false],
   ['nothing happened', VAULT, VAULT, VAULT, false],
-  ['the engine of the last deploy does not lead yet', OPENBAO, VAULT, OPENBAO, false],
+  ['the engine of the last deploy does not become active yet', OPENBAO, VAULT, OPENBAO, false],
 ])('%s: %j in the state, %j deployed last, %j leads, state is corrected: %j', (_, known, asked, leading, told) => {
   const spec = { engine: asked, members: {} } as unknown as ClusterSpec;
   expect('engine' in restoredSince({ engine: known }, spec, ledBy(leading))).toBe(told);

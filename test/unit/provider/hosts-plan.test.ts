@@ -59,7 +59,7 @@ describe('one after the other', () => {
   test('removes each old node first, and says that no further loss can be borne', () => {
     const steps = stepsWith(['a1', 'b1', 'c1']);
     expect(short(steps)).toBe(SLOTS.map((slot) => `remove old ${slot} 2/0, join new ${slot} 3/1`).join(', '));
-    expect(hostsWarning(steps ?? [], true)?.[1]).toContain('no further loss can be borne meanwhile');
+    expect(hostsWarning(steps ?? [], true)?.[1]).toContain('the cluster cannot survive another failure meanwhile');
   });
 
   test('begins with the node that is down, and lets a node with a second address join first', () => {

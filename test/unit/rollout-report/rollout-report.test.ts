@@ -42,7 +42,7 @@ describe('the summary', () => {
       'the return of vault 1.21.1 → 1.19.0 did not finish: no leader',
     );
     expect(rolloutReport(upgrade(back))).toMatchObject({ kind: 'upgrade', risk_window: null, no_return: null });
-    expect(renderReport(rolloutReport(upgrade(back)))).not.toContain('way back');
+    expect(renderReport(rolloutReport(upgrade(back)))).not.toContain('way to roll back');
   });
 
   test('of a failed operation contains the error', () => {
@@ -53,7 +53,7 @@ describe('the summary', () => {
     const canary = { policy: 'none', connection: 'fresh', problem: 'no route' } as const;
     expect(line({ canary: { ...canary, samples: [] } })).toContain('write gap not measured');
     const samples = [sampleAt(1, BEGIN, 5, { proof: 'unknown' }), sampleAt(2, BEGIN + 50, 5, { proof: 'lost' })];
-    expect(line({ canary: { ...canary, samples } })).toContain('1 acknowledged write lost, 1 not proven');
+    expect(line({ canary: { ...canary, samples } })).toContain('1 acknowledged write lost, 1 not verified');
   });
 });
 

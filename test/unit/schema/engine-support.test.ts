@@ -28,10 +28,10 @@ describe('the data of the package', () => {
   test.each([
     ['vault', '1.21.1', 'Vault 1.21.1 gets no more fixes', 'Vault 2.2.2'],
     ['vault', '2.1.9', 'Vault 2.1.9 gets no more fixes', 'Vault 2.2.2'],
-    ['vault', '2.2.0', 'Vault 2.2.0 has security faults that are public', 'Vault 2.2.2'],
+    ['vault', '2.2.0', 'Vault 2.2.0 has known vulnerabilities', 'Vault 2.2.2'],
     ['openbao', '2.5.5', 'OpenBao 2.5.5 gets no more fixes', 'OpenBao 2.7.3'],
-    ['openbao', '2.6.3', 'OpenBao 2.6.3 has security faults that are public', 'OpenBao 2.6.6'],
-    ['openbao', '2.7.2', 'OpenBao 2.7.2 has security faults that are public', 'OpenBao 2.7.3'],
+    ['openbao', '2.6.3', 'OpenBao 2.6.3 has known vulnerabilities', 'OpenBao 2.6.6'],
+    ['openbao', '2.7.2', 'OpenBao 2.7.2 has known vulnerabilities', 'OpenBao 2.7.3'],
   ] as const)('says that %s %s should be replaced', (name, version, reason, take) => {
     expect(supportGap({ name, version }, SHIPPED)).toEqual({ reason, take });
   });

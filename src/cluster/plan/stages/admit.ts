@@ -16,13 +16,13 @@ export const admit: Stage = (situation) => {
       return report?.admitted === false || report?.follows === true;
     }),
     (node) => ({ type: 'admit', node }),
-    (node) => `${node} is trusted and may take traffic`,
+    (node) => `${node} is verified and may receive traffic`,
   );
   const kept = together(
     'admit',
     following.filter((id) => isReady(id) && !voters.includes(id) && nodeOf(situation, id).report?.follows !== true),
     (node) => ({ type: 'follow', node }),
-    (node) => `${node} is trusted; as a follower it gets neither traffic nor a vote`,
+    (node) => `${node} is verified; as a non-voter it gets neither traffic nor a vote`,
   );
   if (admitted !== null || kept !== null || !desired.balancer) return admitted ?? kept;
   const unseen = serving.filter((id) => nodeOf(situation, id).target !== 'healthy');

@@ -50,7 +50,7 @@ function prepare(situation: Situation, nodes: readonly ObservedNode[]): Decision
 }
 
 function configureReason(node: string): string {
-  return `${node} has to know its peers and its seal before its engine is used`;
+  return `${node} needs its peers and its seal configured before its engine starts`;
 }
 
 function startReason(node: string): string {
@@ -68,7 +68,7 @@ function resumeInitializer(situation: Situation, id: string): Decision | null {
   if (others.length > 0) return unknownKeys(list(others.map((other) => other.id)));
   const isWanted = situation.wanted.includes(id);
   if (node.machine === 'stopped' && !isWanted)
-    return initLost(situation, id, 'its machine has stopped and is no longer wanted');
+    return initLost(situation, id, 'its machine has stopped and is no longer in the stack');
   if (report === null) return awaitAgents(situation, [id]);
   if (report.init === 'replied') {
     return step(
@@ -105,7 +105,7 @@ function awaitAgents(situation: Situation, nodes: readonly string[]): Decision {
       held(
         'QRT-NODE-UNREACHABLE',
         `No answer from ${list(nodes)}, and a cluster is initialized only when every node is known to be empty.${said[0] ?? ''}`,
-        'Look at its agent and engine log, or replace the machine, then deploy again.',
+        'Check its agent and engine log, or replace the machine, then deploy again.',
       ),
   });
 }
@@ -121,7 +121,7 @@ function initLost({ desired: { environment } }: Situation, id: string, why: stri
 function unknownKeys(nodes: string): Decision {
   return refused(
     'QRT-FOREIGN-DATA',
-    `Data of a cluster is on ${nodes}, but custody knows no keys for it: expected empty nodes.`,
+    `${nodes} has data of a cluster, but the store has no keys for it: expected empty nodes.`,
     'Point the environment at the store that has its keys, or replace the machines.',
   );
 }

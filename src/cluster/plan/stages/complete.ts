@@ -19,7 +19,7 @@ export const complete: Stage = (situation) => {
     phase: 'confirm',
     until: 'live',
     nodes: missing,
-    reason: `nothing is taken away before every wanted node is a live voter; missing: ${list(missing)}`,
+    reason: `nothing is removed before every node of the stack is a live voter; missing: ${list(missing)}`,
     late: () => late(situation, missing),
   });
 };
@@ -30,7 +30,11 @@ function late(situation: Situation, missing: readonly string[]): Decision {
   const failed = missing.some((id) => situation.newcomers.includes(id) && nodeOf(situation, id).report !== null);
   if (failed && isRollout(situation)) return turnDown(situation, found);
   const role = situation.following.length > 0 ? 'voter or follower' : 'voter';
-  return held('QRT-NODE-DOWN', `${found}. Every wanted node has to be a live ${role}.`, cureOf(situation, missing));
+  return held(
+    'QRT-NODE-DOWN',
+    `${found}. Every node of the stack has to be a live ${role}.`,
+    cureOf(situation, missing),
+  );
 }
 
 /** Names a command for each of these nodes. A node that answers is not replaced by a deploy, however often it is run. */
@@ -41,7 +45,7 @@ function cureOf(situation: Situation, missing: readonly string[]): string {
     const [fault] = report?.faults ?? [];
     if (fault !== undefined) return faultProblem(fault, id, environment).cure;
     if (report === null) {
-      return `Bring ${id} back, or replace its machine: when the platform says that it is gone, ${deployCommand(environment)} makes a new one.`;
+      return `Bring ${id} back, or replace its machine: when the platform reports it as gone, ${deployCommand(environment)} creates a new one.`;
     }
     return `Wipe ${id} and let it join again with the data of the others: quorate rejoin ${environment} ${id}.`;
   });

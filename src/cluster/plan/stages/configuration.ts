@@ -31,14 +31,14 @@ export const convergeConfiguration: Stage = (situation) => {
       held(
         'QRT-RESTART-HELD',
         `${list(pending)} cannot restart: the other voters are not all live and in sync.`,
-        'Bring the other voters back (quorate status names them), then deploy again.',
+        'Bring the other voters back (quorate status lists them), then deploy again.',
       ),
   });
 };
 
 /**
  * Delivers new configuration to those of these nodes whose engine ends whenever it is started with the old one. Without
- * it they would never come back, and everything that waits for them would wait for ever.
+ * it they would never come back, and everything that waits for them would wait forever.
  */
 export function configureFallen(situation: Situation, nodes: readonly string[]): Decision | null {
   return together(
@@ -48,7 +48,7 @@ export function configureFallen(situation: Situation, nodes: readonly string[]):
       return report?.process === 'backing-off' && configuration === 'outdated';
     }),
     (node) => ({ type: 'configure', node }),
-    (node) => `the engine of ${node} ends whenever it is started, and what it is started with has changed`,
+    (node) => `the engine of ${node} exits whenever it is started, and its configuration has changed`,
   );
 }
 
@@ -63,7 +63,7 @@ export function startFallen(situation: Situation, nodes: readonly string[]): Dec
     return isFallen && !hasFault(situation, id, 'disk') && factsOf(situation, id).startAskedAt === null;
   });
   const reason = (node: string) =>
-    `the engine of ${node} ends whenever it is started: it gets a new token for its seal`;
+    `the engine of ${node} exits whenever it is started: it gets a new token for its seal`;
   return together('restart', fallen, (node) => ({ type: 'start', node }), reason);
 }
 

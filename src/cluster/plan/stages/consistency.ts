@@ -10,7 +10,7 @@ export const checkConsistency: Stage = (situation) => {
   if (expected !== null && confirmed !== null && expected !== confirmed) {
     return refused(
       'QRT-OTHER-CLUSTER',
-      `The active node leads cluster ${expected}, but the keys in custody belong to ${confirmed}.`,
+      `The active node belongs to cluster ${expected}, but the keys in custody belong to ${confirmed}.`,
       'Check that this environment store and these machines belong together; nothing was changed.',
     );
   }
@@ -25,7 +25,7 @@ export const checkConsistency: Stage = (situation) => {
   if (strangers.length > 0) {
     return refused(
       'QRT-TWO-CLUSTERS',
-      `${list(strangers.map(({ id }) => id))} leads another cluster than ${expected ?? 'ours'}.`,
+      `${list(strangers.map(({ id }) => id))} is the leader of a cluster other than ${expected ?? 'ours'}.`,
       'Find out whose data that is before anything else: quorate status shows both cluster ids.',
     );
   }
@@ -34,11 +34,11 @@ export const checkConsistency: Stage = (situation) => {
     phase: 'preflight',
     until: 'leader',
     nodes: [],
-    reason: 'two nodes claim to lead: the older leader has not noticed the election yet',
+    reason: 'two nodes claim to be the leader: the older leader has not noticed the election yet',
     late: () =>
       refused(
         'QRT-TWO-LEADERS',
-        'Two nodes keep claiming to lead the same cluster.',
+        'Two nodes keep claiming to be the leader of the same cluster.',
         'Look for a network partition between the nodes.',
       ),
   });

@@ -1,7 +1,7 @@
 import { type Decision, refused, type Stage, step } from '../decision.js';
 import { nodeOf } from '../situation.js';
 
-/** Refuses to go on when custody has keys but their cluster is gone: to initialize again would overwrite them. */
+/** Refuses to continue when custody has keys but their cluster is gone: to initialize again would overwrite them. */
 export const checkKeys: Stage = (situation) => {
   const { observed, desired } = situation;
   const { custody, cluster } = observed;
@@ -26,7 +26,7 @@ export const confirmKeys: Stage = ({ observed }) => {
   const { custody, cluster } = observed;
   if (custody.state !== 'reply' || cluster === null) return null;
   const { clusterId } = cluster;
-  return step('initialize', { type: 'confirm-keys', clusterId }, `the keys in custody open cluster ${clusterId}`);
+  return step('initialize', { type: 'confirm-keys', clusterId }, `the keys in custody unseal cluster ${clusterId}`);
 };
 
 function keysWithoutCluster(environment: string, why: string): Decision {

@@ -16,7 +16,7 @@ export const checkPlaces: Stage = ({ desired, facts }) => {
   if (followers.length > 0 && followers.length === nodes.length) {
     return refused(
       'QRT-FOLLOWERS-ONLY',
-      `The stack has no node in the ${facts.secondLeads ? 'second' : 'first'} place, which leads the cluster.`,
+      `The stack has no node in the ${facts.secondLeads ? 'second' : 'first'} site, which is the active one.`,
       facts.secondLeads
         ? `Put \`followers\` back. Before you remove them, move the cluster back: quorate failover ${environment} --back.`
         : `Set \`nodes\` to 1, 3, 5 or 7. It can be 0 only after quorate failover ${environment} --to-followers.`,
@@ -25,8 +25,8 @@ export const checkPlaces: Stage = ({ desired, facts }) => {
   if (engine.name === 'openbao' || (followers.length === 0 && !facts.secondLeads)) return null;
   return refused(
     'QRT-FOLLOWERS-ENGINE',
-    'Followers need OpenBao: Vault Community has no non-voters.',
-    `Take OpenBao, or remove \`followers\`. Then ${deployCommand(environment)}.`,
+    'Followers (non-voters) need OpenBao: Vault Community has no non-voters.',
+    `Use OpenBao, or remove \`followers\`. Then ${deployCommand(environment)}.`,
   );
 };
 

@@ -10,8 +10,8 @@ import { isReadyToJoin } from './non-member.js';
 const LONGEST_HOLD = 3600;
 
 /**
- * Keeps joiners from voting where the engine has no non-voters. The hold cannot be longer than the leader has led. So a
- * rollout waits until a new leader has led for a while; repair and scaling use the hold that is possible.
+ * Keeps joiners from voting where the engine has no non-voters. The hold cannot be longer than the leader has been the leader. So a
+ * rollout waits until a new leader has been the leader for a while; repair and scaling use the hold that is possible.
  */
 export const holdJoiners: Stage = (situation) => {
   const { capabilities, founding, observed, facts, now, desired, wanted, members } = situation;
@@ -30,11 +30,11 @@ export const holdJoiners: Stage = (situation) => {
       phase: 'preflight',
       until: 'leader-age',
       nodes: [cluster.active],
-      reason: `${cluster.active} has led for ${Math.floor(age / 1000)} s: a hold works only up to that age`,
+      reason: `${cluster.active} has been the leader for ${Math.floor(age / 1000)} s: the stabilization time can delay promotions only by that much`,
       late: () =>
         held(
           'QRT-LEADER-UNSTABLE',
-          'Leadership keeps moving: no leader lasted long enough to hold back joiners.',
+          'Leadership keeps moving: no leader lasted long enough to delay the promotion of new nodes.',
           'Find out why leaders change (quorate watch), then deploy again.',
         ),
     });
@@ -46,11 +46,11 @@ export const holdJoiners: Stage = (situation) => {
   return step(
     'join',
     { type: 'hold', seconds, leader: cluster.active },
-    'joiners must not vote before they are trusted',
+    'new nodes must not vote before they are verified',
   );
 };
 
-/** Lengthens the hold before it runs out while joiners are still untrusted, now that the leader has led for longer. */
+/** Lengthens the hold before it runs out while joiners are still untrusted, now that the leader has been the leader for longer. */
 export const renewHold: Stage = (situation) => {
   const { capabilities, founding, observed, facts, now, wanted, members, voters } = situation;
   const { cluster } = observed;
@@ -67,7 +67,7 @@ export const renewHold: Stage = (situation) => {
   return step(
     'trust',
     { type: 'hold', seconds, leader: cluster.active },
-    `the hold of ${hold.seconds} s runs out before the joiners may vote`,
+    `the stabilization time of ${hold.seconds} s ends before the new nodes may vote`,
   );
 };
 

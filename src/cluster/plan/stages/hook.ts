@@ -7,12 +7,12 @@ export const runHook: Stage = (situation) => {
   const { hook } = situation.observed;
   const rollout = rolloutKey(situation);
   if (hook?.rollout !== rollout) {
-    return step('hook', { type: 'hook', rollout }, 'the new nodes are trusted; the hook checks them before they vote');
+    return step('hook', { type: 'hook', rollout }, 'the new nodes are verified; the hook checks them before they vote');
   }
   return waitFor(situation, {
     phase: 'hook',
     until: 'hook',
     nodes: [],
-    reason: 'no new node votes before the hook has ended',
+    reason: 'no new node votes before the hook has finished',
   });
 };

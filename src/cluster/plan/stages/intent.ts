@@ -12,14 +12,14 @@ export const recordIntent: Stage = (situation) => {
   const voting = situation.voting.some((id) => members.has(id) && !voters.includes(id) && situation.live.has(id));
   if (!joining && !(voting && isTimeToVote(situation))) return null;
   const reason = isLedByOther(situation)
-    ? `once ${desired.engine.name} has led, the only way back is the snapshot: the old engine cannot read what it writes`
+    ? `once ${desired.engine.name} has been the leader, only the snapshot can undo the upgrade: the old engine cannot read what it writes`
     : joining
-      ? 'the hold is lost if leadership moves: from the first join on, the new version can become the leader'
+      ? 'an election ends the stabilization time: from the first join on, the new version can become the leader'
       : 'once it votes, the new version can become the leader';
   return step('join', { type: 'intend', version }, reason);
 };
 
-/** On engines with non-voters the intent is recorded only after every new node has proven a write. */
+/** On engines with non-voters the intent is recorded only after every new node has verified a write. */
 function isTimeToVote(situation: Situation): boolean {
   return situation.newcomers.every((id) => factsOf(situation, id).writeProvenAt !== null);
 }

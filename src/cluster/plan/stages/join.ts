@@ -4,18 +4,18 @@ import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 import { type Outsider, outsiderState } from './non-member.js';
 import { unsealOrHold } from './unseal.js';
 
-/** The step that joins one node to the present leader. */
+/** The step that joins one node to the current leader. */
 export function joinStep(situation: Situation, node: string, leader: string): DraftStep {
   const { nonVoters } = situation.capabilities;
   const how = nonVoters
     ? 'as a non-voter'
     : situation.founding
-      ? 'as the cluster is founded'
+      ? 'as the cluster is initialized'
       : 'held back by the stabilization time';
   return {
     step: { type: 'join', node, leader, nonVoter: nonVoters },
     phase: 'join',
-    reason: `${node} is wanted, empty and closed; it joins ${how}`,
+    reason: `${node} is new, empty and closed to clients; it joins ${how}`,
     parallel: 'join',
   };
 }
@@ -27,7 +27,7 @@ export const prepareOutsiders: Stage = (situation) => {
     'join',
     unconfigured,
     (node) => ({ type: 'configure', node }),
-    (node) => `${node} has to know its peers and its seal before it joins`,
+    (node) => `${node} needs its peers and its seal configured before it joins`,
   );
   if (configured !== null) return configured;
   const started = together(
@@ -98,7 +98,7 @@ function awaitNodes(situation: Situation, nodes: readonly string[]): Decision {
       held(
         'QRT-GATE-FAILED',
         `A new node never became ready to join: ${nodes.map((id) => lastSeen(situation, id)).join('; ')}. No old node was touched.`,
-        'Look at the log of its agent and engine, correct the image, and deploy again.',
+        'Check the log of its agent and engine, correct the image, and deploy again.',
       ),
   });
 }
@@ -114,6 +114,6 @@ function foreignData(nodes: readonly string[]): Decision {
   return held(
     'QRT-FOREIGN-DATA',
     `There is raft data on ${list(nodes)} that this cluster knows nothing of: expected an empty node.`,
-    'Replace the machine, or wipe it by name: quorate rejoin ENV NODE.',
+    'Replace the machine, or wipe it: quorate rejoin ENV NODE.',
   );
 }

@@ -18,7 +18,7 @@ export const moveLeadership: Stage = (situation) => {
   }
   if (leader === null || !outgoing.includes(leader) || !canLoseVote(situation, leader)) return null;
   if (outgoing.some((id) => id !== leader && voters.includes(id))) return null;
-  return moveFrom(situation, leader, `${leader} is the last old voter and leads`);
+  return moveFrom(situation, leader, `${leader} is the last old voter and is the leader`);
 };
 
 /** Takes leadership from this node, once enough time has passed since leadership last moved. */
@@ -35,13 +35,13 @@ export function moveFrom(situation: Situation, leader: string, reason: string): 
     nodes: [leader],
     reason:
       asked > since
-        ? `${leader} was asked to step down: a wanted node takes over`
+        ? `${leader} was asked to step down: a new node takes over`
         : 'a node that stepped down sleeps: leadership moves at most once in that time',
     late: () =>
       held(
         'QRT-LEADER-STAYS',
-        `${leader} still leads although it was asked to step down.`,
-        'Look at its engine log and the health of the new voters, then deploy again.',
+        `${leader} is still the leader although it was asked to step down.`,
+        'Check its engine log and the health of the new voters, then deploy again.',
       ),
   });
 }

@@ -6,7 +6,7 @@ import { moveFrom } from './leadership.js';
 import { mayRestart } from './open-joined.js';
 
 /**
- * Migrates the present members to another seal, in place and before any node joins. Standbys restart with the new seal
+ * Migrates the current members to another seal, in place and before any node joins. Standbys restart with the new seal
  * first, one at a time, and are unsealed with migration shares. Then leadership moves, and the new leader migrates the
  * storage. Members that still have the old seal follow at once: one that led again could not rely on what it reads.
  */
@@ -30,7 +30,7 @@ export const migrateSeal: Stage = (situation) => {
   if (next !== undefined) return startNext(situation, [next], sealed);
   // Members that are not wanted are removed first. If the leader is one of them, leadership moves then (law 6).
   if (situation.retirees.length > 0 || !behind.includes(leader) || !mayRestart(situation, leader)) return null;
-  return moveFrom(situation, leader, `${leader} leads with the previous seal, and ${sealed}`);
+  return moveFrom(situation, leader, `${leader} is the leader with the previous seal, and ${sealed}`);
 };
 
 /** Refuses migrations that cannot work, before anything is changed. */
@@ -47,7 +47,7 @@ function refuseMigration(situation: Situation, before: string): Decision | null 
   if (before !== 'shamir' && formerSeal !== before) {
     return refused(
       'QRT-SEAL-FORMER',
-      `The cluster is sealed by ${before}, and cannot migrate from it: the stack no longer names that seal.`,
+      `The cluster is sealed by ${before}, and cannot migrate from it: the stack no longer specifies that seal.`,
       `Keep it in the stack until the migration is over and no older snapshot is needed: \`seal: Seal.shamir().after(…)\`, with the seal of ${environment} as it was.`,
     );
   }
@@ -60,7 +60,7 @@ function approach(situation: Situation, before: string, behind: readonly string[
   const versions = versionsOf(situation);
   if (versions.length > 1) return finishFirst(before, versions);
   if (facts.snapshotFor !== migration) {
-    return step('migrate-seal', { type: 'snapshot', rollout: migration }, `it is the way back to ${before}`);
+    return step('migrate-seal', { type: 'snapshot', rollout: migration }, `it allows a rollback to ${before}`);
   }
   const followers = behind.filter((id) => id !== leader);
   if (followers.length > 0 || voters.length === 1) return startNext(situation, behind, sealGap(situation, before));
@@ -72,7 +72,7 @@ function approach(situation: Situation, before: string, behind: readonly string[
 function finishFirst(before: string, versions: readonly string[]): Decision {
   return held(
     'QRT-SEAL-ROLLOUT',
-    `The members run ${list(versions)}: an upgrade is under way, and to change the seal leadership has to move.`,
+    `The members run ${list(versions)}: an upgrade is in progress, and to change the seal leadership has to move.`,
     `Deploy with the previous seal (${before}) until the upgrade is over, or quorate rollback; then change the seal.`,
   );
 }
@@ -91,7 +91,7 @@ function startNext(situation: Situation, behind: readonly string[], why: string)
   // The configuration of a node that is to be removed is not compared with the desired one.
   const isCurrent = configuration === 'current' && desired.nodes.some(({ id }) => id === node);
   if (isCurrent && from !== desired.seal) return stays(situation, node, from);
-  // No client uses the cluster yet while it is being founded.
+  // No client uses the cluster yet while it is being initialized.
   if (!situation.founding && !mayRestart(situation, node)) return awaitOthers(situation, [node]);
   const state = from === desired.seal ? `runs with ${from} since before the storage was moved` : `is sealed by ${from}`;
   return step('migrate-seal', { type: 'migrate-seal', node, from, to: desired.seal }, `${node} ${state}; ${why}`);
@@ -101,7 +101,7 @@ function startNext(situation: Situation, behind: readonly string[], why: string)
 function stays({ desired }: Situation, node: string, from: string): Decision {
   return held(
     'QRT-RESTART-HELD',
-    `${node} was started with the seal ${desired.seal} and says that it has ${from}.`,
+    `${node} was started with the seal ${desired.seal} and reports ${from}.`,
     `Read logs/engine.log of its machine, or replace it, then deploy again.`,
   );
 }
@@ -112,7 +112,7 @@ function awaitOthers(situation: Situation, nodes: readonly string[]): Decision {
     held(
       'QRT-RESTART-HELD',
       `${list(nodes)} cannot start with another seal: the other voters are not all live and in sync.`,
-      'Bring the other voters back (quorate status names them), then deploy again: the migration continues. If one is lost for good, first deploy with the previous seal, which replaces it.',
+      'Bring the other voters back (quorate status lists them), then deploy again: the migration continues. If one is lost permanently, first deploy with the previous seal, which replaces it.',
     );
   // Waiting does not help two voters: neither can ever restart, and no other node joins before the migration is over.
   if (voters.length === 2) return heldBack();

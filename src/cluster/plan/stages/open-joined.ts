@@ -13,7 +13,7 @@ import { awaitDisks, wakeMember } from './wake.js';
  */
 const FIRST_LOG_LATE = 15_000;
 
-/** Time for auto-unseal: an engine tries it every 5 s from its start on, but never after it was sealed by hand. */
+/** Time for auto-unseal: an engine tries it every 5 s from its start on, but never after it was sealed manually. */
 const UNSEAL_LATE = 7_000;
 
 /** Brings joined nodes from their first log to a public listener and an unsealed engine. */
@@ -27,7 +27,7 @@ export const openJoined: Stage = (situation) => {
     'join',
     bricked,
     (node) => ({ type: 'reset', node, member: true }),
-    (node) => `${node} was restarted before its first log arrived and can never unseal`,
+    (node) => `${node} was restarted before it received any log entries and can never unseal`,
   );
   if (reset !== null) return reset;
   const closed = arriving.filter((id) => report(id)?.listener === 'closed' && report(id)?.process === 'running');
@@ -35,7 +35,8 @@ export const openJoined: Stage = (situation) => {
   const opened = open(situation, openable);
   if (opened !== null) return opened;
   const early = closed.filter((id) => (report(id)?.shares ?? 0) === 0);
-  if (early.length > 0) return awaitState(situation, 'first-log', early, 'no restart before the first log has arrived');
+  if (early.length > 0)
+    return awaitState(situation, 'first-log', early, 'no restart before the node has received log entries');
   const sealed = arriving.filter((id) => report(id)?.sealed !== false);
   if (sealed.length === 0) return null;
   // An engine that answers nothing takes no shares either.
@@ -44,7 +45,7 @@ export const openJoined: Stage = (situation) => {
   return (
     startAgain(situation, sealed) ??
     wakeMember(situation, sealed) ??
-    awaitState(situation, 'unsealed', sealed, 'the seal opens by itself')
+    awaitState(situation, 'unsealed', sealed, 'it unseals automatically')
   );
 };
 
@@ -60,13 +61,13 @@ function startAgain(situation: Situation, sealed: readonly string[]): Decision |
     'join',
     stuck,
     (node) => ({ type: 'start', node }),
-    (node) => `${node} stays sealed, as if sealed by hand: a restart unseals it`,
+    (node) => `${node} stays sealed, as if sealed manually: a restart unseals it`,
   );
 }
 
 /** Opens nodes without a vote, or that do not serve, all together; other voters one at a time. */
 function open(situation: Situation, openable: readonly string[]) {
-  const reason = (node: string) => `${node} has its first log: a restart with the public listener unseals it`;
+  const reason = (node: string) => `${node} has received log entries: a restart with the public listener unseals it`;
   const free = openable.filter((id) => !situation.voters.includes(id) || !situation.live.has(id));
   const opened = together('join', free, (node) => ({ type: 'open', node }), reason);
   if (opened !== null) return opened;
@@ -74,7 +75,7 @@ function open(situation: Situation, openable: readonly string[]) {
   const next = [...followers, ...openable].find((id) => mayRestart(situation, id) || isUnusedPair(situation, id));
   if (next !== undefined) return step('join', { type: 'open', node: next }, reason(next));
   if (openable.length === 0) return null;
-  return awaitState(situation, 'live', openable, 'a voter restarts when the others can do without it');
+  return awaitState(situation, 'live', openable, 'a voter restarts when the others are a quorum without it');
 }
 
 /** Whether a voter may restart (law 2): all others, except dead ones, are live and in sync, and they are a quorum. */

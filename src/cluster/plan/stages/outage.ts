@@ -75,7 +75,7 @@ function followSeal(situation: Situation, node: string): Decision {
 
 function orFailOver({ following, desired }: Situation): string {
   if (following.length === 0) return '';
-  return ` If their whole place is lost, run \`npx quorate failover ${desired.environment} --to-followers\`.`;
+  return ` If their whole site is lost, run \`npx quorate failover ${desired.environment} --to-followers\`.`;
 }
 
 function idsOf(nodes: readonly ObservedNode[]): readonly string[] {

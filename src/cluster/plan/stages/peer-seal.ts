@@ -11,18 +11,18 @@ export const giveSealKey: Stage = ({ observed: { peerSeal, nodes }, wanted }) =>
     })
     .map(({ id }) => id);
   if (lacking.length === 0) return null;
-  const reason = `${list(lacking)} ${verb(lacking, 'does', 'do')} not have the present keys of the seal in memory`;
+  const reason = `${list(lacking)} ${verb(lacking, 'does', 'do')} not have the current keys of the seal in memory`;
   return step('unseal', { type: 'give-seal-key', nodes: lacking }, reason);
 };
 
 /**
  * Rotates the key of a peer seal once a node that had it is out. The restarts that follow make a leader seal the storage
- * anew. An engine has two keys, so the rotation before has to be finished on every member.
+ * again. An engine has two keys, so the rotation before has to be finished on every member.
  */
 export const rotateSealKey: Stage = (situation) => {
   const { observed, desired, members, live, rollingBack } = situation;
   const { peerSeal } = observed;
-  // The nodes to which a roll-back returns are not restarted for their configuration.
+  // The nodes to which a rollback returns are not restarted for their configuration.
   if (peerSeal === undefined || desired.seal !== 'peers' || rollingBack) return null;
   if (!peerSeal.exposed && peerSeal.members.every((id) => members.has(id))) return null;
   const nodes = [...members];
@@ -31,6 +31,6 @@ export const rotateSealKey: Stage = (situation) => {
   return step(
     'restart',
     { type: 'rotate-seal-key', from: peerSeal.generation, nodes },
-    'a node that had the key is no member any more; the members restart one at a time, and leadership moves once',
+    'a node that had the key is no longer a member; the members restart one at a time, and leadership moves once',
   );
 };

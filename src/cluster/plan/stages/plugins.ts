@@ -2,7 +2,7 @@ import { PLUGIN_CURE } from '../../../schema/index.js';
 import { refused, type Stage } from '../decision.js';
 import { isReturning } from '../downgrade.js';
 
-/** Refuses an engine that lacks the plugin of a mount: once it leads, that mount would answer nothing. */
+/** Refuses an engine that lacks the plugin of a mount: once it is the leader, that mount would answer nothing. */
 export const checkPlugins: Stage = (situation) => {
   const { observed, wanted, members, desired, rollingBack } = situation;
   const { missingPlugins } = observed;

@@ -22,7 +22,7 @@ function promoteByName(situation: Situation, waiting: readonly string[]): Decisi
     'promote',
     inTurn(situation, unasked),
     (node) => ({ type: 'promote', node }),
-    (node) => `${node} is trusted and wanted as a voter`,
+    (node) => `${node} is verified and is to be a voter`,
   );
   return asked ?? awaitVotes(situation, waiting);
 }
@@ -30,7 +30,7 @@ function promoteByName(situation: Situation, waiting: readonly string[]): Decisi
 function releaseHold(situation: Situation, waiting: readonly string[]): Decision {
   const settings = situation.observed.cluster?.membership?.autopilot;
   if (settings !== undefined && (settings.serverStabilizationTime > 1 || settings.cleanupDeadServers)) {
-    return step('promote', { type: 'release' }, `trusted and ready for a vote: ${list(waiting)}`);
+    return step('promote', { type: 'release' }, `verified and ready for a vote: ${list(waiting)}`);
   }
   return awaitVotes(situation, waiting);
 }
@@ -45,7 +45,7 @@ function awaitVotes(situation: Situation, nodes: readonly string[]): Decision {
       held(
         'QRT-NOT-PROMOTED',
         `Autopilot did not make ${list(nodes)} a voter.`,
-        'Look at the autopilot state (quorate status), then deploy again.',
+        'Check the autopilot state (quorate status), then deploy again.',
       ),
   });
 }

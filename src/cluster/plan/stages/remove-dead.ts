@@ -13,6 +13,6 @@ export const removeDead: Stage = (situation) => {
   if (!voting.every((id) => voters.includes(id) && live.has(id))) return null;
   const dead = retirees.find((id) => voters.includes(id) && isProvenDead(nodeOf(situation, id), observed));
   if (dead === undefined || !canLoseVote(situation, dead)) return null;
-  const removal = step('retire', { type: 'remove', node: dead }, `${dead} is not wanted and its machine is down`);
+  const removal = step('retire', { type: 'remove', node: dead }, `${dead} is not in the stack and its machine is down`);
   return confirmRemovals(situation) ?? removal;
 };

@@ -15,7 +15,7 @@ export const remove: Stage = (situation) => {
   if (stillborn !== undefined) return resetFailedJoin(stillborn);
   const dead = retirees.find((id) => !live.has(id));
   if (dead !== undefined) {
-    return awaitSentOn(situation, dead) ?? takeOut(situation, dead, `${dead} is not wanted and does not serve`);
+    return awaitSentOn(situation, dead) ?? takeOut(situation, dead, `${dead} is not in the stack and does not serve`);
   }
   const unable = retirees.find((id) => cannotFollow(situation, id));
   if (unable !== undefined) return takeOut(situation, unable, `${unable} cannot read what the new engine writes`);
@@ -29,7 +29,7 @@ export const remove: Stage = (situation) => {
   // The others leave while the former leader has to stay.
   const former = formerLeader(situation, voteless);
   const other = former && voteless.find((id) => id !== former);
-  if (other) return takeOut(situation, other, `${other} is not wanted and has no vote`);
+  if (other) return takeOut(situation, other, `${other} is not in the stack and has no vote`);
   const next = voteless[0] ?? followers[0];
   if (next === undefined) return null;
   return (
@@ -37,7 +37,7 @@ export const remove: Stage = (situation) => {
     takeOut(
       situation,
       next,
-      `${next} is not wanted${voters.includes(next) ? ' and is a follower' : ' and has no vote'}`,
+      `${next} is not in the stack${voters.includes(next) ? ' and is a follower' : ' and has no vote'}`,
     )
   );
 };
@@ -49,7 +49,7 @@ function formerLeader(situation: Situation, nodes: readonly string[]): string | 
   return last !== undefined && demoted(last) <= (situation.facts.lastLeadershipMoveAt ?? 0) ? last : undefined;
 }
 
-/** Whether a node has the former engine while the new one leads: such a node applies no log entries (measured). */
+/** Whether a node has the former engine while the new one is the leader: such a node applies no log entries (measured). */
 function cannotFollow(situation: Situation, id: string): boolean {
   const name = nodeOf(situation, id).report?.release?.name;
   return (
@@ -97,7 +97,9 @@ function demoteNext(situation: Situation, followers: readonly string[]): Decisio
   if (next === undefined) return null;
   if (!canLoseVote(situation, next)) return atRisk(situation, next);
   if (next === last || !wasAsked(situation, next)) {
-    const why = following.includes(next) ? 'is a follower and must not vote' : 'is not wanted and must not lead again';
+    const why = following.includes(next)
+      ? 'is a follower and must not vote'
+      : 'is not in the stack and must not become the leader again';
     return step('retire', { type: 'demote', node: next }, `${next} ${why}`);
   }
   return waitFor(situation, {
@@ -109,7 +111,7 @@ function demoteNext(situation: Situation, followers: readonly string[]): Decisio
       held(
         'QRT-NOT-DEMOTED',
         `${next} was to be demoted and is still a voter.`,
-        'Look at the autopilot state (quorate status), then deploy again.',
+        'Check the autopilot state (quorate status), then deploy again.',
       ),
   });
 }
@@ -126,6 +128,6 @@ function atRisk(situation: Situation, node: string): Decision {
   return held(
     'QRT-QUORUM-AT-RISK',
     `Demoting ${node} would leave too few live voters: ${alive} of ${situation.voters.length} are live.`,
-    'Bring back the voters that are down (quorate status names them), then deploy again.',
+    'Bring back the voters that are down (quorate status lists them), then deploy again.',
   );
 }

@@ -40,11 +40,7 @@ export const checkRequest: Stage = ({ desired, facts, voters }) => {
     );
   }
   if (new Set(ids).size < ids.length) {
-    return refused(
-      'QRT-NODE-TWICE',
-      `A node is listed twice: ${ids.join(', ')}.`,
-      'Give every slot a machine of its own.',
-    );
+    return refused('QRT-NODE-TWICE', `A node is listed twice: ${ids.join(', ')}.`, 'Give every slot its own machine.');
   }
   const peak = facts.established === null ? voters.length : facts.peakVoters;
   if (ids.length < 3 && peak >= 3) {

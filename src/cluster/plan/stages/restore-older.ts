@@ -12,12 +12,12 @@ export const putSnapshotBack: Stage = (situation) => {
   return step(
     'confirm',
     { type: 'restore', snapshot: returnTo.snapshot },
-    `${returnTo.by} goes back to ${returnTo.version}: what the newer version wrote is lost, and nothing of it is left in the store`,
+    `${returnTo.by} rolls back to ${returnTo.version}: what the newer version wrote is lost, and nothing of it is left in the store`,
   );
 };
 
 /**
- * Makes the leader forget that a newer version has led. An engine reads the version history only when it begins to
+ * Makes the leader forget that a newer version has been the leader. An engine reads the version history only when it begins to
  * lead, so that leadership has to move after the restore; a single node restarts instead. Otherwise a deploy of another
  * image of the older version would be taken for a downgrade.
  */
@@ -27,7 +27,7 @@ export const forgetNewerVersion: Stage = (situation) => {
   const history = observed.cluster?.membership?.versionHistory ?? [];
   const newer = history.find((version) => compareVersions(version, desired.engine.version) > 0);
   if (newer === undefined || !isReturning(situation)) return null;
-  const reason = `${leader} still remembers that ${newer} has led`;
+  const reason = `${leader} still has a record that ${newer} has been the leader`;
   if (voters.length === 1) {
     if (!mayRestart(situation, leader)) return null;
     return step('restart', { type: 'restart', node: leader }, `${reason}; after a restart it reads the restored data`);

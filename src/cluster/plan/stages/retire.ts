@@ -15,11 +15,11 @@ export const checkUnknown: Stage = (situation) => {
     phase: 'retire',
     until: 'agent',
     nodes: unknown,
-    reason: `${states}: no answer, and nothing proves that it is down`,
+    reason: `${states}: no answer, and it is not known to be down`,
     late: () =>
       held(
         'QRT-NODE-UNKNOWN',
-        `${states}: no answer, and nothing proves that it is down; it is not removed.`,
+        `${states}: no answer, and it is not known to be down; it is not removed.`,
         `Wait until the platform reports its state, or declare it lost: quorate remove ${situation.desired.environment} ${unknown[0] ?? 'NODE'} --lost.`,
       ),
   });
@@ -38,7 +38,7 @@ export const withdraw: Stage = (situation) => {
     'retire',
     outgoing.filter((id) => following.includes(id) && nodeOf(situation, id).report?.follows !== true),
     (node) => ({ type: 'follow', node }),
-    (node) => `${node} is to follow: its clients move while everything still works`,
+    (node) => `${node} becomes a non-voter: its clients move while everything still works`,
   );
   if (withdrawn !== null || turned !== null || !desired.balancer) return withdrawn ?? turned;
   const draining = outgoing.filter((id) => isDraining(situation, id));
@@ -47,7 +47,7 @@ export const withdraw: Stage = (situation) => {
     phase: 'retire',
     until: 'drained',
     nodes: draining,
-    reason: `connections that clients still hold to ${list(draining)} may end by themselves`,
+    reason: `connections that clients still hold to ${list(draining)} get time to close`,
   });
 };
 

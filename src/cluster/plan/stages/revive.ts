@@ -68,7 +68,7 @@ function renewSelfRemoved(situation: Situation): Decision | null {
     'join',
     wanted.filter((id) => members.has(id) && !voters.includes(id) && nodeOf(situation, id).report?.removed === true),
     (node) => ({ type: 'reset', node, member: true }),
-    (node) => `${node} thinks that it was removed, after replaying its first log; it joins again`,
+    (node) => `${node} reports that it was removed, after replaying its first log entries; it joins again`,
   );
 }
 
@@ -95,6 +95,6 @@ function rejoinOrHold(situation: Situation, emptied: readonly string[]): Decisio
   return held(
     'QRT-NODE-SPENT',
     `${list(voters)} cannot use its data, and the other voters are not a quorum in sync without it.`,
-    `Bring the others back first (quorate status ${environment} names them), then deploy again: ${deployCommand(environment)}.`,
+    `Bring the others back first (quorate status ${environment} lists them), then deploy again: ${deployCommand(environment)}.`,
   );
 }

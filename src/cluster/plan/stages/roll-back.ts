@@ -7,17 +7,17 @@ import { isProvenDead } from '../node-state.js';
 import { isRollout } from '../rollout.js';
 import { list, nodeOf, type Situation } from '../situation.js';
 
-/** Holds the plan when an operator's roll-back has become impossible: the operator did not agree to go forward. */
+/** Holds the plan when an operator's rollback has become impossible: the operator did not agree to go forward. */
 export const checkWayBack: Stage = ({ facts, noWayBack, desired, observed }) => {
   if (noWayBack === null || facts.rollback?.by !== 'operator' || observed.cluster?.membership == null) return null;
   return held(
     'QRT-NO-WAY-BACK',
-    `The roll-back cannot be finished: ${noWayBack}. Nothing more was changed.`,
-    `The roll-back is given up: ${deployCommand(desired.environment)} goes forward; quorate rollback ${desired.environment} --restore shows what a restore would cost.`,
+    `The rollback cannot be finished: ${noWayBack}. Nothing more was changed.`,
+    `The rollback is abandoned: ${deployCommand(desired.environment)} finishes the upgrade; quorate rollback ${desired.environment} --restore shows what a restore would lose.`,
   );
 };
 
-/** If one new node fails a gate, all new nodes are taken out again, as long as a roll-back is possible (law 7). */
+/** If one new node fails a gate, all new nodes are taken out again, as long as a rollback is possible (law 7). */
 export const judgeNewcomers: Stage = (situation) => {
   if (situation.rollingBack) return null;
   const findings = situation.newcomers.flatMap((id) => {
@@ -25,16 +25,20 @@ export const judgeNewcomers: Stage = (situation) => {
     return finding === null ? [] : [`${id}: ${finding}`];
   });
   const { hookFinding } = situation.facts;
-  if (hookFinding !== null && isRollout(situation)) findings.push(`the hook said no: ${hookFinding}`);
+  if (hookFinding !== null && isRollout(situation)) findings.push(`the hook rejected them: ${hookFinding}`);
   return findings.length === 0 ? null : turnDown(situation, findings.join('; '));
 };
 
-/** Takes the new nodes out again if a roll-back is possible; otherwise says what was found and how to go on (law 7). */
+/** Takes the new nodes out again if a rollback is possible; otherwise says what was found and how to continue (law 7). */
 export function turnDown(situation: Situation, reason: string): Decision {
   const inside = situation.newcomers.filter((id) => situation.members.has(id));
   if (situation.founding || inside.length === 0) return failed(situation, reason, 'No member was touched.');
   if (isPastReturn(situation)) {
-    return failed(situation, reason, 'A node of the new version has led: finish the upgrade, or restore the snapshot.');
+    return failed(
+      situation,
+      reason,
+      'A node of the new version has been the leader: finish the upgrade, or restore the snapshot.',
+    );
   }
   if (!canGoBack(situation))
     return failed(situation, reason, 'The old nodes alone are not a full cluster: finish the upgrade.');
@@ -42,7 +46,7 @@ export function turnDown(situation: Situation, reason: string): Decision {
   return step('roll-back', { type: 'roll-back', nodes, reason }, `the new nodes are rejected: ${reason}`);
 }
 
-/** Whether the old nodes are enough: all that are not proven dead are live, and they are a full cluster. */
+/** Whether the old nodes are enough: all that are not verified dead are live, and they are a full cluster. */
 function canGoBack(situation: Situation): boolean {
   const { established, live, observed, desired, facts } = situation;
   const left = established.filter((id) => !isProvenDead(nodeOf(situation, id), observed));
@@ -57,7 +61,7 @@ function failed(situation: Situation, reason: string, where: string): Decision {
   const spent = situation.newcomers.length === 0 ? '' : ` New nodes: ${list(situation.newcomers)}.`;
   return held(
     'QRT-GATE-FAILED',
-    `A new node cannot be trusted: ${reason}. ${where}${spent}`,
+    `A new node failed verification: ${reason}. ${where}${spent}`,
     `Correct the image or the machine and deploy again; quorate status ${situation.desired.environment} shows the nodes.`,
   );
 }

@@ -32,7 +32,7 @@ function unreadable(situation: Parameters<Stage>[0]): Decision {
     late: () =>
       held(
         'QRT-MEMBERSHIP-UNREADABLE',
-        'The active node answers, but the operator identity cannot read the raft configuration.',
+        'The active node answers, but the operator identity cannot read the Raft configuration.',
         'Check the operator certificate and its policy (quorate doctor), then deploy again.',
       ),
   });

@@ -5,7 +5,7 @@ const NAMED = 3;
 
 /**
  * Corrects the engine's settings before anything else is done to the cluster. Audit has to come first, and if somebody
- * changed the operator's policy by hand, the members could not be read.
+ * changed the operator's policy manually, the members could not be read.
  */
 export const keepSettings: Stage = ({ observed: { cluster, differences } }) => {
   if (cluster === null || differences.length === 0) return null;

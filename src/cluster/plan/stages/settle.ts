@@ -9,17 +9,17 @@ export const settle: Stage = ({ observed, desired }) => {
   return step(
     'settle',
     { type: 'settle', settings: desired.autopilot },
-    'the operation is over: production settings return',
+    'the operation is over: the normal autopilot settings are restored',
   );
 };
 
-/** Makes the deploy fail after a finished roll-back, because the cluster is not what the stack asked for. */
+/** Makes the deploy fail after a finished rollback, because the cluster is not what the stack asked for. */
 export const reportRollback: Stage = ({ facts, rollingBack }) => {
   const { rollback } = facts;
   if (!rollingBack || rollback === null) return null;
   return held(
     'QRT-ROLLED-BACK',
-    `The new nodes ${list(rollback.nodes)} were taken out again: ${rollback.reason}. The old ones keep serving.`,
+    `The new nodes ${list(rollback.nodes)} were removed again: ${rollback.reason}. The old ones keep serving.`,
     rollback.by === 'gate'
       ? 'Correct what was found and deploy again, or deploy the old image.'
       : 'Deploy the old image to get rid of the new machines.',

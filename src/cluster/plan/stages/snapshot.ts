@@ -7,5 +7,9 @@ export const takeSnapshot: Stage = (situation) => {
   if (!isRollout(situation) || isPastReturn(situation)) return null;
   const rollout = rolloutKey(situation);
   if (situation.facts.snapshotFor === rollout) return null;
-  return step('snapshot', { type: 'snapshot', rollout }, 'the way back after the point of no return is this snapshot');
+  return step(
+    'snapshot',
+    { type: 'snapshot', rollout },
+    'after the point of no return, only this snapshot can undo the upgrade',
+  );
 };

@@ -19,7 +19,7 @@ export const dropSuperseded: Stage = (situation) => {
     'retire',
     superseded.filter((id) => nodeOf(situation, id).report?.admitted === true),
     (node) => ({ type: 'withdraw', node }),
-    (node) => `${node} is no longer wanted`,
+    (node) => `${node} is no longer in the stack`,
   );
   if (withdrawn !== null) return withdrawn;
   const node = superseded.find(
@@ -30,7 +30,7 @@ export const dropSuperseded: Stage = (situation) => {
     return step(
       'retire',
       { type: 'remove', node },
-      `${node} is no longer wanted, and must not be promoted with the others`,
+      `${node} is no longer in the stack, and must not be promoted with the others`,
     );
   }
   return waitFor(situation, {
@@ -41,7 +41,7 @@ export const dropSuperseded: Stage = (situation) => {
     late: () =>
       held(
         'QRT-NODE-UNKNOWN',
-        `No answer from ${list(superseded)}, left over from an earlier attempt; nothing proves that it is down.`,
+        `No answer from ${list(superseded)}, left over from an earlier attempt; it is not known to be down.`,
         `Wait until the platform reports its state, or declare it lost: quorate remove ${situation.desired.environment} ${superseded[0] ?? 'NODE'} --lost.`,
       ),
   });

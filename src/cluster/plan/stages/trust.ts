@@ -46,7 +46,7 @@ function gateWait(
 function neverTrusted(situation: Situation, nodes: readonly string[]): Decision {
   return held(
     'QRT-GATE-FAILED',
-    `${list(nodes)} did not become trustworthy in ${Math.round(gateTime(situation) / 1000)} s.`,
-    'Look at the log of its engine, then deploy again.',
+    `${list(nodes)} did not pass verification in ${Math.round(gateTime(situation) / 1000)} s.`,
+    'Check the log of its engine, then deploy again.',
   );
 }

@@ -15,8 +15,8 @@ export const checkVersions: Stage = (situation) => {
   if (newest !== null && !isLedByOther(situation) && compareVersions(engine.version, newest) < 0) {
     return refused(
       'QRT-DOWNGRADE',
-      `${engine.name} ${engine.version} is asked for, but ${newest} has led this cluster and may have changed its data.`,
-      `Go forward, or restore the snapshot taken before the upgrade: quorate rollback ${desired.environment} --restore.`,
+      `${engine.name} ${engine.version} is in the stack, but ${newest} has been the leader of this cluster and may have changed its data.`,
+      `Keep the newer version, or restore the snapshot taken before the upgrade: quorate rollback ${desired.environment} --restore.`,
     );
   }
   const verdict = pairOf(situation);
@@ -25,11 +25,11 @@ export const checkVersions: Stage = (situation) => {
   return held(
     'QRT-VERSION-PAIR-UNKNOWN',
     `${verdict.reason}.`,
-    `Try it in a rehearsal first: ${rehearseCommand(desired.environment)}, with the version that runs now and then with the new one. Then set \`allowUnknownVersionPair: true\` in the stack.`,
+    `Try it on a local copy first: ${rehearseCommand(desired.environment)}, with the current version and then with the new one. Then set \`allowUnknownVersionPair: true\` in the stack.`,
   );
 };
 
-/** Tries a version on a copy of the cluster's own data, if nobody has run it beside the present one or it is not known at all. */
+/** Tries a version on a copy of the cluster's own data, if nobody has run it beside the current one or it is not known at all. */
 export const tryVersion: Stage = (situation) => {
   const { desired, facts } = situation;
   if (!isRollout(situation) || isPastReturn(situation) || isReturning(situation)) return null;

@@ -42,7 +42,8 @@ export function wakeDeaf(situation: Situation, nodes: readonly string[]): Decisi
     const isDeaf = !situation.live.has(id) && hasFault(situation, id, 'port');
     return isDeaf && factsOf(situation, id).startAskedAt === null;
   });
-  const reason = (node: string) => `${node} has no cluster port and gets no log: it opens the port when it starts`;
+  const reason = (node: string) =>
+    `${node} has no cluster port and does not replicate: it opens the port when it starts`;
   return together('join', deaf, (node) => ({ type: 'wake', node }), reason);
 }
 
@@ -62,7 +63,7 @@ export function wakeStandingStill(situation: Situation, missing: readonly string
   return step(
     'confirm',
     { type: 'wake', node: still },
-    `${still} answers, but gets no log: a restart connects it again`,
+    `${still} answers, but does not replicate: a restart connects it again`,
   );
 }
 
@@ -77,7 +78,7 @@ export function awaitDisks(situation: Situation, nodes: readonly string[]): Deci
     phase: 'join',
     until: 'live',
     nodes: hanging,
-    reason: `${list(hanging)}: the disk does not answer, and the engine goes on when it does`,
+    reason: `${list(hanging)}: the disk does not answer, and the engine continues when it does`,
     patience: DISK_BACK,
     late: () => {
       const problems = hanging.flatMap((id) => {

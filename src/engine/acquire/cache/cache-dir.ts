@@ -3,7 +3,7 @@ import { cacheDirectory } from '../../../lib/index.js';
 import type { Artefact, LockEntry } from '../lock/lock-file.js';
 import { programName } from '../release.js';
 
-/** `quorate/engines` in the user's cache folder. */
+/** `quorate/engines` in the user's cache directory. */
 export function engineCacheDir(env: NodeJS.ProcessEnv = process.env): string {
   return join(cacheDirectory(env), 'engines');
 }
@@ -11,7 +11,7 @@ export function engineCacheDir(env: NodeJS.ProcessEnv = process.env): string {
 /** Name of a release in the cache. */
 export const cacheKey = ({ name, version, platform }: LockEntry): string => `${name}-${version}-${platform}`;
 
-/** Paths of one artefact in the cache. */
+/** Paths of one artifact in the cache. */
 export interface CachePlace {
   readonly folder: string;
   readonly program: string;

@@ -3,7 +3,7 @@ import type { AcquiredEngine } from '../options.js';
 import { cachePlace } from './cache-dir.js';
 import { isIntact, readStamp } from './stamp.js';
 
-/** The first of the entry's artefacts that is in the cache and intact; null if there is none. */
+/** The first of the entry's artifacts that is in the cache and intact; null if there is none. */
 export async function findCached(
   cacheDir: string,
   entry: LockEntry,

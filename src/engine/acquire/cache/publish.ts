@@ -12,7 +12,7 @@ import { writeStamp } from './stamp.js';
 export const BUILD_PID_FILE = 'build.pid';
 
 /**
- * Adds a program to the cache. `fill` puts the verified program into a draft folder, which is then renamed, so that the
+ * Adds a program to the cache. `fill` puts the verified program into a draft directory, which is then renamed, so that the
  * cache never contains an incomplete program. The draft of a failed attempt is deleted.
  */
 export async function publish(

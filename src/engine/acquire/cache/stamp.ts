@@ -10,7 +10,7 @@ import type { CachePlace } from './cache-dir.js';
  */
 const engineStamp = z.object({
   schema: z.literal(1),
-  /** Checksum of the artefact in the lock, which is the archive or the built program. */
+  /** Checksum of the artifact in the lock, which is the archive or the built program. */
   artefact: z.string(),
   /** Checksum of the program. */
   sha256: z.string(),
@@ -27,7 +27,7 @@ export async function writeStamp(place: CachePlace, artefact: Artefact, sha256: 
   return stamp;
 }
 
-/** The stamp, if it belongs to this artefact; null if the place has no usable program. */
+/** The stamp, if it belongs to this artifact; null if the place has no usable program. */
 export async function readStamp(place: CachePlace, artefact: Artefact): Promise<EngineStamp | null> {
   try {
     const stamp = engineStamp.parse(JSON.parse(await readFile(place.stamp, 'utf8')));

@@ -22,7 +22,7 @@ export type VendorArtefact = z.infer<typeof vendorArtefact>;
  */
 const goModuleArtefact = z.object({
   source: z.literal('go-module'),
-  folder: z.string().regex(/^[\w.-]+$/, 'a recipe is a folder beside the lock file'),
+  folder: z.string().regex(/^[\w.-]+$/, 'a recipe is a directory beside the lock file'),
   toolchain: z.string().regex(/^go\d+\.\d+\.\d+$/, 'a toolchain is named like go1.26.8'),
   sha256,
 });
@@ -47,7 +47,7 @@ export type CondaArtefact = z.infer<typeof condaArtefact>;
 const artefact = z.discriminatedUnion('source', [vendorArtefact, wheelArtefact, condaArtefact, goModuleArtefact]);
 export type Artefact = z.infer<typeof artefact>;
 
-/** One release on one platform, with all accepted artefacts, the most trusted first. */
+/** One release on one platform, with all accepted artifacts, the most trusted first. */
 const lockEntry = engineRelease.extend({ platform: z.string(), artefacts: z.array(artefact).min(1) });
 export type LockEntry = z.infer<typeof lockEntry>;
 
@@ -70,7 +70,7 @@ export type LockFile = z.infer<typeof lockFile>;
 export const programSum = (artefact: Artefact): string | undefined =>
   artefact.source === 'vendor' ? artefact.engine_sha256 : artefact.sha256;
 
-/** Path of the lock file in an `engines` folder. */
+/** Path of the lock file in an `engines` directory. */
 export const lockPath = (enginesDir: string): string => join(enginesDir, 'lock.json');
 
 /** @throws QuorateError `QRT-ENGINE-LOCK` when the lock file is missing, unreadable or of an unknown format. */
@@ -94,8 +94,8 @@ export function vendorOf(name: EngineName, enginesDir: string): Vendor {
   if (found !== undefined) return found;
   throw new QuorateError(
     'QRT-ENGINE-UNKNOWN',
-    `${lockPath(enginesDir)} names no vendor of ${name}, so its releases cannot be verified`,
-    'Give a binary of yours with Engine.file({ path, sha256 }).',
+    `${lockPath(enginesDir)} has no vendor of ${name}, so its releases cannot be verified`,
+    'Specify your own binary with Engine.file({ path, sha256 }).',
   );
 }
 
@@ -108,7 +108,7 @@ function unreadable(path: string, why: string, cause: unknown): QuorateError {
   return new QuorateError(
     'QRT-ENGINE-LOCK',
     `${path} is not a usable lock of engines: ${why}`,
-    'Bring back the committed file, for example with `git checkout -- engines/lock.json`.',
+    'Restore the committed file, for example with `git checkout -- engines/lock.json`.',
     { cause },
   );
 }

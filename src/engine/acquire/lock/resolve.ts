@@ -18,15 +18,15 @@ import {
 } from './lock-file.js';
 import { acceptedEntries, PROJECT_LOCK, projectLockPath } from './project-lock.js';
 
-/** Which artefacts may run. `lab`: every artefact in the lock. `vendor`: only programs that their vendor released. */
+/** Which artifacts may run. `lab`: every artifact in the lock. `vendor`: only programs that their vendor released. */
 export type EnginePolicy = 'lab' | 'vendor';
 
 /**
- * The lock's entry for a release and an architecture, with the artefacts that the policy accepts. Reads only the locks, so
+ * The lock's entry for a release and an architecture, with the artifacts that the policy accepts. Reads only the locks, so
  * that every machine gets the same result at plan time.
  *
  * @throws QuorateError `QRT-ENGINE-UNKNOWN` when the release is in no lock, `QRT-ENGINE-POLICY` when the policy
- *   accepts none of its artefacts.
+ *   accepts none of its artifacts.
  */
 export function resolveEngine(
   release: EngineRelease,
@@ -45,12 +45,12 @@ export function resolveEngine(
   if (artefacts.length > 0) return { ...entry, artefacts };
   throw new QuorateError(
     'QRT-ENGINE-POLICY',
-    `${releaseName(release)} is only known as a build that its vendor did not make, which is for labs and tests`,
-    `Record the vendor's artefact with \`${commandThatAdds([releaseName(release)], platform)}\`, or give a binary of yours with Engine.file({ path, sha256 }).`,
+    `${releaseName(release)} is only known as a third-party build, which is for labs and tests`,
+    `Record the vendor's artifact with \`${commandThatAdds([releaseName(release)], platform)}\`, or specify your own binary with Engine.file({ path, sha256 }).`,
   );
 }
 
-/** The entry of a release, with all artefacts; undefined if the release is not in the lock. */
+/** The entry of a release, with all artifacts; undefined if the release is not in the lock. */
 export function findEntry(
   entries: readonly LockEntry[],
   release: EngineRelease,
@@ -80,7 +80,7 @@ function commandThatAdds(names: readonly string[], platform: string): string {
   return `npx quorate engine add ${names.join(' ')}${option}`;
 }
 
-/** Records a vendor's artefact as the first one of a release. Writes nothing if it is recorded already. */
+/** Records a vendor's artifact as the first one of a release. Writes nothing if it is recorded already. */
 export async function record(
   enginesDir: string,
   entry: LockEntry,

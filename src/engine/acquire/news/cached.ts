@@ -13,7 +13,7 @@ import {
 } from '../../../schema/index.js';
 import { missedBy, withKnownFixes } from './digest.js';
 
-/** `quorate/release-data.json` in the user's cache folder. It has the format of the package's file. */
+/** `quorate/release-data.json` in the user's cache directory. It has the format of the package's file. */
 export function releaseDataFile(env: NodeJS.ProcessEnv): string {
   return join(cacheDirectory(env), 'release-data.json');
 }
@@ -47,7 +47,7 @@ export async function keepReleaseData(data: ReleaseData, env: NodeJS.ProcessEnv)
     throw new QuorateError(
       'QRT-ENGINE-NEWS',
       `${file} cannot be written: ${reasonOf(cause)}`,
-      'Set XDG_CACHE_HOME to a folder that you may write.',
+      'Set XDG_CACHE_HOME to a directory that you may write.',
       { cause },
     );
   }

@@ -78,7 +78,7 @@ async function requireSigned(name: EngineName, { supported }: EngineNews, option
   const { env = process.env, mirror = env['QUORATE_ENGINE_MIRROR'], enginesDir = knownEnginesDir(), signal } = options;
   const vendor = readLock(enginesDir).vendors[name];
   if (vendor === undefined) {
-    throw new QuorateError('QRT-ENGINE-LOCK', `engines/lock.json has no key of ${name}`, 'Bring back engines/.');
+    throw new QuorateError('QRT-ENGINE-LOCK', `engines/lock.json has no key of ${name}`, 'Restore engines/.');
   }
   const http = await openHttp(env);
   try {

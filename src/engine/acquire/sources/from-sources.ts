@@ -20,7 +20,7 @@ import { fromWheel } from './wheel.js';
 export type CachedEngine = AcquiredEngine & { readonly source: Artefact['source'] };
 
 /**
- * Tries the lock's artefacts in order, then PATH. @throws QuorateError with the reasons of all, when none is available
+ * Tries the lock's artifacts in order, then PATH. @throws QuorateError with the reasons of all, when none is available
  */
 export async function fromSources(cacheDir: string, context: SourceContext): Promise<CachedEngine> {
   const { entry, onProgress } = context;
@@ -81,7 +81,7 @@ function unavailable(name: string, failures: readonly (readonly [EngineSource, S
   );
 }
 
-/** Finds a program on PATH that is identical to one of the lock's artefacts. */
+/** Finds a program on PATH that is identical to one of the lock's artifacts. */
 async function findOnPath({
   entry,
   env,

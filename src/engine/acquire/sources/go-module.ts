@@ -31,7 +31,7 @@ export const fromGoModule: Fetch<GoModuleArtefact> = async (context, artefact, d
       `${releaseName(entry)} built from ${recipe} with ${artefact.toolchain}`,
       artefact.sha256,
       received,
-      'Nothing was kept. The recipe or the toolchain differs from the one that was locked: bring back the committed `engines` folder.',
+      'Nothing was kept. The recipe or the toolchain differs from the one that was locked: restore the committed `engines` directory.',
     );
   }
 };
@@ -41,8 +41,8 @@ async function requireRecipe(recipe: string, { entry }: SourceContext): Promise<
     await access(join(recipe, file)).catch((error: unknown) => {
       throw new SourceUnavailable(
         'QRT-ENGINE-NO-RECIPE',
-        `${join(recipe, file)} is not there, so ${releaseName(entry)} cannot be built`,
-        'Bring back the committed `engines` folder, or reach the vendor’s release.',
+        `${join(recipe, file)} does not exist, so ${releaseName(entry)} cannot be built`,
+        'Restore the committed `engines` directory, or reach the vendor’s release.',
         { cause: error },
       );
     });
@@ -75,7 +75,7 @@ const SAYS_TOOLCHAIN = /toolchain not available|toolchain upgrade needed|require
 
 function failed({ code, tail }: BuildResult, { entry }: SourceContext): Error {
   const output = endOfOutput(tail.join('\n'));
-  const what = `go build of ${releaseName(entry)} ended with ${code ?? 'a signal'}:\n${output}`;
+  const what = `go build of ${releaseName(entry)} exited with ${code ?? 'a signal'}:\n${output}`;
   if (SAYS_DISK_FULL.test(output)) {
     return new QuorateError('QRT-DISK-FULL', what, MAKE_ROOM);
   }
@@ -93,7 +93,7 @@ function failed({ code, tail }: BuildResult, { entry }: SourceContext): Error {
       'Check the network, or set GOPROXY to a module mirror that this machine reaches.',
     );
   }
-  return new SourceUnavailable('QRT-ENGINE-BUILD', what, 'Look at the output above; the recipe is in `engines`.');
+  return new SourceUnavailable('QRT-ENGINE-BUILD', what, 'Check the output above; the recipe is in `engines`.');
 }
 
 /** Variables that go inherits: how to reach a module mirror and where its caches are. They do not change the bytes. */

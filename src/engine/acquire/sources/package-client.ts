@@ -6,7 +6,7 @@ import type { SourceContext } from './source.js';
 const LONGEST_MS = 10 * 60_000;
 
 /**
- * Runs a package registry's own client, because it knows this computer's mirrors and proxies. Ends it after ten minutes.
+ * Runs a package registry's own client, because it knows this host's mirrors and proxies. Ends it after ten minutes.
  *
  * @param what the package, for messages
  * @throws SourceUnavailable `QRT-ENGINE-OFFLINE` with its last lines, QuorateError `QRT-DISK-FULL`

@@ -71,7 +71,7 @@ function refused(what: string, why: string, vendor: Vendor): QuorateError {
 function unusableKey(path: string, why: string): QuorateError {
   return new QuorateError(
     'QRT-ENGINE-LOCK',
-    `${path} is not the key that ${lockPath('engines')} names: ${why}`,
-    'Bring back the committed file, for example with `git checkout -- engines`.',
+    `${path} is not the key that ${lockPath('engines')} specifies: ${why}`,
+    'Restore the committed file, for example with `git checkout -- engines`.',
   );
 }

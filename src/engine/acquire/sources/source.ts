@@ -13,7 +13,7 @@ export interface SourceContext {
 }
 
 /**
- * Gets the program of one artefact and puts it into a draft folder.
+ * Gets the program of one artifact and puts it into a draft directory.
  *
  * @throws SourceUnavailable when the source cannot deliver it, QuorateError when it delivers something else than the
  *   lock names.

@@ -18,7 +18,7 @@ export async function unpackProgram(
   const found = archive.endsWith('.tar.gz')
     ? await fromTar(archive, isProgram, target)
     : await fromZip(archive, isProgram, target);
-  if (!found) throw notARelease(archive, 'it holds no program of this engine');
+  if (!found) throw notARelease(archive, 'it contains no binary of this engine');
 }
 
 async function fromZip(archive: string, isProgram: (name: string) => boolean, target: string): Promise<boolean> {

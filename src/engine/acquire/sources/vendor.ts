@@ -25,8 +25,8 @@ export const fromVendor: Fetch<VendorArtefact> = async (context, artefact, draft
   if (vendor === undefined) {
     throw new SourceUnavailable(
       'QRT-ENGINE-NO-RECIPE',
-      `engines/lock.json names no vendor of ${entry.name}`,
-      'Give a binary of yours with Engine.file({ path, sha256 }).',
+      `engines/lock.json has no vendor of ${entry.name}`,
+      'Specify your own binary with Engine.file({ path, sha256 }).',
     );
   }
   const url = releaseUrl(vendor, entry, mirror);

@@ -25,7 +25,7 @@ export const fromWheel: Fetch<WheelArtefact> = async (context, artefact, draft) 
   if (python === undefined || platform === undefined) {
     throw new SourceUnavailable(
       'QRT-ENGINE-OFFLINE',
-      platform === undefined ? `no package is made for ${entry.platform}` : 'Python is not installed',
+      platform === undefined ? `there is no package for ${entry.platform}` : 'Python is not installed',
       'Install python3 with pip, or reach the vendor’s release.',
     );
   }

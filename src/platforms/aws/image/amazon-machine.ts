@@ -3,12 +3,12 @@ import { CLEAN_SCRIPT, FINDINGS_SCRIPT, runOn } from '../../../image/index.js';
 import { MACHINE_PROGRAM, QuorateError } from '../../../schema/index.js';
 
 /** Amazon's resolver, which answers in every VPC at the same address, whatever security groups say. */
-export const AMAZON_RESOLVER = '169.254.169.253';
+const AMAZON_RESOLVER = '169.254.169.253';
 
 /**
  * Shell script that writes a `resolv.conf` (second argument) from the state of systemd-networkd (first argument).
  * Programs ask three resolvers at most: the first two that DHCP names, then Amazon's, so that a node still finds its
- * seal key when they are out of reach. systemd-resolved has no such last resort.
+ * seal key when they are unreachable. systemd-resolved has no such last resort.
  */
 export const WRITE_RESOLVERS = `set -euf
 {
@@ -22,7 +22,7 @@ const SCRIPT = `${MACHINE_PROGRAM}/resolvers`;
 const STATE = '/run/systemd/netif/state';
 
 /** Files by path that run the script at boot, and then regularly: the DHCP options of a VPC can change. */
-export const RESOLVER_FILES = {
+const RESOLVER_FILES = {
   [SCRIPT]: WRITE_RESOLVERS,
   '/etc/systemd/system/quorate-resolvers.service': `[Unit]
 Description=Resolvers that DHCP names
@@ -94,5 +94,10 @@ export async function cleanAndLookAfter(session: SshSession, signal: AbortSignal
       'One of your provisioning steps wrote them: make it delete its temporary files.',
     );
   }
-  await runOn(session, 'name its resolver', `echo 'nameserver ${AMAZON_RESOLVER}' > /etc/resolv.conf\nsync`, signal);
+  await runOn(
+    session,
+    'configure its resolver',
+    `echo 'nameserver ${AMAZON_RESOLVER}' > /etc/resolv.conf\nsync`,
+    signal,
+  );
 }

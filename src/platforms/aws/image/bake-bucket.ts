@@ -4,7 +4,7 @@ import type { BakePlace, StorePlace } from '../../../schema/index.js';
 import { BucketStore } from '../../../state/index.js';
 import type { Staging } from './staging.js';
 
-/** Folder of the store; each bake has one below it, whose name begins with the time. */
+/** Directory of the store; each bake has one below it, whose name begins with the time. */
 const FOLDER = 'bakes/';
 const LEFT_MS = 24 * 3_600_000;
 

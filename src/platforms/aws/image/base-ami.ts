@@ -17,8 +17,8 @@ export async function baseAmi(ec2: Ec2, base: BaseAmi, architecture: Architectur
   if (found?.state === 'available') return found;
   throw new QuorateError(
     'QRT-BASE-IMAGE',
-    `the pinned base image ${name} of account ${owner} is not there in ${ec2.region}: expected it to be available, received ${found?.state ?? 'none'}`,
-    'Debian withdraws images that are old: take a version of Quorate that pins a newer one, or copy that image into the region while another one has it.',
+    `the pinned base image ${name} of account ${owner} is not available in ${ec2.region}: expected it to be available, received ${found?.state ?? 'none'}`,
+    'Debian withdraws images that are old: use a version of Quorate that pins a newer one, or copy that image into the region while another one has it.',
   );
 }
 
@@ -28,14 +28,14 @@ async function ownAmi(ec2: Ec2, id: string, architecture: Architecture): Promise
     throw unfitBase(
       id,
       `expected it to be available in ${ec2.region}, received ${found?.state ?? 'none'}`,
-      'Name an AMI of this region that this account owns or may launch: an AMI has another id in every region.',
+      'Specify an AMI of this region that this account owns or may launch: an AMI has another id in every region.',
     );
   }
   if (found.architecture !== ON_EC2[architecture]) {
     throw unfitBase(
       id,
       `expected the architecture ${ON_EC2[architecture]}, received ${found.architecture}`,
-      `Name an AMI for ${architecture}, or another \`architecture\` in the stack.`,
+      `Specify an AMI for ${architecture}, or another \`architecture\` in the stack.`,
     );
   }
   if (found.rootDevice !== ROOT_DEVICE) {
@@ -52,9 +52,11 @@ const SYSTEM = 'debian 12';
 
 /** Checks the system of a builder that was started from an AMI of the user's own. @throws QuorateError `QRT-BASE-IMAGE` */
 export async function assertSystem(session: SshSession, id: string, signal: AbortSignal): Promise<void> {
-  const found = (await runOn(session, 'name its system', '. /etc/os-release\necho "$ID $VERSION_ID"', signal)).trim();
+  const found = (
+    await runOn(session, 'identify its system', '. /etc/os-release\necho "$ID $VERSION_ID"', signal)
+  ).trim();
   if (found === SYSTEM) return;
-  throw unfitBase(id, `expected the system ${SYSTEM}, received ${found}`, 'Name an AMI with Debian 12.');
+  throw unfitBase(id, `expected the system ${SYSTEM}, received ${found}`, 'Specify an AMI with Debian 12.');
 }
 
 /** An AMI of the user's own from which no image can be baked. */

@@ -46,7 +46,7 @@ export interface Ec2Bake {
   readonly base: BaseAmi;
   /** Way for large files to the builder; undefined: they go over SSH like the others. */
   readonly staging?: Staging | undefined;
-  /** Folder for drafts of EC2 bakes only. The drafts of killed bakes tell which builders to terminate. */
+  /** Directory for drafts of EC2 bakes only. The drafts of killed bakes tell which builders to terminate. */
   readonly images: string;
   readonly cache: string;
   readonly assets: string;
@@ -67,7 +67,7 @@ const STOPPED: WaitOptions = { deadlineMs: 10 * 60_000, intervalMs: 1_000, longe
 
 /** What an AMI of the user's own needs, and what else may be wrong. */
 const TO_BE_REACHED =
-  'The AMI needs cloud-init, which takes the user data and shows the host key on the console, and an SSH server that admits root by key (PermitRootLogin prohibit-password). Otherwise look at the subnet and the group that builders get.';
+  "The AMI needs cloud-init, which takes the user data and shows the host key on the console, and an SSH server that admits root by key (PermitRootLogin prohibit-password). Otherwise check the builder's subnet and security group.";
 
 /** One bake with a builder of its own, and what its steps pass on to each other. */
 export class BuilderBake {
@@ -116,7 +116,7 @@ export class BuilderBake {
       ),
       this.#unlessThere('clean it', (signal) => cleanAndLookAfter(has(this.#session), signal)),
       this.#unlessThere('stop it', (signal) => this.#stop(signal)),
-      this.#unlessThere('make an image of it', (signal) => this.#register(signal)),
+      this.#unlessThere('create an image from it', (signal) => this.#register(signal)),
     ];
   }
 

@@ -98,7 +98,7 @@ export async function findOnEc2(ec2: Ec2, digest: string): Promise<string | null
 /** EC2 refuses a time that is past, and rounds to whole minutes. */
 const FORTHCOMING_MS = 120_000;
 
-/** Number of images before the newest one that are kept for a roll-back. */
+/** Number of images before the newest one that are kept for a rollback. */
 const KEPT_BEFORE = 1;
 
 /** Deletes the snapshots of removed images: Amazon refuses that as long as a snapshot counts as in use. */

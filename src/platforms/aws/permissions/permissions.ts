@@ -24,7 +24,7 @@ export interface Needs {
  *
  * @param name of the stack
  * @param configuration content of its `cdk.tf.json`
- * @param place of the environment's store; undefined when it is a folder
+ * @param place of the environment's store; undefined when it is a directory
  * @throws QuorateError `QRT-NOT-ON-AWS`
  */
 export function needsOf(name: string, configuration: unknown, place: StorePlace | undefined): Needs {

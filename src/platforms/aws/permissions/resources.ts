@@ -156,7 +156,7 @@ function keys(stack: Stack, made: readonly string[], changed: readonly string[])
   ];
 }
 
-/** Calls of Route 53, which knows no tags in conditions. Records of other names stay out of reach. */
+/** Calls of Route 53, which knows no tags in conditions. Records of other names stay unreachable. */
 function dns(stack: Stack, actions: readonly string[]): readonly Statement[] {
   const [create, change] = ['route53:CreateHostedZone', 'route53:ChangeResourceRecordSets'];
   const zones = ['arn:aws:route53:::hostedzone/*'];

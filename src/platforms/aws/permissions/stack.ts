@@ -36,7 +36,7 @@ const copies = z.object({
 /** IAM replaces this by the caller's account when it judges a call. */
 const ACCOUNT = '${aws:PrincipalAccount}';
 
-/** What a synthesised stack tells about the permissions that it needs. */
+/** What a synthesized stack tells about the permissions that it needs. */
 export class Stack {
   readonly #read: z.infer<typeof configuration>;
   /** Region of the cluster. */
@@ -58,7 +58,7 @@ export class Stack {
       throw new QuorateError(
         'QRT-NOT-ON-AWS',
         `the stack ${name} has no resources of AWS, so that it needs no permissions there`,
-        'Name a stack whose cluster has `platform: Platform.aws({ … })`, `Platform.azure` or `Platform.google`.',
+        'Specify a stack whose cluster has `platform: Platform.aws({ … })`, `Platform.azure` or `Platform.google`.',
       );
     }
     const named = this.#read.provider.aws.map(({ region = '*', alias }) => ({ region: this.inPolicy(region), alias }));

@@ -18,8 +18,8 @@ const checkAddresses: AccountCheck = async ({ order, account, missing, isFirst }
       {
         severity: 'error' as const,
         code: 'QRT-SUBNET-FULL',
-        message: `${id} in ${zones[index]} has ${free} free addresses; expected ${wanted}, for ${machines} new machines beside what is there`,
-        cure: 'Delete unused network interfaces, or name a larger subnet.',
+        message: `${id} in ${zones[index]} has ${free} free addresses; expected ${wanted}, for ${machines} new machines in addition to the existing ones`,
+        cure: 'Delete unused network interfaces, or specify a larger subnet.',
       },
     ];
   });
@@ -69,7 +69,7 @@ const CHECKS: Readonly<Record<string, AccountCheck>> = {
   'free addresses': checkAddresses,
   'offers of the zones': checkOffers,
   'the AMI to bake from': checkBase,
-  'room for machines': checkLaunches,
+  'quota for machines': checkLaunches,
   permissions: checkPermissions,
   'the seal key': checkSealKey,
   'the keys of the stack': checkOwnKeys,
@@ -88,7 +88,7 @@ export async function preflight(
     const missing = order.slots.filter((slot) => !wanted.some(({ tags }) => tags['quorate:slot'] === slot));
     return { order, account, ec2, missing, isFirst: there.length === 0 };
   };
-  const sight = await inTime(look()).catch(unanswered('which machines there are'));
+  const sight = await inTime(look()).catch(unanswered('the existing machines'));
   if ('code' in sight) return [sight];
   const found = await Promise.all(
     Object.entries(CHECKS).map(([what, check]) =>

@@ -18,9 +18,14 @@ export const checkOffers: AccountCheck = async ({ order, account, missing }) => 
   const [offered, [type]] = [await account.zonesOffering(instanceType), await account.instanceTypes([instanceType])];
   const architecture = architectureOf(order);
   if (type !== undefined && !type.architectures.includes(ON_EC2[architecture])) {
-    const cure = "Name a type of Intel or AMD in the stack, or `architecture: 'arm64'` with a type of Graviton.";
+    const cure = "Specify a type of Intel or AMD in the stack, or `architecture: 'arm64'` with a type of Graviton.";
     return [
-      { severity: 'error', code: 'QRT-NO-CAPACITY', message: `${instanceType} is no ${architecture} machine`, cure },
+      {
+        severity: 'error',
+        code: 'QRT-NO-CAPACITY',
+        message: `${instanceType} is not a ${architecture} instance type`,
+        cure,
+      },
     ];
   }
   return wantedZones(order, missing)
@@ -29,7 +34,7 @@ export const checkOffers: AccountCheck = async ({ order, account, missing }) => 
       severity: 'error',
       code: 'QRT-NO-CAPACITY',
       message: `${instanceType} is not offered in ${zone}; in ${region} it is in ${offered.join(', ') || 'no zone'}`,
-      cure: 'Name another `instanceType`, or other `zones`, in the stack.',
+      cure: 'Specify another `instanceType`, or other `zones`, in the stack.',
     }));
 };
 
@@ -113,6 +118,6 @@ function refused(what: string, permission: string, code: string): AccountFinding
   }
   const severity = NO_ROOM.test(code) ? 'error' : 'warning';
   const message = `Amazon would refuse ${what}: ${code}`;
-  const cure = 'Name another `instanceType` or other `zones` in the stack, or try later: nothing was made.';
+  const cure = 'Specify another `instanceType` or other `zones` in the stack, or try later: nothing was created.';
   return { severity, code: 'QRT-NO-CAPACITY', message, cure };
 }

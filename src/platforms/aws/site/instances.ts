@@ -4,7 +4,7 @@ import { machineId, nodeIdOf } from '../../../schema/index.js';
 import type { Pin, Pins } from '../../pins.js';
 import type { Machine } from '../../site.js';
 
-/** EC2 may not list a new instance everywhere at once: an unlisted one is gone only this long after its enrolment. */
+/** EC2 may not list a new instance everywhere at once: an unlisted one is gone only this long after its enrollment. */
 const KNOWN_EVERYWHERE_MS = 600_000;
 /** EC2 limits the number of requests: one answer is used for this long. */
 const FRESH_MS = 1_000;
@@ -81,7 +81,7 @@ function stranger({ id, state, zone, privateAddress, tags }: Ec2Instance): SeenM
   return { ...about, claimed: false, instance: id, state: stateOf(state), pin: null };
 }
 
-/** States in between count as unknown: only `stopped` and `terminated` prove that nothing runs (law 9). */
+/** States in between count as unknown: only `stopped` and `terminated` verify that nothing runs (law 9). */
 function stateOf(state: InstanceState): MachineState {
   if (state === 'running' || state === 'stopped') return state;
   return state === 'terminated' ? 'gone' : 'unknown';

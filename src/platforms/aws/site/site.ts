@@ -33,7 +33,7 @@ const refuse = async (): Promise<never> => {
   throw new QuorateError(
     'QRT-NO-FAULTS',
     'drills cannot cause faults on EC2 machines',
-    'Exercise on the local platform; on AWS use its Fault Injection Service.',
+    'Run drills on the local platform; on AWS use its Fault Injection Service.',
   );
 };
 
@@ -253,7 +253,7 @@ export class Ec2Site implements Site {
     throw new QuorateError(
       'QRT-MACHINE-START',
       `the agent of ${id} (${instance}) does not answer: ${reason}`,
-      'Check that this computer is in a network that the stack names among `operators`, then deploy again.',
+      'Check that this host is in a network that the stack lists in `operators`, then deploy again.',
     );
   }
 }
@@ -274,8 +274,8 @@ function silentConsole({ id, instance }: SeenMachine): QuorateError {
 function notMet({ id, instance }: SeenMachine): QuorateError {
   return new QuorateError(
     'QRT-NOT-MET',
-    `no deploy has met ${id} (${instance}) yet: its SSH host key is not known, so nothing is sent to it`,
-    'Deploy again: enrolment records its host key. If the stack does not want the machine, the next deploy terminates it.',
+    `the SSH host key of ${id} (${instance}) is not recorded yet, so nothing is sent to it`,
+    'Deploy again: enrollment records its host key. If the stack no longer has the machine, the next deploy terminates it.',
   );
 }
 

@@ -103,7 +103,7 @@ function foldedComment(review: Review, marker: string, commit?: string): string 
  * Taken from the event if the event names it, else from the branch of the finished workflow (`workflow_run`), else from
  * the commit: after a merge, only the commit leads from the apply to the pull request.
  */
-export async function findPullRequest(client: GitHubClient, context: GitHubContext): Promise<number | null> {
+async function findPullRequest(client: GitHubClient, context: GitHubContext): Promise<number | null> {
   const named = pullRequestOfEvent(context.event);
   if (named !== null) return named;
   const { repository, sha, forge = GITHUB } = context;

@@ -77,7 +77,7 @@ function harvestModule(module: unknown, known: ReadonlySet<string>, into: Collec
  * sensitive variable of a module gets its value from a literal or from variables of the caller; those variables then
  * count as sensitive, too.
  */
-export function harvestVariables(plan: PlanDocument, into: Collector): void {
+function harvestVariables(plan: PlanDocument, into: Collector): void {
   const root = field(plan.configuration, 'root_module');
   const sensitive = new Set<string>();
   harvestCalls(root, sensitive, into);

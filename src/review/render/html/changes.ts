@@ -59,7 +59,7 @@ export function changeBlock(change: Change, id: string): string {
     `<span class="address mono">${addressOf(change)}</span>` +
     (change.subject === undefined ? '' : `<span class="subject">${text(change.subject)}</span>`) +
     (change.protected && destroys(change)
-      ? `<span class="flag">${text(change.stake ?? 'cannot be made again')}</span>`
+      ? `<span class="flag">${text(change.stake ?? 'cannot be recreated')}</span>`
       : '') +
     (explanation === '' ? '' : `<span class="why">${text(explanation)}</span>`);
   const body = attributesTable(change.attributes, change.kind) + omitted(change) + unchanged(change);

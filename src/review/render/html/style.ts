@@ -1,4 +1,4 @@
-/** Style of the page: system fonts, one accent colour for each meaning, a light and a dark theme. */
+/** Style of the page: system fonts, one accent color for each meaning, a light and a dark theme. */
 export const STYLE = `
 :root{color-scheme:light dark;--bg:#f6f7f9;--card:#fff;--ink:#1c2230;--soft:#5b6577;--line:#dfe3ea;--hover:#f0f3f8;
 --add:#12703f;--add-bg:#e2f6ea;--del:#b3261e;--del-bg:#fdeae8;--mod:#8a5a00;--mod-bg:#fff3d6;--info:#2357c5;--info-bg:#e7eefc;

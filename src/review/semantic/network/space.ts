@@ -80,7 +80,7 @@ function partsOf(box: Box, cutter: Box): Box[] {
   return parts;
 }
 
-/** What lies in both boxes. */
+/** What is in both boxes. */
 export function inside(box: Box, other: Box): Box | undefined {
   if (!overlap(box, other)) return undefined;
   return box.map((span, side) => {

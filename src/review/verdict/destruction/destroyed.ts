@@ -144,7 +144,7 @@ export function days(before: unknown, name: string): number {
 }
 
 /**
- * Findings for `prevent_destroy` that was removed between two synthesised configurations (`cdk.tf.json`).
+ * Findings for `prevent_destroy` that was removed between two synthesized configurations (`cdk.tf.json`).
  *
  * A plan does not contain lifecycle settings, and Terraform destroys an object whose block is removed together with its
  * protection. Only the two configurations show that there was one.

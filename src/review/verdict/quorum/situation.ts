@@ -8,7 +8,7 @@ export interface Situation {
   readonly cluster: ClusterFact | undefined;
   /** Machines that are or become members. The machine of the seal is not one of them. */
   readonly members: readonly MachineFact[];
-  /** Those of the place that leads. The others are followers, whose loss costs no vote. */
+  /** Those of the place that is the leader. The others are followers, whose loss costs no vote. */
   readonly voting: readonly MachineFact[];
   readonly arriving: readonly MachineFact[];
   readonly leaving: readonly MachineFact[];

@@ -71,7 +71,7 @@ export function windowFindings(items: readonly Reviewed[]): Draft[] {
   });
 }
 
-/** Attributes with the days for which something is kept. Zero means for ever for records, and none for backups. */
+/** Attributes with the days for which something is kept. Zero means forever for records, and none for backups. */
 const RETENTIONS: readonly (readonly [type: RegExp, name: string, kept: 'records' | 'backups'])[] = [
   [/^aws_cloudwatch_log_group$/, 'retention_in_days', 'records'],
   [/^azurerm_(?:log_analytics_workspace|application_insights)$/, 'retention_in_days', 'records'],

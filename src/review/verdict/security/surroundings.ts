@@ -176,7 +176,7 @@ export function nameOf(values: unknown): string | undefined {
 }
 
 /** Names of everything in the plan and in the state, by id. */
-export function namesById(plan: PlanDocument): ReadonlyMap<string, string> {
+function namesById(plan: PlanDocument): ReadonlyMap<string, string> {
   const names = new Map<string, string>();
   const add = (type: string, values: unknown): void => {
     const name = nameOf(values);

@@ -171,7 +171,7 @@ describe.each(CLOUDS)('Platform.$name', ({ name, place, seal }) => {
 
   test.each([
     ...wrong,
-    [{ peers: [] }, 'operators need a way in'],
+    [{ peers: [] }, 'operators need a route to them'],
     [{ operators: ['0.0.0.0/0'] }, '/8 at the widest'],
     [{ cidr: '10.0.0.0/28' }, '/27 or wider'],
     [{ ...every, cidr: undefined }, 'range of your subnet'],

@@ -58,7 +58,7 @@ test('an operation succeeds although the files cannot be updated, and records wh
   expect(await operate(environment, 'deploy', never, async () => 'done')).toBe('done');
   const keys = await environment.store.list('journal/');
   const entries = await Promise.all(keys.map(async (key) => `${(await environment.store.get(key))?.body}`));
-  expect(entries.join()).toMatch(/tell Prometheus of the machines.*EISDIR/s);
+  expect(entries.join()).toMatch(/update the Prometheus targets.*EISDIR/s);
 });
 
 test('on EC2 Prometheus finds the machines by their tags, and the folder can be copied to another computer', async () => {

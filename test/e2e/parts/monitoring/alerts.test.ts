@@ -60,7 +60,7 @@ const FAULTS: readonly Fault[] = [
     fire: ['QuorateEngineDown'],
   },
   {
-    what: 'a node gets no log',
+    what: 'a node has not replicated',
     c: { ...OUT_OF_SERVICE, 'quorate_node_fault,kind="log"': always(1) },
     minutes: 3,
     fire: ['QuorateNodeApart'],

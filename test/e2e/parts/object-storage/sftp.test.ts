@@ -31,7 +31,7 @@ describe.runIf(HAS_SSHD)('a folder on another host', () => {
   test('is not used when the host shows another key', async () => {
     const { sshd, open } = await served();
     const bucket = open({ host_key: (await newSshKeyPair('other')).publicKey });
-    await expect(bucket.list('')).rejects.toThrow(/another key than hostKey.*expected the host key SHA256:/);
+    await expect(bucket.list('')).rejects.toThrow(/a different key than hostKey.*expected the host key SHA256:/);
     expect(sshd.logins()).toBe(0);
   });
 
@@ -40,16 +40,16 @@ describe.runIf(HAS_SSHD)('a folder on another host', () => {
     const other = await newSshKeyPair('other');
     await expect(open({}, other.privateKey).list('')).rejects.toThrow('add its public half to the authorized_keys');
     for (const text of [other.publicKey, 'a password']) {
-      await expect(open({}, text).list('')).rejects.toThrow(/^the credentials are no private key of OpenSSH/);
+      await expect(open({}, text).list('')).rejects.toThrow(/^the credentials are not an OpenSSH private key/);
     }
   });
 
   test('never takes a missing folder for an empty one, and does not create it', async () => {
     const { folder, open } = await served();
     const bucket = open({ folder: join(folder, 'unmounted') });
-    await expect(bucket.list('a/')).rejects.toThrow('there is no folder');
+    await expect(bucket.list('a/')).rejects.toThrow('there is no directory');
     expect(bucket.refusalOf(await bucket.get('a/b').catch((error) => error))).toBeUndefined();
-    await expect(bucket.put('a/b', Buffer.from('1'))).rejects.toThrow('there is no folder');
+    await expect(bucket.put('a/b', Buffer.from('1'))).rejects.toThrow('there is no directory');
     expect(await readdir(folder)).toEqual([]);
   });
 

@@ -97,7 +97,7 @@ describe.runIf(HAS_VAULT)('the issuer of a cluster on a real engine', () => {
   test('replaces one from an earlier release, which may sign for anybody', async () => {
     const made = await root.write(`${RENEWAL_MOUNT}/root/generate/internal`, { common_name: 'free', key_type: 'ec' });
     await root.write(`${RENEWAL_MOUNT}/config/issuers`, { default: made.data?.['issuer_id'] });
-    expect(await keep()).toContain(`issuer ${RENEWAL_MOUNT} is under another authority`);
+    expect(await keep()).toContain(`issuer ${RENEWAL_MOUNT} is under another CA`);
     expect(await root.list(`${RENEWAL_MOUNT}/keys`)).toHaveLength(1);
   });
 

@@ -85,7 +85,7 @@ test('an agent that ends at once is an error with the end of its log, and nothin
   const { driver, folder, root, runtime, spec } = await checkout();
   await expect(driver.create(await spec('a', 'crash'))).rejects.toMatchObject({
     code: 'QRT-MACHINE-START',
-    message: expect.stringMatching(/process of its agent has ended[\s\S]*the seal is of the wrong kind/),
+    message: expect.stringMatching(/process of its agent has exited[\s\S]*the seal is of the wrong kind/),
   });
   expect(await readdir(join(root, 'lab', 'machines'))).toEqual([]);
   expect(await readdir(join(runtime, 'addresses'))).toEqual([]);

@@ -78,7 +78,7 @@ describe.runIf(HAS_GO)('a build with Go', () => {
       'echo "go: m@v1.0.0: dial tcp: lookup mirror: no such host" >&2; exit 1',
     ],
     [
-      'a toolchain that cannot be had',
+      'a toolchain that is not available',
       'QRT-GO-MISSING',
       'echo "go: download go1.2.3: toolchain not available" >&2; exit 1',
     ],

@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { ensureAudit, makeWayForConfigured } from '../../../../src/engine/audit-device.js';
 import { repeatedAttributes } from '../../../../src/engine/hcl.js';
 import { decodeRootToken, EngineClient, EngineError, type EngineInitReply } from '../../../../src/engine/index.js';
 import { Authority } from '../../../support/engine/authority.js';
@@ -41,6 +42,13 @@ describe.runIf(HAS_VAULT)('EngineClient with a real single node', () => {
   }, 600_000);
 
   afterAll(() => engine?.stop());
+
+  test('the audit device moves once when several nodes of another engine join at the same time', async () => {
+    await ensureAudit(root, true);
+    await Promise.all([1, 2, 3].map(() => makeWayForConfigured(root)));
+    expect(Object.keys(await root.audit.list())).toEqual(['quorate-former/']);
+    await root.audit.disable('quorate-former');
+  });
 
   test('a cluster can be initialized only once: the engine refuses a second time', async () => {
     const again = stranger.init({ kind: 'unseal', shares: 1, threshold: 1, protection: 'plaintext' });

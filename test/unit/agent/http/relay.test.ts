@@ -58,5 +58,5 @@ test('the relay leads to the engine of its machine: TLS, many requests and long 
 
 test('the error says when the agent has no relay, or the relay finds no engine', async () => {
   await expect(throughAgent(connect(await agent(false)), 'a')).rejects.toMatchObject({ code: 'QRT-NO-RELAY' });
-  await expect(throughAgent(connect(await agent(true)), 'a')).rejects.toThrow('the engine of a takes no connections');
+  await expect(throughAgent(connect(await agent(true)), 'a')).rejects.toThrow('the engine of a accepts no connections');
 });

@@ -153,7 +153,7 @@ describe('a node with a peer seal', () => {
     expect(calls).toEqual(['start', 'asked', 'asked', 'asked', 'restart']);
   });
 
-  test('takes no key into a folder that is no ramfs', () => {
-    expect(() => new RamfsMemory(folder()).write(keysFor([], 1))).toThrow(/is no ramfs/);
+  test('takes no key into a folder that is not a ramfs', () => {
+    expect(() => new RamfsMemory(folder()).write(keysFor([], 1))).toThrow(/is not a ramfs/);
   });
 });

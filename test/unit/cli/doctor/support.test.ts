@@ -22,8 +22,8 @@ async function doctor(variables: Record<string, string> = {}) {
 
 test.each([
   ['vault', '1.21.1', 'warn', 'Vault 1.21.1 gets no more fixes'],
-  ['openbao', '2.7.2', 'warn', 'OpenBao 2.7.2 has security faults that are public'],
-  ['openbao', '2.7.3', 'ok', 'OpenBao 2.7.3 gets fixes and lacks no security fix'],
+  ['openbao', '2.7.2', 'warn', 'OpenBao 2.7.2 has known vulnerabilities'],
+  ['openbao', '2.7.3', 'ok', 'OpenBao 2.7.3 gets fixes and has all security fixes'],
 ] as const)('%s %s of the synthesised stack is checked', async (name, version, result, reason) => {
   const { as_of } = shippedReleaseData()[name];
   const { check } = await doctor();

@@ -9,7 +9,7 @@ const WRONG: ShareOutcome = { ...OUTCOME, state: 'wrong', progress: 0, reason: '
 test('shows for each node how many of the needed shares it has', () => {
   expect(renderShare(OUTCOME)).toBe('a-00000001 1/3 shares');
   expect(renderShare(UNSEALED)).toBe('a-00000001 unsealed');
-  expect(renderShare({ ...OUTCOME, state: 'repeated' })).toBe('a-00000001 1/3 shares: it had this one already');
+  expect(renderShare({ ...OUTCOME, state: 'repeated' })).toBe('a-00000001 1/3 shares: this share was already entered');
 });
 
 test('a wrong share is shown with its error code and what to do', () => {

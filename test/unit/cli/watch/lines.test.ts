@@ -11,14 +11,14 @@ const ENTRY: JournalEntry = {
   token: 1,
   step: 'join b',
   state: 'started',
-  reason: 'b is wanted',
+  reason: 'b is new',
   voters: 2,
   quorum: 2,
   tolerance: 0,
 };
 
 test('a step has its reason when it starts, and the quorum when it is done', () => {
-  expect(entryLine(ENTRY)).toBe('2026-01-31T12:00:00.000Z started join b: b is wanted');
+  expect(entryLine(ENTRY)).toBe('2026-01-31T12:00:00.000Z started join b: b is new');
   expect(entryLine({ ...ENTRY, state: 'done' })).toBe(
     '2026-01-31T12:00:00.000Z done    join b (voters 2, quorum 2, tolerance 0)',
   );

@@ -32,12 +32,12 @@ async function show(use: (view: ListView) => void): Promise<string> {
 test('steps appear between the beginning and the end of their operation, in order', async () => {
   const text = await show((view) => {
     view.entry(entry('operation', 'started'));
-    view.entry(entry('join b', 'started', { reason: 'b is wanted' }));
+    view.entry(entry('join b', 'started', { reason: 'b is new' }));
     view.entry(entry('join b', 'done', { voters: 2, quorum: 2, tolerance: 0 }));
     view.entry(entry('operation', 'done'));
     view.ended('deploy-1', 'done');
   });
-  const order = ['deploy of me@here', 'join b: b is wanted', '(voters 2, quorum 2, tolerance 0)', 'deploy done'];
+  const order = ['deploy of me@here', 'join b: b is new', '(voters 2, quorum 2, tolerance 0)', 'deploy done'];
   const places = order.map((part) => text.indexOf(part));
   expect(places.every((place) => place >= 0)).toBe(true);
   expect(places).toEqual(places.toSorted((a, b) => a - b));
@@ -67,5 +67,5 @@ test('an interrupted operation leaves no step that looks done', async () => {
 
 test('closing the view while steps run ends at once and shows none of them as done', async () => {
   const text = await show((view) => view.entry(entry('join b', 'started')));
-  expect(text).toContain('join b: still under way');
+  expect(text).toContain('join b: still in progress');
 });

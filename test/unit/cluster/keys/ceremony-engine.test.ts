@@ -35,7 +35,7 @@ test('with an engine that cannot be closed, shares go to its port with a warning
     body: {},
   }));
   expect(engine).toBe(port);
-  expect(caution).toContain(`whoever reaches port 8200 of ${LEADER} can end this (vault 1.21.1 cannot close it)`);
+  expect(caution).toContain(`whoever reaches port 8200 of ${LEADER} can cancel this (vault 1.21.1 cannot close it)`);
   expect(asked).toEqual([]);
 });
 
@@ -71,6 +71,6 @@ test('shares go through the agent with a warning where standbys pass ceremonies 
     body: { status: 200, text: JSON.stringify(ATTEMPT) },
   }));
   expect(caution).toContain(
-    'port 8200 of a standby can end this (standbys of openbao 2.7.2 pass it on; upgrade to 2.7.3',
+    'port 8200 of a standby can cancel this (standbys of openbao 2.7.2 pass it on; upgrade to 2.7.3',
   );
 });

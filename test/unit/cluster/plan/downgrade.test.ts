@@ -52,7 +52,7 @@ describe('an operator who asks for a roll-back', () => {
   test('is told that no rollout is under way', () => {
     expect(ask(running(OLD), desired(OLD))).toMatchObject({
       kind: 'impossible',
-      problem: { code: 'QRT-NO-WAY-BACK', message: expect.stringContaining('No rollout is under way') },
+      problem: { code: 'QRT-NO-WAY-BACK', message: expect.stringContaining('No rollout is in progress') },
     });
   });
 
@@ -60,7 +60,7 @@ describe('an operator who asks for a roll-back', () => {
     expect(ask(led(halfWay()))).toMatchObject({
       kind: 'impossible',
       problem: {
-        message: expect.stringContaining('1.21.1 has led'),
+        message: expect.stringContaining('1.21.1 has been the leader'),
         cure: expect.stringContaining('quorate rollback prod --restore'),
       },
     });
@@ -80,7 +80,7 @@ describe('an operator who asks for a roll-back', () => {
     ]);
     expect(ask(taken)).toMatchObject({
       kind: 'impossible',
-      problem: { message: expect.stringContaining('e-1 of the old nodes has been taken out already') },
+      problem: { message: expect.stringContaining('e-1 of the old nodes has already been removed') },
     });
     expect(ask(asked(taken))).toMatchObject({ kind: 'possible' });
   });
@@ -134,13 +134,13 @@ describe('the hook', () => {
 
   test('that fails takes the new nodes out again', () => {
     const seen = trusted();
-    const facts = { ...seen.facts, hookFinding: 'it ended with 3' };
+    const facts = { ...seen.facts, hookFinding: 'it exited with 3' };
     expect(decided(wanted, { ...seen, facts })).toBe('roll-back a-2 b-2 c-2');
   });
 
   test('that fails after the new version has led holds the rollout', () => {
     const seen = led(trusted());
-    const facts = { ...seen.facts, hookFinding: 'it ended with 3' };
+    const facts = { ...seen.facts, hookFinding: 'it exited with 3' };
     expect(decided(wanted, { ...seen, facts })).toBe('held QRT-GATE-FAILED');
   });
 

@@ -18,7 +18,7 @@ describe('a plan', () => {
   test('explains every step with its reason and the figures after it (law 12)', () => {
     const lines = explain(plan(WANTED, SEEN, CAPABILITIES, NOW));
     expect(lines[0]).toBe(
-      'join: configure d-1: d-1 has to know its peers and its seal before it joins (voters 3, quorum 2, tolerance 1)',
+      'join: configure d-1: d-1 needs its peers and its seal configured before it joins (voters 3, quorum 2, tolerance 1)',
     );
     expect(lines.at(-1)).toMatch(/^settle: .*\(voters 5, quorum 3, tolerance 2\)$/);
   });

@@ -87,13 +87,13 @@ describe('the membership plan of a Terraform plan', () => {
     expect(planned.map(({ step }) => step)).toEqual(
       expect.arrayContaining([
         'join new a',
-        'let joiners become voters',
+        'let new nodes become voters',
         'remove old b',
         'step down old a',
         'remove old a',
       ]),
     );
-    expect(planned.find(({ step }) => step === 'let joiners become voters')).toMatchObject({
+    expect(planned.find(({ step }) => step === 'let new nodes become voters')).toMatchObject({
       voters: 6,
       quorum: 4,
       tolerance: 2,

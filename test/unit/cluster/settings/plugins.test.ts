@@ -22,7 +22,7 @@ it('a plugin is registered only when no machine of another image is a member', a
 
 it.each([{ command: 'other' }, { sha256: 'b'.repeat(64) }])('an entry with %j is a difference', async (change) => {
   expect(await differencesOf(engine(THREE, { ...LDAP, ...change }), settings())).toEqual([
-    'plugin auth ldap v1.0.0 is registered with another program',
+    'plugin auth ldap v1.0.0 is registered with a different binary',
   ]);
 });
 

@@ -21,8 +21,8 @@ test('a clock that is wrong by more than five seconds is reported, as ahead or a
   expect(wrongClocks(look({ [A]: { skewMs: 4_000 }, [B]: { skewMs: -4_000 } }))).toEqual([]);
   const said = wrongClocks(look({ [A]: { skewMs: 61_000 }, [B]: { skewMs: -7_200 } })).map(({ message }) => message);
   expect(said).toEqual([
-    `the clock of ${A} is 61.0 s ahead of this computer's`,
-    `the clock of ${B} is 7.2 s behind this computer's`,
+    `the clock of ${A} is 61.0 s ahead of this host's`,
+    `the clock of ${B} is 7.2 s behind this host's`,
   ]);
 });
 

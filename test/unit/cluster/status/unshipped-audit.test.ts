@@ -26,14 +26,14 @@ test('a log that is shipped is no problem, however fast it grows', () => {
 test('a destination that is away is reported with the time that is left, and with what happens then', () => {
   const [hours] = said({ pending: 9, failure: AWAY, room_s: 7.9 * 3_600, when_full: 'drop-oldest' });
   expect(hours).toMatch(
-    /^QRT-AUDIT-UNSHIPPED: 9 bytes .* no answer; .* room for 7\.9 h, then the oldest lines are deleted$/,
+    /^QRT-AUDIT-UNSHIPPED: 9 bytes .* no answer; .* space for 7\.9 h, then the oldest lines are deleted$/,
   );
   expect(said({ failure: AWAY, room_s: 119, when_full: 'refuse' })[0]).toMatch(/119 s, then its engine refuses every/);
   expect(said({ failure: AWAY })[0]).toMatch(/about 300 MB, then the oldest lines are deleted$/);
 });
 
 test('a destination that takes less than the engine writes is reported before it refuses anything', () => {
-  expect(said({ pending: 65 * 1024 * 1024 })[0]).toContain('takes less than the engine writes');
+  expect(said({ pending: 65 * 1024 * 1024 })[0]).toContain('accepts less than the engine writes');
 });
 
 test('an engine that refuses requests is reported first', () => {

@@ -46,7 +46,7 @@ test('an archive that the engine cuts short is not kept, and another one is take
   const taken = await snapshot(steps, 'manual', 'a test');
   expect(taken).toMatchObject({ index: 50, kind: 'manual' });
   expect(await snapshots.list()).toEqual([taken]);
-  expect(lines).toEqual([expect.stringContaining('not whole')]);
+  expect(lines).toEqual([expect.stringContaining('is damaged')]);
 });
 
 test('the third archive that is cut short ends the step', async () => {
@@ -100,7 +100,7 @@ describe('where snapshots go through object storage', () => {
 
   test('the agent takes another one if the engine cuts the archive short', async () => {
     const { agent, ...way } = await exchange();
-    const cut = new QuorateError('QRT-SNAPSHOT-BROKEN', 'the snapshot is not whole', 'Take another one.');
+    const cut = new QuorateError('QRT-SNAPSHOT-BROKEN', 'the snapshot is damaged', 'Take another one.');
     const answers = [() => Promise.reject(cut), (agent as { takeSnapshot: () => Promise<unknown> }).takeSnapshot];
     const takeSnapshot = (order: SnapshotOrder) => (answers.shift() as (one: SnapshotOrder) => Promise<unknown>)(order);
     const { steps, lines } = leaderSending([], { ...way, agent: { takeSnapshot } });

@@ -278,8 +278,6 @@ describe('a cluster on AWS', () => {
     const allow = (cidr: string) =>
       stackWith({ vpc: NETWORK, publicBalancer: { subnetIds: ['subnet-9'], allow: [cidr] } });
     expect(() => allow('0.0.0.0/0')).toThrow("received '0.0.0.0/0'");
-    expect(() => stackWith({ publicBalancer: { subnetIds: ['subnet-9'], allow: ['203.0.113.0/24'] } })).toThrow(
-      'vpc of yours',
-    );
+    expect(() => stackWith({ publicBalancer: { subnetIds: ['subnet-9'], allow: ['203.0.113.0/24'] } })).toThrow('vpc');
   });
 });

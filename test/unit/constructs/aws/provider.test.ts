@@ -54,7 +54,7 @@ describe('an AwsProvider that the stack declares', () => {
 
   it.each([{ region: 'eu-north-1' }, {}])('is refused if its region is another one: %j', (own) => {
     expect(() => providers(own)).toThrow(
-      `names ${own.region ?? 'no region'}: give it region: 'eu-west-1', or an alias`,
+      `specifies ${own.region ?? 'no region'}: give it region: 'eu-west-1', or an alias`,
     );
   });
 });

@@ -135,7 +135,7 @@ describe('a stack is refused', () => {
   });
 
   it('without custody, with the seal server of labs, or with a base', () => {
-    expect(() => synth(undefined, { custody: undefined })).toThrow(/say who holds the shares/);
+    expect(() => synth(undefined, { custody: undefined })).toThrow(/specify who holds the shares/);
     expect(() => synth(undefined, { seal: Seal.transit() })).toThrow(/only works on the local platform/);
     const image = { base: { path: 'base.tar', sha256: 'a'.repeat(64) } };
     expect(() => synth(undefined, { image })).toThrow(/expected no image\.base/);

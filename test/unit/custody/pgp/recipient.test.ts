@@ -58,7 +58,7 @@ const revoked = async () => {
 };
 
 const refused: [name: string, reason: RegExp, key: () => Promise<string | Uint8Array>][] = [
-  ['empty text', /is empty/, async () => ''],
+  ['empty string', /is empty/, async () => ''],
   ['blank text', /is empty/, async () => ' \n\t'],
   ['no bytes', /is empty/, async () => new Uint8Array()],
   ['prose', /is not an OpenPGP key/, async () => 'hello, this is my key'],

@@ -95,7 +95,7 @@ test('every refusal says what was expected, what was found and what to do', () =
   }
   expect(decideInitialization('vault', confirmed, servers.empty, nodes.none)).toMatchObject({
     error: {
-      message: expect.stringMatching(/sealed store already holds a confirmed cluster .* while the servers are empty/),
+      message: expect.stringMatching(/custody already holds a confirmed cluster .* although the servers are empty/),
     },
   });
 });

@@ -69,7 +69,7 @@ test.each<[string, SealedEntry, CustodyEvent]>([
   ['fewer shares', intended, { event: 'reply', reply: { ...reply, shares: ['share-1'] } }],
   ['the other kind', intended, { event: 'reply', reply: { ...reply, kind: 'unseal' } }],
   ['other shares than those kept', replied, { event: 'reply', reply: { ...reply, shares: ['x', 'y', 'z'] } }],
-  ['another cluster than the confirmed one', confirmed, { event: 'confirm', cluster_id: 'other' }],
+  ['another cluster other than the confirmed one', confirmed, { event: 'confirm', cluster_id: 'other' }],
   ['a second node', intended, { event: 'intend', intent: { ...intent, node_id: 'b-1a2b3c4d' } }],
 ])('keys are never overwritten by those of %s', (_, entry, event) => {
   expect(() => step(entry, event)).toThrow(expect.objectContaining({ code: 'QRT-CUSTODY-STATE' }));

@@ -115,7 +115,7 @@ test('if nothing listens at the address, the error says that the request was not
 });
 
 test('a server whose certificate is from another CA gets no request', async () => {
-  const other = await Authority.create('another authority');
+  const other = await Authority.create('another CA');
   const failure = await failureOf(open({ tls: { ca: other.pem } }).stepDown());
   expect(failure).toMatchObject({ kind: 'tls', maybeDelivered: false });
   expect(requests).toEqual([]);

@@ -46,7 +46,7 @@ describe('an inspection', () => {
   it('names each file that is not what the manifest says, missing ones too', async () => {
     expect(await inspectImage(image({ ...SUMS, two: sha256('x'), three: sha256('y') }))).toEqual({
       condition: 'damaged',
-      reason: 'two, three is not what the manifest says',
+      reason: 'two, three does not match the manifest',
     });
   });
 

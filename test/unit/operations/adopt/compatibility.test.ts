@@ -44,7 +44,7 @@ test.each<[string, Partial<Candidate>, RegExp]>([
   ],
   ['mounts of another Quorate', { mounts: ['secret/', 'quorate/'] }, /has quorate\//],
   ['a plugin that the machines lack', { missingPlugins: ['ldap (auth/ldap/)'] }, /ldap \(auth\/ldap\/\)/],
-  ['members from outside of the networks', { networks: ['10.9.0.0/16'] }, /not vault-1 \(10\.0\.0\.1:8201\)/],
+  ['members from outside of the networks', { networks: ['10.9.0.0/16'] }, /excludes vault-1 \(10\.0\.0\.1:8201\)/],
 ])('%s is refused', (_, change, message) => {
   const [what, cure] = obstacleTo(SHAMIR, { ...FITS, ...change }) ?? [];
   expect(what).toMatch(message);
@@ -67,7 +67,9 @@ test('Vault gets such an audit device by its API', () => {
 test('an auto-seal whose key belongs to nobody alone can be joined by machines that name the same', () => {
   const running = { ...FITS, seal: { ...FITS.seal, type: 'awskms' } };
   expect(obstacleTo({ ...plain, seal: { ...plain.seal, type: 'awskms' } }, running)).toBeNull();
-  expect(obstacleTo(plain, running)?.[1]).toMatch(/^Name the same key as the seal of the stack, or move it to Shamir/);
+  expect(obstacleTo(plain, running)?.[1]).toMatch(
+    /^Specify the same key as the seal of the stack, or move it to Shamir/,
+  );
   const transit = { ...FITS, seal: { ...FITS.seal, type: 'transit' } };
   expect(obstacleTo(plain, transit)?.[1]).toMatch(/^Move it to Shamir first/);
 });
@@ -77,7 +79,7 @@ test('machines with another seal are refused: members of one cluster have the sa
 });
 
 test.each([
-  ['vault', '1.21.4', true, /`vault operator generate-root` makes one\. /],
+  ['vault', '1.21.4', true, /`vault operator generate-root` generates one\. /],
   ['vault', '2.0.1', true, /enable_unauthenticated_access/],
   ['openbao', '2.7.2', false, /disable_unauthed_generate_root_endpoints = false/],
 ] as const)('the way to a root token is one that %s %s does not refuse', (name, version, isVault, cure) => {

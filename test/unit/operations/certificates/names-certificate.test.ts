@@ -56,7 +56,7 @@ test('a command that fails stops nothing while the present certificate is good, 
   later(61);
   await renew(source({ command: ['false'] }));
   expect(await serial()).toBe(first);
-  expect(told.join()).toContain('the present one stays in use');
+  expect(told.join()).toContain('the current one stays in use');
   await expect(renew(source({ command: ['false'] }), true)).rejects.toMatchObject({ code: 'QRT-NAMES-CERTIFICATE' });
   later(30);
   await expect(renew(source({ command: ['false'] }))).rejects.toMatchObject({ code: 'QRT-NAMES-CERTIFICATE' });

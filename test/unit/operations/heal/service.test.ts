@@ -27,9 +27,9 @@ test('others get a service of their own, and keep what was there', async () => {
   expect(service.file).toBe(join(home, '.config/systemd/user/quorate-heal-prod.service'));
   expect(writeService(service)).toBeNull();
   expect(writeService(service)).toBeNull();
-  writeFileSync(service.file, 'changed by hand');
+  writeFileSync(service.file, 'changed manually');
   const kept = writeService(service);
-  expect(readFileSync(kept ?? '', 'utf8')).toBe('changed by hand');
+  expect(readFileSync(kept ?? '', 'utf8')).toBe('changed manually');
   expect(readFileSync(service.file, 'utf8')).toBe(service.text);
 });
 

@@ -49,7 +49,7 @@ async function deploy(id: string, convergence: (follow: (step: Step) => void, ab
   const progress = (line: string) => lines.push(line);
   const outcome = await operate(environment, 'deploy', abort.signal, (operation) =>
     measured({ environment, access: accessCounting(uses), spec: specWith(id), operation, progress }, (follow) =>
-      convergence(follow, () => abort.abort(new Error('given up'))),
+      convergence(follow, () => abort.abort(new Error('abandoned'))),
     ),
   ).then(
     () => 'done',
@@ -92,8 +92,8 @@ test('an abort ends the deploy at once, without a report', async () => {
     follow(JOIN);
     aborted = performance.now();
     abort();
-    throw new Error('given up');
+    throw new Error('abandoned');
   });
-  expect([outcome, reports]).toEqual(['given up', []]);
+  expect([outcome, reports]).toEqual(['abandoned', []]);
   expect(performance.now() - aborted).toBeLessThan(30_000);
 });

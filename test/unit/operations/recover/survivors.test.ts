@@ -46,7 +46,7 @@ test('the survivor with the newest log goes on, the others are wiped, and the pl
   const seen = withReport(without(LOST, 'gone'), 'e-1', { appliedIndex: 501 });
   const { node, others, lost, text } = judge(seen);
   expect({ node, others, lost }).toEqual({ node: 'e-1', others: ['d-1'], lost: LOST });
-  expect(text).toMatch(/e-1 goes on alone with its log up to entry 501\. Lost for good: .* a-1, b-1 and c-1/);
+  expect(text).toMatch(/e-1 continues alone with its log up to entry 501\. Lost permanently: .* a-1, b-1 and c-1/);
 });
 
 test('no survivor is chosen when no engine tells how far its log goes', () => {

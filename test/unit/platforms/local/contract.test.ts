@@ -3,7 +3,7 @@ import { local } from '../../../../src/platforms/local/platform.js';
 import { checkout } from '../../../support/drivers/checkout.js';
 import { platformContract } from '../../../support/platforms/contract.js';
 
-platformContract('of this computer', async () => {
+platformContract('of this host', async () => {
   const { root, driver, spec } = await checkout();
   return {
     platform: local,

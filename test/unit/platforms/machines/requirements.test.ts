@@ -12,8 +12,8 @@ it.each([
   [{ system: 'ubuntu 22.04' }, /runs ubuntu 22\.04; expected debian 12, debian 13, ubuntu 24\.04/],
   [{ architecture: 'arm64' }, /arm64, and the image is for amd64/],
   [{ addresses: ['192.168.0.4'] }, /its engine could not listen there/],
-  [{ caller: '10.1.1.9' }, /sees this computer as 10\.1\.1\.9/],
-  [{ caller: 'fe80::1' }, /sees this computer as fe80::1/],
+  [{ caller: '10.1.1.9' }, /sees this host as 10\.1\.1\.9/],
+  [{ caller: 'fe80::1' }, /sees this host as fe80::1/],
 ])('refuses one with %j', (other, message) => {
   expect(() => assertFit({ ...found, ...other }, expected)).toThrow(message);
 });

@@ -69,7 +69,7 @@ describe('a machine that does not answer (law 9)', () => {
     [
       'a command that fails after it has printed gone',
       'echo gone; echo no token >&2; exit 1',
-      /ended with 1: no token/,
+      /exited with 1: no token/,
     ],
     ['a command that prints nothing', 'true', /expected running, stopped, gone or unknown, received ""/],
     ['a command that prints more than one word', 'echo not gone', /received "not gone"/],

@@ -27,12 +27,12 @@ describe('a create', () => {
   });
 
   it('keeps nothing in the state when it fails, even with computed values', async () => {
-    for (const error of [new Error('no room'), new PartialFailure(new Error('no room'), { id: 'box-7' })]) {
+    for (const error of [new Error('no quota'), new PartialFailure(new Error('no quota'), { id: 'box-7' })]) {
       const { apply } = await boxProvider({ create: failing(error) });
       const { state, diagnostics } = await apply(null, PLANNED);
       expect(state).toBeNull();
       expect(diagnostics).toMatchObject([
-        { severity: 'ERROR', summary: 'no room', detail: 'This happened while creating test_box.' },
+        { severity: 'ERROR', summary: 'no quota', detail: 'This happened while creating test_box.' },
       ]);
     }
   });

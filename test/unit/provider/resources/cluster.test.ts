@@ -173,7 +173,7 @@ describe('the plan of a cluster', () => {
     const tried = steps.indexOf('try openbao 2.7.2 on a copy of the snapshot');
     expect(steps.indexOf('take and verify the pre-upgrade snapshot')).toBe(tried - 1);
     expect(steps.findIndex((step) => step.startsWith('join'))).toBeGreaterThan(tried);
-    expect(JSON.stringify(planned)).toContain('the only way back is the snapshot');
+    expect(JSON.stringify(planned)).toContain('the leader, only the snapshot can undo the upgrade');
   });
 
   test('refuses a move to OpenBao if it cannot serve existing mounts, and names them', async () => {

@@ -8,7 +8,7 @@ import { called } from '../../../support/provider/resources/harness.js';
 const REFUSAL: AccountFinding = {
   severity: 'error',
   code: 'QRT-QUOTA',
-  message: 'there is room for 4 of 5 machines',
+  message: 'there is space for 4 of 5 machines',
   cure: 'Ask for more.',
 };
 const OTHER = { ...ORDER, image: `sha256:${'3'.repeat(64)}` };
@@ -33,7 +33,7 @@ test('a later plan only warns, because a destroy needs that plan too, and the ap
     const { diagnostics, planned } = await account.plan(MADE, config);
     expect(diagnostics).toMatchObject([{ severity: 'WARNING', summary: expect.stringContaining('QRT-QUOTA') }]);
     const { diagnostics: refused, state } = await account.apply(MADE, planned as Record<string, unknown>);
-    expect(refused).toMatchObject([{ severity: 'ERROR', summary: expect.stringContaining('room for 4 of 5') }]);
+    expect(refused).toMatchObject([{ severity: 'ERROR', summary: expect.stringContaining('space for 4 of 5') }]);
     expect(state).toEqual(MADE);
   }
 });

@@ -47,7 +47,7 @@ describe('reports are the same as the stored ones, which were checked by eye', (
   const cases = Object.keys(REVIEWS).flatMap((name) => FORMS(name).map((format) => [name, format] as const));
   it.each(cases)('%s as %s', async (name, format) => {
     const review = REVIEWS[name]?.();
-    if (review === undefined) throw new Error(`no review ${name}`);
+    if (review === undefined) throw new Error(`not a review ${name}`);
     const text = await render(review, format, { fullReport: 'https://reports.example/1' });
     // Style and script are the same in all pages.
     const kept =

@@ -16,8 +16,8 @@ describe('the steps of an apply', () => {
   it('are grouped as long as the figures stay the same', () => {
     const phases = phasesOf([
       moment('now', 3, 2, 1),
-      moment('join d — d is wanted', 3, 2, 1),
-      moment('promote — it is trusted', 4, 3, 1),
+      moment('join d — d is new', 3, 2, 1),
+      moment('promote — it is verified', 4, 3, 1),
       moment('remove a — it is old', 3, 2, 1),
     ]);
     expect(phases.map(({ what, voters }) => [what, voters])).toEqual([

@@ -32,11 +32,11 @@ describe('a blue/green plan of our own stack', () => {
       '3 new machines created',
       '3 members enrolled',
       '3 machines attached to the balancer',
-      'hold joiners back',
+      'delay the promotion of new nodes',
       'join new a',
       'join new b',
       'join new c',
-      'let joiners become voters',
+      'let new nodes become voters',
       'remove old a',
       'remove old b',
       'remove old c',
@@ -47,7 +47,7 @@ describe('a blue/green plan of our own stack', () => {
 
   it('shows voters, quorum and tolerance at each step', () => {
     const at = (what: string) => verdict?.moments.find((moment) => moment.what.startsWith(what));
-    expect(at('let joiners')).toMatchObject({ voters: 6, quorum: 4, tolerance: 2 });
+    expect(at('let new nodes')).toMatchObject({ voters: 6, quorum: 4, tolerance: 2 });
     expect(at('remove old b')).toMatchObject({ voters: 4, quorum: 3, tolerance: 1 });
   });
 

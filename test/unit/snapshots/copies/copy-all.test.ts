@@ -69,7 +69,7 @@ test('a snapshot is copied once to each place', async () => {
   await copyAll(snapshots, copies, CLUSTER);
   await copyAll(snapshots, copies, CLUSTER);
   expect(copies.kept).toHaveLength(2);
-  expect(await uncopied(snapshots, { place: 'another place' }, CLUSTER)).toHaveLength(2);
+  expect(await uncopied(snapshots, { place: 'another site' }, CLUSTER)).toHaveLength(2);
 });
 
 test('a snapshot in escrow is copied nowhere, and an older one is deleted without a copy', async () => {

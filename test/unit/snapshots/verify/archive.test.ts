@@ -52,5 +52,5 @@ test.each(['meta.json', 'state.bin', 'SHA256SUMS', 'SHA256SUMS.sealed'])(
 
 test('an archive is refused if SHA256SUMS leaves out a file', async () => {
   const members = { 'meta.json': '{"Index":1,"Term":1}', 'state.bin': 'x', SHA256SUMS: '', 'SHA256SUMS.sealed': 'y' };
-  await expect(verify(gzipSync(await tarOf(members)))).rejects.toThrow('says nothing of meta.json, state.bin');
+  await expect(verify(gzipSync(await tarOf(members)))).rejects.toThrow('has no entry for meta.json, state.bin');
 });

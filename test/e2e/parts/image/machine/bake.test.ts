@@ -40,7 +40,7 @@ const STEPS = [
   'shut it down',
   'clean it',
   'seal it',
-  'write what is in it',
+  'write the SBOM',
 ];
 
 describe.skipIf(!HAS_MACHINES)('a baked machine', () => {
@@ -151,7 +151,7 @@ describe.skipIf(!HAS_MACHINES)('a baked machine', () => {
     const before = namespaces();
     const caller = new AbortController();
     const last = (line: string) => {
-      if (line === 'put it in its place') caller.abort(new Error('the deploy was interrupted'));
+      if (line === 'store the image') caller.abort(new Error('the deploy was interrupted'));
     };
     const { path, baked } = await bake('last', caller.signal, last);
     expect(baked).toBe(true);
@@ -235,7 +235,7 @@ describe.skipIf(!HAS_MACHINES)('a baked machine', () => {
     appendFileSync(join(image.path, ROOT_FILE), 'more');
     expect(await inspectImage(image.path)).toEqual({
       condition: 'damaged',
-      reason: `${ROOT_FILE} is not what the manifest says`,
+      reason: `${ROOT_FILE} does not match the manifest`,
     });
   });
 });

@@ -172,7 +172,7 @@ describe('a statement', () => {
     ['that a tag is there', { Null: { 'aws:ResourceTag/owner': 'false' } }, false],
     ['the caller’s role', { ArnEquals: { 'aws:PrincipalArn': 'arn:aws:iam::*:role/deployer' } }, true],
     [
-      'something of all values, of which there are none',
+      'something of all values, of which there are no shares',
       { 'ForAllValues:StringEquals': { 'kms:ViaService': 's3' } },
       true,
     ],

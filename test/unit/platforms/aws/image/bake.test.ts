@@ -215,7 +215,7 @@ describe('a bake from an AMI of the user’s own', () => {
   });
 
   it.each([
-    ['is not there', { id: 'ami-1' }, /expected it to be available in eu-west-1, received none/],
+    ['does not exist', { id: 'ami-1' }, /expected it to be available in eu-west-1, received none/],
     ['is not amd64', { architecture: 'arm64' }, /expected the architecture x86_64, received arm64/],
     ['has another root device', { rootDevice: '/dev/sda1' }, /expected the root device \/dev\/xvda/],
   ])('is refused before a builder is started when it %s', async (_, change, message) => {
@@ -236,7 +236,7 @@ describe('a bake from an AMI of the user’s own', () => {
   });
 
   it('is refused with what it needs when its builder shows no host key', async () => {
-    ec2.console = () => 'no cloud-init here';
+    ec2.console = () => 'a cloud-init here';
     await expect(own()).rejects.toMatchObject({
       code: 'QRT-BASE-IMAGE',
       cure: expect.stringContaining('cloud-init'),
@@ -261,7 +261,7 @@ describe('a bake in trouble', () => {
     const interrupted = bake({
       signal: stop.signal,
       progress: (line) => {
-        if (line === 'make an image of it')
+        if (line === 'create an image from it')
           ec2.fault = () => (ec2.ours().length > 0 ? stop.abort() : undefined) as undefined;
       },
     });

@@ -80,7 +80,7 @@ describe('the check of the AWS account before a deploy', () => {
     const first = new ToldAccount();
     first.free = { 'subnet-1': 6, 'subnet-2': 5, 'subnet-3': 5 };
     expect((await look(first)).map(({ message }) => message)).toEqual([
-      'subnet-2 in eu-west-1b has 5 free addresses; expected 6, for 2 new machines beside what is there',
+      'subnet-2 in eu-west-1b has 5 free addresses; expected 6, for 2 new machines in addition to the existing ones',
     ]);
     const rollout = new ToldAccount().has(SLOTS, OTHER_IMAGE);
     rollout.free = { 'subnet-1': 2, 'subnet-2': 2, 'subnet-3': 0 };
@@ -117,7 +117,7 @@ describe('the check of the AWS account before a deploy', () => {
     const account = new ToldAccount();
     expect(await look(account, { architecture: 'arm64', instance_type: 'm7g.large' })).toEqual([]);
     expect(await look(account, { architecture: 'arm64' })).toMatchObject([
-      { message: 'm6i.large is no arm64 machine' },
+      { message: 'm6i.large is not a arm64 instance type' },
     ]);
   });
 
