@@ -25,7 +25,9 @@ import { EXIT, ending, printError, withExitCodes } from './exit.js';
 import type { ReportOptions } from './review-options.js';
 import { reviewStack } from './review-run.js';
 
-/** Variables by which CI systems show themselves. Jenkins sets no `CI` in older versions, Azure Pipelines none at all. */
+/**
+ * Variables by which CI systems show themselves. Jenkins sets no `CI` in older versions, Azure Pipelines none at all.
+ */
 const CI_VARIABLES = ['CI', 'TF_BUILD', 'JENKINS_URL', 'CODEBUILD_BUILD_ID', 'TEAMCITY_VERSION'];
 
 interface Options {
@@ -79,7 +81,7 @@ export function destroyCommand(shell: Shell = processShell): Command {
 }
 
 function localOption(): Option {
-  return new Option('--local', "the stack's local copy ENV-rehearsal, on nspawn machines of this host");
+  return new Option('--local', "the stack's local copy ENV-rehearsal, in containers on this host");
 }
 
 async function deploy(shell: Shell, name: string, options: Options): Promise<number> {

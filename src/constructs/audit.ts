@@ -14,14 +14,17 @@ import { auditShipping } from '../schema/index.js';
  * Audit.toBucket({ bucket: 'acme-audit', region: 'eu-west-1', prefix: 'prod/' }).whenFull('refuse');
  */
 export class Audit {
-  /** Ships to a directory that is mounted on the machines, one file per machine. The directory's owner rotates the files. */
+  /**
+   * Ships to a directory that is mounted on the machines, one file per machine. The directory's owner rotates the
+   * files.
+   */
   static toFolder(folder: string): Audit {
     if (!isAbsolute(folder)) throw new Error(`Audit.toFolder expects an absolute path, received '${folder}'`);
     return new Audit(pathToFileURL(folder).href);
   }
 
   /**
-   * Ships to a server: `tcp://host:port`, `tls://host:port` or `unix:///socket`. The server has to read all lines until
+   * Ships to a server: `tcp://host:port`, `tls://host:port` or `unix:///socket`. The server must read all lines until
    * the node ends the connection, store them, and then end the connection itself: that is the acknowledgement.
    */
   static toServer(address: string, { caFile }: AuditServerProps = {}): Audit {
@@ -37,7 +40,7 @@ export class Audit {
   }
 
   /**
-   * Chooses what a node does when it has no room left for lines that were not shipped. Hours before that happens,
+   * Chooses what a node does when it has no disk space left for unshipped lines. Hours before that happens,
    * `quorate status` and the metric `quorate_audit_room_seconds` show how much time is left.
    * @param then `drop-oldest`: the node deletes the oldest lines and the engine keeps serving. `refuse`: the engine
    *   refuses every request, reads too, because it answers nothing that it cannot audit; it resumes by itself once

@@ -1,7 +1,7 @@
 import { autopilotSettings } from '../schema/index.js';
 import { secondsOf } from './period.js';
 
-/** Autopilot settings while no operation runs. A deploy uses settings of its own and restores these when it ends. */
+/** Autopilot settings while no operation runs. A deploy uses its own settings and restores these when it ends. */
 export interface AutopilotProps {
   /**
    * A node that has not been in contact with the leader for this long counts as unhealthy. From 1s to 1h.
@@ -14,7 +14,7 @@ export interface AutopilotProps {
    */
   readonly maxTrailingLogs?: number;
   /**
-   * How long a new node has to be healthy before it becomes a voter, from 1s to 1h.
+   * How long a new node must be healthy before it becomes a voter, from 1s to 1h.
    * @default '10s'
    */
   readonly serverStabilizationTime?: string;

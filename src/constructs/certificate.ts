@@ -9,12 +9,12 @@
  */
 export class Certificate {
   /**
-   * Gets the certificate from a command. It reads a request (PKCS #10, PEM) on standard input and prints the certificate
-   * followed by its issuers, within ten minutes. It runs in the project's directory on the computer that deploys. Quorate
-   * makes the private key, which the command never sees.
+   * Gets the certificate from a command. It reads a request (PKCS #10, PEM) on standard input and prints the
+   * certificate followed by its issuers, within ten minutes. It runs in the project's directory on the deploying host.
+   * Quorate generates the private key, which the command never sees.
    *
    * @param command program and arguments, which are not passed through a shell. They are stored in the Terraform state,
-   *   so do not put secrets into them.
+   * so do not put secrets into them.
    */
   static fromCommand(command: readonly string[], { roots }: CertificateProps = {}): Certificate {
     if ((command[0] ?? '') === '') {
@@ -24,8 +24,8 @@ export class Certificate {
   }
 
   /**
-   * Takes the certificate from files that something else renews, for example cert-manager or certbot. Paths are relative
-   * to the project, and are read on the computer that deploys.
+   * Takes the certificate from files that something else renews, for example cert-manager or certbot. Paths are
+   * relative to the project, and are read on the deploying host.
    *
    * @param certificate PEM file with the certificate followed by its issuers
    * @param key PEM file with its private key, without a passphrase

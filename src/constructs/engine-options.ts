@@ -3,9 +3,9 @@ import { engineOptions, unixLineEnds } from '../schema/index.js';
 import { secondsOf } from './period.js';
 
 /**
- * What the engine's configuration file has beside Quorate's own settings. A change restarts the nodes, one after the
- * other, and replaces no machine. Periods are a whole number and s, m, h or d. Terraform's state holds all of it, so
- * secrets are refused.
+ * Engine configuration in addition to Quorate's own settings. A change restarts the nodes, one at a time, and replaces
+ * no machine. Durations are a whole number and s, m, h or d. Terraform's state holds all of it, so secrets are
+ * rejected.
  */
 export interface EngineOptionsProps {
   /** @default 'info' */
@@ -46,12 +46,12 @@ export interface EngineOptionsProps {
    */
   readonly telemetry?: TelemetryProps;
   /**
-   * Your own proxies that name their client in the header `X-Forwarded-For`. Requests without it are served as well.
+   * Proxies that report the client's address in `X-Forwarded-For`. Requests without it are served as well.
    * @default the header is ignored
    */
   readonly forwardedFor?: ForwardedForProps;
   /**
-   * Your own load balancers that name their client by the PROXY protocol. Connections without it are served as well.
+   * Load balancers that report the client's address by the PROXY protocol. Connections without it are served as well.
    * @default none
    */
   readonly proxyProtocol?: ProxyProtocolProps;
@@ -66,14 +66,14 @@ export interface EngineOptionsProps {
    */
   readonly responseHeaders?: Readonly<Record<string, Readonly<Record<string, string>>>>;
   /**
-   * Further audit devices by name. They get each line at once, and miss those that are written while nothing listens.
-   * On Vault a change of these restarts nothing.
+   * Additional audit devices by name. They get each line at once, and miss those that are written while nothing
+   * listens. On Vault a change of these restarts nothing.
    * @default only the file that `audit` of the cluster ships
    */
   readonly auditDevices?: Readonly<Record<string, AuditDeviceProps>>;
   /**
    * Everything else, as HCL or as the data of the engine's JSON format. The content of `listener "tcp"`,
-   * `storage "raft"` and `telemetry` is added to Quorate's own blocks. Keys that Quorate sets are refused by name.
+   * `storage "raft"` and `telemetry` is added to Quorate's own blocks. Keys that Quorate sets are rejected by name.
    * @default nothing
    */
   readonly configuration?: string | Readonly<Record<string, unknown>>;
@@ -94,15 +94,15 @@ export interface TelemetryProps {
   readonly dogstatsdTags?: readonly string[];
 }
 
-/** Who may name a client by the PROXY protocol. */
+/** Who may report a client's address by the PROXY protocol. */
 export interface ProxyProtocolProps {
-  /** Addresses or networks, as nodes see them. Whoever connects from there can claim any address. */
+  /** Addresses or networks, as nodes see them. Anybody who connects from there can claim any address. */
   readonly from: readonly string[];
 }
 
-/** Who may name a client in `X-Forwarded-For`. */
+/** Who may report a client's address in `X-Forwarded-For`. */
 export interface ForwardedForProps {
-  /** Addresses or networks, as nodes see them. Whoever connects from there can claim any address. */
+  /** Addresses or networks, as nodes see them. Anybody who connects from there can claim any address. */
   readonly from: readonly string[];
   /**
    * How many addresses at the end of the header are those of further proxies.

@@ -9,7 +9,7 @@ export interface EngineFileProps {
   /** Path of the binary, relative to the project. */
   readonly path: string;
   /**
-   * SHA-256 of the binary, 64 lower-case hex digits. A file with another checksum is refused before anything changes.
+   * SHA-256 of the binary, 64 lower-case hex digits. A file with another checksum is rejected before anything changes.
    */
   readonly sha256: string;
 }
@@ -32,8 +32,8 @@ function traced(engine: Engine, factory: (...args: never[]) => Engine): Engine {
 export const placeOf = (engine: Engine): SourcePlace | null => ownPlace(TRACES.get(engine)?.stack ?? '');
 
 /**
- * The engine that a cluster runs: Vault or OpenBao, its version, and its options. The version may be any that the vendor
- * has released: the first `quorate deploy` records its signed checksums in `quorate.lock.json`.
+ * The engine that a cluster runs: Vault or OpenBao, its version, and its options. The version may be any that the
+ * vendor has released: the first `quorate deploy` records its signed checksums in `quorate.lock.json`.
  *
  * @example
  * Engine.vault('1.21.4');

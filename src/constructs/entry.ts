@@ -6,13 +6,13 @@ export interface VirtualIpProps {
   /**
    * VRRP's virtual router id, from 1 to 255. No other cluster or router on the same link may have it. A change replaces
    * the machines.
-   * @default the last number of the address, or 255 if that is 0
+   * @default the last octet of the address, or 255 if that is 0
    */
   readonly routerId?: number;
 }
 
 /**
- * How clients reach a cluster whose platform has no load balancer of its own.
+ * The client endpoint of a cluster whose platform has no load balancer.
  *
  * @example
  * Entry.at('vault.example.com');
@@ -31,7 +31,7 @@ export class Entry {
   ) {}
 
   /**
-   * A load balancer or a DNS name of your own that leads to the nodes.
+   * Your load balancer, or a DNS name of the nodes.
    *
    * @throws Error unless it is a DNS name in lower case or an IPv4 address
    */
@@ -43,7 +43,7 @@ export class Entry {
   }
 
   /**
-   * A free address of the machines' network, which keepalived keeps on one node that is ready. All machines have to be
+   * A free address of the machines' network, which keepalived keeps on one node that is ready. All machines must be
    * on one link that carries VRRP; networks of public clouds do not. A change of the address, of the cluster's `port`,
    * or of whether it has a `certificate` replaces the machines.
    *

@@ -3,24 +3,24 @@ import type { Engine } from './engine.js';
 import type { Platform } from './placement.js';
 
 /**
- * Nodes in a secondary site that get every write and never vote.
+ * Non-voters at a secondary site, which replicate every write.
  *
  * @example
  * new HaCluster(stack, 'vault', { engine, platform, nodes: 3, followers: { zones: ['dc-2'], count: 3 } });
  */
 export interface FollowersProps {
-  /** Zones of the secondary site. The followers are spread over them in turn, and no voter is placed there. */
+  /** Zones of the secondary site. The non-voters are spread over them in turn, and no voter is placed there. */
   readonly zones: readonly string[];
   /**
-   * Number of followers: 1, 3, 5 or 7, and at most `nodes`. A failover makes them the voters, so that one follower
-   * becomes a cluster that tolerates no loss.
+   * Number of non-voters: 1, 3, 5 or 7, and at most `nodes`. A failover makes them the voters, so a single one becomes
+   * a cluster that tolerates no failure.
    * @default 1
    */
   readonly count?: number;
   /**
-   * Whether followers answer reads from their own copy, for clients that use their addresses. An answer is as old as the
-   * follower is behind, and has no age limit while the places are cut apart. A change restarts the followers.
-   * @default false: they do what `standbyReads` says
+   * Whether the non-voters answer reads from their own copy, for clients that use their addresses. Reads lag behind the
+   * leader, without a limit during a partition. A change restarts the non-voters.
+   * @default false: `standbyReads` applies
    */
   readonly reads?: boolean;
 }

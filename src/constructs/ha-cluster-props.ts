@@ -22,23 +22,23 @@ export interface HaClusterProps {
    */
   readonly image?: MachineImageProps;
   /**
-   * Number of nodes: 1 (development), 3, 5 or 7. After a failover to `followers`, 0 gives the first place up.
+   * Number of nodes: 1 (development), 3, 5 or 7. After a failover to `followers`, 0 abandons the primary site.
    * @default 3
    */
   readonly nodes?: number;
   /**
-   * Nodes in a secondary site that get every write and never vote. If the first place is lost,
-   * `quorate failover ENV --to-followers` makes them the cluster. Needs OpenBao.
+   * Non-voters at a secondary site, which replicate every write. If the primary site is lost,
+   * `quorate failover ENV --to-followers` promotes them. Needs OpenBao.
    * @default none
    */
   readonly followers?: FollowersProps;
   /**
    * How the cluster's root key is protected, and how nodes unseal.
-   * @default `Seal.transit()` on the local platform, a new KMS key on AWS
+   * @default `Seal.transit()` on the local platform, `Seal.peers()` on machines and hosts, and a new key in the clouds
    */
   readonly seal?: Seal;
   /**
-   * Who holds the shares of the key.
+   * Who holds the unseal or recovery shares.
    * @default `Custody.lab()` on the local platform; required on other platforms
    */
   readonly custody?: Custody;
@@ -48,29 +48,27 @@ export interface HaClusterProps {
    */
   readonly deletionProtection?: boolean;
   /**
-   * Names of your own under which clients know the cluster, for example `vault.example.com`; DNS names or IPv4
-   * addresses. Every node's certificate carries them, and `quorate env` prints the first one that leads to the load
-   * balancer. The DNS records are yours. A change restarts nothing.
+   * Custom DNS names or IPv4 addresses of the cluster, for example `vault.example.com`. Every node's certificate
+   * carries them, and `quorate env` prints the first one that resolves to the load balancer. You manage the DNS
+   * records. A change restarts nothing.
    * @default only those of the load balancer
    */
   readonly names?: readonly string[];
   /**
-   * Certificate that clients see under `names`, from a CA that they trust already. Nodes and operators go on
-   * using the cluster's own CA. A stack that gets one, or loses it, restarts its nodes one at a time; on
-   * AWS it replaces them.
+   * Certificate that clients see under `names`, from a CA that they trust already. Nodes and operators keep using the
+   * cluster's own CA. Adding or removing it restarts the nodes one at a time; on AWS it replaces them.
    * @default certificates of the cluster's own CA
    */
   readonly certificate?: Certificate;
   /**
-   * Port on which the load balancer takes clients, 1 to 65535. Nodes serve on 8200 in any case. A change ends the
-   * connections of clients.
+   * Port of the load balancer, 1 to 65535. Nodes always serve on 8200. A change closes client connections.
    * @default 8200
    */
   readonly port?: number;
   /**
    * The engine's `performance_multiplier`, 1 to 10: how long nodes wait for a silent leader before an election, in
-   * multiples of one second. 1 suits a network with low latency. Agents and deploys wait that many times as long for a node,
-   * too, up to three times.
+   * multiples of one second. 1 suits a network with low latency. Agents and deploys wait that many times as long for a
+   * node, too, up to three times.
    * @default 1
    */
   readonly performanceMultiplier?: number;
@@ -80,17 +78,15 @@ export interface HaClusterProps {
    */
   readonly ui?: boolean;
   /**
-   * Whether standbys of OpenBao answer reads themselves. That spreads the work of reading over all nodes, but a client may
-   * read what was there before its own last write. Standbys of Vault always ask the leader. A change restarts the nodes, one
-   * after the other.
+   * Whether OpenBao standbys answer reads. That spreads the load, but a read after a write may be stale. Vault standbys
+   * always forward reads. A change restarts the nodes, one at a time.
    * @default false: the leader answers every read
    */
   readonly standbyReads?: boolean;
   /**
-   * Largest entry of the storage in bytes, the engine's `max_entry_size`: 1048576 (1 MiB) to 33554432. A secret that is
-   * refused as too large needs more; entries far above 1 MiB delay heartbeats. A change restarts the nodes, one after the
-   * other.
-   * @default 1048576, that of the engine
+   * Largest storage entry in bytes, the engine's `max_entry_size`: 1048576 (1 MiB) to 33554432. Raise it for large
+   * secrets, but entries far above 1 MiB delay heartbeats. A change restarts the nodes, one at a time.
+   * @default 1048576
    */
   readonly maxEntrySize?: number;
   /**
@@ -104,7 +100,7 @@ export interface HaClusterProps {
    */
   readonly audit?: Audit;
   /**
-   * Proxy for what the nodes reach outside of their cluster. A change restarts the nodes, one at a time.
+   * Proxy for the nodes' outbound connections. A change restarts the nodes, one at a time.
    * @default none: nodes reach everything directly
    */
   readonly proxy?: ProxyProps;
@@ -120,8 +116,8 @@ export interface HaClusterProps {
    */
   readonly policies?: Readonly<Record<string, string>>;
   /**
-   * Auth methods by path. Changes made manually are reverted as for policies. A method that you remove here is disabled,
-   * with all its roles and settings.
+   * Auth methods by path. Changes made manually are reverted as for policies. A method that you remove here is
+   * disabled, with all its roles and settings.
    * @default only Quorate's own certificate logins
    */
   readonly authMethods?: Readonly<Record<string, AuthMethodProps>>;
@@ -139,20 +135,20 @@ export interface HaClusterProps {
   /**
    * Makes these machines a standby for the cluster of the environment with this name. They stay uninitialized until
    * `quorate failover` restores that cluster's newest snapshot into them. After that the option has no effect and can
-   * be removed. With `'outside'` they wait for `quorate adopt`, which brings a cluster that Quorate did not create.
-   * @default none: these machines are a cluster of their own
+   * be removed. With `'outside'` they wait for `quorate adopt`, which imports an existing cluster.
+   * @default none: the machines form their own cluster
    */
   readonly standbyOf?: string;
   /**
    * Allows an upgrade between two engine versions that are not known to work in one cluster, or to a release that this
    * version of Quorate does not know, without first trying the new version on a copy of the data. Needed, except for a
-   * patch release, where such a copy is impossible: the seal key is in a cloud's key service, or people hold the
-   * unseal shares. Version pairs that are known to fail are refused even so.
+   * patch release, where such a copy is impossible: only the machines may use the seal key, or people hold the
+   * unseal shares. Version pairs that are known to fail are still rejected.
    * @default false
    */
   readonly allowUnknownVersionPair?: boolean;
   /**
-   * Whether a deploy that changes members measures for how long writes are not acknowledged. The measurement logs in
+   * Whether a deploy that changes members measures the write gap. The measurement logs in
    * five times a second, twenty times while leadership moves, and uses none of your mounts.
    * @default true
    */

@@ -1,10 +1,10 @@
-/** A command that checks the new nodes of a rollout. It runs on the computer that deploys, in the project's directory. */
+/** A command that checks the new nodes of a rollout. It runs on the deploying host, in the project's directory. */
 export interface RolloutHookProps {
   /**
    * Program and arguments. They are not passed through a shell. If a deploy is interrupted, the command may run a
    * second time. It gets the variables `QUORATE_ENVIRONMENT`, `QUORATE_ENGINE`, `QUORATE_VERSION`, `QUORATE_NODES`,
-   * `QUORATE_BALANCER` and `QUORATE_PORT`, and from the deploy's environment only what programs need to run (`PATH`, `HOME` …). The
-   * command is stored in the Terraform configuration, so do not put secrets into it.
+   * `QUORATE_BALANCER` and `QUORATE_PORT`, and from the deploy's environment only what programs need to run (`PATH`,
+   * `HOME` …). The command is stored in the Terraform configuration, so do not put secrets into it.
    */
   readonly command: readonly string[];
   /**

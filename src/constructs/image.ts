@@ -20,7 +20,7 @@ export interface MachineImageProps {
   /**
    * External plugins of the engine. Deploys register them in its catalog. OpenBao 2.7 and later needs one for every
    * key service, and for LDAP, RADIUS and Kerberos; the OpenBao project releases them in `openbao/openbao-plugins`.
-   * A change replaces the machines. This option is for processes, too.
+   * A change replaces the machines. This option also applies to nodes that run as processes.
    * @default none
    */
   readonly plugins?: readonly (ReleasedPluginProps | PluginProps | SealPluginProps)[];

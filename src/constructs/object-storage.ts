@@ -26,8 +26,8 @@ export interface ObjectStorageProps {
    */
   readonly kmsKeyId?: string;
   /**
-   * Whether the storage is asked to encrypt the copies. Switch it off for a server that refuses that; the engine has
-   * encrypted the secrets in a snapshot in any case.
+   * Whether the storage is asked to encrypt the copies. Disable it for a server that rejects that; the engine already
+   * encrypts a snapshot's secrets.
    * @default true
    */
   readonly serverSideEncryption?: boolean;
@@ -38,7 +38,7 @@ export interface ObjectStorageProps {
    */
   readonly credentialsId?: string;
   /**
-   * Absolute path of an AWS credentials file that is on the machines already, and on the computers that fetch copies.
+   * Absolute path of an AWS credentials file that is on the machines already, and on the hosts that fetch copies.
    * The path is stored in the Terraform configuration, the file's content is not.
    * @default `credentialsId`, or the role of the machine
    */
@@ -55,7 +55,7 @@ export interface RemoteFolderProps {
    */
   readonly port?: number;
   readonly user: string;
-  /** Absolute path, as the user sees it over SFTP. The directory has to exist. */
+  /** Absolute path, as the user sees it over SFTP. The directory must exist. */
   readonly folder: string;
   /** The only key that the host may show: the line of its `/etc/ssh/ssh_host_ed25519_key.pub`. */
   readonly hostKey: string;
@@ -87,7 +87,10 @@ export function storageOf(props: ObjectStorageProps | RemoteFolderProps): Snapsh
   return 'host' in props ? folderOf(props) : bucketOf(props);
 }
 
-/** The storage that the platform of a cloud has made. Nodes use their own identity there, and its lifecycle rule deletes. */
+/**
+ * The storage that the platform of a cloud has made. Nodes use their own identity there, and its lifecycle rule
+ * deletes.
+ */
 export function platformStorage(
   place: Required<Pick<SnapshotStorage, 'service' | 'endpoint' | 'bucket'>>,
 ): SnapshotStorage {

@@ -9,7 +9,9 @@ import {
   sealPluginName,
 } from '../schema/index.js';
 
-/** A plugin that the OpenBao project releases. The first `quorate deploy` records its checksums in `quorate.lock.json`. */
+/**
+ * A plugin that the OpenBao project releases. The first `quorate deploy` records its checksums in `quorate.lock.json`.
+ */
 export interface ReleasedPluginProps {
   /**
    * What it is for: an auth method, a secrets engine or database connections.
@@ -56,9 +58,9 @@ function assertTyped(type: string | undefined, name: string): void {
 export interface SealPluginProps {
   /** The seal that needs it. */
   readonly name: 'awskms' | 'azurekeyvault' | 'gcpckms' | 'pkcs11';
-  /** Path of the program, relative to the project. */
+  /** Path of the binary, relative to the project. */
   readonly path: string;
-  /** SHA-256 of the program, 64 lower-case hex digits. A file with another checksum is refused. */
+  /** SHA-256 of the program, 64 lower-case hex digits. A file with another checksum is rejected. */
   readonly sha256: string;
 }
 
@@ -73,12 +75,12 @@ export interface PluginProps {
    * @default none, which only a `kms` plugin or one that reports no version can have
    */
   readonly version?: string;
-  /** Path of the program, relative to the project. */
+  /** Path of the binary, relative to the project. */
   readonly path: string;
-  /** SHA-256 of the program, 64 lower-case hex digits. A file with another checksum is refused. */
+  /** SHA-256 of the program, 64 lower-case hex digits. A file with another checksum is rejected. */
   readonly sha256: string;
   /**
-   * Name of its file on the machines. For a cluster that is adopted: the command that its catalog has.
+   * Name of its file on the machines. For an imported cluster, use the command in its catalog.
    * @default made of type, name and version
    */
   readonly command?: string;

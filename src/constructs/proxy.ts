@@ -1,11 +1,13 @@
 import { outwardProxy } from '../schema/index.js';
 
 /**
- * A proxy through which the nodes reach what is outside of their cluster: a cloud's key service, object storage, and
+ * A proxy through which the nodes reach outside services: a cloud's key service, object storage, and
  * services that plugins of the engine call by HTTPS.
  */
 export interface ProxyProps {
-  /** `http://host:port`. A login is refused, because the Terraform state would hold it. Nodes get it as `HTTPS_PROXY`. */
+  /**
+   * `http://host:port`. A login is rejected, because the Terraform state would hold it. Nodes get it as `HTTPS_PROXY`.
+   */
   readonly url: string;
   /**
    * Names, domains (`.example.net`) and networks (`10.0.0.0/8`) that nodes reach without the proxy, for example private

@@ -1,6 +1,6 @@
 import { maskShapes, sealSecretId, unixLineEnds } from '../schema/index.js';
 
-/** A transit key in a Vault or OpenBao that you run already. */
+/** A transit key in an existing Vault or OpenBao. */
 export interface TransitSealProps {
   /** `https://host:port`, as the nodes reach it. */
   readonly address: string;
@@ -15,8 +15,8 @@ export interface TransitSealProps {
    */
   readonly caCert?: string;
   /**
-   * Name under which `quorate keys credentials` has stored the token. It has to be a periodic orphan token that may
-   * encrypt and decrypt with the key; the nodes renew it. A new name hands the nodes another token.
+   * Name under which `quorate keys credentials` has stored the token. It must be a periodic orphan token that may
+   * encrypt and decrypt with the key; the nodes renew it. A new name gives the nodes another token.
    * @default '1'
    */
   readonly credentialsId?: string;
@@ -51,13 +51,13 @@ export interface AzureKeyVaultProps {
    */
   readonly clientId?: string;
   /**
-   * Name under which `quorate keys credentials` has stored the application's client secret. A new name hands the nodes
+   * Name under which `quorate keys credentials` has stored the application's client secret. A new name gives the nodes
    * another secret.
    * @default none: the managed identity of the machine is used
    */
   readonly credentialsId?: string;
   /**
-   * The cloud of Azure that has the vault.
+   * The Azure cloud of the vault.
    * @default 'AZUREPUBLICCLOUD'
    */
   readonly environment?: 'AZUREPUBLICCLOUD' | 'AZUREUSGOVERNMENTCLOUD' | 'AZURECHINACLOUD';
@@ -75,7 +75,7 @@ export interface GcpCkmsProps {
   readonly keyRing: string;
   readonly cryptoKey: string;
   /**
-   * Name under which `quorate keys credentials` has stored the key file (JSON) of a service account. A new name hands
+   * Name under which `quorate keys credentials` has stored the key file (JSON) of a service account. A new name gives
    * the nodes another file.
    * @default none: the service account of the machine is used
    */
@@ -89,13 +89,13 @@ export interface Pkcs11Props {
   readonly tokenLabel: string;
   readonly keyLabel: string;
   /**
-   * Name under which `quorate keys credentials` has stored the PIN. A new name hands the nodes another PIN.
+   * Name under which `quorate keys credentials` has stored the PIN. A new name gives the nodes another PIN.
    * @default '1'
    */
   readonly credentialsId?: string;
 }
 
-/** A key that the nodes have themselves. */
+/** A key that is stored on the nodes. */
 export interface StaticSealProps {
   /**
    * Name of the key. The deploy creates a key for each new name; a new name rotates the key.
@@ -137,7 +137,7 @@ function transitOptions(server: TransitSealProps): Options {
 }
 
 /**
- * How the cluster's root key is protected. With any seal but Shamir, nodes unseal by themselves. Never lose the key of
+ * How the cluster's root key is protected. With any seal but Shamir, nodes unseal automatically. Never lose the key of
  * such a seal: without it, neither the cluster nor any of its snapshots can be opened again.
  *
  * @example
@@ -146,7 +146,7 @@ function transitOptions(server: TransitSealProps): Options {
  */
 export class Seal {
   /**
-   * A transit key in a server that you run already. Without an argument, in the local platform's own seal server, which is
+   * A transit key in an existing server. Without an argument, in the local platform's own seal server, which is
    * the default of `Platform.local()`.
    */
   static transit(server?: TransitSealProps): Seal {
@@ -159,8 +159,8 @@ export class Seal {
   }
 
   /**
-   * A key on every node (OpenBao 2.4 and later): nodes unseal by themselves, without any server. Whoever has the disk of
-   * one node has the data, so use it where disks are protected otherwise, and in labs.
+   * A key on every node (OpenBao 2.4 and later): nodes unseal automatically, without any server. Anybody with one
+   * node's disk can read the data, so use it only in labs or on encrypted disks.
    */
   static static({ keyId = '1' }: StaticSealProps = {}): Seal {
     if (!sealSecretId.safeParse(keyId).success) {
@@ -170,9 +170,9 @@ export class Seal {
   }
 
   /**
-   * A key that the nodes have in memory alone: a node that starts gets it from the others, and every removal of a member
-   * rotates it. Needs no key service, and a disk alone opens nothing. When all nodes were off at once,
-   * `quorate unseal` brings the key back, from the environment's store or from the shares of its holders.
+   * A key that exists only in the nodes' memory: a node that starts gets it from the others, and every removal of a
+   * member rotates it. Needs no key service, and a disk alone opens nothing. When all nodes were off at once, `quorate
+   * unseal` brings the key back, from the environment's store or from the shares of its holders.
    */
   static peers(): Seal {
     return new Seal('peers');
@@ -239,7 +239,7 @@ export class Seal {
   ) {}
 
   /**
-   * Names the auto-seal that the cluster has now, so that the next deploy migrates it to Shamir, in place. The old
+   * Specifies the cluster's current auto-seal, so that the next deploy migrates it to Shamir, in place. The old
    * seal's key is needed for the migration, and later to open snapshots from before it. Remove `after` once you need
    * none of these snapshots.
    *

@@ -2,7 +2,7 @@ import { DEFAULT_RETENTION } from '../schema/index.js';
 import { type ObjectStorageProps, type RemoteFolderProps, type SnapshotStorage, storageOf } from './object-storage.js';
 import { secondsOf } from './period.js';
 
-/** How many scheduled snapshots to keep. At least one of the numbers has to be above 0. */
+/** How many scheduled snapshots to keep. At least one of the numbers must be above 0. */
 export interface RetentionProps {
   /**
    * For this many hours, keep the newest snapshot of each hour.
@@ -47,8 +47,8 @@ export class Snapshots {
   ) {}
 
   /**
-   * Returns the same schedule with a copy of every snapshot in object storage, or in a directory on another host. A copy is
-   * never overwritten.
+   * Returns the same schedule with a copy of every snapshot in object storage, or in a directory on another host. A
+   * copy is never overwritten.
    *
    * @throws Error when a property is invalid
    */

@@ -39,7 +39,7 @@ export function alerts(environment: string, releases: ReleaseData = shippedRelea
   return [...quorumAlerts(environment), ...nodeAlerts(environment), ...careAlerts(environment, releases)];
 }
 
-const REPAIRS = 'README.md#when-something-goes-wrong';
+const REPAIRS = 'README.md#troubleshooting';
 
 function quorumAlerts(environment: string): Alert[] {
   const { of, up } = selectors(environment);
@@ -80,7 +80,7 @@ function quorumAlerts(environment: string): Alert[] {
       during: '1m',
       summary: `The leader of ${environment} changed {{ $value }} times in an hour`,
       meaning: 'The voters keep losing contact. Each election stops all writes for some seconds.',
-      guide: 'monitoring.md#leadership-that-keeps-moving',
+      guide: 'monitoring.md#unstable-leadership',
     },
     {
       name: 'QuorateNotWatched',
@@ -125,7 +125,7 @@ function nodeAlerts(environment: string): Alert[] {
       during: '2m',
       summary: '{{ $labels.node }} is not participating in its cluster ({{ $labels.kind }})',
       meaning: 'Its engine may run and answer, and still it counts as lost for the quorum.',
-      guide: 'monitoring.md#a-node-that-takes-no-part',
+      guide: 'monitoring.md#a-node-that-does-not-participate',
     },
     {
       name: 'QuorateAgentDown',
@@ -143,7 +143,7 @@ function nodeAlerts(environment: string): Alert[] {
       during: '5m',
       summary: 'The disk of {{ $labels.node }} has {{ $value | humanize1024 }}B left',
       meaning: 'With a full disk the node cannot store writes. If that happens to a majority, the cluster stops.',
-      guide: 'monitoring.md#a-disk-that-fills',
+      guide: 'monitoring.md#low-disk-space',
     },
     {
       name: 'QuorateDiskFilling',
@@ -152,7 +152,7 @@ function nodeAlerts(environment: string): Alert[] {
       during: '1h',
       summary: 'The disk of {{ $labels.node }} is full within a day',
       meaning: 'That is the rate of the last six hours. All nodes write the same data, so the others may follow.',
-      guide: 'monitoring.md#a-disk-that-fills',
+      guide: 'monitoring.md#low-disk-space',
     },
     {
       name: 'QuorateCertificateEnding',
@@ -249,7 +249,7 @@ function careAlerts(environment: string, releases: ReleaseData): Alert[] {
       summary: `${environment} has {{ $value | humanize }} leases, and they grow`,
       meaning:
         'The leader keeps all of them in memory. When many expire at once, it may answer too late and lose leadership.',
-      guide: 'monitoring.md#leases-that-grow-without-end',
+      guide: 'monitoring.md#a-growing-number-of-leases',
     },
     {
       name: 'QuorateEngineUnsupported',

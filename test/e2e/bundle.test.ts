@@ -25,7 +25,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(folder).toSorted()) hash.update(readFileSync(path.join(folder, name)));
   expect(hash.digest('hex')).toMatchInlineSnapshot(
-    '"fd3e101139916db716f24c1d19fecfe40246b1419c90b8163d32a6d905b13cb0"',
+    '"4308bb002eb90d53625b1347de3c6f700a215710eb4434d18a446ed472df8596"',
   );
 });
 

@@ -47,7 +47,7 @@ export function exportCommand({
 }: EngineCommandContext): Command {
   const command = new Command('export')
     .description(
-      'write engines, locked plugins, and what machine images are baked from, into one file for a computer without a network',
+      'write engines, locked plugins, and what machine images are baked from, into one file for an offline host',
     )
     .argument('[releases...]', 'for example openbao@2.7.2; default: all in the cache')
     .requiredOption('--out <file>', 'file to write')
@@ -84,7 +84,7 @@ export function exportCommand({
 /** `quorate engine import`: takes such a file into the caches of this host. */
 export function importCommand({ note = processShell.note, ...places }: EngineCommandContext): Command {
   const command = new Command('import')
-    .description('import what `quorate engine export` wrote on another computer')
+    .description('import what `quorate engine export` wrote on another host')
     .argument('<file>', 'the file')
     .option('--checksum <sum>', 'sha256 of the file, as export printed it', checksum)
     .action((file: string, options: { checksum?: string }) =>

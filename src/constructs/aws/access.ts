@@ -82,7 +82,7 @@ export class Access {
     this.#egress('storage', this.members, { prefixList }, HTTPS);
   }
 
-  /** Lets machines reach endpoints that exist in this network already. The endpoints' own groups have to admit them. */
+  /** Lets machines reach endpoints that exist in this network already. The endpoints' own groups must allow them. */
   reachPresentEndpoints(cidr: string): void {
     this.#egress('present_endpoints', this.members, { cidr }, HTTPS);
   }

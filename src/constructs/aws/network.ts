@@ -19,7 +19,7 @@ export interface Network {
   readonly routeTableIds: readonly string[];
   /**
    * Services that have a VPC endpoint in this network already. Quorate uses these endpoints and creates none for the
-   * same service, because a VPC allows one private DNS name per service. Their security groups have to admit the
+   * same service, because a VPC allows one private DNS name per service. Their security groups must allow the
    * subnets on port 443.
    * @default none
    */

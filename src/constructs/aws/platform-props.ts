@@ -22,9 +22,9 @@ export interface VolumeProps {
 /** The EC2 instance on which a deploy bakes images. */
 export interface BuilderProps {
   /**
-   * Id of an AMI of your own to bake images from, for example a hardened one. It has to be in the cluster's region: a
-   * Debian 12 of the machines' architecture with the root device `/dev/xvda`, cloud-init, and an SSH server that admits root by key. Its root
-   * volume may not be larger than that of the machines. The id is part of the image's digest.
+   * Id of a custom AMI to bake images from, for example a hardened one. It must be in the cluster's region: a Debian 12
+   * of the machines' architecture with the root device `/dev/xvda`, cloud-init, and an SSH server that admits root by
+   * key. Its root volume may not be larger than that of the machines. The id is part of the image's digest.
    * @default Debian 12 as the Debian project publishes it
    */
   readonly baseImageId?: string;
@@ -103,7 +103,7 @@ export interface AwsPlatformProps {
    */
   readonly renewKeyPolicies?: boolean;
   /**
-   * Availability zones. The slots are spread over them in turn, so a plan refuses another order.
+   * Availability zones. The slots are spread over them in turn, so a plan rejects another order.
    * @default a, b and c of the region
    */
   readonly zones?: readonly string[];
@@ -128,8 +128,8 @@ export interface AwsPlatformProps {
    */
   readonly architecture?: 'amd64' | 'arm64';
   /**
-   * Instance type of the machines. It has to be of their architecture, and should not be burstable (T family): such a machine slows
-   * down when its CPU credits run out.
+   * Instance type of the machines. It must be of their architecture, and should not be burstable (T family): such a
+   * machine slows down when its CPU credits run out.
    * @default 'm6i.large'; 'm7g.large' for arm64
    */
   readonly instanceType?: string;
@@ -166,7 +166,7 @@ export interface AwsPlatformProps {
   readonly tags?: Readonly<Record<string, string>>;
   /**
    * Lets a deploy bake a missing image, on a temporary instance in the cluster's network, where operators reach it.
-   * @default none: an AMI whose tag `quorate:image` holds the stack's image digest has to exist before the deploy
+   * @default none: an AMI whose tag `quorate:image` holds the stack's image digest must exist before the deploy
    */
   readonly builder?: BuilderProps;
   /**

@@ -69,7 +69,7 @@ export class AwsPlatform implements Platform {
         throw new Error(`reach expects a port from 1 to 65535, received ${port} of ${network}`);
       }
     }
-    if (sealReplicaRegion === region) throw new Error(`sealReplicaRegion has to be another region than ${region}`);
+    if (sealReplicaRegion === region) throw new Error(`sealReplicaRegion must be another region than ${region}`);
     if (!ROLE.test(breakGlassRole))
       throw new Error(`breakGlassRole is the name of a role, received '${breakGlassRole}'`);
   }
@@ -305,7 +305,7 @@ export class AwsPlatform implements Platform {
   }
 }
 
-/** What has to be declared before the machines. */
+/** What must be declared before the machines. */
 interface Surroundings extends ReturnType<typeof connect> {
   readonly node: NodeRole;
   /** Name of the load balancer. */

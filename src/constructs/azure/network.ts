@@ -54,7 +54,7 @@ function keyOf(network: string): string {
   return `${group.slice(0, 38)}-${name.slice(0, 40)}`.replaceAll(/[^a-z0-9_-]/g, '_').replace(/-$/, '_');
 }
 
-/** The security group of the machines' network cards. Azure's default rules would admit every peered network. */
+/** The security group of the machines' network interfaces. Azure's default rules would admit every peered network. */
 export function securityGroupOf(
   { blocks, prefix, within, located }: Group,
   access: Access,

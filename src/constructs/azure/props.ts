@@ -18,17 +18,19 @@ export interface AzurePlatformProps extends CloudPlatformProps {
    */
   readonly resourceGroup?: string;
   /**
-   * Id of an existing subnet, in place of a new network.
+   * Id of an existing subnet, instead of a new network.
    * @default a new network, connected to `peers`
    */
   readonly subnet?: string;
   /**
-   * Size of the machines. It has to take Premium SSDs, and should not be burstable (B series). A change replaces the machines.
+   * Size of the machines. It must support Premium SSDs, and should not be burstable (B series). A change replaces the
+   * machines.
    * @default 'Standard_D2s_v5'; 'Standard_D2ps_v5' for arm64
    */
   readonly size?: string;
   /**
-   * Id of a generalized image of your own with cloud-init, for example one from `quorate image disk`. A change replaces the machines.
+   * Id of a custom generalized image with cloud-init, for example one from `quorate image disk`. A change replaces the
+   * machines.
    * @default the newest Debian 12 of the marketplace
    */
   readonly image?: string;

@@ -1,6 +1,8 @@
 /** Properties that the platforms of Azure and Google Cloud have in common. */
 export interface CloudPlatformProps {
-  /** Networks (CIDR) from which operators run deploys and commands, /8 at the widest. A change replaces the machines. */
+  /**
+   * Networks (CIDR) from which operators run deploys and commands, /8 at the widest. A change replaces the machines.
+   */
   readonly operators: readonly string[];
   /**
    * Networks (CIDR) of clients and of Prometheus, /8 at the widest. A change replaces the machines.
@@ -8,7 +10,7 @@ export interface CloudPlatformProps {
    */
   readonly clients?: readonly string[];
   /**
-   * CIDR of the machines' subnet, /27 or wider. For an existing `subnet` it has to be named.
+   * CIDR of the machines' subnet, /27 or wider. For an existing `subnet` it is required.
    * @default '10.20.0.0/24'
    */
   readonly cidr?: string;
@@ -24,18 +26,19 @@ export interface CloudPlatformProps {
    */
   readonly architecture?: 'amd64' | 'arm64';
   /**
-   * Size of each machine's SSD in GiB, 30 or more. The engine's data is on it, and larger ones are faster. A change replaces the machines.
+   * Size of each machine's SSD in GiB, 30 or more. The engine's data is on it, and larger ones are faster. A change
+   * replaces the machines.
    * @default 128
    */
   readonly diskSize?: number;
   /**
-   * Number of days for which nobody can delete or replace a copy of a snapshot. It cannot be lowered or taken back.
+   * Number of days for which nobody can delete or replace a copy of a snapshot. It cannot be lowered or removed.
    * @default 0: no lock
    */
   readonly snapshotLockDays?: number;
   /**
-   * 3 to 22 lower-case letters, digits and single dashes, from which the names of key and storage are made. Decide before
-   * the first deploy: another name is another key.
+   * 3 to 22 lower-case letters, digits and single dashes, from which the key and storage names are derived. Decide
+   * before the first deploy: another name is another key.
    * @default the beginning of the environment's name, and a checksum of where it is
    */
   readonly uniqueName?: string;

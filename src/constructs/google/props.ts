@@ -20,17 +20,18 @@ export interface GooglePlatformProps extends CloudPlatformProps {
    */
   readonly zones?: readonly string[];
   /**
-   * An existing subnetwork, in place of a new network.
+   * An existing subnetwork, instead of a new network.
    * @default a new network, connected to `peers`
    */
   readonly subnet?: GoogleSubnetProps;
   /**
-   * Type of the machines. It has to take Persistent Disks, and should not share a core. A change replaces the machines.
+   * Type of the machines. It must support Persistent Disks, and should not share a core. A change replaces the
+   * machines.
    * @default 'n2-standard-2'; 't2a-standard-2' for arm64
    */
   readonly machineType?: string;
   /**
-   * An image of your own that boots by UEFI, for example one from `quorate image disk`. A change replaces the machines.
+   * A custom image that boots by UEFI, for example one from `quorate image disk`. A change replaces the machines.
    * @default the newest Debian 12 of `debian-cloud`
    */
   readonly image?: string;

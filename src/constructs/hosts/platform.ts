@@ -33,7 +33,7 @@ const NAMES: Readonly<Record<string, string>> = { host_key: 'hostKey', identity_
 const LISTED = 'local.quorate_hosts';
 const ADDRESSES = 'address = h.address, node_addresses = h.node_addresses';
 
-/** A cluster on servers that exist already. Each has one node, as a systemd-nspawn machine with an address of its own. */
+/** A cluster on existing servers. Each runs one node, in a systemd-nspawn container with its own address. */
 export class HostsPlatform implements Platform {
   readonly ownSeal = 'peers';
   readonly imageForm = 'machine';

@@ -1,21 +1,21 @@
 import type { Entry } from '../entry.js';
 
-/** A server that exists: Linux with systemd, and an SSH login that is root or may use `sudo` without a password. */
+/** An existing server: Linux with systemd, and an SSH login that is root or may use `sudo` without a password. */
 export interface HostProps {
   /** IPv4 address or DNS name at which deploys reach its SSH server. A change replaces its node. */
   readonly address: string;
   /**
-   * Rack, room or site: what fails together.
+   * Failure domain: a rack, room or site.
    * @default its address
    */
   readonly zone?: string;
   /**
-   * Unused IPv4 addresses in a subnet of the server, one of which its node takes. With two, a new node runs beside the
-   * old one. With one, nodes are replaced one at a time, and a cluster of three can bear no loss meanwhile.
+   * Unused IPv4 addresses in a subnet of the server, one of which its node takes. With two, a new node runs alongside
+   * the old one. With one, nodes are replaced one at a time, and a cluster of three tolerates no failure meanwhile.
    */
   readonly nodeAddresses: readonly string[];
   /**
-   * Its public SSH host key, the line in `/etc/ssh/ssh_host_ed25519_key.pub`. A server that shows another gets nothing.
+   * Its public SSH host key, the line in `/etc/ssh/ssh_host_ed25519_key.pub`. Any other key is rejected.
    * @default its Ed25519 key in `~/.ssh/known_hosts` or `/etc/ssh/ssh_known_hosts`; without one the deploy fails
    */
   readonly hostKey?: string;
@@ -25,7 +25,7 @@ export interface HostProps {
   readonly port?: number;
   /**
    * File with the private key of the login, relative to the project or to `~/`. Only its name is in the state.
-   * @default `id_ed25519`, `id_ecdsa` and `id_rsa` in `~/.ssh`. The keys of the SSH agent are tried in any case
+   * @default `id_ed25519`, `id_ecdsa` and `id_rsa` in `~/.ssh`. The keys of the SSH agent are always tried
    */
   readonly identityFile?: string;
   /**
@@ -35,7 +35,7 @@ export interface HostProps {
   readonly gateway?: string;
 }
 
-/** Properties of a platform of servers that exist. A change replaces the nodes, unless it is one of `Entry.at`. */
+/** Properties of a platform of existing servers. A change replaces the nodes, unless it is one of `Entry.at`. */
 export interface HostsPlatformProps {
   /** How clients reach the cluster. */
   readonly entry: Entry;
@@ -50,7 +50,7 @@ export interface HostsPlatformProps {
    */
   readonly clients?: readonly string[];
   /**
-   * Networks (CIDR) from which nodes accept other nodes. Add a new network in a deploy before that of its first host.
+   * Networks (CIDR) from which nodes accept other nodes. Deploy a new network before you add its first host.
    * @default the private networks
    */
   readonly members?: readonly string[];

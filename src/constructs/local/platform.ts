@@ -69,13 +69,14 @@ export interface LocalPlatformProps {
   readonly zones?: number;
   /**
    * Loopback address of the load balancer.
-   * @default an address derived from the environment's name, and from the project's path if another project uses that one
+   * @default an address derived from the environment's name, and from the project's path if another project uses that
+   * one
    */
   readonly balancerAddress?: string;
   /**
-   * Kind of machines. `process`: agent and engine run as processes, on loopback addresses of their own. `nspawn`: real
-   * machines (systemd-nspawn), booted from a baked image. That needs root and some Debian packages, which
-   * `quorate doctor` names.
+   * Kind of machines. `process`: agent and engine run as processes, on their own loopback addresses. `nspawn`:
+   * systemd-nspawn containers, booted from a baked image. That needs root and some Debian packages, which `quorate
+   * doctor` lists.
    * @default 'process'
    */
   readonly machines?: 'process' | 'nspawn';
@@ -86,7 +87,7 @@ export interface LocalPlatformProps {
    */
   readonly architecture?: 'amd64' | 'arm64';
   /**
-   * Resources of each nspawn machine: at least 256 MiB of memory and 0.1 processors. A change replaces the machines.
+   * Resources of each container: at least 256 MiB of memory and 0.1 processors. A change replaces the machines.
    * @default 1024 MiB and one processor
    */
   readonly limits?: { readonly memory: number; readonly cpus: number };

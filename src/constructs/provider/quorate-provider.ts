@@ -27,7 +27,7 @@ export interface QuorateProviderProps {
 }
 
 /**
- * Quorate's Terraform provider in a stack. `HaCluster` adds it by itself. Synthesis copies the provider into the
+ * Quorate's Terraform provider in a stack. `HaCluster` adds it automatically. Synthesis copies the provider into the
  * stack's output directory, so that plain `cdktf deploy ENV` needs no registry, flag or environment variable.
  *
  * @example

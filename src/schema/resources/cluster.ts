@@ -140,7 +140,7 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
     description: 'Plugins in the image of the members that are registered in the catalog of the engine.',
   }),
   hook: optional(rolloutHook, {
-    description: 'Runs on the operator’s computer, after the new nodes are verified and before they vote.',
+    description: 'Runs on the deploying host, after the new nodes are verified and before they vote.',
   }),
   standby_of: optional(environmentName, {
     description: 'Environment whose cluster these machines wait for: they are not initialized before a failover.',

@@ -4,7 +4,9 @@ import { environmentName, imageDigest } from '../names.js';
 import { anySite } from '../site.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
-/** Checks that the account of a cloud has room and permission for a deploy, before the deploy creates anything there. */
+/**
+ * Checks that the account of a cloud has room and permission for a deploy, before the deploy creates anything there.
+ */
 export const quoratePreflight = resourceSchema(
   'quorate_preflight',
   'Refuses a plan that the account has no quota or no permission for.',
@@ -23,7 +25,7 @@ export const quoratePreflight = resourceSchema(
     }),
     slots: required(z.array(z.string()), { description: 'One machine each, spread over the zones in turn.' }),
     zones: required(z.array(z.string()), { description: 'Zones of the machines.' }),
-    subnet_ids: required(z.array(z.string()), { description: 'One a zone.' }),
+    subnet_ids: required(z.array(z.string()), { description: 'One per zone.' }),
     own_network: required(z.boolean(), { description: 'Whether the network is created by the first deploy.' }),
     interfaces: required(z.number().int(), {
       description: 'Addresses that a first deploy takes in each subnet in addition to those of machines.',

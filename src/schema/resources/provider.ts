@@ -3,7 +3,7 @@ import { required } from './attributes.js';
 
 /**
  * The provider as Terraform knows it: local name, source address, and the release its content-addressed versions
- * start with (that of package.json).
+ * start with. It is independent of the package's version, because users' HCL modules pin it.
  */
 export const PROVIDER = { name: 'quorate', source: 'registry.terraform.io/quorate/quorate', release: '0.1.0' } as const;
 

@@ -42,13 +42,7 @@ describe('when every step has other words', () => {
     expect(report.risk_window).toEqual({ from: BEGIN + 1_400, to: BEGIN + 4_100 });
     expect(report.steps.map(({ state }) => state)).toEqual(report.steps.map(() => 'done'));
     const page = renderReport(report);
-    for (const row of [
-      'snapshot',
-      'delay promotions',
-      'let them become voters',
-      'move leadership',
-      'remove',
-    ]) {
+    for (const row of ['snapshot', 'delay promotions', 'let them become voters', 'move leadership', 'remove']) {
       expect(page).toContain(`>${row}</text>`);
     }
   });

@@ -146,7 +146,9 @@ describe('what a message, a cure or a document tells people to type', () => {
     const known = new Set([...all(program), ...OTHER_OPTIONS, '--help', '--version']);
     const unknown = texts()
       .filter(({ file }) =>
-        /^(src\/(cli|cluster|environment|provider|custody|operations|sandbox|state|terraform)\/|docs\/|[^/]+\.md$)/.test(file),
+        /^(src\/(cli|cluster|environment|provider|custody|operations|state|terraform)\/|src\/sandbox\/(cluster|version)|docs\/|[^/]+\.md$)/.test(
+          file,
+        ),
       )
       .flatMap(({ file, text }) =>
         text

@@ -5,8 +5,8 @@ export function commandsPage(program: Command): string {
   return [
     '# Commands',
     '',
-    '`npx quorate COMMAND --help` prints the same. What changes a running cluster has `--plan`, which shows the steps and changes',
-    'nothing, and `--json`; it works under the lock of the environment and can be run again after an interruption.',
+    '`npx quorate COMMAND --help` prints the same. Commands that change a running cluster have `--plan`, which shows the steps and changes',
+    'nothing, and `--json`; they hold the lock, and resume after an interruption.',
     '',
     ...program.commands.flatMap((command) => section(command, 'quorate', '##')),
   ]

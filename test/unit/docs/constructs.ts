@@ -10,7 +10,7 @@ export function constructsPage(index: string): string {
   return [
     '# Constructs',
     '',
-    'All that a stack imports from `quorate`. [Getting started](../getting-started.md) has a whole stack.',
+    'Everything that a stack imports from `quorate`. [Getting started](../getting-started.md) has a complete stack.',
     '',
     ...found.flatMap(section),
   ]

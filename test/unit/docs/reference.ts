@@ -40,7 +40,7 @@ function attributeLine(
   shape: AttributeType,
 ) {
   if (description === '') throw new Error(`${name} has no description`);
-  const replaces = requiresReplace ? ' Another value makes a new object.' : '';
+  const replaces = requiresReplace ? ' Changing it forces a replacement.' : '';
   const absent =
     value === undefined || /^sha256:f+$/.test(String(value)) ? '' : ` Default: \`${JSON.stringify(value)}\`.`;
   return `- \`${name}\` (${typeName(shape)}) ${description}${replaces}${absent}${seeBelow(name, shape)}`;

@@ -58,9 +58,8 @@ describe('synthesis', () => {
     expect(lock()).toContain(`version     = "${version}"`);
   });
 
-  it('starts its versions with the release of the package', () => {
-    const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
-    expect(PROVIDER.release).toBe(version);
+  it('keeps the version that modules exported by released packages require', () => {
+    expect(PROVIDER.release).toBe('0.1.0');
   });
 
   it('copies launcher and assets, without absolute paths', () => {
