@@ -23,7 +23,11 @@ export function httpRequest({ url, body, signal, onRequest, ...given }: HttpRequ
     const options = { ...(url !== undefined && urlToHttpOptions(new URL(url))), ...given, headers } as RequestOptions;
     const sent = (options.protocol === 'https:' ? tlsRequest : plainRequest)(options);
     let response: IncomingMessage | undefined;
-    const abort = () => void (response ?? sent).destroy(signal?.reason);
+    const abort = () => {
+      // An SSH channel, unlike a socket, does not report the reason that it is destroyed with.
+      reject(signal?.reason);
+      (response ?? sent).destroy(signal?.reason);
+    };
     signal?.addEventListener('abort', abort, { once: true });
     sent
       .once('response', (begun) => {

@@ -25,7 +25,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(folder).toSorted()) hash.update(readFileSync(path.join(folder, name)));
   expect(hash.digest('hex')).toMatchInlineSnapshot(
-    '"4308bb002eb90d53625b1347de3c6f700a215710eb4434d18a446ed472df8596"',
+    '"25fc838f0dd0f8d6f1ab785077e1c3ae1e1237dc9c7201b374101bc3b96de7fc"',
   );
 });
 

@@ -135,6 +135,6 @@ describe.each(CLOUDS)('the preflight on $order.site.type', ({ cloud, off, servic
     google.world.objects.set(KEY, { primary: { state: 'ENABLED' } });
     expect(await found()).toEqual([]);
     google.world.objects.set(KEY, { primary: { state: 'DESTROY_SCHEDULED' } });
-    expect(await found()).toEqual(one('^error QRT-NAME-TAKEN.*for ever.*uniqueName.*restore'));
+    expect(await found()).toEqual(one('^error QRT-NAME-TAKEN.*forever.*uniqueName.*restore'));
   });
 });
