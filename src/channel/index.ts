@@ -4,4 +4,7 @@ export { connectDirectly } from './direct.js';
 export { newSshKeyPair, type SshKeyPair } from './ssh/key-pair.js';
 export { SshPool } from './ssh/pool.js';
 export { SshSession } from './ssh/session.js';
+export { SystemSsh } from './ssh/system/connection.js';
+export { loginName } from './ssh/system/failure.js';
+export type { LoginOptions } from './ssh/system/master.js';
 export type { SshTarget } from './ssh/target.js';

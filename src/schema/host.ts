@@ -4,12 +4,20 @@ import { serverName, tcpPort } from './names.js';
 /** A public SSH host key, as in a server's `ssh_host_ed25519_key.pub`. */
 export const sshHostKey = z
   .string()
-  .regex(/^ssh-ed25519 [A-Za-z0-9+/]{68}( .*)?$/, 'a host key is a line that begins with ssh-ed25519');
+  .regex(
+    /^(ssh-ed25519 [A-Za-z0-9+/]{68}|(ssh-rsa|ecdsa-sha2-nistp(256|384|521)) [A-Za-z0-9+/]{100,}={0,2})( .*)?$/,
+    'a host key is a line that begins with ssh-ed25519, ecdsa-sha2-nistp… or ssh-rsa',
+  );
 
 /** How deploys log in to a server that runs nodes. Nothing in it is secret. */
 export const hostLogin = z.object({
-  user: z.string().regex(/^[a-z_][\w.@-]*$/i, 'expected the name of a user'),
-  port: tcpPort,
+  /** Null for the user that `ssh` chooses, from `~/.ssh/config`. */
+  user: z
+    .string()
+    .regex(/^[a-z_][\w.@-]*$/i, 'expected the name of a user')
+    .nullable(),
+  /** Null for the port that `ssh` chooses. */
+  port: tcpPort.nullable(),
   /** The only key that the server may show; null for those in the operator's `known_hosts`. */
   host_key: sshHostKey.nullable(),
   /** File of the private key, relative to the project or to `~/`; null for the SSH agent and the usual files. */

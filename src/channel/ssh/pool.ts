@@ -12,6 +12,7 @@ import {
 import { throughAgent } from '../relay.js';
 import { SshSession } from './session.js';
 import { nameOf, type SshTarget } from './target.js';
+import { within } from './within.js';
 
 /** A connection that is open or being opened, with the number of exchanges that use it. */
 interface Shared {
@@ -124,13 +125,4 @@ async function isUsable({ session }: Shared): Promise<boolean> {
 /** Includes both keys: another machine may have got the same address, and the operator a new key. */
 function keyOf({ host, port, user, hostKey, privateKey }: SshTarget): string {
   return JSON.stringify([host, port, user, hostKey, hexSha256(privateKey)]);
-}
-
-async function within<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
-  signal.throwIfAborted();
-  return await new Promise((resolve, reject) => {
-    const abort = () => reject(signal.reason);
-    signal.addEventListener('abort', abort, { once: true });
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
-  });
 }

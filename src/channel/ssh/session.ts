@@ -82,9 +82,8 @@ export class SshSession {
       client.connect({
         sock: socket,
         username: target.user,
-        ...(target.agent === undefined
-          ? { privateKey: target.privateKey, authHandler: ['publickey'] }
-          : { agent: target.agent, authHandler: ['agent'] }),
+        privateKey: target.privateKey,
+        authHandler: ['publickey'],
         algorithms: { serverHostKey: [HOST_KEY_TYPE] },
         readyTimeout: CONNECT_TIMEOUT_MS,
         hostVerifier,

@@ -13,8 +13,6 @@ export interface SshTarget {
   readonly dial?: (() => Promise<Duplex>) | undefined;
   /** Private key of the caller, as OpenSSH writes it. */
   readonly privateKey: string;
-  /** Socket of an SSH agent whose keys are tried in place of `privateKey`. It is not forwarded. @default none */
-  readonly agent?: string;
   /** Public key that the server must prove to have, as in its `.pub` file: `ssh-ed25519 AAAA…`. */
   readonly hostKey: string;
 }

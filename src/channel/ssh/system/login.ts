@@ -1,0 +1,147 @@
+import { execFile, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { open, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { hexSha256 } from '../../../lib/index.js';
+import { type FailedLogin, isRefusal, loginName } from './failure.js';
+import { type Destination, defaultKeys, flags, pathValue, runtimeFile } from './options.js';
+
+/** How long a control master stays without a user. */
+const PERSIST_S = 60;
+/** How long `ssh` may be silent while it waits for the network, a ProxyCommand, or the operator. */
+const SILENCE_MS = { network: 8_000, proxy: 30_000, operator: 120_000 };
+const POLL_MS = 100;
+
+/** What `ssh` may ask on the terminal. */
+export interface Prompts {
+  /**
+   * What to do with a host key that is neither pinned nor in `known_hosts`.
+   * @default never ask: it is rejected unless the operator's configuration accepts it
+   */
+  readonly unknownKey?: 'reject' | 'ask' | 'accept' | undefined;
+  /** Whether `ssh` may ask for a passphrase, PIN or password. @default false */
+  readonly interactive?: boolean | undefined;
+}
+
+/** Whether `ssh` needs the terminal. */
+export function mayPrompt({ interactive, unknownKey }: Prompts): boolean {
+  return interactive === true || unknownKey === 'ask';
+}
+
+/**
+ * Logs in and leaves a control master in the background. Returns why it failed, or null.
+ *
+ * A server disconnects after a few keys (`MaxAuthTries`), and `ssh` offers those of the agent first. So the host's
+ * identity file is tried alone first, and keys that did not get their turn are offered in further connections.
+ */
+export async function logIn(to: Destination, prompts: Prompts, signal: AbortSignal): Promise<FailedLogin | null> {
+  const offered = new Set<string>();
+  const attempt = async (options: readonly string[]) => {
+    const failed = await startMaster(to, [...options, ...promptOptions(to, prompts)], mayPrompt(prompts), signal);
+    const own = failed?.output.slice(failed.output.lastIndexOf('Authenticating to ')) ?? '';
+    for (const [, key = ''] of own.matchAll(/Offering public key: .* SHA256:(\S+)/g)) {
+      offered.add(Buffer.from(key, 'base64').toString('hex'));
+    }
+    return failed;
+  };
+  let failed: FailedLogin | null = null;
+  if (to.identityFile !== null) {
+    failed = await attempt(['IdentitiesOnly=yes', 'PasswordAuthentication=no']);
+    if (failed === null || !isRefusal(failed.output)) return failed;
+  }
+  failed = await attempt([]);
+  for (let before = 0; failed && isCutShort(failed) && offered.size > before; ) {
+    before = offered.size;
+    const files = [...(await agentKeys(to, offered)), ...defaultKeys().map(pathValue)];
+    failed = await attempt(['IdentitiesOnly=yes', ...files.map((file) => `IdentityFile=${file}`)]);
+  }
+  return failed;
+}
+
+function isCutShort({ output }: FailedLogin): boolean {
+  return isRefusal(output) && output.includes('Too many authentication failures');
+}
+
+/** Files with the agent's public keys, except those with one of these SHA-256 fingerprints (in hex). */
+async function agentKeys({ directory, settings }: Destination, except: ReadonlySet<string>): Promise<string[]> {
+  const configured = settings.get('identityagent');
+  const env = configured?.startsWith('/') ? { ...process.env, SSH_AUTH_SOCK: configured } : process.env;
+  const listed = promisify(execFile)('ssh-add', ['-L'], { env, timeout: SILENCE_MS.network });
+  const { stdout } = await listed.catch(() => ({ stdout: '' }));
+  const isLeft = (line: string) => !except.has(hexSha256(Buffer.from(line.split(' ')[1] ?? '', 'base64')));
+  const lines = stdout.split('\n').filter((line) => line !== '' && isLeft(line));
+  return await Promise.all(lines.map((line) => runtimeFile(directory, 'pub', `${line}\n`)));
+}
+
+function promptOptions({ host, settings }: Destination, prompts: Prompts): string[] {
+  const batch = mayPrompt(prompts) ? [] : ['BatchMode=yes'];
+  const { unknownKey } = prompts;
+  if (host.host_key !== null || unknownKey === 'ask') return batch;
+  if (unknownKey === 'accept') return [...batch, 'StrictHostKeyChecking=accept-new'];
+  const rejects = unknownKey === 'reject' || settings.get('stricthostkeychecking') === 'ask';
+  return rejects ? [...batch, 'StrictHostKeyChecking=yes'] : batch;
+}
+
+/**
+ * One run of `ssh`. Its output goes to a file, since the master and its proxy keep it open. Without `-v` it would
+ * discard the errors of a jump host, and would not show whether it waits for the network or for the operator:
+ * `ConnectTimeout` includes the authentication at a jump host.
+ */
+async function startMaster(
+  to: Destination,
+  options: readonly string[],
+  onTerminal: boolean,
+  signal: AbortSignal,
+): Promise<FailedLogin | null> {
+  signal.throwIfAborted();
+  const file = join(to.directory, `ssh-${randomUUID()}.log`);
+  const log = await open(file, 'ax+', 0o600);
+  try {
+    await rm(file);
+    const master = [
+      'ControlMaster=auto',
+      `ControlPersist=${PERSIST_S}`,
+      `ConnectTimeout=${SILENCE_MS.operator / 1000}`,
+    ];
+    const ssh = spawn('ssh', ['-v', ...flags([...master, ...options]), ...to.args, 'exit 0'], {
+      cwd: to.directory,
+      stdio: ['ignore', log.fd, log.fd],
+      // BatchMode does not reach a jump host's ssh. Without a terminal and an askpass program, it cannot prompt.
+      detached: !onTerminal,
+      env: onTerminal ? process.env : { ...process.env, SSH_ASKPASS_REQUIRE: 'never' },
+    });
+    const exit = once(ssh, 'exit');
+    let output = '';
+    let heard = performance.now();
+    for (;;) {
+      const ended = await Promise.race([exit, sleep(POLL_MS)]);
+      if (ended?.[0] === 0) return null;
+      const { size } = await log.stat();
+      const all = (await log.read(Buffer.alloc(size), 0, size, 0)).buffer.toString();
+      if (all !== output) heard = performance.now();
+      if (onTerminal && /Server accepts key: .*-SK\b/.test(all.slice(output.length))) {
+        process.stderr.write(`Confirm the login to ${loginName(to.host)} on your security key.\n`);
+      }
+      output = all;
+      if (ended) return { output, timedOut: null };
+      const awaited = awaitedBy(output, to);
+      if (!signal.aborted && performance.now() - heard < SILENCE_MS[awaited]) continue;
+      if (ssh.pid !== undefined && ssh.exitCode === null && ssh.signalCode === null) {
+        process.kill(onTerminal ? ssh.pid : -ssh.pid);
+      }
+      signal.throwIfAborted();
+      return { output, timedOut: awaited === 'operator' ? 'operator' : 'network' };
+    }
+  } finally {
+    await log.close();
+  }
+}
+
+/** From the host key on, `ssh` itself notices a silent server. A jump host's `ssh` logs to the same output. */
+function awaitedBy(output: string, { settings }: Destination): keyof typeof SILENCE_MS {
+  if (output.lastIndexOf('Server host ') > output.lastIndexOf('channel_connect_stdio_fwd')) return 'operator';
+  return settings.has('proxycommand') ? 'proxy' : 'network';
+}
