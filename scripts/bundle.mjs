@@ -31,7 +31,11 @@ const LAUNCHERS = { provider: 'src/provider/launch.ts', 'quorate/main': 'src/cli
 /** The program that the provider's launcher runs. A script, not a module: V8 can only cache the code of scripts. */
 const SCRIPTS = { provider: 'src/provider/main.ts' };
 /** A script, because loading modules costs 4 MB. In parts, because libraries that it rarely needs cost memory, too. */
-const AGENT = { agent: 'src/agent/main.ts', 'disk-guard': 'src/agent/disk/main.ts' };
+const AGENT = {
+  agent: 'src/agent/main.ts',
+  'disk-guard': 'src/agent/disk/main.ts',
+  tunnel: 'src/agent/tunnel/main.ts',
+};
 /** In parts, because each command loads only what it needs. */
 const COMMAND = { main: 'src/cli/main.ts' };
 /** What projects import. It uses their own cdktf, because constructs recognize each other by their classes. */

@@ -1,17 +1,11 @@
 import { join } from 'node:path';
-import { MACHINE_HOME, MACHINE_IDENTITY } from '../schema/index.js';
+import { type IdentityDocument, MACHINE_LAYOUT, type MachineLayout, servicesLayout } from '../schema/index.js';
 
 /**
  * The socket on which the engine takes the ceremonies of share holders (generate-root, rekey) from its agent, relative
  * to the engine's working directory. It is in the only directory to which both write.
  */
 export const CEREMONY_SOCKET = 'logs/engine.sock';
-
-/**
- * Redirected clients reach the engine from this address. Only the machine itself can use it, so the engine believes who
- * they are.
- */
-export const REDIRECTED_FROM = '127.0.0.2';
 
 /** Paths in the directory of one machine. Secret files are 0600, directories 0700. */
 export interface AgentHome {
@@ -98,17 +92,22 @@ export function agentHome(root: string): AgentHome {
   };
 }
 
+/** Where the node with this identity has its files, if systemd runs it. */
+export function layoutOf({ services, environment, machine_id }: IdentityDocument): MachineLayout {
+  return services ? servicesLayout(`${environment}-${machine_id}`) : MACHINE_LAYOUT;
+}
+
 /**
- * The layout on an nspawn machine, where the engine runs as its own user. The files that it reads are in a directory that
- * gives them the engine's group; it can read nothing else.
+ * The layout where systemd runs the engine as its own user. The files that it reads are in a directory that gives them
+ * the engine's group; it can read nothing else.
  */
-export function machineHome(): AgentHome {
-  const home = agentHome(MACHINE_HOME);
-  const shared = (name: string) => join(MACHINE_HOME, 'engine', name);
+export function machineHome({ home: root, identity }: MachineLayout = MACHINE_LAYOUT): AgentHome {
+  const home = agentHome(root);
+  const shared = (name: string) => join(root, 'engine', name);
   return {
     ...home,
-    identity: MACHINE_IDENTITY,
-    diskCheck: join(MACHINE_HOME, 'config', 'disk-check'),
+    identity,
+    diskCheck: join(root, 'config', 'disk-check'),
     configuration: shared('engine.hcl'),
     variables: shared('variables'),
     recoveryFlag: shared('recovery'),
@@ -122,7 +121,7 @@ export function machineHome(): AgentHome {
       clientCa: shared('client-ca.pem'),
       sealCa: shared('seal-ca.pem'),
       names: shared('names.pem'),
-      doorKey: join(MACHINE_HOME, 'config', 'door.key'),
+      doorKey: join(root, 'config', 'door.key'),
       doorCertificate: shared('door.crt'),
     },
   };

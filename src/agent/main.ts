@@ -3,7 +3,16 @@ import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Serializer, socketPath } from '../lib/index.js';
-import { AGENT_SOCKET, identityDocument, imageManifest, MACHINE_KEYS, MACHINE_RUN, reasonOf } from '../schema/index.js';
+import {
+  AGENT_SOCKET,
+  identityDocument,
+  imageManifest,
+  listenerOf,
+  MACHINE_LAYOUT,
+  type MachineLayout,
+  reasonOf,
+  servicesLayout,
+} from '../schema/index.js';
 import { keepAuditBounded, keepShipping } from './audit/keep.js';
 import { AuditShipper } from './audit/ship.js';
 import { keepPublishing } from './aws/keep-publishing.js';
@@ -44,15 +53,15 @@ const SEAL_WATCH_MS = 2_000;
 /** A token lasts for 32 days. */
 const RENEWAL_MS = 24 * 3_600_000;
 
-/** Where an agent runs: as a process beside others, or as a service on a machine of its own. */
+/** Where an agent runs: as a process beside others, or as a service of systemd. */
 interface Station {
   readonly home: AgentHome;
-  /** The socket for operators; by default one in the user's runtime directory. */
-  readonly socket?: string;
+  /** Only where systemd runs the node. */
+  readonly layout?: MachineLayout;
 }
 
 /** Runs the agent of a machine until SIGTERM. */
-async function main({ home, socket: ownSocket }: Station): Promise<void> {
+async function main({ home, layout }: Station): Promise<void> {
   const image = join(dirname(fileURLToPath(import.meta.url)), '..');
   const identity = identityDocument.parse(JSON.parse(readFileSync(home.identity, 'utf8')));
   const manifest = imageManifest.parse(JSON.parse(readFileSync(join(image, 'manifest.json'), 'utf8')));
@@ -64,9 +73,10 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
   const memory = new AgentMemory(home);
   const binary = join(image, manifest.engine.file);
   // Machines that are processes share 127.0.0.1, and each has a loopback address of its own.
-  const peerKeys = ownSocket
-    ? new HeldKeys(home, new RamfsMemory(MACHINE_KEYS), '127.0.0.1')
-    : new HeldKeys(home, new ProcessMemory(), identity.address);
+  const transit = listenerOf(identity.address, 'transit');
+  const peerKeys = layout
+    ? new HeldKeys(home, new RamfsMemory(layout.keys), { ...transit, host: '127.0.0.1' })
+    : new HeldKeys(home, new ProcessMemory(), transit);
   const signature = () => signatureOf(inForce(memory.get()), { home, peerKeys });
   const variables = () => proxyVariables(memory.get().configuration, identity);
   const node: Node = {
@@ -76,8 +86,8 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
     memory,
     binary,
     plugins: (manifest.plugins ?? []).map((plugin) => ({ ...plugin, file: join(image, plugin.file) })),
-    supervisor: ownSocket
-      ? new UnitSupervisor(home, signature, variables)
+    supervisor: layout
+      ? new UnitSupervisor(home, layout, signature, variables)
       : new ChildSupervisor(binary, home, log, signature, variables, () => !faults.has('disk')),
     template: readFileSync(join(image, 'templates', 'engine.hcl.hbs'), 'utf8'),
     engine: new OwnEngine(home, identity),
@@ -98,7 +108,7 @@ async function main({ home, socket: ownSocket }: Station): Promise<void> {
   await followAdmission(node);
   const ports = new PeerPorts(node);
   peerKeys.onArrival = () => ports.open();
-  const { socket, showCertificate } = await serve(node, ports, ownSocket);
+  const { socket, showCertificate } = await serve(node, ports, layout && join(layout.run, AGENT_SOCKET));
   const refused = (reason: string) => log.warn({ reason }, 'the engine did not get its cloud credentials');
   const cloud = cloudOf(identity);
   if (cloud) await giveEngineItsTokens(cloud, refused);
@@ -167,15 +177,20 @@ async function shutDown(node: Node, socket: string): Promise<void> {
   process.exit(0);
 }
 
+function underSystemd(layout: MachineLayout): Station {
+  return { home: machineHome(layout), layout };
+}
+
 const where = process.argv[2];
 if (!where) {
   process.stderr.write(
-    'The node agent is started by its machine: agent.cjs FOLDER | prepare | entry FOLDER | machine\n',
+    'The node agent is started by its machine: agent.cjs FOLDER | prepare | entry FOLDER | machine | services NAME\n',
   );
   process.exit(1);
 }
 // This script is CommonJS and cannot await here; a failure ends it all the same, as an unhandled rejection.
 if (where === 'prepare') void prepareMachine();
 else if (where === 'entry') prepareKeepalived(process.argv[3] ?? '.');
-else if (where === 'machine') void main({ home: machineHome(), socket: join(MACHINE_RUN, AGENT_SOCKET) });
+else if (where === 'machine') void main(underSystemd(MACHINE_LAYOUT));
+else if (where === 'services') void main(underSystemd(servicesLayout(process.argv[3] ?? '')));
 else void main({ home: agentHome(where) });

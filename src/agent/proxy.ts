@@ -1,4 +1,10 @@
-import { type IdentityDocument, isOwnTransit, METADATA_ADDRESS, type RuntimeConfiguration } from '../schema/index.js';
+import {
+  type IdentityDocument,
+  ipOf,
+  isOwnTransit,
+  METADATA_ADDRESS,
+  type RuntimeConfiguration,
+} from '../schema/index.js';
 import type { Node } from './node.js';
 
 const LOOPBACK = ['localhost', '127.0.0.0/8'];
@@ -21,7 +27,7 @@ export function proxyVariables(
     ...LOOPBACK,
     METADATA_ADDRESS,
     ...(access ? [...access.members, ...access.balancers] : []),
-    ...peers.map(({ address }) => address),
+    ...peers.map(({ address }) => ipOf(address)),
     ...(balancer === null ? [] : [balancer]),
     ...seals,
   ];

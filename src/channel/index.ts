@@ -8,3 +8,4 @@ export { SystemSsh } from './ssh/system/connection.js';
 export { loginName } from './ssh/system/failure.js';
 export type { LoginOptions } from './ssh/system/master.js';
 export type { SshTarget } from './ssh/target.js';
+export { Tunnel, tunnelChannel } from './tunnel.js';

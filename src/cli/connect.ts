@@ -34,7 +34,7 @@ export function connectCommand(shell: Shell = processShell): Command {
           });
           const address = `https://${HERE}:${portIn(server)}`;
           // The nodes' own certificate has this address. One of another CA has the names alone.
-          const servername = spec.names_certificate && entry.by === 'balancer' ? entry.servername : undefined;
+          const servername = spec.names_certificate && entry.by !== 'node' ? entry.servername : undefined;
           shell.print(renderExports(clientVariables(spec.engine.name, { address, servername }, file), 'sh'));
           shell.note(`${name} answers on ${address} until this command ends`);
           await new Promise<void>((end) => signal.addEventListener('abort', () => end(), { once: true }));

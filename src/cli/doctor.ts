@@ -51,13 +51,13 @@ async function lookAtStack(
 
 const COLOURS = { ok: 'green', warn: 'yellow', fail: 'red' } as const;
 
-/** One line per check, with its fix on the next line. */
+/** One line per check, with its fix below it. */
 export function renderFindings(findings: readonly Finding[], paint: Paint = plain): string {
   const width = Math.max(0, ...findings.map(({ check }) => check.length));
   return findings
     .flatMap(({ check, result, message, fix }) => [
       `${paint(COLOURS[result], result.padEnd(4))}  ${check.padEnd(width)}  ${message}`,
-      ...(fix === null ? [] : [`${' '.repeat(width + 8)}${fix}`]),
+      ...(fix === null ? [] : fix.split('\n').map((line) => `${' '.repeat(width + 8)}${line}`)),
     ])
     .join('\n');
 }

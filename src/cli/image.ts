@@ -8,13 +8,14 @@ import {
   bakeDisk,
   inspectImage,
   listImages,
+  programsIn,
   removeImage,
   type StoredImage,
   signImage,
 } from '../image/index.js';
 import { cacheDirectory, interruptible, processShell, type Shell } from '../lib/index.js';
 import { bakeImage } from '../operations/deploy/bake-image.js';
-import { type DeclaredImage, imageAccount, stockMachines } from '../platforms/index.js';
+import { type DeclaredImage, imageAccount } from '../platforms/index.js';
 import { declaredPlugin, paintFor, QuorateError, reasonOf } from '../schema/index.js';
 import { configSchema, optional, quorateImage, required } from '../schema/resources/index.js';
 import { configurationOf } from '../terraform/synthesis.js';
@@ -229,7 +230,7 @@ async function programsFor(shell: Shell, name: string, work: { signal: AbortSign
   const { path: folder } = await bakeImage(declared, { ...work, projectDir, assets: assetsFolder() });
   const image = await inspectImage(folder);
   if (image.condition !== 'intact') throw notIntact(declared.digest, image);
-  return await (await stockMachines()).programsIn({ ...work, folder, manifest: image.manifest, architecture: 'amd64' });
+  return await programsIn({ ...work, folder, manifest: image.manifest, architecture: 'amd64' });
 }
 
 async function declaredImage({ cwd, note }: Shell, name: string): Promise<DeclaredImage> {

@@ -1,5 +1,6 @@
 import type { AgentClient } from '../channel/index.js';
 import type { SealedStore, Signer, WorkingStore } from '../custody/index.js';
+import type { Problem } from '../schema/index.js';
 import type { SnapshotCopies, SnapshotFolder } from '../snapshots/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 import type { KeysState } from './keys/state.js';
@@ -25,6 +26,8 @@ export interface MachineView {
    * @default false: it keeps them in the environment's directory
    */
   readonly ownDisk?: boolean;
+  /** Why its server rejects the operator's login. @default it does not */
+  readonly refusal?: Problem | undefined;
   /** The server that it runs in. @default none that it shares with another machine */
   readonly host?: string;
 }

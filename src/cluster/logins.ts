@@ -1,5 +1,5 @@
 import { type Dial, EngineClient } from '../engine/index.js';
-import { CERTIFICATE_MOUNT, PORTS } from '../schema/index.js';
+import { CERTIFICATE_MOUNT, hostPortOf, ipOf, PORTS } from '../schema/index.js';
 
 /** One of our client certificates, and the CA that signed the servers' certificates (PEM). */
 export interface ClientIdentity {
@@ -65,9 +65,11 @@ export class Logins {
     const known = this.plain.get(key);
     if (known) return known;
     const { certificate, key: privateKey, serverCa } = await this.identity(role);
+    const isOtherPort = port !== undefined && port !== PORTS.api;
+    const at = isOtherPort ? `${ipOf(address)}:${port}` : address;
     const client = new EngineClient({
-      address: `https://${address}:${port ?? PORTS.api}`,
-      dial: await this.dial(address),
+      address: `https://${isOtherPort ? at : hostPortOf(address, 'api')}`,
+      dial: await this.dial(at),
       slowness: this.slowness,
       tls: {
         ca: pinned ? `${serverCa}${pinned}` : serverCa,

@@ -35,7 +35,7 @@ const NO_REPLICATION =
  * new HaCluster(stack, 'vault', { engine: Engine.vault('1.21.4'), platform: Platform.local() });
  */
 export class HaCluster extends Construct {
-  /** Address of the load balancer, at which clients reach the cluster. */
+  /** Address at which clients reach the cluster: that of the load balancer, or without one, of the first host. */
   readonly address: string;
   /** URL at which clients reach the cluster: the first of `names`, else the address, with the port. */
   readonly url: string;
@@ -108,7 +108,7 @@ export class HaCluster extends Construct {
         threshold: custody.threshold,
         recipients: [...custody.recipients],
       },
-      balancerAddress: placement.address,
+      ...(!placement.hasNoBalancer && { balancerAddress: placement.address }),
       ...(names.length > 0 && { names: [...names] }),
       ...(certificate && { namesCertificate: certificate.source }),
       ...(port !== PORTS.api && { port }),

@@ -24,7 +24,7 @@ export function enrolments(
     clusterName,
     names,
   }: Pick<PlacementRequest, 'environment' | 'engineVersion' | 'clusterName' | 'names'>,
-  balancerAddress: string,
+  balancerAddress: string | undefined,
   own: (attribute: string) => string,
 ): QuorateMember {
   const members = new QuorateMember(scope, 'members', {
@@ -36,7 +36,7 @@ export function enrolments(
     image: own('image'),
     engineVersion,
     clusterName,
-    balancerAddress,
+    ...(balancerAddress !== undefined && { balancerAddress }),
     ...(names.length > 0 && { names: [...names] }),
     ...REPLACED,
   });

@@ -52,6 +52,8 @@ export interface PlacementRequest {
 export interface Placement {
   /** Address of the load balancer, at which clients reach the cluster. */
   readonly address: string;
+  /** Whether `address` is only that of one of the servers, each of which clients can use. @default false */
+  readonly hasNoBalancer?: boolean;
   /** Terraform expression for the members by slot. */
   readonly members: string;
   readonly seal: ClusterProps['seal'];

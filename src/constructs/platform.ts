@@ -36,10 +36,8 @@ export const Platform = {
    *
    * @throws Error when a property is wrong, or an address is named twice
    * @example
-   * Platform.hosts(
-   *   [1, 2, 3].map((n) => ({ address: `10.0.0.1${n}`, nodeAddresses: [`10.0.0.2${n}`, `10.0.0.3${n}`] })),
-   *   { entry: Entry.at('vault.example.com') },
-   * );
+   * Platform.hosts([1, 2, 3].map((n) => ({ address: `10.0.0.1${n}`, user: 'admin' })));
    */
-  hosts: (hosts: readonly HostProps[], props: HostsPlatformProps): HostsPlatform => new HostsPlatform(hosts, props),
+  hosts: (hosts: readonly HostProps[], props: HostsPlatformProps = {}): HostsPlatform =>
+    new HostsPlatform(hosts, props),
 } as const;

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import type { JsonGeneralNames } from '@peculiar/x509';
+import { ipOf } from '../schema/index.js';
 import type { EnrolledIdentity } from './signer.js';
 
 /**
@@ -26,7 +27,7 @@ export function nodeNames(identity: EnrolledIdentity): JsonGeneralNames {
     `${machine_id}.${clusterServerName(cluster_name)}`,
     clusterServerName(cluster_name),
     'localhost',
-    address,
+    ipOf(address),
     '127.0.0.1',
     ...(balancer_address === null ? [] : [balancer_address]),
     ...names,

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { machineId, QuorateError } from '../schema/index.js';
+import { machineId, nodeAddress, QuorateError } from '../schema/index.js';
 import type { RoleName } from './roles/role.js';
 import type { SignedCertificate } from './x509/end-certificate.js';
 
@@ -14,8 +14,8 @@ const address = z.union([z.ipv4(), z.ipv6()]);
  */
 export const enrolledIdentity = z.object({
   machine_id: machineId,
-  /** The node's own IP address. */
-  address,
+  /** The node's own address. Of one with a block of ports, the certificate has the IP address. */
+  address: z.union([address, nodeAddress]),
   cluster_name: dnsLabel,
   /** IP address or DNS name at which clients reach the load balancer. */
   balancer_address: z.union([address, dnsName]).nullable(),

@@ -7,8 +7,11 @@ export {
   stopBalancer,
 } from './balancer/index.js';
 export type { MachineDriver } from './driver.js';
-export { HostedMachine, type NodeOnHost, nodesOnHost } from './hosted/machine.js';
+export { firewallCommands, firewallFix, unreachedFrom } from './hosted/firewall.js';
+export { HostedMachine } from './hosted/machine.js';
+export { HostedNode, type NodeOnHost, nodesOnHost } from './hosted/node.js';
 export { assertHostFit, lackedByHost } from './hosted/requirements.js';
+export { ServicesNode, tunnelScript } from './hosted/services.js';
 export { HostShell } from './hosted/shell.js';
 export { LocalDriver } from './local-driver.js';
 export { type MachineRecord, type MachineSpec, newMachineId } from './machine-record.js';

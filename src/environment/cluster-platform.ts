@@ -12,15 +12,19 @@ export function clusterPlatform(environment: Environment): ClusterPlatform {
       const site = await environment.site();
       const members = (await site.machines()).filter(({ role }) => role === 'member');
       return await Promise.all(
-        members.map(async (machine): Promise<MachineView> => ({ ...machine, state: await site.state(machine.id) })),
+        members.map(async (machine): Promise<MachineView> => {
+          const [state, refusal] = [await site.state(machine.id), site.refusal?.(machine.id)];
+          return { ...machine, state, ...(refusal && { refusal }) };
+        }),
       );
     },
     agent: (id) => environment.agent(id),
     targets: async () => (await environment.site()).targets(),
     sealToken: (id) => sealTokenFor(environment, id),
     snapshotStorage: async (clusterId) => {
-      // Only an Instance Connect endpoint is dialled, and Amazon slows large transfers through one down.
-      if ((await environment.site()).dialEngine === null) return null;
+      // Amazon slows large transfers through an Instance Connect endpoint down. The SSH session to a host is as fast as any.
+      const { dialEngine, hosting } = await environment.site();
+      if (dialEngine === null || hosting) return null;
       const storage = (await readSpec(environment.store))?.snapshots?.storage ?? null;
       return storage && copiesOf(environment, storage, clusterId);
     },

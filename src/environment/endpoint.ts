@@ -6,7 +6,8 @@ import { type ClusterAccess, type ClusterSpec, type Look, virtualIpOf } from '..
 import { namesCertificate } from '../custody/index.js';
 import type { Dial } from '../engine/index.js';
 import { waitUntil } from '../lib/index.js';
-import { PORTS, QuorateError, reasonOf, slownessOf } from '../schema/index.js';
+import type { Site } from '../platforms/index.js';
+import { hasPortBlock, ipOf, PORTS, QuorateError, reasonOf, slownessOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
 
 /** Where clients on this host reach the cluster. */
@@ -17,8 +18,11 @@ export interface Entry {
   readonly servername?: string;
   /** Certificates (PEM) that only the load balancer's clients see, and that are trusted for themselves. */
   readonly pinned?: string;
-  /** `node`: one of the nodes, because the load balancer cannot be reached from here, or there is none. */
-  readonly by: 'balancer' | 'node';
+  /**
+   * `node`: one of the nodes, because the load balancer cannot be reached from here, or there is none. `server`: the
+   * clients' port of a server, which leads to its current node and can be reached through SSH.
+   */
+  readonly by: 'balancer' | 'node' | 'server';
 }
 
 /**
@@ -44,12 +48,21 @@ async function doorOf(
   const [node] = Object.values(members);
   if (node === undefined) throw new Error('the cluster was deployed without members');
   const site = await environment.site();
+  const port = wanted ?? PORTS.api;
+  if (hasPortBlock(node.address))
+    return { host: ipOf((await servingAddress(site, members)) ?? node.address), port, by: 'server' };
   const direct = { host: node.address, port: PORTS.api, by: 'node' } as const;
   if (name === null || site.dialEngine !== null) return direct;
-  const port = wanted ?? PORTS.api;
   if (isIP(name) !== 0 || (await addressesOf(name)).length > 0) return { host: name, port, by: 'balancer' };
   const address = (await site.balancer())?.address;
   return address && address !== name ? { host: address, port, servername: name, by: 'balancer' } : direct;
+}
+
+/** The address of a node that takes traffic, on a server that stays in the cluster. */
+async function servingAddress(site: Site, members: EntrySpec['members']): Promise<string | undefined> {
+  const [machines, targets] = await Promise.all([site.machines(), site.targets()]);
+  const staying = Object.values(members).map(({ address }) => ipOf(address));
+  return machines.find(({ id, address }) => targets?.get(id) === 'healthy' && staying.includes(ipOf(address)))?.address;
 }
 
 /**
@@ -57,9 +70,12 @@ async function doorOf(
  * elsewhere, for example to the cluster that this one is to replace, is left out.
  */
 export async function namedEntryOf(environment: Reached, spec: EntrySpec): Promise<Entry> {
-  const entry = await entryOf(environment, spec);
+  const found = await entryOf(environment, spec);
   const names = spec.names ?? [];
+  // Clients have no SSH session: they use the stack's endpoint, or a name that may be all that they can reach.
+  const entry = found.by === 'server' ? { ...found, host: spec.balancer_address ?? found.host } : found;
   if (entry.by === 'node' || names.length === 0) return entry;
+  if (entry.by === 'server' && spec.balancer_address === null) return { ...entry, host: names[0] ?? entry.host };
   const own = await addressesOf(entry.host);
   for (const host of names) {
     const leadsHere = (await addressesOf(host)).some((address) => own.includes(address));
@@ -119,7 +135,8 @@ export async function dialOf(environment: Pick<Environment, 'site'>, address: st
 export async function connectToCluster(environment: Environment, { host, port, by }: Entry): Promise<Duplex> {
   const site = await environment.site();
   const members = by === 'balancer' ? [] : (await site.machines()).filter(({ role }) => role === 'member');
-  const ways = by === 'balancer' ? [host] : members.map(({ address }) => address);
+  const ways =
+    by === 'balancer' ? [host] : members.map(({ address }) => (by === 'server' ? `${ipOf(address)}:${port}` : address));
   let reason = 'it has no machines';
   for (const address of ways) {
     try {

@@ -1,5 +1,5 @@
 import { type ClusterSpec, FactsStore, type Logins, type Look, membersOf, readSpec } from '../cluster/index.js';
-import { machineId } from '../schema/index.js';
+import { machineId, nodeAt } from '../schema/index.js';
 import { outdatedStore } from '../state/index.js';
 import type { Environment } from './environment.js';
 import { observerLogins, readPlanningAccess } from './planning-access.js';
@@ -29,7 +29,7 @@ async function unrecordedNodes(environment: Environment, spec: ClusterSpec, look
   const machines = (await site.machines()).filter(({ role }) => role === 'member');
   const remembered = [
     ...membersOf(spec).map(({ machine_id, address }) => ({ id: machine_id, address })),
-    ...facts.lastServers.map(({ id, address }) => ({ id, address: address.replace(/:\d+$/, '') })),
+    ...facts.lastServers.map(({ id, address }) => ({ id, address: nodeAt(address) })),
     ...machines.filter(({ id }) => id in facts.nodes),
   ];
   const recorded = [...remembered, ...machines.filter(({ claimed }) => claimed)];
@@ -66,7 +66,7 @@ async function askNodes(
   const enough = new AbortController();
   const leaderAt = async (address: string, through = {}) => {
     const engine = await logins.connect('observer', address, through);
-    return new URL((await engine.leader({ ...WITHIN, signal: enough.signal })).leader_cluster_address).hostname;
+    return nodeAt(new URL((await engine.leader({ ...WITHIN, signal: enough.signal })).leader_cluster_address).host);
   };
   try {
     const reachesEndpoint = endpoint !== null && (await environment.site()).dialEngine === null;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { PORTS } from '../schema/index.js';
+import { hostPortOf } from '../schema/index.js';
 
 /** Names of the files that the configuration needs beside it. */
 export const AUTHORITIES_FILE = 'ca.pem';
@@ -64,6 +64,6 @@ export interface Target {
 
 /** The targets in the format of Prometheus's file discovery. */
 export function targetList(targets: readonly Target[]): string {
-  const entries = targets.map(({ address, ...labels }) => ({ targets: [`${address}:${PORTS.probe}`], labels }));
+  const entries = targets.map(({ address, ...labels }) => ({ targets: [hostPortOf(address, 'probe')], labels }));
   return `${JSON.stringify(entries, null, 2)}\n`;
 }

@@ -1,8 +1,9 @@
-import { checkServerIdentity, type TLSSocket } from 'node:tls';
+import type { Duplex } from 'node:stream';
+import { checkServerIdentity, connect, type TLSSocket } from 'node:tls';
 import { type AgentChannel, AgentClient } from '../channel/index.js';
 import { readSpec } from '../cluster/index.js';
 import { httpRequest, type WaitOptions, waitUntil } from '../lib/index.js';
-import { BALANCER_HEADER, hasCode, PORTS, reasonOf, type StatusReport } from '../schema/index.js';
+import { BALANCER_HEADER, hasCode, listenerOf, reasonOf, type StatusReport } from '../schema/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 
 const ANSWER_MS = 10_000;
@@ -44,17 +45,23 @@ export type Health = 'healthy' | 'unhealthy';
  * the balancer of a cloud, a node is only healthy once that one knows it. The certificate is not checked: nothing is sent, and no answer here can verify that a machine is down.
  *
  * @param name only a certificate with this name counts as an answer
+ * @param dial opens the connection. @default directly
  */
-export async function healthAt(host: string, deadlineMs: number, name?: string): Promise<Health | null> {
-  const options = {
-    protocol: 'https:',
-    host,
-    port: PORTS.probe,
-    path: '/ready',
-    rejectUnauthorized: false,
-    agent: false,
+export async function healthAt(
+  address: string,
+  deadlineMs: number,
+  name?: string,
+  dial?: (to: ReturnType<typeof listenerOf>) => Promise<Duplex>,
+): Promise<Health | null> {
+  const to = listenerOf(address, 'probe');
+  const ask = async () => {
+    const signal = AbortSignal.timeout(deadlineMs);
+    const socket = await dial?.(to);
+    const tls = { rejectUnauthorized: false };
+    const way = socket ? { createConnection: () => connect({ ...tls, socket }) } : { ...tls, agent: false };
+    return await httpRequest({ protocol: 'https:', ...to, path: '/ready', ...way, signal });
   };
-  const answer = await httpRequest({ ...options, signal: AbortSignal.timeout(deadlineMs) }).catch(() => null);
+  const answer = await ask().catch(() => null);
   if (answer === null) return null;
   answer.on('error', () => undefined).resume();
   if (name && checkServerIdentity(name, (answer.socket as TLSSocket).getPeerCertificate())) return null;

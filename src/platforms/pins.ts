@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { inTurn } from '../lib/index.js';
 import { host, imageDigest, machineId } from '../schema/index.js';
 import {
   decodeJson,
@@ -20,7 +21,7 @@ const pin = z.object({
   zone: z.string(),
   image: imageDigest,
   address: z.string(),
-  /** The only SSH host key that this machine may ever show. */
+  /** The only SSH host key that this machine may ever show; empty for a node without an SSH server. */
   host_key: z.string(),
   /** ISO 8601. */
   pinned_at: z.string(),
@@ -34,6 +35,8 @@ const pin = z.object({
   phase: z.enum(['waiting', 'started', 'wiped']).optional(),
   /** Only for such a machine: the environment's ID, once its host has it. */
   identity: z.string().optional(),
+  /** Only for a node on its server's own address: the servers that its packet filter admits as members. */
+  members: z.array(z.string()).optional(),
 });
 export type Pin = z.infer<typeof pin>;
 
@@ -62,10 +65,13 @@ export class Pins {
 
   async change(
     id: string,
-    change: Partial<Pick<Pin, 'claimed' | 'released' | 'host' | 'phase' | 'identity'>>,
+    change: Partial<Pick<Pin, 'claimed' | 'released' | 'host' | 'phase' | 'identity' | 'members'>>,
   ): Promise<void> {
-    const known = await this.get(id);
-    if (known) await this.store.put(keyOf(id), encodeJson({ ...known, ...change }));
+    // Terraform works on several machines at once, and each may change the record of another.
+    await inTurn(`record of ${id}`, async () => {
+      const known = await this.get(id);
+      if (known) await this.store.put(keyOf(id), encodeJson({ ...known, ...change }));
+    });
   }
 }
 

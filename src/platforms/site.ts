@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import type { AgentChannel } from '../channel/index.js';
 import type { MachineState, TargetState } from '../cluster/index.js';
 import type { MachineRecord } from '../drivers/index.js';
-import { type Architecture, type Host, QuorateError, type StatusReport } from '../schema/index.js';
+import { type Architecture, type Host, type Problem, QuorateError, type StatusReport } from '../schema/index.js';
 
 /** A machine of an environment, on any site. */
 export interface Machine
@@ -27,6 +27,8 @@ export interface Site {
   machine(id: string): Promise<Machine | null>;
   /** `gone` and `stopped` are what the platform itself says, never a guess (law 9). */
   state(id: string): Promise<MachineState>;
+  /** Why the last login to the machine's server was rejected, although the server answers. Absent without such logins. */
+  refusal?(id: string): Problem | undefined;
   /** The channel to the machine's agent. It connects when it is first used. @throws QuorateError `QRT-NO-MACHINE` */
   channel(id: string): Promise<AgentChannel>;
   /** Waits until the machine's agent can be reached, and records the machine's host key. Can be repeated. */
@@ -51,7 +53,7 @@ export interface Site {
   targets(): Promise<ReadonlyMap<string, TargetState> | null>;
   /** The load balancer as `quorate status` shows it; null when there is none or it does not answer. */
   balancer(): Promise<StatusReport['load_balancer']>;
-  /** Connects to the engine on this address; null if it can only be reached directly over the network. */
+  /** Connects to the engine at this node's address; null if it can only be reached directly over the network. */
   readonly dialEngine: ((address: string) => Promise<Duplex>) | null;
   readonly faults: Faults;
   /** Only where Quorate itself makes machines in servers that exist. */
@@ -96,6 +98,8 @@ export interface Hosting {
   start(id: string, signal?: AbortSignal): Promise<void>;
   /** The machines that have an address, or wait for one. */
   holders(): Promise<readonly Pick<Machine, 'id' | 'slot' | 'address'>[]>;
+  /** Whether the machine shuts out a server that was added while its own was off. {@link start} corrects that. */
+  lacksMembers(id: string): Promise<boolean>;
   /** Records another login to the machine's server. */
   logIn(id: string, host: Host): Promise<void>;
   /** Deletes all that its server has of a machine. The caller has to know that this is safe. */

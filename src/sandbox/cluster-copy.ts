@@ -19,7 +19,7 @@ import {
   CERTIFICATE_MOUNT,
   digestOf,
   hasCode,
-  PORTS,
+  listenerOf,
   QuorateError,
   SHARED_MEMORY,
   type SnapshotManifest,
@@ -88,7 +88,9 @@ export class ClusterCopy {
       for (const path of [paths.folder, paths.sockets]) await mkdir(path, { recursive: true, mode: 0o700 });
       isolation = await Isolation.open(paths, [...sealEndpoints(seal), ...(given.servers ?? [])], settings(engine));
       await isolation.forbid(
-        members.flatMap(({ address }) => [PORTS.cluster, PORTS.api].map((port) => ({ address, port }))),
+        members
+          .flatMap(({ address }) => [listenerOf(address, 'cluster'), listenerOf(address, 'api')])
+          .map(({ host, port }) => ({ address: host, port })),
       );
       const { interfaces, refused } = isolation.proof;
       progress(`isolated: only ${interfaces.join(', ')}, ${refused} addresses of the cluster unreachable`);

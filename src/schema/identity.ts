@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { environmentName, imageDigest, machineId } from './names.js';
+import { environmentName, imageDigest, machineId, tcpPort } from './names.js';
 import { virtualIp } from './virtual-ip.js';
 
 /** The part of a machine's identity that its platform does not know. Nothing in it is secret. */
@@ -22,6 +22,15 @@ export const identitySeed = z.object({
     .optional(),
   /** The address that the nodes move among themselves; absent where clients come another way. */
   virtual_ip: virtualIp.optional(),
+  /** Only for a node that runs as services of an existing server, on that server's own address. */
+  services: z
+    .object({
+      /** Port of the server that leads to its current node. */
+      port: tcpPort,
+      /** Whether that port leads to the listener with the certificate of the stack's own names. */
+      named: z.boolean(),
+    })
+    .optional(),
   /** The AWS account that the machine is in; absent elsewhere. */
   account: z
     .object({
@@ -53,7 +62,7 @@ export type IdentitySeed = z.infer<typeof identitySeed>;
 export const identityDocument = identitySeed.extend({
   machine_id: machineId,
   zone: z.string(),
-  /** Address of this machine object alone; the API, cluster and probe ports are bound on it. */
+  /** Address of this machine object alone: an IP address, or one with a block of ports (see `listenerOf`). */
   address: z.string(),
 });
 export type IdentityDocument = z.infer<typeof identityDocument>;

@@ -18,6 +18,7 @@ export * from './image.js';
 export * from './machine-paths.js';
 export * from './membership-plan.js';
 export * from './names.js';
+export * from './node-address.js';
 export * from './node-fault.js';
 export * from './peer-seal.js';
 export * from './plugin.js';

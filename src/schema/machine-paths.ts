@@ -23,6 +23,61 @@ export const MACHINE_IDENTITY = '/etc/quorate/identity.json';
 export const MACHINE_RUN = '/run/quorate';
 /** A ramfs with the keys of a peer seal. It is outside of {@link MACHINE_RUN}, which the engine cannot see. */
 export const MACHINE_KEYS = '/run/quorate-keys';
+/** Directory of the nodes that run as services of an existing server. It is removed with the last one. */
+export const SERVICES_HOME = '/var/lib/quorate-services';
+
+/** Where a node that systemd runs has its files. */
+export interface MachineLayout {
+  readonly program: string;
+  readonly home: string;
+  readonly identity: string;
+  readonly run: string;
+  readonly keys: string;
+  /** The socket through which the agent has a few fixed things done as root. */
+  readonly verbs: string;
+}
+
+/** The layout on a machine that runs nothing but its node. */
+export const MACHINE_LAYOUT: MachineLayout = {
+  program: MACHINE_PROGRAM,
+  home: MACHINE_HOME,
+  identity: MACHINE_IDENTITY,
+  run: MACHINE_RUN,
+  keys: MACHINE_KEYS,
+  verbs: '/run/quorate-verbs.sock',
+};
+
+/** The layout of a node that runs as services of an existing server. @param name `ENVIRONMENT-ID` */
+export function servicesLayout(name: string): MachineLayout & { readonly root: string; readonly runtime: string } {
+  const [root, runtime] = [`${SERVICES_HOME}/${name}`, `/run/quorate-${name}`];
+  return {
+    root,
+    runtime,
+    program: `${root}/image`,
+    home: `${root}/home`,
+    identity: `${root}/identity.json`,
+    run: `${runtime}/run`,
+    keys: `${runtime}/keys`,
+    verbs: `${runtime}/verbs/verbs.sock`,
+  };
+}
+
+/** The agent writes 0 to this file while its node takes traffic, else 1. keepalived or the packet filter follows it. */
+export function asideFile({ run }: MachineLayout): string {
+  return `${run}/agent/aside`;
+}
+
+/** The first line that the tunnel of a server writes. Whatever comes before it is from the login. */
+export const TUNNEL_GREETING = 'quorate tunnel 1\n';
+/** Bytes that may be under way in a tunnel. HTTP/2's default of 64 KiB would limit a snapshot to 1 MB/s at 60 ms. */
+export const TUNNEL_WINDOW = 4 << 20;
+/** The tunnel's program, in an image. */
+export const TUNNEL_PROGRAM = 'agent/tunnel.cjs';
+/**
+ * Redirected clients reach the engine from this address. Only the machine itself can use it, and on a server that
+ * runs more than the node, only the agent's user. So the engine believes who they are.
+ */
+export const REDIRECTED_FROM = '127.0.0.2';
 /** Memory that every user of a Linux computer may write files to. */
 export const SHARED_MEMORY = '/dev/shm';
 /** The agent's socket, below {@link MACHINE_RUN}: the only thing that an operator's session can reach. */

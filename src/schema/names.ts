@@ -53,7 +53,7 @@ export const engineRelease = z.object({ name: engineName, version: z.string().re
 export type EngineRelease = z.infer<typeof engineRelease>;
 
 /**
- * Ports of every node. Each machine has an address of its own, so that all can use the same ports. On `named` it serves
+ * Ports of a node with an IP address of its own; `listenerOf` gives those of any node. On `named` it serves
  * clients with the certificate of the stack's own names, if the stack has one. On `redirected` it takes clients that
  * another node redirects to it. With a peer seal, members ask each other for its key on `peers`, and `transit`, on
  * loopback, is the agent's transit server for its own engine.

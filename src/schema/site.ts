@@ -23,6 +23,14 @@ export const providerSite = z.object({
 });
 export type ProviderSite = z.infer<typeof providerSite>;
 
+/** An environment on existing servers. */
+export const hostsSite = z.object({
+  type: z.literal('hosts'),
+  /** Whether its nodes run as services on the servers' own addresses, and not in containers. */
+  services: z.boolean().optional(),
+});
+export type HostsSite = z.infer<typeof hostsSite>;
+
 /** Where an environment's machines are on Azure. */
 export const azureSite = z.object({
   type: z.literal('azure'),
@@ -59,4 +67,6 @@ export const anySite = z.object({
   /** Only for `machines`. */
   state_command: providerSite.shape.state_command,
   console_command: providerSite.shape.console_command,
+  /** Only for `hosts`. */
+  services: hostsSite.shape.services,
 });

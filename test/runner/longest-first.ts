@@ -7,6 +7,7 @@ const LONG = [
   'e2e/worst-day',
   'e2e/day-two',
   'e2e/vault-upgrade',
+  'e2e/servers',
   'e2e/hosts',
   'e2e/machines',
   'e2e/nspawn',

@@ -8,15 +8,17 @@ import {
   sealStanza,
 } from '../../engine/index.js';
 import {
+  hostPortOf,
   type IdentityDocument,
   type ImagePlugin,
   isOwnTransit,
   type ListenerMode,
-  PORTS,
+  type PortName,
+  REDIRECTED_FROM,
   type RuntimeConfiguration,
   type SealKey,
 } from '../../schema/index.js';
-import { type AgentHome, CEREMONY_SOCKET, REDIRECTED_FROM } from '../home.js';
+import { type AgentHome, CEREMONY_SOCKET } from '../home.js';
 
 /** Everything that the engine's configuration depends on. */
 export interface EngineConfigurationInput {
@@ -61,17 +63,18 @@ function context(input: EngineConfigurationInput): Record<string, unknown> {
   const { home, identity, configuration, listener, plugins = [] } = input;
   const { max_entry_size: size, additions = {} } = configuration;
   const { auditByApi, ceremoniesByListener } = engineCapabilities(configuration.engine);
+  const at = (name: PortName) => hostPortOf(identity.address, name);
   return {
     cluster_name: configuration.cluster_name,
-    api_addr: `https://${identity.address}:${PORTS.redirected}`,
+    api_addr: `https://${at('redirected')}`,
     proxied_from: [REDIRECTED_FROM, ...(additions.proxied_from ?? [])].join(','),
     names_proxied_from: additions.proxied_from?.join(','),
     log_level: additions.log_level ?? 'info',
     tls_min_version: additions.tls_min_version ?? 'tls12',
     added: additions,
-    cluster_addr: `https://${identity.address}:${PORTS.cluster}`,
-    listen: `${identity.address}:${PORTS.api}`,
-    cluster_listen: input.apart ? '127.0.0.1:0' : `${identity.address}:${PORTS.cluster}`,
+    cluster_addr: `https://${at('cluster')}`,
+    listen: at('api'),
+    cluster_listen: input.apart ? '127.0.0.1:0' : at('cluster'),
     apart: input.apart,
     ui: configuration.ui,
     forward_reads: configuration.standby_reads === false,
@@ -85,7 +88,7 @@ function context(input: EngineConfigurationInput): Record<string, unknown> {
     autopilot_interval: `${configuration.autopilot_interval_ms}ms`,
     peers: retryJoin(input),
     closed: listener === 'closed',
-    named: configuration.named && listener === 'public' ? `${identity.address}:${PORTS.named}` : undefined,
+    named: configuration.named && listener === 'public' ? at('named') : undefined,
     names_file: home.tls.names,
     ceremony_socket: ceremoniesByListener ? CEREMONY_SOCKET : undefined,
     open: input.open,
@@ -105,7 +108,7 @@ function retryJoin({ configuration, identity, listener }: EngineConfigurationInp
   if (listener === 'closed') return [];
   return configuration.peers
     .filter((peer) => peer.id !== identity.machine_id)
-    .map((peer) => ({ api_addr: `https://${peer.address}:${PORTS.api}` }));
+    .map((peer) => ({ api_addr: `https://${hostPortOf(peer.address, 'api')}` }));
 }
 
 /**

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
+import { layoutOf } from '../home.js';
 import type { Node } from '../node.js';
 import { noteFault } from '../watch/faults.js';
 import { DiskProbe } from './probe.js';
@@ -54,7 +55,7 @@ export class DiskWatch {
   }
 
   #start(program: string): Worker {
-    const workerData: GuardOrder = { file: this.node.home.diskCheck };
+    const workerData: GuardOrder = { file: this.node.home.diskCheck, verbs: layoutOf(this.node.identity).verbs };
     const guard = new Worker(program, { workerData, resourceLimits: { maxYoungGenerationSizeMb: 1 } });
     guard.unref();
     const ended = (error?: unknown) => {

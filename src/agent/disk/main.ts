@@ -1,6 +1,6 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { httpText, isAlive } from '../../lib/index.js';
-import { PORTS } from '../../schema/index.js';
+import { listenerOf, type PortName } from '../../schema/index.js';
 import { askMachine } from '../engine/machine-verb.js';
 import { areQuorum, isAbleToLead } from '../watch/succession.js';
 import { DiskGuard } from './guard.js';
@@ -17,7 +17,7 @@ parentPort?.on('message', (next: Ward) => {
   ward = next;
 });
 
-const { file } = workerData as GuardOrder;
+const { file, verbs } = workerData as GuardOrder;
 const guard = new DiskGuard(new DiskProbe(file), { isReady, end });
 const look = (): void => void guard.look(performance.now()).finally(() => setTimeout(look, LOOK_MS));
 look();
@@ -35,8 +35,8 @@ async function isAble(voter: string): Promise<boolean> {
   const { index, address, ca } = ward;
   try {
     const [health, leader] = await Promise.all([
-      ask(voter, PORTS.api, '/v1/sys/health', ca),
-      ask(voter, PORTS.api, '/v1/sys/leader', ca),
+      ask(voter, 'api', '/v1/sys/health', ca),
+      ask(voter, 'api', '/v1/sys/leader', ca),
     ]);
     const { raft_applied_index: applied } = JSON.parse(leader.text) as { readonly raft_applied_index?: unknown };
     if (!isAbleToLead(health.status, applied, index)) return false;
@@ -49,16 +49,23 @@ async function isAble(voter: string): Promise<boolean> {
 
 /** Its own agent knows whether its disk answers. */
 async function isWell(voter: string, ca: string): Promise<boolean> {
-  return (await ask(voter, PORTS.probe, '/ready', ca)).status === 200;
+  return (await ask(voter, 'probe', '/ready', ca)).status === 200;
 }
 
-function ask(host: string, port: number, path: string, ca: string) {
-  return httpText({ protocol: 'https:', host, port, path, ca, agent: false, signal: AbortSignal.timeout(ANSWER_MS) });
+function ask(address: string, port: PortName, path: string, ca: string) {
+  return httpText({
+    protocol: 'https:',
+    ...listenerOf(address, port),
+    path,
+    ca,
+    agent: false,
+    signal: AbortSignal.timeout(ANSWER_MS),
+  });
 }
 
 async function end(): Promise<void> {
   const engine = ward?.engine;
   if (engine === undefined) return;
-  if (engine === null) await askMachine('restart-at-once');
+  if (engine === null) await askMachine(verbs, 'restart-at-once');
   else if (isAlive(engine)) process.kill(engine.pid, 'SIGKILL');
 }

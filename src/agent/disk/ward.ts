@@ -17,6 +17,8 @@ export interface Ward {
 export interface GuardOrder {
   /** File that is written to try the disk. */
   readonly file: string;
+  /** Socket through which systemd restarts the engine, where it runs it. */
+  readonly verbs: string;
 }
 
 /** Name of the guard's program, beside that of the agent. */

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { EngineClient } from '../../engine/index.js';
-import { type IdentityDocument, PORTS } from '../../schema/index.js';
+import { hostPortOf, type IdentityDocument } from '../../schema/index.js';
 import type { AgentHome } from '../home.js';
 
 /**
@@ -52,5 +52,5 @@ export class OwnEngine {
 }
 
 function urlOf(address: string): string {
-  return `https://${address}:${PORTS.api}`;
+  return `https://${hostPortOf(address, 'api')}`;
 }

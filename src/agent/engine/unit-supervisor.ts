@@ -1,47 +1,50 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { removeDurably, writeDurably } from '../../lib/index.js';
-import { MACHINE_RUN } from '../../schema/index.js';
+import type { MachineLayout } from '../../schema/index.js';
 import type { AgentHome } from '../home.js';
 import { lastErrorLine, rotateLog } from './log-file.js';
 import { askMachine } from './machine-verb.js';
 import type { EngineProcess, EngineSupervisor } from './supervisor.js';
 
-const PID = join(MACHINE_RUN, 'engine.pid');
-const STARTS = join(MACHINE_RUN, 'engine.starts');
 const LOG_CHECK_MS = 60_000;
 
 /** Runs the engine through the machine's systemd, under its own user. It keeps running while the agent restarts. */
 export class UnitSupervisor implements EngineSupervisor {
   readonly child = null;
   private readonly signatureFile: string;
-  private readonly startsBefore = starts();
-  private readonly foundRunning = existsSync(PID);
+  private readonly pidFile: string;
+  private readonly startsBefore: number;
+  private readonly foundRunning: boolean;
 
   constructor(
     private readonly home: AgentHome,
+    private readonly layout: MachineLayout,
     private readonly signature: () => string,
     private readonly variables: () => Readonly<Record<string, string>>,
   ) {
     this.signatureFile = join(home.root, 'config', 'started-with');
+    this.pidFile = join(layout.run, 'engine.pid');
+    this.startsBefore = starts(layout);
+    this.foundRunning = existsSync(this.pidFile);
     setInterval(() => rotateLog(home.engineLog), LOG_CHECK_MS).unref();
   }
 
   get process(): EngineProcess {
-    if (existsSync(PID)) return 'running';
+    if (existsSync(this.pidFile)) return 'running';
     return existsSync(this.signatureFile) ? 'backing-off' : 'stopped';
   }
 
   get pid(): number | null {
-    return existsSync(PID) ? Number(readFileSync(PID, 'utf8')) : null;
+    return existsSync(this.pidFile) ? Number(readFileSync(this.pidFile, 'utf8')) : null;
   }
 
   get startedWith(): string | null {
-    return existsSync(PID) && existsSync(this.signatureFile) ? readFileSync(this.signatureFile, 'utf8') : null;
+    return existsSync(this.pidFile) && existsSync(this.signatureFile) ? readFileSync(this.signatureFile, 'utf8') : null;
   }
 
   get restarts(): number {
-    return Math.max(0, starts() - this.startsBefore - (this.foundRunning ? 0 : 1));
+    return Math.max(0, starts(this.layout) - this.startsBefore - (this.foundRunning ? 0 : 1));
   }
 
   get lastError(): string | null {
@@ -49,33 +52,33 @@ export class UnitSupervisor implements EngineSupervisor {
   }
 
   async start(): Promise<void> {
-    if (existsSync(PID)) return;
+    if (existsSync(this.pidFile)) return;
     this.prepare();
-    await askMachine('start');
+    await askMachine(this.layout.verbs, 'start');
   }
 
   async stop(): Promise<void> {
     removeDurably(this.signatureFile);
-    await askMachine('stop');
+    await askMachine(this.layout.verbs, 'stop');
   }
 
   async restart(): Promise<void> {
     this.prepare();
-    await askMachine('restart');
+    await askMachine(this.layout.verbs, 'restart');
   }
 
   async restartAtOnce(): Promise<void> {
     this.prepare();
-    await askMachine('restart-at-once');
+    await askMachine(this.layout.verbs, 'restart-at-once');
   }
 
   async reload(): Promise<void> {
-    if (existsSync(PID)) await askMachine('reload');
+    if (existsSync(this.pidFile)) await askMachine(this.layout.verbs, 'reload');
   }
 
   async wipe(): Promise<void> {
     removeDurably(this.signatureFile);
-    await askMachine('wipe');
+    await askMachine(this.layout.verbs, 'wipe');
   }
 
   async agentEnds(): Promise<void> {}
@@ -90,6 +93,7 @@ export class UnitSupervisor implements EngineSupervisor {
 }
 
 /** How often the engine was started since the machine was booted. */
-function starts(): number {
-  return existsSync(STARTS) ? readFileSync(STARTS, 'utf8').split('\n').length - 1 : 0;
+function starts({ run }: MachineLayout): number {
+  const file = join(run, 'engine.starts');
+  return existsSync(file) ? readFileSync(file, 'utf8').split('\n').length - 1 : 0;
 }

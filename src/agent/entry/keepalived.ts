@@ -1,12 +1,9 @@
 import { BlockList } from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
-import { join } from 'node:path';
-import { MACHINE_PROGRAM, MACHINE_RUN, type VirtualIp } from '../../schema/index.js';
+import { asideFile, MACHINE_LAYOUT, MACHINE_PROGRAM, type VirtualIp } from '../../schema/index.js';
 
 /** Milliseconds between the holder's announcements. Another node takes over after it has missed three. */
 export const ANNOUNCEMENT_MS = 500;
-/** While this file holds 1, keepalived gives the address up and does not take it. The agent writes it. */
-export const ASIDE_FILE = join(MACHINE_RUN, 'agent', 'aside');
 
 /** Addresses by network card, as `os.networkInterfaces` returns them. */
 type Cards = NodeJS.Dict<readonly Pick<NetworkInterfaceInfo, 'address' | 'family' | 'cidr'>[]>;
@@ -62,7 +59,7 @@ vrrp_script ready {
   init_fail
 }
 track_file aside {
-  file "${ASIDE_FILE}"
+  file "${asideFile(MACHINE_LAYOUT)}"
   weight 0
 }
 vrrp_instance entry {

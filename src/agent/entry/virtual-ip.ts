@@ -2,9 +2,11 @@ import { writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { waitUntil } from '../../lib/index.js';
-import type { IdentityDocument } from '../../schema/index.js';
+import { asideFile, type IdentityDocument } from '../../schema/index.js';
+import { askMachine } from '../engine/machine-verb.js';
+import { layoutOf } from '../home.js';
 import type { Node } from '../node.js';
-import { ANNOUNCEMENT_MS, ASIDE_FILE } from './keepalived.js';
+import { ANNOUNCEMENT_MS } from './keepalived.js';
 
 /** keepalived needs milliseconds. One that hangs must not keep a node from leaving. */
 const RELEASE_MS = 5_000;
@@ -20,15 +22,15 @@ export function holdsVirtualIp({ virtual_ip: virtualIp }: IdentityDocument): boo
 }
 
 /**
- * Tells keepalived whether the node takes traffic. If it does not, returns when the address has left. `/ready` says the
- * same, but seconds later: too late for an engine that is about to stop.
+ * Tells keepalived, or the packet filter of a shared server, whether the node takes traffic. If it does not, returns when
+ * new clients go elsewhere. `/ready` says the same, but seconds later: too late for an engine that is about to stop.
  */
 export async function followAdmission(node: Holder): Promise<void> {
   const { admitted, follows } = node.memory.get();
   await setAside(node, !admitted || follows);
 }
 
-/** Does work that interrupts the engine, after the address has moved to another node. */
+/** Does work that interrupts the engine, after clients have moved to another node. */
 export async function whileAside<T>(node: Holder, work: () => Promise<T>): Promise<T> {
   await setAside(node, true);
   try {
@@ -39,9 +41,10 @@ export async function whileAside<T>(node: Holder, work: () => Promise<T>): Promi
 }
 
 async function setAside({ identity, log }: Holder, isAside: boolean): Promise<void> {
-  if (!identity.virtual_ip) return;
-  const held = holdsVirtualIp(identity);
-  writeFileSync(ASIDE_FILE, isAside ? '1\n' : '0\n');
+  if (!identity.virtual_ip && !identity.services) return;
+  const [held, layout] = [holdsVirtualIp(identity), layoutOf(identity)];
+  writeFileSync(asideFile(layout), isAside ? '1\n' : '0\n');
+  if (!identity.virtual_ip) return await askMachine(layout.verbs, 'filter');
   if (!isAside || !held) return;
   const isGone = async () => (holdsVirtualIp(identity) ? undefined : true);
   if (!(await waitUntil(isGone, { deadlineMs: RELEASE_MS, intervalMs: 20 }))) {

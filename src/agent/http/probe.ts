@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
-import { BALANCER_HEADER, isWithin, PORTS } from '../../schema/index.js';
+import { BALANCER_HEADER, isWithin, listenerOf } from '../../schema/index.js';
 import { briefly, isEnrolled, isFitForTraffic, type Node } from '../node.js';
 import { takeoversToTell } from '../watch/sites.js';
 
@@ -40,7 +40,7 @@ export function probeServer(node: Node): Server {
     if (path === '/takeovers') return await answerTakeovers(node, request.url ?? '', response);
     return response.writeHead(404).end();
   });
-  server.listen(PORTS.probe, node.identity.address);
+  server.listen(listenerOf(node.identity.address, 'probe'));
   return server;
 }
 

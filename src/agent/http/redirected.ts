@@ -4,8 +4,7 @@ import { pipeline } from 'node:stream';
 import { connect as connectTls, TLSSocket } from 'node:tls';
 import { EngineClient } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { PORTS } from '../../schema/index.js';
-import { REDIRECTED_FROM } from '../home.js';
+import { hostPortOf, listenerOf, REDIRECTED_FROM } from '../../schema/index.js';
 import type { Node } from '../node.js';
 
 /** Milliseconds that a client waits here: longer than a planned move of leadership takes, shorter than clients wait. */
@@ -41,12 +40,12 @@ export function redirectedServer(node: Node, patienceMs = PATIENCE_MS): Server {
     if (place === undefined) return void client.resetAndDestroy();
     if (client.destroyed) return;
     if (place !== address) return handOn(client, node, place);
-    const engine = connect({ host: address, port: PORTS.api, localAddress: REDIRECTED_FROM, noDelay: true });
+    const engine = connect({ ...listenerOf(address, 'api'), localAddress: REDIRECTED_FROM, noDelay: true });
     engine.write(introduction);
     pipeline(client, engine, client, () => engine.destroy());
   });
   server.maxConnections = MOST_CLIENTS;
-  return server.listen(PORTS.redirected, address);
+  return server.listen(listenerOf(address, 'redirected'));
 }
 
 /** Tells the engine the client's address (PROXY protocol, version 1), for its audit log and tokens bound to networks. */
@@ -68,7 +67,7 @@ async function untilWritable(node: Node, deadlineMs: number): Promise<string | u
   const ca = node.successors.length > 0 ? readFileSync(node.home.tls.serverCa, 'utf8') : '';
   const successors = node.successors.map((address) => ({
     address,
-    engine: new EngineClient({ address: `https://${address}:${PORTS.api}`, tls: { ca } }),
+    engine: new EngineClient({ address: `https://${hostPortOf(address, 'api')}`, tls: { ca } }),
   }));
   const own = async () => {
     const engine = node.engine.get();
@@ -106,7 +105,7 @@ function handOn(client: Socket, { home }: Node, leader: string): void {
     cert: readFileSync(certificate),
     key: readFileSync(key),
   });
-  const engine = connectTls({ ...alike, host: leader, port: PORTS.api, ca: readFileSync(serverCa) });
+  const engine = connectTls({ ...alike, ...listenerOf(leader, 'api'), ca: readFileSync(serverCa) });
   pipeline(opened, engine, opened, () => {
     engine.destroy();
     client.destroy();

@@ -1,7 +1,7 @@
 import type { IncomingMessage, Server } from 'node:http';
 import { connect } from 'node:net';
 import { type Duplex, pipeline } from 'node:stream';
-import { ENGINE_RELAY, PORTS } from '../../schema/index.js';
+import { ENGINE_RELAY, listenerOf } from '../../schema/index.js';
 
 /**
  * Relays connections to the engine's API listener, for operators who reach the machine only over SSH. TLS stays end to
@@ -14,7 +14,7 @@ export function relayToEngine(api: Server, address: string): void {
     stream.on('error', () => undefined);
     if (url !== ENGINE_RELAY) return refuse('404 Not Found');
     const refused = () => refuse('502 Bad Gateway');
-    const engine = connect({ host: address, port: PORTS.api }, () => {
+    const engine = connect(listenerOf(address, 'api'), () => {
       engine.off('error', refused);
       stream.write('HTTP/1.1 200 Connected\r\n\r\n');
       if (head.byteLength > 0) engine.write(head);

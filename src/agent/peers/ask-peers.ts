@@ -3,9 +3,10 @@ import * as z from 'zod';
 import { httpRequest } from '../../lib/index.js';
 import {
   deployCommand,
+  ipOf,
+  listenerOf,
   type Peer,
   type PeerKeysReply,
-  PORTS,
   peerKeysReply,
   QuorateError,
   reasonOf,
@@ -41,10 +42,9 @@ async function ask(node: Node, { id, address }: Peer): Promise<PeerKeysReply> {
     protocol: 'https:',
     ...KEYS_VERB,
     ...peerTls(node),
-    host: address,
-    port: PORTS.peers,
+    ...listenerOf(address, 'peers'),
     servername: id,
-    localAddress: node.identity.address,
+    localAddress: ipOf(node.identity.address),
     agent: false,
     signal: AbortSignal.timeout(ANSWER_MS),
     body: JSON.stringify({ revision: node.peerKeys.held?.state.revision ?? null }),
@@ -73,7 +73,7 @@ export async function assertMayRestart(node: Node): Promise<void> {
   throw new QuorateError(
     'QRT-SEAL-KEY-ALONE',
     `${machine_id} does not restart its engine, because no other member has the key of the seal (${failures.join('; ') || 'they have an older one'})`,
-    `Bring another member back, and let TCP port ${PORTS.peers} pass between the nodes. Then run \`${deployCommand(environment)}\`.`,
+    `Bring another member back, and let TCP port ${listenerOf(node.identity.address, 'peers').port} pass between the nodes. Then run \`${deployCommand(environment)}\`.`,
   );
 }
 

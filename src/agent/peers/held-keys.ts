@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { PeerStanza } from '../../engine/index.js';
-import { type PeerKeys, type PeerSealState, PORTS, peerSealState } from '../../schema/index.js';
+import { type PeerKeys, type PeerSealState, peerSealState } from '../../schema/index.js';
 import { DurableDocument } from '../durable-document.js';
 import type { AgentHome } from '../home.js';
 import type { KeyMemory } from './key-memory.js';
@@ -14,11 +14,11 @@ export class HeldKeys {
   /** Called when keys have arrived, before an engine is started with them. */
   onArrival: () => Promise<void> = async () => undefined;
 
-  /** @param loopback address on which the agent is the transit server of its engine */
+  /** @param transit loopback address and port on which the agent is the transit server of its engine */
   constructor(
     private readonly home: AgentHome,
     private readonly memory: KeyMemory,
-    readonly loopback: string,
+    readonly transit: { readonly host: string; readonly port: number },
   ) {
     this.#document = new DurableDocument(home.peerSeal, peerSealState);
     this.#held = memory.read() ?? null;
@@ -55,7 +55,7 @@ export class HeldKeys {
     const { state, keys } = this.#held;
     return state.stanza === 'static'
       ? { type: 'static', keys: keys.map(({ id }) => ({ id, file: this.memory.fileOf(id) })) }
-      : { type: 'transit', address: `http://${this.loopback}:${PORTS.transit}`, token: this.token };
+      : { type: 'transit', address: `http://${this.transit.host}:${this.transit.port}`, token: this.token };
   }
 
   /**

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import type { Server as TlsServer } from 'node:https';
-import type { Server } from 'node:net';
+import type { ListenOptions, Server } from 'node:net';
 import { transitServer } from '../../engine/index.js';
-import { type PeerKeys, PORTS, reasonOf } from '../../schema/index.js';
+import { listenerOf, type PeerKeys, reasonOf } from '../../schema/index.js';
 import { isEnrolled, type Node } from '../node.js';
 import { askPeers } from './ask-peers.js';
 import { peerServer, peerTls } from './peer-server.js';
@@ -25,9 +25,9 @@ export class PeerPorts {
     if (peerKeys.held === null || !isEnrolled(this.node)) return;
     if (peerKeys.held.state.stanza === 'transit' && !this.#transit) {
       const server = transitServer(peerKeys.token, () => peerKeys.held?.keys ?? []);
-      this.#transit = await listening(server, PORTS.transit, peerKeys.loopback);
+      this.#transit = await listening(server, peerKeys.transit);
     }
-    this.#peers ??= await listening(peerServer(this.node), PORTS.peers, identity.address);
+    this.#peers ??= await listening(peerServer(this.node), listenerOf(identity.address, 'peers'));
   }
 
   /** Takes on a renewed certificate, and other CAs. */
@@ -36,8 +36,8 @@ export class PeerPorts {
   }
 }
 
-async function listening<S extends Server>(server: S, port: number, address: string): Promise<S> {
-  await once(server.listen(port, address), 'listening');
+async function listening<S extends Server>(server: S, at: ListenOptions): Promise<S> {
+  await once(server.listen(at), 'listening');
   return server;
 }
 

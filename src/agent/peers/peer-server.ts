@@ -4,6 +4,7 @@ import { createServer, type Server } from 'node:https';
 import type { SecureContextOptions, TLSSocket } from 'node:tls';
 import {
   CERTIFICATE_MOUNT,
+  ipOf,
   type Peer,
   type PeerKeysReply,
   peerKeysNeeded,
@@ -42,7 +43,7 @@ function callerOf({ socket }: IncomingMessage): Peer {
 async function answer(node: Node, caller: Peer, body: unknown): Promise<PeerKeysReply> {
   const { revision } = peerKeysRequest.parse(body);
   const { state, held } = node.peerKeys;
-  if (!state?.members.some(({ id, address }) => id === caller.id && address === caller.address)) {
+  if (!state?.members.some(({ id, address }) => id === caller.id && ipOf(address) === caller.address)) {
     throw noMember(node, caller);
   }
   if (held === null) throw peerKeysNeeded(node.identity.environment, node.identity.machine_id);

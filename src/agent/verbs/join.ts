@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import { identityOf } from '../../lib/index.js';
-import { type JoinRequest, PORTS } from '../../schema/index.js';
+import { hasPortBlock, hostPortOf, type JoinRequest } from '../../schema/index.js';
 import { awaitEngine } from '../engine/await.js';
 import type { Node } from '../node.js';
 
@@ -24,7 +24,9 @@ export async function join(node: Node, request: JoinRequest): Promise<void> {
       joiner: pid === null ? null : identityOf(pid),
     });
     await engine.raft.join({
-      leader_api_addr: request.outside?.api_addr ?? `https://${request.leader.address}:${PORTS.api}`,
+      leader_api_addr: request.outside?.api_addr ?? `https://${hostPortOf(request.leader.address, 'api')}`,
+      // The nodes of one server have the same IP address in their certificates.
+      ...(hasPortBlock(request.leader.address) && !request.outside && { leader_tls_servername: request.leader.id }),
       leader_ca_cert: request.outside?.ca ?? readFileSync(node.home.tls.serverCa, 'utf8'),
       retry,
       ...(request.non_voter ? { non_voter: true } : {}),

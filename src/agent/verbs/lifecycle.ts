@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { removeDurably, writeDurably } from '../../lib/index.js';
-import { PORTS, type RecoveryMode } from '../../schema/index.js';
+import { hostPortOf, type RecoveryMode } from '../../schema/index.js';
 import { restartWithNewOptions } from '../configuration/new-options.js';
 import { awaitAnswer, awaitEngine } from '../engine/await.js';
 import type { AgentHome } from '../home.js';
@@ -115,6 +115,6 @@ function isItsOwn({ peers, data }: AgentHome): boolean {
 
 function onlyMe({ identity }: Node): string {
   return JSON.stringify([
-    { id: identity.machine_id, address: `${identity.address}:${PORTS.cluster}`, non_voter: false },
+    { id: identity.machine_id, address: hostPortOf(identity.address, 'cluster'), non_voter: false },
   ]);
 }

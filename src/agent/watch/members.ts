@@ -1,4 +1,5 @@
 import type { EngineClient, Health, Leader } from '../../engine/index.js';
+import { nodeAt } from '../../schema/index.js';
 import { briefly, type Node } from '../node.js';
 
 /** What another member says of itself to everybody. */
@@ -21,7 +22,7 @@ export class OtherMembers {
    */
   async leading(named: string): Promise<Heard | null> {
     const own = this.node.identity.address;
-    const told = named === '' ? own : new URL(named).hostname;
+    const told = named === '' ? own : nodeAt(named);
     const first = told === own ? null : await this.ask(told);
     if (first?.leader.is_self) return first;
     // The list is that of the last deploy: during a rollout another node may lead.

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { Leader } from '../../engine/index.js';
 import { isBindable } from '../../lib/index.js';
-import { PORTS } from '../../schema/index.js';
+import { listenerOf } from '../../schema/index.js';
 import { briefly, type Node } from '../node.js';
 import { restart } from '../verbs/lifecycle.js';
 import { noteFault } from './faults.js';
@@ -41,14 +41,14 @@ export class PortWatch {
 
   /** @param own what this node's engine says. @param now milliseconds since the epoch */
   async look(own: Leader, now: number): Promise<void> {
-    const { address } = this.node.identity;
-    const isClosed = await isBindable(address, [PORTS.cluster]);
+    const { host, port } = listenerOf(this.node.identity.address, 'cluster');
+    const isClosed = await isBindable(host, [port]);
     this.#closedLooks = isClosed ? this.#closedLooks + 1 : 0;
     const isMissing = this.#closedLooks >= CLOSED_LOOKS;
-    const closed = `its engine does not listen on ${address}:${PORTS.cluster}, which was in use when it started`;
+    const closed = `its engine does not listen on ${host}:${port}, which was in use when it started`;
     noteFault(this.node, 'port', isMissing ? closed : null);
     const isTaken = !isClosed && this.#isTaken(own);
-    noteFault(this.node, 'port-taken', isTaken ? `another program listens on ${address}:${PORTS.cluster}` : null);
+    noteFault(this.node, 'port-taken', isTaken ? `another program listens on ${host}:${port}` : null);
     if (isMissing || (isTaken && own.is_self)) await this.#restart(own, now);
   }
 
@@ -58,7 +58,8 @@ export class PortWatch {
     const checked = `${supervisor.pid} ${own.is_self}`;
     const isSuspect = checked !== this.#checked || faults.has('port-taken') || faults.has('log');
     this.#checked = checked;
-    return isSuspect && isHeldByOther(identity.address, PORTS.cluster, supervisor.pid ?? 0);
+    const { host, port } = listenerOf(identity.address, 'cluster');
+    return isSuspect && isHeldByOther(host, port, supervisor.pid ?? 0);
   }
 
   /**
@@ -81,8 +82,8 @@ export class PortWatch {
 }
 
 /**
- * Whether a program other than this process listens on a port of this machine. False where that cannot be seen: on a
- * nspawn machine the engine runs as another user, and nothing else listens there.
+ * Whether a program other than this process listens on a port of this machine. False where that cannot be seen: where
+ * systemd runs the engine, it runs as another user.
  */
 export function isHeldByOther(address: string, port: number, pid: number): boolean {
   try {

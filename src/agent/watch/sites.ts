@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { httpText } from '../../lib/index.js';
-import { type Followed, followed, hasSecondPlace, PORTS, reasonOf } from '../../schema/index.js';
+import { type Followed, followed, hasSecondPlace, listenerOf, nodeAt, reasonOf } from '../../schema/index.js';
 import { DurableDocument } from '../durable-document.js';
 import { followAdmission } from '../entry/virtual-ip.js';
 import { briefly, isEnrolled, type Node } from '../node.js';
@@ -40,7 +40,7 @@ export async function takeoversToTell(node: Node, above: number): Promise<z.infe
 
 async function leadsAt(node: Node, url: string): Promise<boolean> {
   if (url === '') return false;
-  const client = node.engine.at(new URL(url).hostname);
+  const client = node.engine.at(nodeAt(url));
   const said = await client.leader(briefly(node)).catch(() => null);
   await client.close();
   return said?.is_self === true;
@@ -71,8 +71,8 @@ export async function haltIfSuperseded(node: Node): Promise<void> {
   );
 }
 
-async function takeoversAt(host: string, ca: Buffer, above: number): Promise<number> {
-  const asked = { protocol: 'https:', host, port: PORTS.probe, path: `/takeovers?above=${above}`, ca };
+async function takeoversAt(address: string, ca: Buffer, above: number): Promise<number> {
+  const asked = { protocol: 'https:', ...listenerOf(address, 'probe'), path: `/takeovers?above=${above}`, ca };
   const { text } = await httpText({ ...asked, signal: AbortSignal.timeout(ANSWER_MS) });
   return answer.parse(JSON.parse(text)).takeovers;
 }

@@ -1,4 +1,4 @@
-import { CERTIFICATE_MOUNT } from '../../schema/index.js';
+import { CERTIFICATE_MOUNT, nodeAt } from '../../schema/index.js';
 import type { Node } from '../node.js';
 import type { OtherMembers } from './members.js';
 
@@ -36,7 +36,7 @@ export class Succession {
     try {
       const { client_token } = await engine.cert(CERTIFICATE_MOUNT).login('agent', WITHIN);
       const servers = await engine.withToken(client_token).raft.configuration(WITHIN);
-      this.#voters = servers.filter(({ voter }) => voter).map(({ address }) => address.replace(/:\d+$/, ''));
+      this.#voters = servers.filter(({ voter }) => voter).map(({ address }) => nodeAt(address));
     } catch {
       // The last answer holds: an engine whose disk hangs gives no other.
       this.#readAt = now - READ_MS + AGAIN_MS;

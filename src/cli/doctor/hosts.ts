@@ -1,18 +1,36 @@
 import * as z from 'zod';
-import { HostShell, lackedByHost } from '../../drivers/index.js';
+import { firewallCommands, firewallFix, HostShell, lackedByHost, unreachedFrom } from '../../drivers/index.js';
 import { openEnvironment } from '../../environment/index.js';
-import { architecture, hostLogin, QuorateError, reasonOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import {
+  architecture,
+  hasPortBlock,
+  hostLogin,
+  ipOf,
+  nodeAddress,
+  QuorateError,
+  reasonOf,
+  USUAL_ARCHITECTURE,
+} from '../../schema/index.js';
 import { type Finding, fail, ok, type Surroundings, warn } from './finding.js';
 
+const { user, port, host_key, identity_file } = hostLogin.shape;
 const declared = z.object({
   address: z.string(),
-  node_addresses: z.array(z.ipv4()),
-  login: hostLogin.extend({
-    host_key: hostLogin.shape.host_key.default(null),
-    identity_file: hostLogin.shape.identity_file.default(null),
+  node_addresses: z.array(nodeAddress),
+  login: z.object({
+    user: user.default(null),
+    port: port.default(null),
+    host_key: host_key.default(null),
+    identity_file: identity_file.default(null),
   }),
 });
-const seed = z.object({ virtual_ip: z.object({ address: z.string() }).optional() });
+type Declared = z.infer<typeof declared>;
+
+const seed = z.object({
+  virtual_ip: z.object({ address: z.string() }).optional(),
+  services: z.object({ port: z.number() }).optional(),
+  access: z.record(z.string(), z.array(z.string())).default({}),
+});
 const synthesised = z.object({
   locals: z.object({ quorate_hosts: z.array(declared) }),
   resource: z.object({
@@ -26,38 +44,83 @@ const synthesised = z.object({
   }),
 });
 
+type LogIn = <T>(host: Declared, work: (shell: HostShell) => Promise<T>) => Promise<T>;
+
 /** Logs in to every host of the stack and finds what it lacks, as a deploy does. Empty for a stack without hosts. */
 export async function checkHosts({ configuration, project }: Surroundings): Promise<readonly Finding[]> {
   const stack = synthesised.safeParse(configuration).data;
   if (stack === undefined) return [];
   const { machines } = stack.resource.quorate_hosted_machine;
   const { hosting } = await openEnvironment(project, machines.environment).siteAt({ type: 'hosts' });
-  const virtual = seed.parse(JSON.parse(machines.seed)).virtual_ip?.address;
-  const check = async ({ address, login, node_addresses: addresses }: z.infer<typeof declared>): Promise<Finding[]> => {
+  const { virtual_ip, services, access } = seed.parse(JSON.parse(machines.seed));
+  const logIn: LogIn = ({ login, address }, work) =>
+    HostShell.on({ ...login, address }, { project, patient: true }, work);
+  const check = async (host: Declared): Promise<Finding[]> => {
+    const { address, login, node_addresses: addresses } = host;
     const name = `host ${address}`;
-    try {
-      const needs = { architecture: machines.architecture, addresses };
-      const lacked = await HostShell.on({ ...login, address }, { project, patient: true }, (shell) =>
-        lackedByHost(shell, needs),
-      );
-      if (lacked.length > 0) return lacked.map(({ lacks, cure }) => fail(name, lacks, cure));
-      await hosting?.assertFree({ ...login, address }, { nodes: addresses, virtual });
-      const fit = `can run a node on ${addresses.join(' and ')}`;
-      if (addresses.length > 1) return [ok(name, fit)];
+    const needs = { architecture: machines.architecture, addresses, port: services?.port };
+    const lacked = await logIn(host, (shell) => lackedByHost(shell, needs));
+    if (lacked.length > 0) return lacked.map(({ lacks, cure }) => fail(name, lacks, cure));
+    await hosting?.assertFree({ ...login, address }, { nodes: addresses, virtual: virtual_ip?.address });
+    const fit = `can run a node on ${addresses.join(' and ')}`;
+    if (addresses.length > 1) return [ok(name, fit)];
+    const fix = 'A second address in `nodeAddresses` enables blue/green upgrades.';
+    return [warn(name, `${fit}, but not a second one during an upgrade`, fix)];
+  };
+  const hosts = stack.locals.quorate_hosts;
+  const found = await Promise.all(hosts.map((host) => check(host).catch(failure(`host ${host.address}`))));
+  const fit = hosts.filter((host, at) => host.node_addresses.some(hasPortBlock) && found[at]?.every(isNoFailure));
+  return [...found.flat(), ...(await checkFirewalls(fit, hosts, Object.values(access).flat(), logIn))];
+}
+
+const isNoFailure = ({ result }: Finding) => result !== 'fail';
+const ipOfHost = ({ node_addresses: [first = ''] }: Declared) => ipOf(first);
+
+/**
+ * Whether the servers that can be logged in to reach each other, and which rules their firewalls still need.
+ *
+ * @param networks of clients, operators and further members
+ */
+async function checkFirewalls(
+  fit: readonly Declared[],
+  all: readonly Declared[],
+  networks: readonly string[],
+  logIn: LogIn,
+): Promise<readonly Finding[]> {
+  const others = (host: Declared, among: readonly Declared[]) => among.filter((one) => one !== host).map(ipOfHost);
+  const unreached = await Promise.all(
+    fit.map((host) =>
+      logIn(host, (shell) => unreachedFrom(shell, others(host, fit))).catch((): readonly string[] => []),
+    ),
+  );
+  const check = async (host: Declared, shell: HostShell): Promise<Finding[]> => {
+    const name = `firewall ${host.address}`;
+    const sources = [...others(host, all), ...networks];
+    const blocked = fit.filter((_, at) => unreached[at]?.includes(ipOfHost(host))).map(ipOfHost);
+    if (blocked.length > 0) {
       return [
-        warn(
+        fail(
           name,
-          `${fit}, but not a second one during an upgrade`,
-          'A second address in `nodeAddresses` enables blue/green upgrades.',
+          `${blocked.join(' and ')} cannot connect to the ports of its nodes`,
+          await firewallFix(shell, sources),
         ),
       ];
-    } catch (error) {
-      return [
-        error instanceof QuorateError
-          ? fail(name, error.message, error.cure)
-          : fail(name, reasonOf(error), 'Try it with ssh.'),
-      ];
     }
+    const { firewall, commands = [] } = (await firewallCommands(shell, sources)) ?? {};
+    if (commands.length === 0) return [ok(name, 'the other servers can connect to the ports of its nodes')];
+    const message = `${firewall} has no rule for some servers or clients`;
+    return [warn(name, message, `Unless broader rules admit them, run as root:\n${commands.join('\n')}`)];
   };
-  return (await Promise.all(stack.locals.quorate_hosts.map(check))).flat();
+  const found = fit.map((host) =>
+    logIn(host, (shell) => check(host, shell)).catch(failure(`firewall ${host.address}`)),
+  );
+  return (await Promise.all(found)).flat();
+}
+
+function failure(name: string): (error: unknown) => Finding[] {
+  return (error) => [
+    error instanceof QuorateError
+      ? fail(name, error.message, error.cure)
+      : fail(name, reasonOf(error), 'Try it with ssh.'),
+  ];
 }

@@ -1,5 +1,5 @@
 import type { EngineClient } from '../../engine/index.js';
-import { PORTS } from '../../schema/index.js';
+import { hasPortBlock, ipOf, PORTS } from '../../schema/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 import type { Setting } from './setting.js';
 
@@ -11,8 +11,9 @@ const PATH = 'identity/oidc/config';
  *
  * An issuer that is set is never changed, not even ours when the stack gets other names: verifiers rely on it.
  */
-export function issuerSettings({ names, balancer_address, port }: ClusterSpec): readonly Setting[] {
-  const host = names?.[0] ?? balancer_address;
+export function issuerSettings({ names, balancer_address, port, members }: ClusterSpec): readonly Setting[] {
+  const server = Object.values(members).find(({ address }) => hasPortBlock(address));
+  const host = names?.[0] ?? balancer_address ?? (server ? ipOf(server.address) : null);
   if (host === null) return [];
   const issuer = `https://${host}:${port ?? PORTS.api}`;
   const isSet = async (engine: EngineClient) => Boolean((await engine.read(PATH))?.['issuer']);

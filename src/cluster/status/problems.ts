@@ -23,6 +23,8 @@ type Facts = Omit<StatusReport, 'problems' | 'healthy'> & {
   readonly seal_server: SealServerView | null;
   /** Nodes whose own agent shows what is wrong with them. */
   readonly explained: readonly string[];
+  /** Nodes whose host does not answer. No deploy brings them back. @default none */
+  readonly silent?: readonly string[];
 };
 
 /** What is wrong, each with its fix; empty when nothing is. */
@@ -99,9 +101,9 @@ export function removed(id: string, environment: string): Problem {
   return { code: 'QRT-REMOVED', message: `${id} was removed from the cluster and still runs`, fix };
 }
 
-function tolerance({ failure_tolerance, desired, voters, environment }: Facts): Problem[] {
+function tolerance({ failure_tolerance, desired, voters, environment, silent = [] }: Facts): Problem[] {
   const designed = Math.floor((desired.length - 1) / 2);
-  if (failure_tolerance >= designed && voters >= desired.length) return [];
+  if (failure_tolerance + silent.length >= designed && voters >= desired.length) return [];
   return [
     {
       code: 'QRT-TOLERANCE',

@@ -80,6 +80,7 @@ export function statusOf(
     snapshots: snapshotsOf(look),
     paused: look.observed.paused,
   };
+  const silent = silentHosts(look, report);
   const context = {
     desired: votingOf(
       membersOf(spec).map(({ machine_id }) => machine_id),
@@ -90,7 +91,9 @@ export function statusOf(
     explained: [
       ...look.nodes.filter(({ status }) => faultsOf(status).length > 0).map(({ machine }) => machine.id),
       ...look.observed.facts.stale,
+      ...silent.map(({ node }) => node),
     ],
+    silent: silent.map(({ node }) => node),
   };
   const { joining } = look.observed.facts;
   const problems = withCause(causeOf(spec, look.observed, nodes), [
@@ -98,7 +101,7 @@ export function statusOf(
     // Who leads and votes in a foreign cluster is not known here.
     ...(joining === null ? problemsOf({ ...report, ...context }) : [joiningReport(joining, spec.environment)]),
     ...staleNodes(look, spec.environment),
-    ...silentHosts(look, spec.environment),
+    ...silent.map(({ problem }) => problem),
     ...nodeFaults(look, spec.environment),
     ...ghosts(voters, nodes, spec.environment),
     ...expiringCertificates(look, spec.environment, Date.now()),
@@ -142,15 +145,21 @@ function staleNodes({ nodes, observed }: Look, environment: string): Problem[] {
   ];
 }
 
-/** No platform says that a host is dead: only the operator can (law 9). */
-function silentHosts({ nodes }: Look, environment: string): Problem[] {
-  return nodes
-    .filter(({ machine }) => machine.host !== undefined && machine.state === 'unknown')
-    .map(({ machine: { id, host } }) => ({
+/** Nodes whose host is silent, or rejects the login. No platform says that a host is dead: only the operator can (law 9). */
+function silentHosts(
+  { nodes }: Look,
+  { environment, failure_tolerance: spare }: Pick<StatusReport, 'environment' | 'failure_tolerance'>,
+): { readonly node: string; readonly problem: Problem }[] {
+  return nodes.flatMap(({ machine: { id, host, state, refusal }, status }) => {
+    if (refusal && status === null) return [{ node: id, problem: refusal }];
+    if (host === undefined || state !== 'unknown') return [];
+    const problem = {
       code: 'QRT-HOST-UNREACHABLE',
-      message: `neither ${id} nor its host ${host} answers`,
-      fix: `Switch the host on: its node starts by itself. If it is dead, run \`quorate remove ${environment} ${id} --lost\`, put another host in its place in the stack, and deploy.`,
-    }));
+      message: `neither ${id} nor its host ${host} answers; ${spare} more hosts may fail`,
+      fix: `If the host is off, switch it on: its node starts by itself. If it is dead, run \`quorate remove ${environment} ${id} --lost\`, put another host in its place in the stack, and deploy.`,
+    };
+    return [{ node: id, problem }];
+  });
 }
 
 function nodesOf(look: Look, voters: ReadonlySet<string>): StatusReport['nodes'] {

@@ -1,42 +1,35 @@
-import { isIPv4 } from 'node:net';
 import { TerraformLocal, type TerraformResource, Token } from 'cdktf';
 import type { Construct } from 'constructs';
+import { STOCK_RECIPE } from '../../platforms/machines/recipe.js';
 import {
-  type Host,
+  hasPortBlock,
   hasSecondPlace,
-  host,
+  ipOf,
   isInSecondPlace,
-  isWithin,
   NSPAWN_PACKAGE,
   USUAL_ARCHITECTURE,
 } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
 import type { Custody } from '../custody.js';
-import { Entry } from '../entry.js';
+import type { Entry } from '../entry.js';
 import { QuorateHostedMachine, QuorateImage, type QuorateMember, QuorateOperator, QuorateSlots } from '../l1/index.js';
 import { enrolments, MEMBERS, REPLACED } from '../members.js';
 import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
 import { type Access, accessOf, namedCustody, sealsOf } from '../self-managed.js';
+import { assertAdmitted, assertServicesFit, type CheckedHost, checkedHosts } from './checks.js';
 import type { HostProps, HostsPlatformProps } from './props.js';
-
-/** A host whose properties were checked. */
-interface CheckedHost extends Host {
-  readonly zone: string;
-  readonly nodeAddresses: readonly string[];
-  readonly gateway: string | undefined;
-}
-
-const NAMES: Readonly<Record<string, string>> = { host_key: 'hostKey', identity_file: 'identityFile' };
 
 /** Terraform expression for the hosts, in the stack's order. `quorate doctor` reads this local value. */
 const LISTED = 'local.quorate_hosts';
 const ADDRESSES = 'address = h.address, node_addresses = h.node_addresses';
 
-/** A cluster on existing servers. Each runs one node, in a systemd-nspawn container with its own address. */
+/** A cluster on existing servers. Each runs one node: as services on its own address, or in a container with another. */
 export class HostsPlatform implements Platform {
   readonly ownSeal = 'peers';
-  readonly imageForm = 'machine';
+  readonly imageForm: 'machine' | 'stock';
+  /** @internal */
+  readonly imageRecipe: string | undefined;
   /** @internal */
   readonly placesFollowers = true;
   readonly zones: readonly string[];
@@ -44,23 +37,24 @@ export class HostsPlatform implements Platform {
   /** @internal */
   readonly imagePackages: readonly string[];
   readonly #hosts: readonly CheckedHost[];
-  readonly #entry: Entry;
+  readonly #entry: Entry | undefined;
+  /** Whether the nodes run as services on their servers' own addresses. */
+  readonly #isServices: boolean;
   readonly #access: Access;
 
   /** @throws Error when a property is wrong, with what to write instead */
-  constructor(hosts: readonly HostProps[], props: HostsPlatformProps) {
-    if (!(props?.entry instanceof Entry)) {
-      throw new Error(
-        "Platform.hosts needs an endpoint for clients, for example { entry: Entry.at('vault.example.com') }",
-      );
-    }
+  constructor(hosts: readonly HostProps[], props: HostsPlatformProps = {}) {
     this.#entry = props.entry;
     this.#hosts = checkedHosts(hosts, props.entry);
+    this.#isServices = this.#hosts.some(({ nodeAddresses }) => nodeAddresses.some(hasPortBlock));
     this.zones = this.#hosts.map(({ zone }) => zone);
     this.architecture = architectureNamed(props.architecture ?? USUAL_ARCHITECTURE);
-    this.imagePackages = [NSPAWN_PACKAGE, ...props.entry.packages];
-    this.#access = accessOf(props);
-    assertAdmitted(this.#hosts, this.#access.members);
+    this.imageForm = this.#isServices ? 'stock' : 'machine';
+    this.imageRecipe = this.#isServices ? STOCK_RECIPE : undefined;
+    this.imagePackages = this.#isServices ? [] : [NSPAWN_PACKAGE, ...(props.entry?.packages ?? [])];
+    // The servers' own addresses are not part of a node's identity: another server in the list replaces no other node.
+    this.#access = { ...accessOf(props), ...(this.#isServices && props.members === undefined && { members: [] }) };
+    if (!this.#isServices) assertAdmitted(this.#hosts, this.#access.members);
   }
 
   custodyOf(asked: Custody | undefined): Custody {
@@ -74,15 +68,20 @@ export class HostsPlatform implements Platform {
     const hosts = this.#hosts.map((host) => ({ ...host, follower: followerZones.includes(host.zone) }));
     if (hasSecondPlace(slots)) assertBothPlacesFit(hosts, slots);
     else assertFit(hosts, slots);
+    if (this.#isServices) assertServicesFit(request);
     const bySlot = slotted(scope, environment, hosts);
-    const image = pinned(new QuorateImage(scope, 'image', { ...request.image, environment }), 'image');
+    const image = pinned(new QuorateImage(scope, 'image', { ...request.image, environment, onDemand: true }), 'image');
     const operator = pinned(
-      new QuorateOperator(scope, 'operator', { environment, site: { type: 'hosts' } }),
+      new QuorateOperator(scope, 'operator', {
+        environment,
+        site: { type: 'hosts', ...(this.#isServices && { services: true }) },
+      }),
       'operator',
     );
     const members = this.#machines(scope, request, bySlot, [image, operator]);
     return {
-      address: this.#entry.address,
+      address: this.#entry?.address ?? ipOf(hosts[0]?.nodeAddresses[0] ?? ''),
+      hasNoBalancer: this.#entry === undefined,
       members: MEMBERS,
       hosts: Token.asAny(`\${{ for slot, h in ${bySlot} : slot => { ${ADDRESSES} } }}`),
       ...sealsOf(request),
@@ -99,6 +98,9 @@ export class HostsPlatform implements Platform {
     dependsOn: TerraformResource[],
   ): QuorateMember {
     const { environment, image, port, isNamed } = request;
+    const endpoint = this.#isServices
+      ? { services: { port, named: isNamed } }
+      : this.#entry?.seedFor({ port, isNamed });
     const machines = new QuorateHostedMachine(scope, 'machines', {
       environment,
       slot: '${each.key}',
@@ -109,7 +111,8 @@ export class HostsPlatform implements Platform {
       gateway: '${try(each.value.gateway, null)}',
       image: image.digest,
       ...(image.architecture && { architecture: image.architecture }),
-      seed: JSON.stringify({ ...this.#entry.seedFor({ port, isNamed }), access: this.#access }),
+      bake: '${jsonencode(quorate_image.image)}',
+      seed: JSON.stringify({ ...endpoint, access: this.#access }),
       dependsOn,
       ...REPLACED,
     });
@@ -117,7 +120,7 @@ export class HostsPlatform implements Platform {
     for (const name of ['login', 'node_addresses']) machines.addOverride(name, `\${each.value.${name}}`);
 
     const own = (attribute: string) => `\${quorate_hosted_machine.machines[each.key].${attribute}}`;
-    const members = enrolments(scope, request, this.#entry.address, own);
+    const members = enrolments(scope, request, this.#entry?.address, own);
     members.addOverride('for_each', '${quorate_hosted_machine.machines}');
     return members;
   }
@@ -173,45 +176,4 @@ function assertBothPlacesFit(hosts: readonly PlacedHost[], slots: readonly strin
       `Every host runs one node, and the stack has ${length} hosts ${isSecond ? 'in' : 'outside of'} followers.zones for ${nodes} ${isSecond ? 'followers' : 'voters'}: give each host its \`zone\``,
     );
   }
-}
-
-/** @throws Error when a property is wrong, or an address is named twice */
-function checkedHosts(hosts: readonly HostProps[], entry: Entry): readonly CheckedHost[] {
-  if (!Array.isArray(hosts) || hosts.length === 0) {
-    throw new Error(`Platform.hosts takes a list with one host for each node, received ${JSON.stringify(hosts)}`);
-  }
-  const checked = hosts.map(checkedHost);
-  const all = [entry.address, ...checked.flatMap(({ address, nodeAddresses }) => [address, ...nodeAddresses])];
-  const twice = all.find((address, index) => all.indexOf(address, index + 1) > 0 && index > 0);
-  const isShared = entry.packages.length > 0 && all.lastIndexOf(entry.address) > 0;
-  if (twice === undefined && !isShared) return checked;
-  throw new Error(`Every host and every node needs its own address, received ${twice ?? entry.address} twice`);
-}
-
-function checkedHost({ address, zone = address, nodeAddresses, gateway, ...login }: HostProps): CheckedHost {
-  const { user = 'root', port = 22, hostKey, identityFile = null } = login;
-  const given = { address, user, port, host_key: hostKey?.trim() ?? null, identity_file: identityFile };
-  const { data, error } = host.safeParse(given);
-  if (error) {
-    const wrong = error.issues.map(
-      ({ path: [name = ''], message }) => `${NAMES[String(name)] ?? String(name)}: ${message}`,
-    );
-    throw new Error(`The host ${address} has an invalid ${wrong.join('; ')}`);
-  }
-  if (!Array.isArray(nodeAddresses) || nodeAddresses.length === 0 || !nodeAddresses.every((one) => isIPv4(one))) {
-    throw new Error(
-      `The host ${address} needs nodeAddresses: one or two unused IPv4 addresses of its subnet, for example ['10.0.0.21', '10.0.0.31']; received ${JSON.stringify(nodeAddresses)}`,
-    );
-  }
-  if (gateway !== undefined && !isIPv4(gateway)) {
-    throw new Error(`The gateway of the host ${address} is an IPv4 address, received '${gateway}'`);
-  }
-  return { ...data, zone, nodeAddresses, gateway };
-}
-
-/** @throws Error when the packet filter of a node would shut another node out */
-function assertAdmitted(hosts: readonly CheckedHost[], members: readonly string[]): void {
-  const outside = hosts.flatMap(({ nodeAddresses }) => nodeAddresses).find((address) => !isWithin(address, members));
-  if (outside === undefined) return;
-  throw new Error(`members has to hold every node address, and ${outside} is in none of ${members.join(', ')}`);
 }

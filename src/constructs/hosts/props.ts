@@ -2,34 +2,41 @@ import type { Entry } from '../entry.js';
 
 /** An existing server: Linux with systemd, and an SSH login that is root or may use `sudo` without a password. */
 export interface HostProps {
-  /** IPv4 address or DNS name at which deploys reach its SSH server. A change replaces its node. */
+  /** What `ssh` is given: an IPv4 address, a DNS name or a `Host` of `~/.ssh/config`. A change replaces its node. */
   readonly address: string;
+  /**
+   * IPv4 address of one of its interfaces, at which the other servers reach its node. A change replaces the node.
+   * @default `address`, if that is an IPv4 address
+   */
+  readonly privateAddress?: string;
   /**
    * Failure domain: a rack, room or site.
    * @default its address
    */
   readonly zone?: string;
   /**
-   * Unused IPv4 addresses in a subnet of the server, one of which its node takes. With two, a new node runs alongside
-   * the old one. With one, nodes are replaced one at a time, and a cluster of three tolerates no failure meanwhile.
+   * Runs its node in a container, on one of these unused IPv4 addresses in a subnet of the server. With two, a new node
+   * runs alongside the old one. With one, nodes are replaced one at a time, and a cluster of three tolerates no failure
+   * meanwhile. Either all hosts of an environment have them or none, from its first deploy on.
+   * @default none: the node runs as services on the server's own address, and uses the ports 8210 to 8229
    */
-  readonly nodeAddresses: readonly string[];
+  readonly nodeAddresses?: readonly string[];
   /**
    * Its public SSH host key, the line in `/etc/ssh/ssh_host_ed25519_key.pub`. Any other key is rejected.
-   * @default its Ed25519 key in `~/.ssh/known_hosts` or `/etc/ssh/ssh_known_hosts`; without one the deploy fails
+   * @default the keys that `ssh` knows for it; without one the deploy fails
    */
   readonly hostKey?: string;
-  /** @default 'root' */
+  /** @default the user that `ssh` chooses; with `nodeAddresses`, 'root' */
   readonly user?: string;
-  /** Port of its SSH server. @default 22 */
+  /** Port of its SSH server. @default the port that `ssh` chooses; with `nodeAddresses`, 22 */
   readonly port?: number;
   /**
    * File with the private key of the login, relative to the project or to `~/`. Only its name is in the state.
-   * @default `id_ed25519`, `id_ecdsa` and `id_rsa` in `~/.ssh`. The keys of the SSH agent are always tried
+   * @default the keys that `ssh` chooses. The keys of the SSH agent are always tried
    */
   readonly identityFile?: string;
   /**
-   * Default gateway of its node. A change replaces the node.
+   * Default gateway of its node, with `nodeAddresses`. A change replaces the node.
    * @default that of the server, if it is on the interface of `nodeAddresses`; else none
    */
   readonly gateway?: string;
@@ -37,8 +44,11 @@ export interface HostProps {
 
 /** Properties of a platform of existing servers. A change replaces the nodes, unless it is one of `Entry.at`. */
 export interface HostsPlatformProps {
-  /** How clients reach the cluster. */
-  readonly entry: Entry;
+  /**
+   * How clients reach the cluster. Hosts with `nodeAddresses` need one, and only they can have `Entry.virtualIp`.
+   * @default the servers' own addresses: the cluster's `port` on each leads to its current node
+   */
+  readonly entry?: Entry;
   /**
    * Networks (CIDR) from which deploys and commands reach the nodes.
    * @default the private networks 10.0.0.0/8, 172.16.0.0/12 and 192.168.0.0/16
@@ -50,8 +60,9 @@ export interface HostsPlatformProps {
    */
   readonly clients?: readonly string[];
   /**
-   * Networks (CIDR) from which nodes accept other nodes. Deploy a new network before you add its first host.
-   * @default the private networks
+   * Networks (CIDR) from which nodes accept other nodes. With `nodeAddresses`, deploy a new network before you add its
+   * first host. Without them, the listed servers are always accepted, and these networks in addition.
+   * @default with `nodeAddresses` the private networks, else none
    */
   readonly members?: readonly string[];
   /** Processor architecture of the servers. @default 'amd64' */

@@ -1,4 +1,12 @@
-import { type Architecture, QuorateError } from '../../schema/index.js';
+import {
+  type Architecture,
+  BLOCK_PORTS,
+  hasPortBlock,
+  ipOf,
+  PORTS,
+  QuorateError,
+  SERVICES_HOME,
+} from '../../schema/index.js';
 import type { HostShell } from './shell.js';
 import { FIND_LINK, HOSTED } from './unit.js';
 
@@ -12,40 +20,78 @@ export interface HostLack {
 export interface HostNeeds {
   readonly architecture: Architecture;
   readonly addresses: readonly string[];
+  /** The clients' port, for nodes on the host's own address. @default 8200 */
+  readonly port?: number | undefined;
 }
 
 /** Debian's package of each program that is run on a host. */
 const PROGRAMS: Readonly<Record<string, string>> = {
   ip: 'iproute2',
+  ss: 'iproute2',
   mount: 'mount',
   unshare: 'util-linux',
   nsenter: 'util-linux',
   flock: 'util-linux',
+  bash: 'bash',
+  gzip: 'gzip',
   'ssh-keygen': 'openssh-client',
 };
 const PROCESSORS: Readonly<Record<Architecture, string>> = { amd64: 'x86_64', arm64: 'aarch64' };
-/** Two images of 150 MB, and room for the data of two nodes. */
+/** Two images, and room for the data of two nodes. */
 const LEAST_MIB = 1024;
+/** Of glibc for Node.js 22, of Linux for packet filter tables that belong to a process, of systemd for `ProtectProc`. */
+const LEAST = { glibc: '2.28', Linux: '5.12', systemd: '247' };
 
-/** Finds what a host lacks, and changes nothing on it. */
-export async function lackedByHost(shell: HostShell, needs: HostNeeds): Promise<readonly HostLack[]> {
-  const script = `[ -d /run/systemd/system ] || echo systemd
-for name in ${Object.keys(PROGRAMS).join(' ')}; do command -v $name > /dev/null || echo program $name; done
-for name in squashfs overlay; do grep -qw $name /proc/filesystems || modprobe -qn $name 2>/dev/null || echo module $name; done
+const programs = (names: string) => `for name in ${names}; do command -v $name > /dev/null || echo program $name; done`;
+
+/** `modprobe -n` succeeds also where the module's `install` command was replaced to forbid it. */
+const modules = (names: string) => `for name in ${names}; do
+  grep -qw $name /proc/filesystems || modprobe -nv $name 2>/dev/null | tail -n 1 | grep -q ^insmod || echo module $name
+done`;
+
+function forContainers({ addresses }: HostNeeds): string {
+  return `${programs('ip mount unshare nsenter flock ssh-keygen')}
+${modules('squashfs overlay')}
 [ -e /dev/loop-control ] || echo loop
-echo processor $(uname -m)
-echo disk $(df -Pm /var/lib | tail -n 1 | tr -s ' ' | cut -d ' ' -f 4)
 command -v ip > /dev/null || exit 0
-for address in ${needs.addresses.join(' ')}; do
+for address in ${addresses.join(' ')}; do
 ${FIND_LINK}
 [ -n "$link" ] || echo network $address
 [ -z "$(ip -4 -o address show to $address)" ] || echo own $address
 done`;
+}
+
+/** Nothing listens on the endpoint's ports, whose connections are redirected: they would be taken from whatever does. */
+function forServices({ addresses, port = PORTS.api }: HostNeeds): string {
+  const ip = ipOf(addresses[0] ?? '');
+  return `${programs('ip ss mount flock bash gzip')}
+command -v nft > /dev/null || command -v apt-get > /dev/null || echo nft
+older() { [ "$(printf '%s\\n' "$2" "$3" | sort -V | head -n 1)" = "$2" ] || echo version $1 $2 $3; }
+older glibc ${LEAST.glibc} "$(getconf GNU_LIBC_VERSION 2>/dev/null | cut -d ' ' -f 2)"
+older Linux ${LEAST.Linux} "$(uname -r)"
+older systemd ${LEAST.systemd} "$(systemctl --version 2>/dev/null | awk 'NR == 1 { print $2 }')"
+! findmnt -n -o OPTIONS -T /var/lib | grep -qw noexec || echo noexec
+command -v ss > /dev/null || exit 0
+[ -n "$(ip -4 -o address show to ${ip})" ] || echo foreign ${ip}
+blocks=$(seq ${BLOCK_PORTS.first} ${BLOCK_PORTS.last})
+[ ! -d ${SERVICES_HOME} ] || blocks=
+for port in ${port} ${PORTS.probe} $blocks; do [ -z "$(ss -Hltn sport = :$port)" ] || echo port $port; done`;
+}
+
+/** Finds what a host lacks, and changes nothing on it. */
+export async function lackedByHost(shell: HostShell, needs: HostNeeds): Promise<readonly HostLack[]> {
+  const script = `[ -d /run/systemd/system ] || echo systemd
+echo processor $(uname -m)
+echo disk $(df -Pm /var/lib | tail -n 1 | tr -s ' ' | cut -d ' ' -f 4)
+${needs.addresses.some(hasPortBlock) ? forServices(needs) : forContainers(needs)}`;
   const lines = (await shell.run('be examined', script)).trim().split('\n');
   return lines.flatMap((line) => lackOf(line.split(' '), needs) ?? []);
 }
 
-function lackOf([kind, value = '']: readonly string[], { architecture }: HostNeeds): HostLack | null {
+function lackOf(
+  [kind, value = '', least, found = 'none']: readonly string[],
+  { architecture }: HostNeeds,
+): HostLack | null {
   switch (kind) {
     case 'systemd':
       return { lacks: 'it does not run systemd', cure: 'Use a server with systemd, for example Debian 12.' };
@@ -71,6 +117,28 @@ function lackOf([kind, value = '']: readonly string[], { architecture }: HostNee
       };
     case 'own':
       return { lacks: `${value} is its own address`, cure: 'Choose `nodeAddresses` that nothing else uses.' };
+    case 'nft':
+      return { lacks: 'nft is not installed', cure: 'Install the package nftables; its service can stay disabled.' };
+    case 'version':
+      return {
+        lacks: `it needs ${value} ${least} or later, and has ${found}`,
+        cure: 'Use a newer distribution, for example Debian 12.',
+      };
+    case 'noexec':
+      return {
+        lacks: '/var/lib is mounted with noexec',
+        cure: 'Mount it without noexec: the binaries of nodes are stored there.',
+      };
+    case 'foreign':
+      return {
+        lacks: `${value} is not the address of any of its interfaces`,
+        cure: 'Set `privateAddress` to the address that `ip -4 address` shows on it, at which the other servers reach it.',
+      };
+    case 'port':
+      return {
+        lacks: `another program listens on port ${value}`,
+        cure: `Stop that program: \`ss -ltnp sport = :${value}\` shows it. For clients, the cluster's \`port\` selects another port.`,
+      };
     default:
       return null;
   }
@@ -89,7 +157,7 @@ export async function assertHostFit(shell: HostShell, needs: HostNeeds, taken: s
     const message = `the host ${address} cannot run a node: ${lacked.map(({ lacks }) => lacks).join('; ')}`;
     throw new QuorateError('QRT-HOST-UNFIT', message, [...new Set(lacked.map(({ cure }) => cure))].join(' '));
   }
-  if (taken === null) return;
+  if (taken === null || hasPortBlock(taken)) return;
   // A packet to the discard port makes the kernel ask who has the address. A host does not hear its own machines.
   const script = `bash -c 'echo > /dev/udp/${taken}/9' 2>/dev/null || true
 sleep 0.5

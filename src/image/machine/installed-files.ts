@@ -4,15 +4,21 @@ import {
   AGENT_ENVIRONMENT,
   AGENT_FLAGS,
   AGENT_PROGRAM,
+  asideFile,
+  BLOCK_SIZE,
   CREDENTIALS_PORT,
   ENGINE_VARIABLES,
-  MACHINE_HOME,
-  MACHINE_KEYS,
+  type IdentityDocument,
+  ipOf,
+  listenerOf,
+  MACHINE_LAYOUT,
   MACHINE_PROGRAM,
-  MACHINE_RUN,
   MACHINE_USERS,
   METADATA_ADDRESS,
   PORTS,
+  type PortName,
+  REDIRECTED_FROM,
+  servicesLayout,
 } from '../../schema/index.js';
 
 /** A file that a bake puts into a machine. */
@@ -27,7 +33,9 @@ const SSH_PORT = 22;
 const UNITS = '/etc/systemd/system';
 
 /** Path and mode of the file that each template becomes. */
-const PLACES: Readonly<Record<string, readonly [path: string, mode?: number]>> = {
+type Places = Readonly<Record<string, readonly [path: string, mode?: number]>>;
+
+const PLACES: Places = {
   'quorate-prepare.service': [`${UNITS}/quorate-prepare.service`],
   'quorate-agent.service': [`${UNITS}/quorate-agent.service`],
   'quorate-engine.service': [`${UNITS}/quorate-engine.service`],
@@ -43,32 +51,87 @@ const PLACES: Readonly<Record<string, readonly [path: string, mode?: number]>> =
   'kernel.conf': ['/etc/sysctl.d/90-quorate.conf'],
 };
 
+/** Names of a node's units. @param name what they begin with */
+function unitsOf(name: string) {
+  return {
+    prepare: `${name}-prepare.service`,
+    agent: `${name}-agent.service`,
+    engine: `${name}-engine.service`,
+    verbs: `${name}-verbs.socket`,
+  };
+}
+
 /** The units and settings of a machine, rendered from the templates among the assets. */
 export async function installedFiles(assets: string, engineFile: string): Promise<InstalledFile[]> {
-  // Loaded only here: synthesis imports this module too, but renders nothing.
-  const { default: Handlebars } = await import('handlebars');
-  const context = {
-    program: MACHINE_PROGRAM,
-    home: MACHINE_HOME,
-    run: MACHINE_RUN,
-    keys: MACHINE_KEYS,
+  return await rendered(assets, PLACES, {
+    ...MACHINE_LAYOUT,
+    services: false,
+    units: unitsOf('quorate'),
     users: MACHINE_USERS,
-    agent: {
-      program: AGENT_PROGRAM,
-      flags: AGENT_FLAGS.join(' '),
-      environment: Object.entries(AGENT_ENVIRONMENT)
-        .map(([name, value]) => `${name}=${value}`)
-        .join(' '),
-    },
+    agent: agentOf('machine'),
     ports: { ...PORTS, credentials: CREDENTIALS_PORT, ssh: SSH_PORT },
     metadata: METADATA_ADDRESS,
-    variables: ENGINE_VARIABLES,
     engine: engineFile,
+  });
+}
+
+/** A node that runs as services of an existing server. */
+export interface ServicesOrder {
+  readonly identity: IdentityDocument;
+  /** Path of the engine, relative to the image. */
+  readonly engineFile: string;
+  /** Numeric IDs that nothing else on the server has. */
+  readonly users: { readonly agent: number; readonly engine: number };
+}
+
+/** The units and scripts of such a node. Agent and engine have the units that they have on a machine of their own. */
+export async function serviceFiles(image: string, order: ServicesOrder): Promise<InstalledFile[]> {
+  const { environment, machine_id: id, address, access, services } = order.identity;
+  if (!access || !services) throw new Error(`the identity of ${id} has no \`access\` or no \`services\``);
+  const [layout, name] = [servicesLayout(`${environment}-${id}`), `quorate-${environment}-${id}`];
+  const units = { ...unitsOf(name), prepare: `${name}.service`, filter: `${name}-filter.service` };
+  const portOf = (port: PortName) => listenerOf(address, port).port;
+  const ports = Object.fromEntries(Object.keys(PORTS).map((port) => [port, portOf(port as PortName)]));
+  const places: Places = {
+    'services/node.service': [`${UNITS}/${units.prepare}`],
+    'services/filter.service': [`${UNITS}/${units.filter}`],
+    'services/filter': [`${layout.root}/filter`],
+    'quorate-agent.service': [`${UNITS}/${units.agent}`],
+    'quorate-engine.service': [`${UNITS}/${units.engine}`],
+    'quorate-verbs.socket': [`${UNITS}/${units.verbs}`],
+    'quorate-verbs@.service': [`${UNITS}/${name}-verbs@.service`],
+    verbs: [`${layout.root}/verbs`],
   };
+  return await rendered(image, places, {
+    ...layout,
+    ...{ services: true, environment, id, name, units, users: order.users, engine: order.engineFile },
+    agent: agentOf(`services ${environment}-${id}`),
+    ip: ipOf(address),
+    ports: { ...ports, first: portOf('api'), last: portOf('api') + BLOCK_SIZE - 1 },
+    endpoint: { port: services.port, to: portOf(services.named ? 'named' : 'api'), probe: PORTS.probe },
+    access: {
+      operators: access.operators.join(', '),
+      clients: access.balancers.join(', '),
+      members: access.members.map((network) => `${network}, `).join(''),
+    },
+    aside: asideFile(layout),
+    proxied_from: REDIRECTED_FROM,
+  });
+}
+
+function agentOf(words: string) {
+  const variables = Object.entries(AGENT_ENVIRONMENT).map(([name, value]) => `${name}=${value}`);
+  return { program: AGENT_PROGRAM, flags: AGENT_FLAGS.join(' '), environment: variables.join(' '), arguments: words };
+}
+
+async function rendered(assets: string, places: Places, context: object): Promise<InstalledFile[]> {
+  // Loaded only here: synthesis imports this module too, but renders nothing.
+  const { default: Handlebars } = await import('handlebars');
   return await Promise.all(
-    Object.entries(PLACES).map(async ([name, [path, mode = 0o644]]) => {
+    Object.entries(places).map(async ([name, [path, mode = 0o644]]) => {
       const template = await readFile(join(assets, 'templates', 'machine', `${name}.hbs`), 'utf8');
-      return { path, mode, content: Handlebars.compile(template, { strict: true, noEscape: true })(context) };
+      const render = Handlebars.compile(template, { strict: true, noEscape: true });
+      return { path, mode, content: render({ ...context, variables: ENGINE_VARIABLES }) };
     }),
   );
 }

@@ -1,10 +1,10 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sha256Of } from '../../lib/index.js';
-import type { ImageInputs, ImageManifest } from '../../schema/index.js';
+import { cacheDirectory, sha256Of } from '../../lib/index.js';
+import type { Architecture, ImageInputs, ImageManifest } from '../../schema/index.js';
 import { agentOfInputs } from '../inputs.js';
 import { type AcquiredEngine, filesOf, manifestOfPlugins, pluginsIn } from '../process/bake.js';
-import type { NodeProgram } from './node-runtime.js';
+import { type NodeProgram, nodeProgram } from './node-runtime.js';
 import type { ProgramFile } from './provision.js';
 
 /** The manifest of a machine image, before its files are known. */
@@ -46,5 +46,28 @@ export async function programsOf(
     ...Object.entries(inputs.agent).map(([file, sha256]) => ({ file, from: join(assets, file), sha256, mode: 0o644 })),
     { file: template, from: join(assets, template), sha256: inputs.templates[template] ?? '', mode: 0o644 },
     { file: 'manifest.json', from: own, sha256: await sha256Of(own), mode: 0o644 },
+  ];
+}
+
+/** The programs of an image, as a server gets them. */
+export async function programsIn({
+  folder,
+  manifest,
+  architecture,
+  signal,
+}: {
+  readonly folder: string;
+  readonly manifest: ImageManifest;
+  readonly architecture: Architecture;
+  readonly signal: AbortSignal;
+}): Promise<ProgramFile[]> {
+  const node = await nodeProgram(join(cacheDirectory(), 'node'), signal, architecture);
+  const own = Object.entries(manifest.files).filter(([file]) => !file.startsWith('templates/machine/'));
+  return [
+    { file: 'bin/node', from: node.path, sha256: node.sha256, mode: 0o755 },
+    ...own.map(([file, sum]) => {
+      const mode = /^(engine|plugins)\//.test(file) ? 0o755 : 0o644;
+      return { file, from: join(folder, file), sha256: sum, mode };
+    }),
   ];
 }

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { addressOf, type JoiningFact, STEP_DOWN_SLEEP } from '../../cluster/index.js';
 import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { nodeAt, QuorateError, reasonOf } from '../../schema/index.js';
 import type { JobStep } from '../job/job.js';
 import type { JointView, MixedCluster } from './mixed-cluster.js';
 
@@ -59,7 +59,7 @@ export async function bringIn(work: Work, joint: Joint, node: string, shares: re
     }
     const { address } = view.engine;
     await agent.join({
-      leader: { id: view.leader, address: new URL(address).hostname },
+      leader: { id: view.leader, address: nodeAt(address) },
       non_voter,
       ...(view.ca !== null && { outside: { api_addr: address, ca: view.ca } }),
     });

@@ -1,7 +1,7 @@
 import { type JobContext, type JoiningFact, quorumOf, toleranceOf } from '../../cluster/index.js';
 import { EngineClient, EngineError, EngineUnreachable, type Health } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { nodeAt, QuorateError } from '../../schema/index.js';
 
 /** Time for an election. Engines that nobody tuned take up to ten seconds to notice that their leader is gone. */
 const LEADER_MS = 40_000;
@@ -90,7 +90,7 @@ export class MixedCluster {
       ),
     );
     for (const leader of new Set(told.filter((one) => one !== ''))) {
-      const own = URL.canParse(leader) ? ours.get(new URL(leader).hostname) : undefined;
+      const own = URL.canParse(leader) ? ours.get(nodeAt(leader)) : undefined;
       const engine = own ?? this.server(leader, ca);
       const health = await engine.health({ deadlineMs: ANSWER_MS }).catch(() => null);
       if (health?.code !== 200 || health.body?.cluster_id !== clusterId) continue;

@@ -34,7 +34,9 @@ export async function assertSamePlatform(environment: Environment, wanted: Locat
   const { name, store } = environment;
   const present: Located = (await readPlatform(store, PLATFORMS)).place;
   const isSame = wanted
-    ? present.type === wanted.type && (wanted.region === undefined || present.region === wanted.region)
+    ? present.type === wanted.type &&
+      Boolean(present.services) === Boolean(wanted.services) &&
+      (wanted.region === undefined || present.region === wanted.region)
     : !(await isRemote(environment));
   if (isSame) return;
   // A region that was mistyped in the first deploy cannot be asked for machines.
@@ -59,8 +61,11 @@ export async function useLocalHost(environment: Environment): Promise<void> {
 
 interface Located extends Place {
   readonly region?: string;
+  /** On hosts: whether nodes use the servers' own addresses. The two kinds of nodes cannot reach each other. */
+  readonly services?: boolean | undefined;
 }
 
-function describe({ type, region }: Located): string {
+function describe({ type, region, services }: Located): string {
+  if (services) return `${type} without nodeAddresses`;
   return region === undefined ? type : `${type} in ${region}`;
 }

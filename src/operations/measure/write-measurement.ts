@@ -2,7 +2,7 @@ import type { ClusterSpec } from '../../cluster/index.js';
 import { bundle, operatorIdentityFor } from '../../custody/index.js';
 import { type Environment, entryOf } from '../../environment/index.js';
 import { Canary, type CanaryRecord, clientsWith, loginProbe } from '../../rollout-report/index.js';
-import { CERTIFICATE_MOUNT, reasonOf, type Step } from '../../schema/index.js';
+import { CERTIFICATE_MOUNT, hasPortBlock, reasonOf, type Step } from '../../schema/index.js';
 
 /** A login is two writes and a mutual TLS handshake: twenty a second used a third of a small machine. */
 const CALM_MS = 200;
@@ -21,10 +21,12 @@ export class WriteMeasurement {
     private readonly signal: AbortSignal,
   ) {}
 
-  /** The measurement for this cluster; null when the stack turns it off, or has no load balancer. */
+  /** The measurement for this cluster; null when the stack turns it off, or clients have no endpoint that outlasts a node. */
   static of(environment: Environment, spec: ClusterSpec, signal: AbortSignal): WriteMeasurement | null {
-    const { balancer_address, settings } = spec;
-    if (balancer_address === null || !settings.measure) return null;
+    const { balancer_address, settings, members } = spec;
+    const hasEndpoint =
+      balancer_address !== null || Object.values(members).some(({ address }) => hasPortBlock(address));
+    if (!hasEndpoint || !settings.measure) return null;
     return new WriteMeasurement(environment, spec, signal);
   }
 
@@ -60,10 +62,11 @@ export class WriteMeasurement {
     const ca = bundle((await signer.authorities()).server);
     const { host, port, servername, pinned = '', by } = await entryOf(this.environment, this.spec);
     if (by === 'node') throw new Error('the load balancer cannot be reached from here');
+    const dial = by === 'server' ? (await this.environment.site()).dialEngine : null;
     const probe = loginProbe(CERTIFICATE_MOUNT, 'gate');
     const canary = new Canary({
       address: `https://${host}:${port}`,
-      connect: clientsWith({ ca: `${ca}${pinned}`, cert, key, ...(servername && { servername }) }),
+      connect: clientsWith({ ca: `${ca}${pinned}`, cert, key, ...(servername && { servername }) }, dial),
       probe,
       intervalMs: this.#intervalMs,
       signal: this.signal,

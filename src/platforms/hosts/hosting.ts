@@ -1,28 +1,27 @@
-import { dirname, join } from 'node:path';
-import {
-  assertHostFit,
-  HostedMachine,
-  HostShell,
-  type NodeOnHost,
-  newMachineId,
-  nodesOnHost,
-} from '../../drivers/index.js';
-import { ROOT_FILE, readManifest } from '../../image/index.js';
-import { type Host, identityDocument, QuorateError } from '../../schema/index.js';
+import { FactsStore } from '../../cluster/index.js';
+import { assertHostFit, type HostShell, type NodeOnHost, newMachineId, nodesOnHost } from '../../drivers/index.js';
+import { hasPortBlock, identityDocument, ipOf, QuorateError } from '../../schema/index.js';
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
-import { hasRecordOf, type Pin, type Pins } from '../pins.js';
+import { hasRecordOf, type Pin } from '../pins.js';
 import type { SiteOwner } from '../platform.js';
 import type { HostAddresses, HostedOrder, Hosting } from '../site.js';
+import { prepareContainer, prepareServices } from './install.js';
+import { admitServers, assertConnected, lacksMembers } from './members.js';
+import { isAbsent, type Servers } from './servers.js';
 
-/** Makes machines in hosts and removes them. The store has a machine before its host has more than a key of it. */
-export function hostingOf(owner: SiteOwner, pins: Pins, start: Hosting['start']): Hosting {
-  const { name: environment, paths } = owner;
-  const on = <T>(host: Host, signal: AbortSignal | undefined, work: (shell: HostShell) => Promise<T>) =>
-    HostShell.on(host, { project: dirname(paths.root), signal, patient: true }, work);
+/** Makes machines in hosts and removes them. The store has a machine before its host has more than a directory of it. */
+export function hostingOf(owner: SiteOwner, servers: Servers, boot: Hosting['start']): Hosting {
+  const { environment, pins } = servers;
+  const lost = async () => (await new FactsStore(owner.store).read()).declaredLost;
 
-  async function wipeIn(shell: HostShell, id: string): Promise<void> {
-    await new HostedMachine(shell, { environment, id }).wipe();
-    await pins.change(id, { phase: 'wiped' });
+  async function start(id: string, signal?: AbortSignal): Promise<void> {
+    await admitServers(servers, await lost(), signal);
+    await boot(id, signal);
+  }
+
+  async function wipeIn(shell: HostShell, node: Pick<Pin, 'id' | 'address'>): Promise<void> {
+    await servers.nodeIn(shell, node).wipe();
+    await pins.change(node.id, { phase: 'wiped' });
   }
 
   /** Machines that left the cluster while their host did not answer. */
@@ -31,29 +30,29 @@ export function hostingOf(owner: SiteOwner, pins: Pins, start: Hosting['start'])
   async function make(shell: HostShell, order: HostedOrder): Promise<string> {
     const { host, slot, zone, image, address, waits, progress } = order;
     await assertNoOtherNodes(shell, owner, order.addresses ?? { nodes: [address], virtual: undefined });
-    for (const { id } of (await leftBehind()).filter(({ instance }) => instance === host.address)) {
-      await wipeIn(shell, id);
-      progress(`machine ${id} was left on ${host.address} with old data, and is wiped`);
+    const isHere = (pin: Pin) =>
+      pin.instance === host.address || (hasPortBlock(address) && ipOf(pin.address) === ipOf(address));
+    for (const pin of (await leftBehind()).filter(isHere)) {
+      await wipeIn(shell, pin);
+      progress(`machine ${pin.id} was left on ${host.address} with old data, and is wiped`);
     }
-    const manifest = await readManifest(order.imagePath);
-    await assertHostFit(shell, { architecture: order.architecture, addresses: [address] }, waits ? null : address);
     const id = newMachineId({ role: 'member', slot });
-    const machine = new HostedMachine(shell, { environment, id });
     const told = { ...order.seed, environment, role: 'member', slot, zone, image, address, machine_id: id };
-    const host_key = await machine.prepare(identityDocument.parse(told), order.gateway);
-    const about = { id, instance: host.address, slot, zone, image, address, host_key, host };
+    const identity = identityDocument.parse(told);
+    const needs = { architecture: order.architecture, addresses: [address], port: identity.services?.port };
+    await assertHostFit(shell, needs, waits ? null : address);
+    const prepared = await (hasPortBlock(address) ? prepareServices : prepareContainer)(shell, identity, order);
+    const about = { id, instance: host.address, slot, zone, image, address, host_key: prepared.hostKey, host };
     const phase = waits ? 'waiting' : 'started';
     await pins.add({ ...about, pinned_at: new Date().toISOString(), claimed: waits, released: false, phase });
     try {
-      progress(
-        `machine ${id}: ${host.address} gets its image of ${Math.round((manifest?.machine?.size ?? 0) / 1e6)} MB`,
-      );
-      await machine.receive(join(order.imagePath, ROOT_FILE), manifest?.files[ROOT_FILE] ?? '');
+      if (hasPortBlock(address)) await assertConnected(servers, shell, id, await lost());
+      await prepared.complete();
       if (!waits) await start(id, order.signal);
       return id;
     } catch (error) {
       await pins.change(id, { released: true });
-      await wipeIn(shell, id).catch(() => undefined);
+      await wipeIn(shell, about).catch(() => undefined);
       throw error;
     }
   }
@@ -61,9 +60,11 @@ export function hostingOf(owner: SiteOwner, pins: Pins, start: Hosting['start'])
   /** Terraform destroys the machines of all slots at once, and each of them tidies up. */
   const wiping = new Map<string, Promise<void>>();
 
-  async function wipe({ id, host, phase }: Pin, signal?: AbortSignal): Promise<void> {
+  async function wipe(pin: Pin, signal?: AbortSignal): Promise<void> {
+    const { id, host, phase } = pin;
     if (host === undefined || phase === 'wiped') return;
-    const work = wiping.get(id) ?? on(host, signal, (shell) => wipeIn(shell, id)).finally(() => wiping.delete(id));
+    const begin = () => servers.shell(pin, (shell) => wipeIn(shell, pin), { signal, patient: true });
+    const work = wiping.get(id) ?? begin().finally(() => wiping.delete(id));
     wiping.set(id, work);
     await work;
   }
@@ -71,14 +72,14 @@ export function hostingOf(owner: SiteOwner, pins: Pins, start: Hosting['start'])
   return {
     start,
     assertFree: (host, addresses, signal) =>
-      HostShell.on(host, { project: dirname(paths.root), signal }, (shell) =>
-        assertNoOtherNodes(shell, owner, addresses),
-      ),
-    create: (order) => on(order.host, order.signal, (shell) => make(shell, order)),
-    holders: async () =>
-      (await pins.all())
-        .filter(({ released, phase }) => !released && phase !== 'wiped')
-        .map(({ id, slot, address }) => ({ id, slot, address })),
+      servers.logIn(host, (shell) => assertNoOtherNodes(shell, owner, addresses), { signal }),
+    create: (order) =>
+      servers.logIn(order.host, (shell) => make(shell, order), { signal: order.signal, patient: true }),
+    holders: async () => (await servers.nodes()).map(({ id, slot, address }) => ({ id, slot, address })),
+    lacksMembers: async (id) => {
+      const nodes = await servers.nodes();
+      return nodes.some((pin) => pin.id === id && lacksMembers(pin, nodes));
+    },
     logIn: async (id, host) => await pins.change(id, { host }),
     wipe: async (id) => {
       const pin = await pins.get(id);
@@ -91,17 +92,16 @@ export function hostingOf(owner: SiteOwner, pins: Pins, start: Hosting['start'])
           return [];
         } catch (error) {
           // Of a host that answers, any other error is one that the next deploy may get over.
-          if (!(error instanceof QuorateError && ABSENT.includes(error.code))) throw error;
+          if (!isAbsent(error)) throw error;
           return [{ id: pin.id, reason: error.message }];
         }
       });
-      return (await Promise.all(tried)).flat();
+      const left = (await Promise.all(tried)).flat();
+      await admitServers(servers, await lost(), signal);
+      return left;
     },
   };
 }
-
-/** Errors that say that the host is not there any more, or is another one now. */
-const ABSENT = ['QRT-HOST-UNREACHABLE', 'QRT-HOST-KEY', 'QRT-HOST-UNKNOWN', 'QRT-HOST-LOGIN'];
 
 /**
  * Checks that a host has no node of this environment that its store does not list, and no node of another environment
@@ -128,7 +128,7 @@ async function assertNoOtherNodes(
     throw new QuorateError(
       'QRT-ADDRESS-IN-USE',
       `${taken} belongs to the environment ${node.environment}, whose node ${node.id} is on ${host}`,
-      `Nothing was changed. To rename ${node.environment}, run \`quorate rename ${node.environment} ${name}\`. A new environment needs its own \`nodeAddresses\` and its own virtual IP address.`,
+      `Nothing was changed. To rename ${node.environment}, run \`quorate rename ${node.environment} ${name}\`. ${hasPortBlock(taken) ? 'A server runs the node of one environment on its own address: give a new environment other servers.' : 'A new environment needs its own `nodeAddresses` and its own virtual IP address.'}`,
     );
   }
 }

@@ -1,15 +1,15 @@
-import * as z from 'zod';
+import { type HostsSite, hostsSite } from '../../schema/index.js';
 import type { Platform } from '../platform.js';
 import { hostsResources } from './resources.js';
 
-/** Servers that exist already: each node is a systemd-nspawn machine in one of them. */
-export const hosts: Platform = {
+/** Servers that exist already: each node runs as services of one of them, or in a container. */
+export const hosts: Platform<HostsSite> = {
   type: 'hosts',
-  place: z.object({ type: z.literal('hosts') }),
+  place: hostsSite,
   resources: hostsResources,
   imageForms: [],
-  site: async (environment) => new (await import('./site.js')).HostsSite(environment),
-  images: () => Promise.reject(new Error('hosts boot the machine images that this host bakes')),
+  site: async (environment, place) => new (await import('./site.js')).ServersSite(environment, place),
+  images: () => Promise.reject(new Error('hosts use the images of other platforms')),
   discovery: () => null,
   account: null,
 };

@@ -1,41 +1,65 @@
-import { dirname } from 'node:path';
-import { type AgentChannel, SshPool } from '../../channel/index.js';
+import type { Duplex } from 'node:stream';
+import { type AgentChannel, connectDirectly, SshPool, tunnelChannel } from '../../channel/index.js';
 import { FactsStore, type MachineState } from '../../cluster/index.js';
-import { HostedMachine, HostShell, nodesOnHost } from '../../drivers/index.js';
-import { AGENT_SOCKET, MACHINE_USERS, QuorateError, reasonOf, type StatusReport } from '../../schema/index.js';
+import { type HostedNode, nodesOnHost } from '../../drivers/index.js';
+import {
+  AGENT_SOCKET,
+  type HostsSite,
+  hasPortBlock,
+  ipOf,
+  listenerOf,
+  MACHINE_USERS,
+  type Problem,
+  QuorateError,
+  reasonOf,
+  type StatusReport,
+  servicesLayout,
+} from '../../schema/index.js';
 import { entryAsBalancer, type Health, healthAt, silenceOf } from '../ask-agent.js';
-import { type Pin, Pins } from '../pins.js';
+import type { Pin, Pins } from '../pins.js';
 import type { SiteOwner } from '../platform.js';
-import type { Faults } from '../site.js';
-import { type Hosting, type ListedMachine, noMachine, type Site } from '../site.js';
+import { type Faults, type Hosting, type ListedMachine, noMachine, type Site } from '../site.js';
 import { hostingOf } from './hosting.js';
 import { listens, Sightings } from './reachability.js';
+import { isAbsent, Servers } from './servers.js';
+import { Tunnels } from './tunnels.js';
 
 /** A machine boots in a second, and in minutes on an emulated processor. */
 const AGENT_MS = 300_000;
 const ANSWER_MS = 5_000;
-const POLL_MS = 250;
+const DIRECT_MS = 1_000;
+const POLL_MS = 100;
+const LOG_LINES = 15;
 /** While a machine boots, its host is asked at this interval whether it has failed. */
 const FAILED_MS = 10_000;
 
 /** Machines in servers that exist. The store lists them, their hosts say whether they run, SSH reaches their agents. */
-export class HostsSite implements Site {
-  readonly dialEngine = null;
+export class ServersSite implements Site {
+  readonly dialEngine: Site['dialEngine'];
   /** `quorate_hosted_machine` starts a machine that is off. */
   readonly start = null;
   readonly hosting: Hosting;
   readonly faults: Faults;
   readonly #pins: Pins;
+  readonly #servers: Servers;
+  readonly #tunnels: Tunnels;
+  readonly #refusals = new Map<string, Problem>();
   readonly #pool = new SshPool();
   readonly #sightings = new Sightings();
 
-  constructor(private readonly owner: SiteOwner) {
-    this.#pins = new Pins(owner.store);
+  constructor(
+    private readonly owner: SiteOwner,
+    { services }: HostsSite,
+  ) {
+    this.#servers = new Servers(owner);
+    this.#pins = this.#servers.pins;
+    this.#tunnels = new Tunnels(this.#servers);
+    this.dialEngine = services ? (address) => this.#dial(listenerOf(address, 'api')) : null;
     const start = async (id: string, signal?: AbortSignal) => {
       await this.#change(id, (machine) => machine.start(), signal);
       await this.meet(id, signal);
     };
-    this.hosting = hostingOf(owner, this.#pins, start);
+    this.hosting = hostingOf(owner, this.#servers, start);
     this.faults = {
       cutPower: (id) => this.#change(id, (machine) => machine.stop({ power: true })),
       reboot: (id) => this.#change(id, (machine) => machine.stop({ power: false })).then(() => start(id)),
@@ -59,39 +83,53 @@ export class HostsSite implements Site {
     if (pin === undefined) return 'unknown';
     // Whatever answers on its address is another machine.
     if (pin.phase !== 'started') return pin.phase === 'waiting' ? 'stopped' : 'gone';
-    return await this.#sightings.of(id, async () => {
-      if (await listens(pin.address)) return ['running', false];
-      // A silent host proves nothing (law 9), but the operator's word does.
-      if ((await new FactsStore(this.owner.store).read()).declaredLost.includes(id)) return ['stopped', true];
-      const state = await this.#on(pin, (machine) => machine.state()).catch(() => null);
-      return [state ?? 'unknown', state === null];
-    });
+    return await this.#sightings.of(id, () => this.#look(pin));
+  }
+
+  refusal(id: string): Problem | undefined {
+    return this.#refusals.get(id);
   }
 
   async channel(id: string): Promise<AgentChannel> {
-    const { address: host, host_key: hostKey } = await this.#known(id);
+    const pin = await this.#known(id);
+    if (hasPortBlock(pin.address)) return tunnelChannel(() => this.#tunnels.to(pin), this.#socketOf(pin));
+    const { address: host, host_key: hostKey } = pin;
     const target = { host, user: MACHINE_USERS.operator, privateKey: await this.owner.sshKey(), hostKey };
     return this.#pool.channel(target, AGENT_SOCKET);
   }
 
-  /** The machine's host key is known already: it was read on its host, before the first boot. */
+  /** A container's host key is known already: it was read on its host, before the first boot. */
   async meet(id: string, signal?: AbortSignal): Promise<void> {
     const pin = await this.#known(id);
     let asked = Date.now();
     const hasFailed = async () => {
       if (Date.now() - asked < FAILED_MS) return false;
       asked = Date.now();
-      return (await this.#on(pin, (machine) => machine.state(), signal).catch(() => 'running')) !== 'running';
+      return (await this.#servers.node(pin, (node) => node.state(), { signal }).catch(() => 'running')) !== 'running';
     };
     const waiting = { deadlineMs: AGENT_MS, intervalMs: POLL_MS, signal };
     const reason = await silenceOf(await this.channel(id), waiting, hasFailed);
     if (reason === null) return;
-    const written = await this.#on(pin, (machine) => machine.console(), signal).catch(reasonOf);
+    const written = await this.#servers.node(pin, (node) => node.journal(LOG_LINES), { signal }).catch(reasonOf);
     throw new QuorateError(
       'QRT-MACHINE-START',
-      `the agent of ${id} in ${pin.instance} does not answer: ${reason}. End of its console:\n${written}`,
-      "If it has booted: this host has to be in `operators` and must not be the host itself, and the host's network has to allow additional MAC addresses. Then deploy again.",
+      `the agent of ${id} in ${pin.instance} does not answer: ${reason}. End of its journal:\n${written}`,
+      hasPortBlock(pin.address)
+        ? `Correct what the journal reports, and deploy again. \`quorate doctor ${this.owner.name}\` checks the server.`
+        : "If it has booted: this host has to be in `operators` and must not be the host itself, and the host's network has to allow additional MAC addresses. Then deploy again.",
     );
+  }
+
+  async logs(id: string, lines: number, signal?: AbortSignal) {
+    const pin = await this.#known(id);
+    const read = async (node: HostedNode) => [
+      {
+        source: hasPortBlock(pin.address) ? ('agent' as const) : ('console' as const),
+        text: await node.journal(lines),
+      },
+      { source: 'engine' as const, text: await node.engineLog(lines) },
+    ];
+    return await this.#servers.node(pin, read, { signal });
   }
 
   async claim(id: string): Promise<void> {
@@ -113,18 +151,16 @@ export class HostsSite implements Site {
   async mark(id: string, identity: string): Promise<void> {
     const pin = await this.#known(id);
     if (pin.identity === identity) return;
-    await this.#on(pin, (machine) => machine.mark(identity));
+    await this.#servers.node(pin, (node) => node.mark(identity));
     await this.#pins.change(id, { identity });
   }
 
   async unrecorded(): Promise<readonly string[]> {
-    const { name, paths } = this.owner;
+    const { name } = this.owner;
     const pins = await this.#pins.all();
     const hosts = new Map(pins.flatMap(({ host, released }) => (host && !released ? [[host.address, host]] : [])));
     const listed = [...hosts.values()].map((host) =>
-      HostShell.on(host, { project: dirname(paths.root), signal: AbortSignal.timeout(ANSWER_MS) }, nodesOnHost).catch(
-        () => [],
-      ),
+      this.#servers.logIn(host, nodesOnHost, { signal: AbortSignal.timeout(ANSWER_MS) }).catch(() => []),
     );
     const own = (await Promise.all(listed)).flat().filter(({ environment }) => environment === name);
     return own.map(({ id }) => id).filter((id) => pins.every((pin) => pin.id !== id));
@@ -138,9 +174,12 @@ export class HostsSite implements Site {
   }
 
   async targets(): Promise<ReadonlyMap<string, Health>> {
+    const dial = this.#dial.bind(this);
     const look = async ({ id, address }: ListedMachine): Promise<[string, Health]> => [
       id,
-      ((await this.state(id)) === 'running' && (await healthAt(address, ANSWER_MS))) || 'unhealthy',
+      ((await this.state(id)) === 'running' &&
+        (await healthAt(address, ANSWER_MS, undefined, hasPortBlock(address) ? dial : undefined))) ||
+        'unhealthy',
     ];
     return new Map(await Promise.all((await this.machines()).map(look)));
   }
@@ -155,21 +194,53 @@ export class HostsSite implements Site {
     return pin;
   }
 
-  async #change(id: string, work: (machine: HostedMachine) => Promise<void>, signal?: AbortSignal): Promise<void> {
-    await this.#on(await this.#known(id), work, signal, true);
+  async #change(id: string, work: (node: HostedNode) => Promise<void>, signal?: AbortSignal): Promise<void> {
+    const pin = await this.#known(id);
+    await this.#servers.node(pin, work, { signal, patient: true });
     this.#sightings.forget(id);
+    this.#tunnels.forgive(pin);
   }
 
-  async #on<T>(
-    { id, host }: Pin,
-    work: (machine: HostedMachine) => Promise<T>,
-    signal?: AbortSignal,
-    patient = false,
-  ): Promise<T> {
-    const { name: environment, paths } = this.owner;
-    if (host === undefined) throw noMachine(environment, id);
-    const way = { project: dirname(paths.root), signal, patient };
-    return await HostShell.on(host, way, (shell) => work(new HostedMachine(shell, { environment, id })));
+  /** Its state, and whether that is all that silence allows to say. */
+  async #look(pin: Pin): Promise<readonly [MachineState, silent: boolean]> {
+    this.#refusals.delete(pin.id);
+    const failed = (error: unknown) => {
+      if (isAbsent(error) && error.code !== 'QRT-HOST-UNREACHABLE') {
+        this.#refusals.set(pin.id, { code: error.code, message: error.message, fix: error.cure });
+      }
+      return null;
+    };
+    const answers = hasPortBlock(pin.address) ? await this.#answers(pin).catch(failed) : await listens(pin.address);
+    if (answers) return ['running', false];
+    // Plans and monitors may have a route to the nodes, and no login.
+    if (answers === null && (await healthAt(pin.address, DIRECT_MS, pin.id))) return ['running', true];
+    // A silent host proves nothing (law 9), but the operator's word does.
+    if ((await new FactsStore(this.owner.store).read()).declaredLost.includes(pin.id)) return ['stopped', true];
+    const state = answers === null ? null : await this.#servers.node(pin, (node) => node.state()).catch(failed);
+    return [state ?? 'unknown', state === null];
+  }
+
+  /** Whether its agent's socket accepts a connection. @throws QuorateError of the login */
+  async #answers(pin: Pin): Promise<boolean> {
+    try {
+      const tunnel = await this.#tunnels.to(pin);
+      (await tunnel.connect(this.#socketOf(pin), AbortSignal.timeout(ANSWER_MS))).destroy();
+      return true;
+    } catch (error) {
+      if (isAbsent(error)) throw error;
+      return false;
+    }
+  }
+
+  #socketOf({ id }: Pin): string {
+    return `${servicesLayout(`${this.owner.name}-${id}`).run}${AGENT_SOCKET}`;
+  }
+
+  /** Connects to a port of a server through its tunnel, or directly if there is no login to it. */
+  async #dial({ host, port }: { readonly host: string; readonly port: number }): Promise<Duplex> {
+    const pin = (await this.#servers.nodes()).find(({ address }) => ipOf(address) === host);
+    const tunnel = pin && (await this.#tunnels.to(pin).catch(() => undefined));
+    return await (tunnel?.connect(`${host}:${port}`, AbortSignal.timeout(ANSWER_MS)) ?? connectDirectly(host, port));
   }
 }
 

@@ -20,8 +20,6 @@ import { assertAddress, assertFit, lookAt } from './requirements.js';
 import { asRoot, installMissing, setUp } from './set-up.js';
 import { StockSite } from './site.js';
 
-export { programsIn } from './set-up.js';
-
 /** What the life of a machine needs of its environment. */
 interface Owner extends Pick<SiteOwner, 'name' | 'store' | 'paths'> {
   site(): Promise<Site>;

@@ -3,8 +3,8 @@ import {
   BASE_PACKAGES,
   bringPackages,
   missingPackages,
-  nodeProgram,
   type ProgramFile,
+  programsIn,
   provision,
   putOn,
   type Runner,
@@ -126,24 +126,6 @@ find . ! -type d | while read -r file; do
 done`;
   const there = (await runOn(root, 'list its binaries', script, signal)).split('\n');
   return programs.filter((_, at) => !there.includes(lines[at] ?? ''));
-}
-
-/** The programs of an image, as a server gets them. */
-export async function programsIn({
-  folder,
-  manifest,
-  architecture,
-  signal,
-}: Pick<Order, 'folder' | 'manifest' | 'architecture' | 'signal'>): Promise<ProgramFile[]> {
-  const node = await nodeProgram(join(cacheDirectory(), 'node'), signal, architecture);
-  const own = Object.entries(manifest.files).filter(([file]) => !file.startsWith('templates/machine/'));
-  return [
-    { file: 'bin/node', from: node.path, sha256: node.sha256, mode: 0o755 },
-    ...own.map(([file, sum]) => {
-      const mode = /^(engine|plugins)\//.test(file) ? 0o755 : 0o644;
-      return { file, from: join(folder, file), sha256: sum, mode };
-    }),
-  ];
 }
 
 function filesOf(programs: readonly ProgramFile[]): Record<string, string> {

@@ -1,15 +1,18 @@
+import { existsSync } from 'node:fs';
 import * as z from 'zod';
 import { FactsStore, readSpec } from '../../cluster/index.js';
 import { drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
+import { imageFolder } from '../../image/index.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import type { Hosting } from '../../platforms/index.js';
-import { QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { hasPortBlock, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { type ConfigOf, quorateHostedMachine } from '../../schema/resources/index.js';
 import { bootable } from '../bootable.js';
 import { defineResource } from '../deployment.js';
 import { noteEndpoint } from '../first-deploy.js';
 import { isWhollyKnown } from '../protocol/index.js';
 import { assertMayStop } from '../stop-guard.js';
+import { bakeOnDemand } from './image.js';
 
 type Config = ConfigOf<(typeof quorateHostedMachine)['attributes']>;
 
@@ -48,9 +51,13 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     set('status', 'running');
     if (prior.status === 'stopped') replace('status');
   },
-  create: async ({ provider, config, signal, progress }) => {
+  create: async (work) => {
+    const { provider, config, signal, progress } = work;
     const environment = await provider.usable(config.environment);
     const hosting = await hostingOf(environment);
+    if (config.bake !== null && !existsSync(imageFolder(environment.paths.images, config.image))) {
+      await bakeOnDemand(work, config.bake);
+    }
     const { imagePath } = await bootable(environment.paths.images, config.image);
     const told = seed.parse(JSON.parse(config.seed));
     const host = { ...config.login, address: config.host };
@@ -85,7 +92,8 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     if (state === 'gone') return null;
     // The cluster has gone on without it: also when its host is back, it must never count again with its old data.
     if ((await new FactsStore(environment.store).read()).declaredLost.includes(prior.id)) return { status: 'stopped' };
-    return { status: state === 'stopped' ? 'halted' : state };
+    const needsStart = state === 'stopped' || (state === 'running' && (await site.hosting?.lacksMembers(prior.id)));
+    return { status: needsStart ? 'halted' : state };
   },
   delete: async ({ provider, prior, signal, progress, warn }) => {
     const environment = provider.environment(prior.environment);
@@ -165,6 +173,8 @@ async function addressFor(
   throw new QuorateError(
     'QRT-NO-ADDRESS',
     `${host} has no address for a new node of slot ${slot}: ${holders.map((one) => `${one.id} has ${one.address}`).join(', ')}`,
-    'Give it one more in `nodeAddresses`.',
+    addresses.some(hasPortBlock)
+      ? `Both are members: an upgrade is unfinished. Deploy the stack that began it, or run \`quorate rollback ${environment.name}\`.`
+      : 'Give it one more in `nodeAddresses`.',
   );
 }

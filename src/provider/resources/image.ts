@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { environmentPaths } from '../../environment/index.js';
+import { inTurn } from '../../lib/index.js';
 import { bakeImage, imageInputsOf } from '../../operations/deploy/bake-image.js';
 import { type DeclaredImage, imagesOf } from '../../platforms/index.js';
 import { imageDigestOf, QuorateError } from '../../schema/index.js';
@@ -44,7 +45,8 @@ export const image = defineResource(quorateImage).handledBy({
   read: async ({ provider, prior }) => {
     const images = await imagesOf(prior.form);
     const { condition, id } = await images.find(prior, environmentPaths(provider.projectDir, '').images);
-    return { ami: id, id: condition === 'intact' ? prior.digest : condition };
+    const isLeft = prior.on_demand === true && condition === 'absent';
+    return { ami: id, id: condition === 'intact' || isLeft ? prior.digest : condition };
   },
   delete: async () => undefined,
 });
@@ -57,6 +59,13 @@ async function digestHere(
   const known = declared.safeParse(planned);
   if (!known.success) return null;
   return imageDigestOf(await imageInputsOf(known.data, assets, projectDir));
+}
+
+/** Bakes an image that was left to its machines, unless it is there. @param json the image's attributes */
+export async function bakeOnDemand(work: Work<Deployment>, json: string): Promise<void> {
+  // Terraform has checked these attributes against the schema.
+  const declared = JSON.parse(json) as DeclaredImage;
+  await inTurn(`image ${declared.digest}`, () => bake(work, declared));
 }
 
 /** Checks the signature as well, if one is required: machines are created later, so none boots an unsigned image. */

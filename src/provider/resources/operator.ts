@@ -24,9 +24,9 @@ export const operator = defineResource(quorateOperator).handledBy({
     }
     provider.elsewhere.add(config.environment);
     const environment = provider.environment(config.environment);
-    const { type, region } = next;
+    const { type, region, services } = next;
     if (typeof type === 'string') {
-      const place = { type, ...(typeof region === 'string' && { region }) };
+      const place = { type, ...(typeof region === 'string' && { region }), ...(services === true && { services }) };
       await assertSamePlatform(environment, place);
       if (prior === null) await assertNoMachinesAt(environment, place);
     }

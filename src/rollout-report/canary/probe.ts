@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream';
 import { type CallOptions, EngineClient, EngineError, type EngineTls, type TokenGrant } from '../../engine/index.js';
 
 /** What a canary writes, and how it finds out later whether an acknowledged write is still there. */
@@ -68,7 +69,17 @@ export function valueProbe(mount: string, folder: string): Probe<null> {
   };
 }
 
-/** Makes clients with this client certificate and trusted CA, each with its own connections. */
-export function clientsWith(tls: EngineTls): (address: string) => EngineClient {
-  return (address) => new EngineClient({ address, tls });
+/**
+ * Makes clients with this client certificate and trusted CA, each with its own connections.
+ *
+ * @param dial connects to `HOST:PORT`. @default directly
+ */
+export function clientsWith(
+  tls: EngineTls,
+  dial: ((to: string) => Promise<Duplex>) | null = null,
+): (address: string) => EngineClient {
+  return (address) => {
+    const { hostname, port } = new URL(address);
+    return new EngineClient({ address, tls, dial: dial ? () => dial(`${hostname}:${port || 443}`) : undefined });
+  };
 }

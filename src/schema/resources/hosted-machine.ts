@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { architecture } from '../architecture.js';
 import { hostLogin } from '../host.js';
 import { environmentName, imageDigest, machineId, serverName } from '../names.js';
+import { nodeAddress } from '../node-address.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 import { machineStatus } from './machine.js';
 
@@ -16,11 +17,15 @@ export const quorateHostedMachine = resourceSchema('quorate_hosted_machine', 'A 
   }),
   zone: required(z.string(), { ...fixed, description: 'Name of the zone that its host is in.' }),
   image: required(imageDigest, { ...fixed, description: 'Digest of the image that it boots from.' }),
+  bake: optional(z.string(), {
+    description: 'Its `quorate_image` as JSON. That image is baked if this workstation does not have it.',
+  }),
   architecture: optional(architecture, { ...fixed, description: 'Architecture of its image; amd64 by default.' }),
   host: required(serverName, { ...fixed, description: 'Address or name of the server that runs it.' }),
   login: required(hostLogin, { description: 'How deploys log in to the server with SSH.' }),
-  node_addresses: required(z.array(z.ipv4()).min(1), {
-    description: 'Addresses of which it takes a free one. It is replaced when its own leaves the list.',
+  node_addresses: required(z.array(nodeAddress).min(1), {
+    description:
+      "Addresses of which it takes a free one: unused IP addresses, or the server's own with the ports 8210 and 8220. It is replaced when its own leaves the list.",
   }),
   gateway: optional(z.ipv4(), { ...fixed, description: 'Its default gateway; without it, that of the server.' }),
   seed: required(z.string(), {

@@ -56,6 +56,9 @@ export const quorateImage = resourceSchema('quorate_image', 'A machine image, id
       'Environment whose machines boot it. On this host they are all processes, or all nspawn machines; on EC2 the bucket of its store passes large files on to the builder.',
   }),
   ec2: optional(bakePlace, { description: 'Where an image of the form ami is baked, and what regions get a copy.' }),
+  on_demand: optional(z.boolean(), {
+    description: 'Whether a workstation without the image leaves it to the first machine that needs it to bake it.',
+  }),
   ami: computed(z.string().nullable(), { description: 'Id of the AMI; null for other forms.' }),
   id: computed(z.string(), { description: 'The digest of the image that was baked.' }),
 });

@@ -60,7 +60,7 @@ export function fakeNode(engine: FakeEngine = {}, change: Partial<Node> = {}): {
     renewalFailure: null,
     successors: [],
     shares: new GivenShares(),
-    peerKeys: new HeldKeys(place, new ProcessMemory(), IDENTITY.address),
+    peerKeys: new HeldKeys(place, new ProcessMemory(), { host: IDENTITY.address, port: 8207 }),
     log: silent,
     ...change,
   };

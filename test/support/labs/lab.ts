@@ -129,6 +129,14 @@ export class Lab {
     writeFileSync(path.join(this.folder, 'stacks', 'main.ts'), this.main(this.environment));
   }
 
+  /** The command that runs every command of this lab, for example in another namespace. */
+  wrapper: readonly string[] = [];
+
+  /** The home directory of its commands. */
+  get home(): string {
+    return path.join(this.root, 'home');
+  }
+
   /** Gives the project's folder another name. */
   move(): void {
     const moved = path.join(this.root, `project-${randomBytes(3).toString('hex')}`);
@@ -170,7 +178,8 @@ export class Lab {
   }
 
   async run(file: string, args: readonly string[], options: RunOptions = {}): Promise<Outcome> {
-    const child = execa(file, args, { ...this.options(options), all: true });
+    const [program = file, ...words] = [...this.wrapper, file, ...args];
+    const child = execa(program, words, { ...this.options(options), all: true });
     if (options.onLine) createInterface({ input: child.all }).on('line', options.onLine);
     return outcomeOf([file, ...args], await child);
   }
@@ -225,7 +234,7 @@ export class Lab {
       XDG_CACHE_HOME,
       ...(TMPDIR && { TMPDIR }),
       ...(XDG_RUNTIME_DIR && { XDG_RUNTIME_DIR }),
-      HOME: path.join(this.root, 'home'),
+      HOME: this.home,
       CHECKPOINT_DISABLE: '1',
       QUORATE_ENGINE_NEWS: 'off',
       DISABLE_VERSION_CHECK: '1',

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { STORE_ROOTS } from '../../../src/state/store-keys.js';
 import { Lab, type Outcome } from '../labs/lab.js';
 import { LabAccess, MOUNT } from '../labs/lab-access.js';
@@ -206,7 +206,8 @@ export class Site {
       };
     };
     const expected = { cluster: this.#clusterId, secret: { value: 'from the beginning' }, live: 3 };
-    await expect.poll(look, { timeout: 60_000, interval: 250 }).toEqual(expected);
+    // Not `expect.poll`, which cannot be used in a hook.
+    await vi.waitFor(async () => expect(await look()).toEqual(expected), { timeout: 60_000, interval: 250 });
     return voters;
   }
 

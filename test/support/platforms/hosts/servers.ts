@@ -3,22 +3,30 @@ import { join } from 'node:path';
 import { newSshKeyPair } from '../../../../src/channel/index.js';
 import type { HostProps } from '../../../../src/index.js';
 import type { Rig } from '../../stock/rig.js';
+import type { Image } from '../../stock/systems.js';
 
 /** A stock server of a rig as a stack names it, with its name in the rig. */
 export interface Server extends HostProps {
   readonly name: string;
   readonly hostKey: string;
+  readonly nodeAddresses: readonly string[];
+  readonly identityFile: string;
 }
 
 /** Makes stock servers with a user who may use sudo, and nothing else. Their host keys are read on their consoles. */
-export async function makeServers(rig: Rig, names: readonly string[]): Promise<Server[]> {
+export async function makeServers(
+  rig: Rig,
+  names: readonly string[],
+  images: readonly Image[] = [],
+): Promise<Server[]> {
   const { privateKey, publicKey } = await newSshKeyPair('admin');
   const identityFile = join(rig.folder, `key-${names.join('-')}`);
   await writeFile(identityFile, privateKey, { mode: 0o600 });
   const users = [{ name: 'admin', sudo: 'ALL=(ALL) NOPASSWD:ALL', ssh_authorized_keys: [publicKey] }];
-  const make = async (name: string): Promise<Server> => {
+  const make = async (name: string, index: number): Promise<Server> => {
     const { address } = await rig.create({
       name,
+      ...(images[index] && { image: images[index] }),
       userData: `#cloud-config\n${JSON.stringify({ users, ssh_genkeytypes: ['ed25519'] })}`,
     });
     await rig.booted(name);

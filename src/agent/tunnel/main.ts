@@ -1,0 +1,9 @@
+import { Duplex } from 'node:stream';
+import { TUNNEL_GREETING } from '../../schema/index.js';
+import { serveTunnel } from './serve.js';
+
+// An operator's SSH session runs this on a server whose nodes have no SSH server of their own. It ends with its input.
+
+process.stdout.write(TUNNEL_GREETING);
+process.stdin.once('end', () => process.exit(0));
+serveTunnel(Duplex.from({ readable: process.stdin, writable: process.stdout }));

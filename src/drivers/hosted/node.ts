@@ -1,0 +1,125 @@
+import * as z from 'zod';
+import { quotedWord } from '../../lib/index.js';
+import { environmentName, MACHINE_IDENTITY, machineId, SERVICES_HOME } from '../../schema/index.js';
+import type { MachineState } from '../driver.js';
+import type { HostShell } from './shell.js';
+import { HOSTED, type HostedName } from './unit.js';
+
+/** One change of a host at a time. A lock on a directory that every host has leaves no file behind. */
+export const LOCK = 'exec 9< /var/lib; flock 9';
+const IDENTITY = 'environment-id';
+
+/** A node of any environment, as its host has it. */
+export interface NodeOnHost extends HostedName {
+  readonly address: string;
+  readonly virtualIp: string | null;
+  /** ID of its environment; null until a deploy has finished. */
+  readonly identity: string | null;
+}
+
+const booted = z.object({
+  environment: environmentName,
+  machine_id: machineId,
+  address: z.string(),
+  virtual_ip: z.object({ address: z.string() }).optional(),
+});
+
+/** The nodes on a host, running or not. What a create left before it stored an image is no node. */
+export async function nodesOnHost(shell: HostShell): Promise<readonly NodeOnHost[]> {
+  const script = `list() { echo "$(cat "$home/${IDENTITY}" 2>/dev/null || echo -) $(tr -d '\\n' < "$home/$1")"; }
+for home in ${HOSTED}/*; do [ ! -e "$home/root.sha256" ] || list upper${MACHINE_IDENTITY}; done
+for home in ${SERVICES_HOME}/*; do [ ! -e "$home/image/manifest.json" ] || list identity.json; done`;
+  const lines = (await shell.run('list its nodes', script)).matchAll(/^(\S+) (\{.*\})$/gm);
+  return [...lines].map(([, identity = '-', json = '']) => {
+    const { environment, machine_id: id, address, virtual_ip } = booted.parse(JSON.parse(json));
+    return {
+      environment,
+      id,
+      address,
+      virtualIp: virtual_ip?.address ?? null,
+      identity: identity === '-' ? null : identity,
+    };
+  });
+}
+
+/** What `systemctl is-active` says, or that the node's directory is gone. Anything else is on its way. */
+const STATES: Readonly<Record<string, MachineState>> = {
+  active: 'running',
+  inactive: 'stopped',
+  failed: 'stopped',
+  gone: 'gone',
+};
+
+/** Where a node is on its host. */
+interface Places {
+  /** Its one directory. */
+  readonly home: string;
+  /** What the names of all its units begin with. Stopping `NAME.service` stops them all. */
+  readonly name: string;
+  /** The unit that is active while its agent runs, and whose journal says why it does not. */
+  readonly watched: string;
+  readonly engineLog: string;
+}
+
+/**
+ * A node in a host: one directory and its units of systemd, and nothing else. Every call may be repeated, and throws the
+ * errors of {@link HostShell.run}.
+ */
+export abstract class HostedNode {
+  protected constructor(
+    protected readonly shell: HostShell,
+    protected readonly name: HostedName,
+    private readonly places: Places,
+  ) {}
+
+  /** Starts it, now and whenever the host starts. */
+  abstract start(): Promise<void>;
+
+  /** Records the ID of its environment beside it. */
+  async mark(identity: string): Promise<void> {
+    await this.shell.run(`mark ${this.name.id}`, `echo ${quotedWord(identity)} > ${this.places.home}/${IDENTITY}`);
+  }
+
+  /** Stops it until it is started, or its host is. @param power whether its processes get no warning */
+  async stop({ power }: { readonly power: boolean }): Promise<void> {
+    const { name } = this.places;
+    const kill = power ? `systemctl kill --signal=KILL '${name}*.service' || true\n` : '';
+    await this.shell.run(`stop ${this.name.id}`, `${kill}systemctl stop ${name}.service`);
+  }
+
+  async state(): Promise<MachineState> {
+    const { home, watched } = this.places;
+    const script = `if [ -d ${home} ]; then systemctl is-active ${watched} || true; else echo gone; fi`;
+    return STATES[(await this.shell.run(`look at ${this.name.id}`, script)).trim()] ?? 'unknown';
+  }
+
+  /** The end of the journal of its units. */
+  async journal(lines: number): Promise<string> {
+    const script = `journalctl --quiet -o cat -n ${lines} -u '${this.places.name}*' || true`;
+    return await this.shell.run('read its journal', script);
+  }
+
+  /** The end of its engine's log. The engine may write to that directory, so a link in it is not followed. */
+  async engineLog(lines: number): Promise<string> {
+    const script = `dd if=${this.places.engineLog} iflag=nofollow,nonblock bs=1M 2>/dev/null | tail -n ${lines} | tail -c 1000000`;
+    return await this.shell.run("read its engine's log", script);
+  }
+
+  /** Stops it and deletes all of it, with its data. The caller has to know that this is safe. */
+  async wipe(): Promise<void> {
+    const { home, name } = this.places;
+    const script = `${LOCK}
+cd /etc/systemd/system
+if [ -e ${name}.service ]; then
+  systemctl stop ${name}.service
+  systemctl --quiet disable ${name}.service
+  systemctl reset-failed '${name}*' 2>/dev/null || true
+fi
+rm -f ${name}.service ${name}-*
+systemctl daemon-reload
+rm -rf --one-file-system ${home}
+rmdir "$(dirname ${home})" 2>/dev/null || true
+sync -f /var/lib /etc`;
+    await this.shell.run(`remove ${this.name.id}`, script);
+  }
+}

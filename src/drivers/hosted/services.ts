@@ -1,0 +1,175 @@
+import { createReadStream } from 'node:fs';
+import { dirname } from 'node:path';
+import { Readable } from 'node:stream';
+import { quotedWord } from '../../lib/index.js';
+import {
+  type IdentityDocument,
+  type ImageManifest,
+  QuorateError,
+  reasonOf,
+  SERVICES_HOME,
+  servicesLayout,
+  TUNNEL_PROGRAM,
+} from '../../schema/index.js';
+import { HostedNode, LOCK } from './node.js';
+import type { HostShell } from './shell.js';
+import type { HostedName } from './unit.js';
+
+/** User IDs that neither distributions nor systemd allocate (systemd's "Users, Groups, UIDs and GIDs"). */
+const IDS = { first: 60_800, last: 61_182 };
+
+/** A file of an image. */
+export interface ImageFile {
+  /** Relative to the image. */
+  readonly file: string;
+  readonly sha256: string;
+  readonly mode: number;
+  /** Returns the path of its gzip-compressed copy on this host. Only called if the server has no such file yet. */
+  readonly compressed: () => Promise<string>;
+}
+
+/** A text file on the server. */
+interface TextFile {
+  readonly path: string;
+  readonly content: string;
+}
+
+/**
+ * Leaves `nft` in the directory of that name: the server's own, that of a neighbouring node, or the distribution's
+ * packages, which are unpacked there and not installed. apt verifies them, and writes nowhere else.
+ */
+const NFT = `mkdir -p nft && cd nft
+own=$(command -v nft || true)
+neighbour=$(ls -d ${SERVICES_HOME}/*/nft/files 2>/dev/null | head -n 1)
+if [ -n "$own" ]; then ln -sf "$own" nft; exit 0; fi
+if [ -d files ]; then :
+elif [ -n "$neighbour" ]; then cp -al "$neighbour" files
+else
+  mkdir -p apt/lists/partial apt/archives/partial
+  set -- -qq -o Debug::NoLocking=1 -o Dir::Cache="$PWD/apt" -o Dir::Log="$PWD/apt"
+  get() { apt-get "$@" --yes --download-only --no-install-recommends install nftables >&2 </dev/null; }
+  get "$@" 2>/dev/null || {
+    set -- "$@" -o Dir::State::Lists="$PWD/apt/lists" -o Acquire::Languages=none
+    apt-get "$@" update >&2 </dev/null && get "$@"
+  }
+  for package in apt/archives/*.deb; do dpkg-deb --extract "$package" unpacked; done
+  rm -r apt
+  mv unpacked files
+fi
+libraries=$(uname -m)-linux-gnu
+printf '#!/bin/sh\\nLD_LIBRARY_PATH=%s exec %s "$@"\\n' "$PWD/files/usr/lib/$libraries:$PWD/files/lib/$libraries" "$PWD/files/usr/sbin/nft" > nft
+chmod 0755 nft`;
+
+/** A node that runs as services of its host, on the host's own address and a block of ports. */
+export class ServicesNode extends HostedNode {
+  readonly #layout: ReturnType<typeof servicesLayout>;
+  readonly #unit: string;
+
+  constructor(shell: HostShell, name: HostedName) {
+    const layout = servicesLayout(`${name.environment}-${name.id}`);
+    const unit = `quorate-${name.environment}-${name.id}`;
+    const engineLog = `${layout.home}/logs/engine.log`;
+    super(shell, name, { home: layout.root, name: unit, watched: `${unit}-agent.service`, engineLog });
+    [this.#layout, this.#unit] = [layout, unit];
+  }
+
+  /** Creates its directories, for two user IDs that nothing else on the host has. Returns those. */
+  async prepare(identity: IdentityDocument): Promise<{ readonly agent: number; readonly engine: number }> {
+    const { root, home } = this.#layout;
+    const script = `${LOCK}
+mkdir -p ${root} && cd ${root}
+for agent in $(seq ${IDS.first} 2 ${IDS.last}); do
+  engine=$((agent + 1))
+  [ -n "$(getent passwd $agent $engine; getent group $agent $engine; find ${SERVICES_HOME} -maxdepth 2 -uid $agent)" ] || break
+done
+make() { mkdir -p $1; chown +$2:+$3 $1; chmod $4 $1; }
+make ${home} $agent $agent 0755
+make ${home}/config $agent $agent 0700
+make ${home}/engine $agent $engine 2750
+make ${home}/data $engine $agent 0710
+make ${home}/logs $engine $agent 2770
+printf %s ${quotedWord(JSON.stringify(identity))} > ${this.#layout.identity}
+echo $agent`;
+    const agent = Number((await this.shell.run(`create the directory of ${this.name.id}`, script)).trim());
+    return { agent, engine: agent + 1 };
+  }
+
+  /** Gives it `nft`. @throws QuorateError `QRT-HOST-UNFIT` when the host has none and cannot download it */
+  async provideNft(): Promise<void> {
+    await this.shell.run('download nftables', `cd ${this.#layout.root}\n${NFT}`).catch((cause: unknown) => {
+      if (!(cause instanceof QuorateError && cause.code === 'QRT-HOST-COMMAND')) throw cause;
+      const fix = "Install the package nftables on it, or let it reach its distribution's mirror; then deploy again.";
+      throw new QuorateError('QRT-HOST-UNFIT', reasonOf(cause), fix, { cause });
+    });
+  }
+
+  /** Gives it its image, which only root can change. Files that a neighbouring node has are linked and not sent. */
+  async receive(files: readonly ImageFile[], manifest: ImageManifest, sending: (file: string) => void): Promise<void> {
+    const { program } = this.#layout;
+    const look = files.map(({ file, sha256 }) => `link ${quotedWord(file)} ${sha256}`);
+    const linked = await this.shell.run(
+      'look for the image',
+      `link() {
+  mkdir -p "$(dirname "${program}/$1")"
+  for image in ${SERVICES_HOME}/*/image; do
+    grep -qs "$2" "$image/manifest.json" && echo "$2  $image/$1" | sha256sum --check --status 2>/dev/null || continue
+    if ln -f "$image/$1" "${program}/$1"; then echo "$1"; return; fi
+  done
+}
+${look.join('\n')}`,
+    );
+    for (const { file, sha256, mode, compressed } of files.filter((one) => !linked.split('\n').includes(one.file))) {
+      sending(file);
+      const path = quotedWord(`${program}/${file}`);
+      const script = `gzip -d > ${path}
+echo '${sha256}  '${path} | sha256sum --check --quiet >&2
+chmod ${(mode & 0o555).toString(8)} ${path}`;
+      await this.shell.run(`store ${file}`, script, createReadStream(await compressed(), { highWaterMark: 1 << 18 }));
+    }
+    // Under SELinux, systemd may not run files with the label of /var/lib.
+    const script = `cat > ${program}/manifest.json
+if selinuxenabled 2>/dev/null; then chcon -R -t bin_t ${program}; fi`;
+    await this.shell.run('store the image', script, Readable.from([JSON.stringify(manifest)]));
+  }
+
+  /** Writes its units and scripts. */
+  async install(files: readonly TextFile[]): Promise<void> {
+    const lines = files.map(
+      ({ path, content }) => `mkdir -p ${dirname(path)}\nprintf %s ${quotedWord(content)} > ${path}`,
+    );
+    await this.shell.run(`store the units of ${this.name.id}`, 'sh -eu', Readable.from([`${lines.join('\n')}\n`]));
+  }
+
+  /** Lets these IP addresses, and no others beside the stack's `members`, connect as members. */
+  async admit(servers: readonly string[]): Promise<void> {
+    const { root } = this.#layout;
+    // Terraform may be destroying this node at the same time.
+    const script = `${LOCK}
+[ -d ${root} ] || exit 0
+echo ${quotedWord(servers.join(', '))} > ${root}/members.new
+sync ${root}/members.new
+mv ${root}/members.new ${root}/members
+if systemctl --quiet is-active ${this.#unit}-filter.service; then sh ${root}/filter; fi`;
+    await this.shell.run(`update the packet filter of ${this.name.id}`, script);
+  }
+
+  async start(): Promise<void> {
+    const { root, program } = this.#layout;
+    const script = `${LOCK}
+test -e ${program}/manifest.json || { echo 'its image is missing' >&2; exit 1; }
+systemctl --quiet enable ${this.#unit}.service
+# A power cut must not find half a node.
+sync -f ${root} /etc/systemd/system
+systemctl start ${this.#unit}.service ${this.#unit}-agent.service || { journalctl --quiet -o cat -n 10 -u '${this.#unit}*' >&2; exit 1; }`;
+    await this.shell.run(`start ${this.name.id}`, script);
+  }
+}
+
+/** The script that runs the tunnel of the newest image that the host has of these nodes. */
+export function tunnelScript(environment: string, ids: readonly string[]): string {
+  const manifests = ids.map((id) => `${servicesLayout(`${environment}-${id}`).program}/manifest.json`);
+  return `manifest=$(ls -t ${manifests.join(' ')} 2>/dev/null | head -n 1)
+[ -n "$manifest" ] || { echo 'it has no node' >&2; exit 1; }
+cd /
+exec "\${manifest%/*}/bin/node" "\${manifest%/*}/${TUNNEL_PROGRAM}"`;
+}

@@ -1,0 +1,75 @@
+// Which servers the packet filters of nodes on their servers' own addresses admit as members.
+import { firewallFix, type HostShell, ServicesNode, unreachedFrom } from '../../drivers/index.js';
+import { inTurn } from '../../lib/index.js';
+import { hasPortBlock, ipOf, QuorateError } from '../../schema/index.js';
+import type { Pin } from '../pins.js';
+import { isAbsent, type Servers } from './servers.js';
+
+/** The IP addresses of the servers of these nodes. */
+function ipsOf(nodes: readonly Pin[]): string[] {
+  return [...new Set(nodes.map(({ address }) => ipOf(address)))].sort();
+}
+
+/** Whether the node's packet filter shuts out a server of the cluster, because it was off when that one was added. */
+export function lacksMembers({ address, members = [] }: Pin, nodes: readonly Pin[]): boolean {
+  return hasPortBlock(address) && ipsOf(nodes).some((ip) => !members.includes(ip));
+}
+
+/**
+ * Makes every node admit exactly the servers that have a node now. A server that does not answer is left for later.
+ *
+ * @param lost nodes that the operator has given up, whose servers are not waited for
+ */
+export async function admitServers(servers: Servers, lost: readonly string[], signal?: AbortSignal): Promise<void> {
+  await inTurn(`members of ${servers.environment}`, async () => {
+    const nodes = (await servers.nodes()).filter(({ address }) => hasPortBlock(address));
+    const members = ipsOf(nodes);
+    const admit = async (pin: Pin) => {
+      const name = { environment: servers.environment, id: pin.id };
+      const isThere = (shell: HostShell) => new ServicesNode(shell, name).admit(members).then(() => true);
+      if (await servers.shell(pin, isThere, { signal }).catch(unlessAbsent))
+        await servers.pins.change(pin.id, { members });
+    };
+    await Promise.all(
+      nodes.filter((pin) => pin.members?.join() !== members.join() && !lost.includes(pin.id)).map(admit),
+    );
+  });
+}
+
+/**
+ * Checks that the first node of a server and the other servers reach each other. Servers that are off are left out.
+ *
+ * @throws QuorateError `QRT-HOST-FIREWALL` with the rules to add
+ */
+export async function assertConnected(
+  servers: Servers,
+  shell: HostShell,
+  id: string,
+  lost: readonly string[],
+): Promise<void> {
+  const nodes = await servers.nodes();
+  const own = ipOf(nodes.find((pin) => pin.id === id)?.address ?? '');
+  const others = nodes.filter((pin) => pin.id !== id && !lost.includes(pin.id));
+  if (ipsOf(others).includes(own)) return;
+  const check = (pin: Pin) => async (other: HostShell) => {
+    const ip = ipOf(pin.address);
+    const [out, back] = await Promise.all([unreachedFrom(shell, [ip]), unreachedFrom(other, [own])]);
+    if (out.length + back.length === 0) return;
+    const [from, to, closed] = out.length > 0 ? [own, ip, other] : [ip, own, shell];
+    const fix = await firewallFix(
+      closed,
+      ipsOf(nodes).filter((one) => one !== to),
+    );
+    throw new QuorateError(
+      'QRT-HOST-FIREWALL',
+      `the server ${from} cannot connect to the ports of nodes on ${to}`,
+      `${fix}\n\`quorate doctor ${servers.environment}\` prints the rules for all servers and for clients.`,
+    );
+  };
+  const onePerServer = new Map(others.map((pin) => [ipOf(pin.address), pin]));
+  await Promise.all([...onePerServer.values()].map((pin) => servers.shell(pin, check(pin)).catch(unlessAbsent)));
+}
+
+function unlessAbsent(error: unknown): undefined {
+  if (!isAbsent(error)) throw error;
+}

@@ -1,0 +1,59 @@
+import { dirname } from 'node:path';
+import { HostedMachine, type HostedNode, HostShell, ServicesNode } from '../../drivers/index.js';
+import { type Host, hasPortBlock, QuorateError } from '../../schema/index.js';
+import { type Pin, Pins } from '../pins.js';
+import type { SiteOwner } from '../platform.js';
+import { noMachine } from '../site.js';
+
+/** How long a login may take. */
+interface Way {
+  readonly signal?: AbortSignal | undefined;
+  /** Whether a slow login is tried again. @default false */
+  readonly patient?: boolean;
+}
+
+/** The servers of an environment: the records of their nodes, and root's shell on each. */
+export class Servers {
+  readonly environment: string;
+  readonly pins: Pins;
+  readonly #project: string;
+
+  constructor({ name, store, paths }: SiteOwner) {
+    this.environment = name;
+    this.pins = new Pins(store);
+    this.#project = dirname(paths.root);
+  }
+
+  /** The nodes that have an address, or wait for one. */
+  async nodes(): Promise<readonly Pin[]> {
+    return (await this.pins.all()).filter(({ released, phase }) => !released && phase !== 'wiped');
+  }
+
+  /** Logs in to a host. @throws QuorateError of {@link HostShell.on} */
+  async logIn<T>(host: Host, work: (shell: HostShell) => Promise<T>, way: Way = {}): Promise<T> {
+    return await HostShell.on(host, { project: this.#project, ...way }, work);
+  }
+
+  /** Logs in to the host of a node. */
+  async shell<T>({ id, host }: Pin, work: (shell: HostShell) => Promise<T>, way: Way = {}): Promise<T> {
+    if (host === undefined) throw noMachine(this.environment, id);
+    return await this.logIn(host, work, way);
+  }
+
+  /** Works on a node in its host. */
+  async node<T>(pin: Pin, work: (node: HostedNode) => Promise<T>, way: Way = {}): Promise<T> {
+    return await this.shell(pin, (shell) => work(this.nodeIn(shell, pin)), way);
+  }
+
+  nodeIn(shell: HostShell, { id, address }: Pick<Pin, 'id' | 'address'>): HostedNode {
+    const name = { environment: this.environment, id };
+    return hasPortBlock(address) ? new ServicesNode(shell, name) : new HostedMachine(shell, name);
+  }
+}
+
+const ABSENT = ['QRT-HOST-UNREACHABLE', 'QRT-HOST-KEY', 'QRT-HOST-UNKNOWN', 'QRT-HOST-LOGIN'];
+
+/** Whether an error says that the host cannot be logged in to: it may be off, or be another one now. */
+export function isAbsent(error: unknown): error is QuorateError {
+  return error instanceof QuorateError && ABSENT.includes(error.code);
+}

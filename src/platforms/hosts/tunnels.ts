@@ -1,0 +1,66 @@
+import { Tunnel } from '../../channel/index.js';
+import { tunnelScript } from '../../drivers/index.js';
+import { ipOf } from '../../schema/index.js';
+import type { Pin } from '../pins.js';
+import { isAbsent, type Servers } from './servers.js';
+
+/** After a failed login the next one waits for this long: servers ban addresses that fail often. */
+const AGAIN_MS = 10_000;
+
+interface Line {
+  readonly tunnel: Promise<Tunnel>;
+  /** Why the last login failed, and when. */
+  failure?: { readonly error: unknown; readonly at: number } | undefined;
+}
+
+/**
+ * One tunnel to each server. To find that a server is off takes seconds, and a convergence asks before every step. So
+ * after a failed login callers get that failure at once, while the next login is tried in the background.
+ */
+export class Tunnels {
+  readonly #lines = new Map<string, Line>();
+
+  constructor(private readonly servers: Servers) {}
+
+  /** @throws QuorateError of the login; Error when the server has no image of this environment */
+  async to(pin: Pin): Promise<Tunnel> {
+    const key = keyOf(pin);
+    const known = this.#lines.get(key);
+    if (known?.failure) {
+      const { error, at } = known.failure;
+      if (performance.now() - at > AGAIN_MS) this.#open(pin, { error, at: Number.POSITIVE_INFINITY });
+      throw error;
+    }
+    const tunnel = await (known ?? this.#open(pin)).tunnel;
+    if (tunnel.isOpen) return tunnel;
+    if (this.#lines.get(key) === known) this.#lines.delete(key);
+    return await (this.#lines.get(key) ?? this.#open(pin)).tunnel;
+  }
+
+  /** The server has just answered: an earlier failure no longer counts. */
+  forgive(pin: Pin): void {
+    if (this.#lines.get(keyOf(pin))?.failure) this.#lines.delete(keyOf(pin));
+  }
+
+  #open(pin: Pin, failure?: Line['failure']): Line {
+    const [key, servers] = [keyOf(pin), this.servers];
+    const tunnel = servers.shell(pin, async (shell) => {
+      const ids = (await servers.nodes()).filter((one) => ipOf(one.address) === ipOf(pin.address)).map(({ id }) => id);
+      return await Tunnel.over(shell.spawn(tunnelScript(servers.environment, [pin.id, ...ids])));
+    });
+    const line: Line = { tunnel, failure };
+    this.#lines.set(key, line);
+    tunnel.then(
+      () => (line.failure = undefined),
+      (error: unknown) => {
+        if (isAbsent(error)) line.failure = { error, at: performance.now() };
+        else if (this.#lines.get(key) === line) this.#lines.delete(key);
+      },
+    );
+    return line;
+  }
+}
+
+function keyOf({ host }: Pin): string {
+  return JSON.stringify(host);
+}

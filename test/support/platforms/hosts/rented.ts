@@ -1,0 +1,166 @@
+import { once } from 'node:events';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { connect, createServer, type Server as Listener } from 'node:net';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { expect } from 'vitest';
+import { nodeProgram } from '../../../../src/image/index.js';
+import { cacheDirectory } from '../../../../src/lib/index.js';
+import type { StatusReport } from '../../../../src/schema/index.js';
+import { CountingClient, whileCounting } from '../../labs/counting-client.js';
+import { Lab } from '../../labs/lab.js';
+import { LabAccess } from '../../labs/lab-access.js';
+import { PAUSE_MS } from '../../labs/own-machines.js';
+import type { Kind } from '../../stock/hypervisor.js';
+import { type Rig, startRig } from '../../stock/rig.js';
+import type { Image } from '../../stock/systems.js';
+import { footprintOf, makeServers, type Server } from './servers.js';
+
+const STACK = (environment: string) => `import { readFileSync } from 'node:fs';
+import { App, LocalBackend, TerraformStack } from 'cdktf';
+import { Custody, Engine, HaCluster, Platform } from 'quorate';
+const { hosts, networks, engine, ...more } = JSON.parse(readFileSync('hosts.json', 'utf8'));
+const app = new App();
+const stack = new TerraformStack(app, '${environment}');
+new LocalBackend(stack, { path: '../../../.quorate/${environment}/terraform.tfstate' });
+new HaCluster(stack, 'vault', {
+  engine: Engine.parse(engine),
+  platform: Platform.hosts(hosts, networks),
+  custody: Custody.lab(),
+  deletionProtection: false,
+  ...more,
+});
+app.synth();
+`;
+
+/** Runs a command as a user without privileges, on a computer whose only network is its loopback. */
+const WITHOUT_ROOT_AND_ROUTE = [
+  ...['unshare', '--net', 'sh', '-ec'],
+  'ip link set lo up; exec unshare --user --map-user=65534 --map-group=65534 "$@"',
+  'operator',
+];
+
+/** An emulated processor misses heartbeats, and cannot take five logins a second. */
+const SPEED = { nspawn: { performanceMultiplier: 5 }, qemu: { performanceMultiplier: 10, measure: false } };
+
+/**
+ * Stock servers with one address each, and an operator without root who reaches nothing but a jump host's SSH server.
+ * The test's own process is the cluster's client.
+ */
+export class RentedServers {
+  readonly footprints = new Map<Server, string>();
+  readonly access: LabAccess;
+
+  private constructor(
+    private readonly kind: Kind,
+    readonly rig: Rig,
+    readonly lab: Lab,
+    readonly jump: Server,
+    private readonly line: Listener,
+  ) {
+    this.access = new LabAccess(lab);
+  }
+
+  /** @param images of the first servers. @returns it, and these servers */
+  static async start(kind: Kind, names: readonly string[], images: readonly Image[] = []) {
+    // The operator cannot download it.
+    await nodeProgram(join(cacheDirectory(), 'node'));
+    const rig = await startRig({ kind });
+    const servers = await makeServers(rig, [...names, 'jump'], images);
+    const jump = servers.pop() as Server;
+    const socket = join(rig.folder, 'jump.sock');
+    const line = createServer((ssh) => void pipeline(ssh, connect(22, jump.address), ssh, () => undefined));
+    await once(line.listen(socket), 'listening');
+    const lab = Lab.create({ label: 'rented', main: STACK, variables: { CI: '' } });
+    lab.wrapper = WITHOUT_ROOT_AND_ROUTE;
+    mkdirSync(join(lab.home, '.ssh'));
+    const config = `Host jump
+  HostName ${jump.address}
+  ProxyCommand socat - UNIX-CONNECT:${socket}
+  IdentityFile ${jump.identityFile}
+Host * !jump
+  ProxyJump jump
+Host *
+  User admin
+  UserKnownHostsFile ${join(lab.home, '.ssh', 'known_hosts')}
+`;
+    writeFileSync(join(lab.home, '.ssh', 'config'), config);
+    const rented = new RentedServers(kind, rig, lab, jump, line);
+    rented.#trust(jump);
+    for (const server of servers) await rented.#adopt(server);
+    return { rented, servers };
+  }
+
+  async rent(name: string): Promise<Server> {
+    const [server] = (await makeServers(this.rig, [name])) as [Server];
+    await this.#adopt(server);
+    return server;
+  }
+
+  /** Takes what the server has now for how it has to be left. */
+  async noteFootprint(server: Server): Promise<void> {
+    this.footprints.set(server, await footprintOf(this.rig, server));
+  }
+
+  quorate(command: string, ...more: string[]) {
+    const onLine = (line: string) => process.stdout.write(`${line}\n`);
+    return this.lab.quorate([command, this.lab.environment, ...more], { onLine });
+  }
+
+  /** @param engine `NAME@VERSION` */
+  declare(servers: readonly Server[], engine: string): void {
+    const clients = [`${this.rig.operator}/32`];
+    const hosts = servers.map(({ address }) => ({ address }));
+    const settings = { hosts, networks: { clients, operators: clients }, engine, ...SPEED[this.kind] };
+    writeFileSync(join(this.lab.folder, 'hosts.json'), JSON.stringify(settings));
+  }
+
+  /** Deploys, and expects a healthy cluster with one voter of this release on each server, and no other node. */
+  async deploy(servers: readonly Server[], engine: string): Promise<string> {
+    this.declare(servers, engine);
+    const { exitCode, text } = await this.quorate('deploy', '--auto-approve');
+    expect(exitCode, text).toBe(0);
+    await this.healthy(servers, engine);
+    for (const { name } of servers) expect(await this.rig.run(name, 'ls /var/lib/quorate-services | wc -l')).toBe('1');
+    return text;
+  }
+
+  async healthy(servers: readonly Server[], engine: string): Promise<void> {
+    const nodes = servers.map(({ address }) => ({ host: address, version: engine.split('@')[1], voter: true }));
+    const expected = { problems: [], healthy: true, voters: 3, failure_tolerance: 1, nodes };
+    const timeout = this.kind === 'qemu' ? 600_000 : 120_000;
+    await expect.poll(() => this.lab.status(), { timeout, interval: 1_000 }).toMatchObject(expected);
+  }
+
+  /** Expects that a client of port 8200 of this server loses no write during the work. */
+  async counting<T>({ address }: Server, work: (client: CountingClient) => Promise<T>): Promise<T> {
+    await this.access.prepareMount(address);
+    return await whileCounting(await CountingClient.start(this.access, address, PAUSE_MS[this.kind]), work);
+  }
+
+  async stop(): Promise<void> {
+    await this.access.close();
+    await this.rig.stop();
+    this.line.close();
+    await this.lab.remove();
+  }
+
+  #trust({ address, hostKey }: Server): void {
+    appendFileSync(join(this.lab.home, '.ssh', 'known_hosts'), `${address} ${hostKey}\n`);
+  }
+
+  async #adopt(server: Server): Promise<void> {
+    this.#trust(server);
+    appendFileSync(
+      join(this.lab.home, '.ssh', 'config'),
+      `Host ${server.address}\n  IdentityFile ${server.identityFile}\n`,
+    );
+    await this.noteFootprint(server);
+  }
+}
+
+export function nodeOn({ nodes }: StatusReport, { address }: Server): StatusReport['nodes'][number] {
+  const node = nodes.find(({ host }) => host === address);
+  if (node === undefined) throw new Error(`${address} has no node: ${JSON.stringify(nodes)}`);
+  return node;
+}
