@@ -1,10 +1,10 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
-import { once } from 'node:events';
-import type { ClientHttp2Session } from 'node:http2';
+import { once, setMaxListeners } from 'node:events';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
+import type { Client } from 'ssh2';
 import { endOfOutput } from '../lib/index.js';
-import { reasonOf, TUNNEL_GREETING, TUNNEL_WINDOW } from '../schema/index.js';
+import { reasonOf, TUNNEL_GREETING } from '../schema/index.js';
 import { type AgentChannel, AgentUnreachable, deadlineOf, exchange } from './channel.js';
 import { within } from './ssh/within.js';
 
@@ -19,67 +19,92 @@ const MOST_NOISE = 1 << 20;
  */
 export class Tunnel {
   #streams = 0;
+  #line: Duplex | undefined;
+  readonly #ended = new AbortController();
 
   private constructor(
     private readonly child: ChildProcessWithoutNullStreams,
-    private readonly session: ClientHttp2Session,
+    private readonly client: Client,
   ) {
-    // Whoever uses a connection learns of an error from that connection.
-    session.on('error', () => undefined).once('close', () => child.stdin.end());
-    session.once('connect', () => session.setLocalWindowSize(TUNNEL_WINDOW));
-    child.once('exit', () => session.destroy());
-    this.#hold();
+    setMaxListeners(0, this.#ended.signal);
+    client.on('error', () => this.close()).once('close', () => this.close());
+    child.once('exit', () => this.close());
   }
 
   /** @param child runs the tunnel's program. @throws Error with its output when it ends before it greets */
   static async over(child: ChildProcessWithoutNullStreams): Promise<Tunnel> {
-    const { connect } = await import('node:http2');
+    const greeted = within(AbortSignal.timeout(START_MS), greetingOf(child));
+    greeted.catch(() => undefined);
+    const client = new (await import('ssh2')).default.Client();
+    const tunnel = new Tunnel(child, client);
     child.stdin.on('error', () => undefined);
-    await within(AbortSignal.timeout(START_MS), greetingOf(child)).catch((error: unknown) => {
+    try {
+      await greeted;
+      const sock = Duplex.from({ readable: child.stdout, writable: child.stdin }).on('error', () => undefined);
+      tunnel.#line = sock;
+      await within(
+        tunnel.#ended.signal,
+        once(client.connect({ sock, username: 'root', readyTimeout: START_MS }), 'ready'),
+      );
+    } catch (error) {
       child.kill();
       throw error;
-    });
-    const line = Duplex.from({ readable: child.stdout, writable: child.stdin }).on('error', () => undefined);
-    const options = { createConnection: () => line, settings: { initialWindowSize: TUNNEL_WINDOW } };
-    return new Tunnel(child, connect('http://tunnel', options));
+    }
+    tunnel.#hold();
+    return tunnel;
   }
 
   get isOpen(): boolean {
-    return !this.session.destroyed && !this.session.closed;
+    return !this.#ended.signal.aborted;
   }
 
   /**
-   * Connects to `HOST:PORT`, or to the socket with this absolute path.
+   * Connects to a port, or to the socket with this path.
    *
    * @throws Error when nothing accepts the connection there, or the tunnel has ended
    */
-  async connect(destination: string, signal: AbortSignal): Promise<Duplex> {
-    const path = destination.startsWith('/') ? `/unix${destination}` : `/${destination}`;
-    const stream = this.session.request({ ':method': 'POST', ':path': path });
-    this.#streams += 1;
-    this.#hold();
-    const closed = new AbortController();
-    stream
-      .on('error', () => undefined)
-      .once('close', () => {
-        closed.abort(new Error('the SSH session has ended'));
-        this.#streams -= 1;
-        this.#hold();
-      });
-    const either = AbortSignal.any([signal, closed.signal]);
+  async connect(to: string | { readonly host: string; readonly port: number }, signal: AbortSignal): Promise<Duplex> {
+    const opening = new Promise<Duplex>((resolve, reject) => {
+      const opened = (error: Error | undefined, stream: Duplex) =>
+        error
+          ? reject(new Error(`nothing accepts connections at ${typeof to === 'string' ? to : `${to.host}:${to.port}`}`))
+          : resolve(stream);
+      if (typeof to === 'string') this.client.openssh_forwardOutStreamLocal(to, opened);
+      else this.client.forwardOut('127.0.0.1', 0, to.host, to.port, opened);
+    });
+    const release = this.#use();
     try {
-      const [headers] = await once(stream, 'response', { signal: either });
-      if (headers[':status'] !== 200) throw new Error(String(headers['reason']));
-      return stream;
+      const stream = await within(signal, within(this.#ended.signal, opening));
+      const destroy = stream.destroy.bind(stream);
+      // The library reports that a stream has closed only once everything was read, and the server has confirmed it.
+      stream.destroy = () => {
+        release();
+        return destroy().resume();
+      };
+      return stream.once('close', release);
     } catch (error) {
-      const reason: unknown = either.aborted ? either.reason : error;
-      stream.destroy();
-      throw reason;
+      release();
+      opening.then((late) => late.resume().destroy()).catch(() => undefined);
+      throw error;
     }
   }
 
   close(): void {
-    this.session.destroy();
+    this.#ended.abort(new Error('the SSH session has ended'));
+    this.#line?.destroy();
+    this.child.stdin.destroy();
+  }
+
+  /** Keeps the process alive until the returned function is called. */
+  #use(): () => void {
+    let isUsed = true;
+    this.#streams += 1;
+    this.#hold();
+    return () => {
+      this.#streams -= Number(isUsed);
+      isUsed = false;
+      this.#hold();
+    };
   }
 
   #hold(): void {

@@ -69,8 +69,6 @@ export function asideFile({ run }: MachineLayout): string {
 
 /** The first line that the tunnel of a server writes. Whatever comes before it is from the login. */
 export const TUNNEL_GREETING = 'quorate tunnel 1\n';
-/** Bytes that may be under way in a tunnel. HTTP/2's default of 64 KiB would limit a snapshot to 1 MB/s at 60 ms. */
-export const TUNNEL_WINDOW = 4 << 20;
 /** The tunnel's program, in an image. */
 export const TUNNEL_PROGRAM = 'agent/tunnel.cjs';
 /**

@@ -6,4 +6,4 @@ import { serveTunnel } from './serve.js';
 
 process.stdout.write(TUNNEL_GREETING);
 process.stdin.once('end', () => process.exit(0));
-serveTunnel(Duplex.from({ readable: process.stdin, writable: process.stdout }));
+serveTunnel(Duplex.from({ readable: process.stdin, writable: process.stdout }).once('close', () => process.exit(0)));

@@ -1,36 +1,38 @@
-import { createServer, type ServerHttp2Stream } from 'node:http2';
-import { connect, type NetConnectOpts } from 'node:net';
-import { type Duplex, pipeline } from 'node:stream';
-import { reasonOf, TUNNEL_WINDOW } from '../../schema/index.js';
+import { generateKeyPairSync } from 'node:crypto';
+import { connect, type NetConnectOpts, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import ssh2 from 'ssh2';
 
 /**
- * Carries many connections over one stream, as HTTP/2 requests: `/HOST:PORT` connects to that port, and `/unix/PATH` to
- * that socket. Whoever is at the other end is root on this server already.
+ * Carries many connections to this server's ports and sockets over one stream, as the channels of an SSH connection.
+ * Nobody is authenticated again: whoever is at the other end is root on this server already.
  */
 export function serveTunnel(line: Duplex): void {
-  createServer({ settings: { initialWindowSize: TUNNEL_WINDOW } })
-    .on('session', (session) => session.setLocalWindowSize(TUNNEL_WINDOW))
-    .on('stream', (stream, headers) => relay(stream, destinationOf(headers[':path'] ?? '')))
-    .emit('connection', line);
-}
-
-function destinationOf(path: string): NetConnectOpts {
-  if (path.startsWith('/unix/')) return { path: path.slice('/unix'.length) };
-  const [host = '', port] = path.slice(1).split(':');
-  return { host, port: Number(port), noDelay: true };
-}
-
-function relay(stream: ServerHttp2Stream, destination: NetConnectOpts): void {
-  const refuse = (error: unknown) => {
-    if (!stream.destroyed && !stream.closed)
-      stream.respond({ ':status': 502, reason: reasonOf(error) }, { endStream: true });
-  };
-  const socket = connect(destination, () => {
-    if (stream.destroyed || stream.closed) return;
-    socket.off('error', refuse);
-    stream.respond({ ':status': 200 });
-    pipeline(stream, socket, stream, () => socket.destroy());
+  const server = new ssh2.Server({ hostKeys: [hostKey()] }, (client) => {
+    client.on('error', () => line.destroy());
+    client.on('authentication', (login) => login.accept());
+    client.on('tcpip', (accept, reject, { destIP, destPort }) =>
+      relay({ host: destIP, port: destPort, noDelay: true }, accept, reject),
+    );
+    client.on('openssh.streamlocal', (accept, reject, { socketPath }) => relay({ path: socketPath }, accept, reject));
   });
-  socket.once('error', refuse);
-  stream.on('error', () => undefined).once('close', () => socket.destroy());
+  server.injectSocket(line as Socket);
+}
+
+/** The protocol needs one, and nobody checks it. */
+function hostKey(): string {
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  return privateKey.export({ type: 'sec1', format: 'pem' }).toString();
+}
+
+function relay(destination: NetConnectOpts, accept: () => Duplex, reject: () => void): void {
+  const socket = connect(destination, () => {
+    socket.off('error', reject);
+    const channel = accept();
+    // The library reports that a channel has closed only once everything was read.
+    socket.once('close', () => channel.resume().end()).on('error', () => undefined);
+    channel.once('close', () => socket.destroy()).on('error', () => socket.destroy());
+    channel.pipe(socket).pipe(channel);
+  });
+  socket.once('error', reject);
 }

@@ -240,7 +240,7 @@ export class ServersSite implements Site {
   async #dial({ host, port }: { readonly host: string; readonly port: number }): Promise<Duplex> {
     const pin = (await this.#servers.nodes()).find(({ address }) => ipOf(address) === host);
     const tunnel = pin && (await this.#tunnels.to(pin).catch(() => undefined));
-    return await (tunnel?.connect(`${host}:${port}`, AbortSignal.timeout(ANSWER_MS)) ?? connectDirectly(host, port));
+    return await (tunnel?.connect({ host, port }, AbortSignal.timeout(ANSWER_MS)) ?? connectDirectly(host, port));
   }
 }
 

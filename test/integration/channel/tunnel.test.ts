@@ -1,0 +1,77 @@
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { type AddressInfo, createServer as createTcpServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buffer, text } from 'node:stream/consumers';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { AgentUnreachable, Tunnel, tunnelChannel } from '../../../src/channel/index.js';
+import { assetsFolder } from '../../../src/image/index.js';
+import { TUNNEL_PROGRAM } from '../../../src/schema/index.js';
+
+const folder = mkdtempSync(join(tmpdir(), 'tunnel-'));
+const socket = join(folder, 'agent.sock');
+const agent = createServer(async (request, response) => response.end(await text(request)));
+const echo = createTcpServer((client) => client.on('error', () => undefined).pipe(client));
+const SOON = () => AbortSignal.timeout(10_000);
+
+/** The bundled program, after what a login prints. */
+const start = (before = 'echo Welcome') =>
+  spawn('sh', ['-c', `${before}; exec "$0" "$1"`, process.execPath, join(assetsFolder(), TUNNEL_PROGRAM)]);
+const echoAt = () => ({ host: '127.0.0.1', port: (echo.address() as AddressInfo).port });
+
+beforeAll(() => Promise.all([once(agent.listen(socket), 'listening'), once(echo.listen(0, '127.0.0.1'), 'listening')]));
+afterAll(() => {
+  agent.close();
+  echo.close();
+  rmSync(folder, { recursive: true });
+});
+
+test('requests with a body reach the agent, many at once', async () => {
+  const tunnel = await Tunnel.over(start());
+  const channel = tunnelChannel(async () => tunnel, socket);
+  const bodies = Array.from({ length: 200 }, (_, size) => ({ text: 'ü'.repeat(size * size) }));
+  const replies = await Promise.all(bodies.map((body) => channel.request({ method: 'PUT', path: '/', body })));
+  expect(replies).toEqual(bodies.map((body) => ({ status: 200, body })));
+  tunnel.close();
+});
+
+test('a stream that is larger than every window arrives unchanged', async () => {
+  const tunnel = await Tunnel.over(start());
+  const sent = randomBytes(30 << 20);
+  const stream = await tunnel.connect(echoAt(), SOON());
+  stream.end(sent);
+  expect((await buffer(stream)).equals(sent)).toBe(true);
+  tunnel.close();
+});
+
+test('a socket that does not exist is an agent that does not answer, and the tunnel stays open', async () => {
+  const tunnel = await Tunnel.over(start());
+  const asked = tunnelChannel(async () => tunnel, join(folder, 'none')).request({ method: 'GET', path: '/' });
+  await expect(asked).rejects.toThrow(AgentUnreachable);
+  await expect(asked).rejects.toThrow('nothing accepts connections');
+  expect(tunnel.isOpen).toBe(true);
+  tunnel.close();
+});
+
+test('when the session ends, its connections end, and the program ends with the tunnel', async () => {
+  const child = start();
+  const tunnel = await Tunnel.over(child);
+  const stream = (await tunnel.connect(echoAt(), SOON())).resume();
+  child.kill('SIGKILL');
+  await new Promise((closed) => stream.once('close', closed));
+  expect(tunnel.isOpen).toBe(false);
+
+  const other = start();
+  (await Tunnel.over(other)).close();
+  await once(other, 'exit');
+});
+
+test('a login that fails says why', async () => {
+  await expect(Tunnel.over(start('echo "sudo: a password is required" >&2; exit 1'))).rejects.toThrow(
+    'sudo: a password',
+  );
+});
