@@ -3,6 +3,7 @@ import { processShell } from '../lib/index.js';
 import { isReviewJson, type Review, reviewPlan, securityOnly, toPlan, toReview } from '../review/index.js';
 import { QuorateError } from '../schema/index.js';
 import type { PlanOptions, StackPlan } from '../terraform/stack-plan.js';
+import { logInToHosts } from './host-logins.js';
 import { readAcknowledgements, readJsonFile } from './review-input.js';
 import { approvalKeyOfStack } from './review-key.js';
 import type { ReportOptions } from './review-options.js';
@@ -32,7 +33,7 @@ export async function reviewStack(
 ): Promise<{ plan: StackPlan; review: Review }> {
   planning.note(`planning ${name} …`);
   const { planStack } = await import('../terraform/stack-plan.js');
-  const plan = await planStack(name, planning);
+  const plan = await planStack(name, { ...planning, beforePlan: (stack) => logInToHosts(stack, planning.cwd) });
   if (plan.complaint !== null) planning.note(plan.complaint);
   try {
     const source = { ...plan, environment: name };

@@ -1,5 +1,6 @@
+import { isIPv4 } from 'node:net';
 import * as z from 'zod';
-import { serverName, tcpPort } from './names.js';
+import { tcpPort } from './names.js';
 
 /** A public SSH host key, as in a server's `ssh_host_ed25519_key.pub`. */
 export const sshHostKey = z
@@ -24,6 +25,13 @@ export const hostLogin = z.object({
   identity_file: z.string().min(1).nullable(),
 });
 
+/** An alias of `~/.ssh/config` need not be a DNS name. */
+const ALIAS = /^(?=.*[a-z])\w[\w.-]{0,252}$/i;
+
+const address = z
+  .string()
+  .refine((text) => isIPv4(text) || ALIAS.test(text), 'expected an IPv4 address, a DNS name or an SSH alias');
+
 /** A server that runs nodes. */
-export const host = hostLogin.extend({ address: serverName });
+export const host = hostLogin.extend({ address });
 export type Host = z.infer<typeof host>;

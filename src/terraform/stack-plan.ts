@@ -47,6 +47,8 @@ export interface PlanOptions {
    * function the plan only says how.
    */
   readonly isWhole?: (object: StoredObject) => Promise<boolean>;
+  /** Called between synthesis and planning. */
+  readonly beforePlan?: (stack: SynthesisedStack) => Promise<void>;
   /** Reads what the refresh has found. If it returns variables, the plan is made again with them. */
   readonly learn?: (json: unknown) => Promise<Readonly<Record<string, string>> | null>;
 }
@@ -111,6 +113,7 @@ async function planProject(name: string, options: PlanOptions, provider: Running
   });
   const version = await asked;
   assertTerraform(version, readFileSync(stack.configurationFile, 'utf8'));
+  await options.beforePlan?.(stack);
   const plan = await planFolder(stack, options, provider);
   const variables = await options.learn?.(plan.json).catch((error: unknown) => {
     plan.dispose();

@@ -2,9 +2,10 @@ import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { type LoginOptions, loginName, SystemSsh } from '../../channel/index.js';
 import { endOfOutput, quotedWord } from '../../lib/index.js';
-import { type Host, QuorateError } from '../../schema/index.js';
+import { type Host, hasCode, QuorateError } from '../../schema/index.js';
 
 const PRELUDE = 'export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C; umask 022\n';
+const NOTE_AFTER_MS = 2_000;
 
 /** How a host is reached. */
 interface Way extends LoginOptions {
@@ -34,6 +35,25 @@ export class HostShell {
   }
 
   /**
+   * On a terminal, logs in to these hosts, lets `ssh` prompt where it has to, and keeps the logins until this process
+   * exits. Later calls and Terraform's provider, which has no terminal, use them. A failure is left for those to report.
+   */
+  static async logInFirst(hosts: readonly Host[], project: string): Promise<void> {
+    if (!process.stdin.isTTY || !process.stderr.isTTY) return;
+    const logIn = async (host: Host) => {
+      const slow = setTimeout(() => process.stderr.write(`logging in to ${loginName(host)} …\n`), NOTE_AFTER_MS);
+      // Without prompts, all logins can run at the same time.
+      const failure = await SystemSsh.open(host, project, {}).catch((error: unknown) => error);
+      clearTimeout(slow);
+      return hasCode(failure, 'QRT-HOST-LOGIN') ? [host] : [];
+    };
+    const distinct = new Map(hosts.map((host) => [host.address, host]));
+    for (const host of (await Promise.all([...distinct.values()].map(logIn))).flat()) {
+      await SystemSsh.open(host, project, { interactive: true }).catch(() => undefined);
+    }
+  }
+
+  /**
    * Runs a script as root and returns its output. The script must hold no secret: sudo logs it.
    *
    * @param what for the error: "could not …"
@@ -52,8 +72,10 @@ export class HostShell {
   }
 
   /**
-   * Starts a script as root, with binary-clean pipes. It outlives {@link on}, until it ends or is killed; a killed
-   * script sees its pipes close. The account's startup files may print before it does. Exit code 255 means that the
+   * Starts a script as root, with binary-clean pipes. It outlives {@link on}, until it ends or is killed. The script
+   * gets no signal, so one that runs indefinitely has to exit when its input ends.
+   *
+   * The account's startup files may print before it does. Exit code 255 means that the
    * connection was lost.
    */
   spawn(script: string): ChildProcessWithoutNullStreams {

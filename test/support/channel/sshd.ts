@@ -24,8 +24,11 @@ export class Sshd {
     private readonly logFile: string,
   ) {}
 
-  /** @param options of the operator's line in authorized_keys */
-  static async start(options = ''): Promise<Sshd> {
+  /**
+   * @param options of the operator's line in authorized_keys
+   * @param settings further lines of sshd_config, which take precedence
+   */
+  static async start(options = '', settings: readonly string[] = []): Promise<Sshd> {
     const folder = await temporaryFolder();
     const [host, operator] = await Promise.all([newSshKeyPair('host'), newSshKeyPair('operator')]);
     const hostKeyFile = join(folder, 'host_key');
@@ -37,7 +40,7 @@ export class Sshd {
     await chmod(folder, 0o755);
     const port = await freePort();
     const configuration = join(folder, 'sshd_config');
-    await writeFile(configuration, configurationOf({ port, hostKeyFile, keys }));
+    await writeFile(configuration, [...settings, configurationOf({ port, hostKeyFile, keys })].join('\n'));
     // A server that root starts needs this folder for its unprivileged process.
     if (process.getuid?.() === 0) await mkdir('/run/sshd', { recursive: true });
     const program = spawn(SSHD, ['-D', '-f', configuration, '-E', logFile], { stdio: 'ignore' });

@@ -5,7 +5,7 @@ import { basename } from 'node:path';
 import type { Readable } from 'node:stream';
 import { endOfOutput } from '../../../lib/index.js';
 import type { Host } from '../../../schema/index.js';
-import { cannotLogIn, unreachable } from './failure.js';
+import { cannotLogIn, isRefusal, loginError, unreachable } from './failure.js';
 import { holdMaster, type LoginOptions } from './master.js';
 import { type Destination, destinationOf, flags } from './options.js';
 
@@ -22,6 +22,8 @@ interface ScriptResult {
   readonly stdout: string;
   readonly stderr: string;
 }
+
+type Outcome = ScriptResult & { readonly started: boolean };
 
 /** A login to a server with the system's `ssh`. All processes of the user share it through a control master. */
 export class SystemSsh {
@@ -50,17 +52,10 @@ export class SystemSsh {
   async run(script: string, input?: Readable): Promise<ScriptResult> {
     const { host, identityFile } = this.to;
     const command = remoteCommand(`echo ${MARKER}\n${script}`);
-    const began = performance.now();
-    let result = await this.#finish(this.#throughMaster(command), input);
-    if (!result.started && result.code === SSH_FAILED) {
-      if (result.stderr.includes('Session open refused')) result = await this.#finish(this.#anyway(command), input);
-      else if (this.options.patient || performance.now() - began < STALE_MS) {
-        this.hold.destroy();
-        this.hold = await holdMaster(this.to, this.options);
-        result = await this.#finish(this.#throughMaster(command), input);
-      }
+    const { code, started, stdout, stderr } = await this.#run(command, input).finally(() => input?.destroy());
+    if (code === SSH_FAILED && !started && isRefusal(stderr)) {
+      throw loginError(host, identityFile, { output: stderr, timedOut: null });
     }
-    const { code, started, stdout, stderr } = result;
     if (code === SSH_FAILED) throw unreachable(host, 'the connection was lost', identityFile);
     if (started) return { code, stdout, stderr };
     const reason = `the account does not run commands: ${endOfOutput(stdout + stderr) || `exit ${code}`}`;
@@ -75,6 +70,19 @@ export class SystemSsh {
   /** Lets the master exit once nobody has used it for a minute. */
   close(): void {
     this.hold.destroy();
+  }
+
+  /** Tries a second time if the command did not start. */
+  async #run(command: string, input?: Readable): Promise<Outcome> {
+    this.options.signal?.throwIfAborted();
+    const began = performance.now();
+    const first = await this.#finish(this.#throughMaster(command), input);
+    if (first.started || first.code !== SSH_FAILED) return first;
+    if (first.stderr.includes('Session open refused')) return await this.#finish(this.#anyway(command), input);
+    if (!this.options.patient && performance.now() - began > STALE_MS) return first;
+    this.hold.destroy();
+    this.hold = await holdMaster(this.to, this.options);
+    return await this.#finish(this.#throughMaster(command), input);
   }
 
   /** Fails without the master, where `ssh` would log in again and wait for a dead server a second time. */
@@ -94,11 +102,17 @@ export class SystemSsh {
     const ssh = spawn('ssh', args, { cwd: this.to.directory, detached: true });
     // A script may end before it has read everything: its exit code tells more than the broken pipe.
     ssh.stdin.on('error', () => undefined);
+    // The master has copies of the pipes, and keeps them open for as long as the script runs.
+    ssh.once('exit', (code) => {
+      if (!ssh.killed && code !== null) return;
+      ssh.stdout.destroy();
+      ssh.stderr.destroy();
+    });
     return ssh;
   }
 
   /** The input is not read before the script has started, so a command that did not start can be repeated. */
-  async #finish(ssh: ChildProcessWithoutNullStreams, input?: Readable): Promise<ScriptResult & { started: boolean }> {
+  async #finish(ssh: ChildProcessWithoutNullStreams, input?: Readable): Promise<Outcome> {
     const { signal } = this.options;
     const result = { started: false, stdout: '', stderr: '' };
     ssh.stderr.setEncoding('utf8').on('data', (part: string) => {
@@ -125,9 +139,6 @@ export class SystemSsh {
       throw error;
     } finally {
       ssh.kill();
-      // The master has copies of these pipes, and keeps them for as long as the script runs.
-      for (const pipe of [ssh.stdin, ssh.stdout, ssh.stderr]) pipe.destroy();
-      if (result.started) input?.destroy();
     }
   }
 }

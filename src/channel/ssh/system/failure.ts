@@ -11,8 +11,9 @@ export interface FailedLogin {
 /** Lines that only `-v` prints, and the frame and advice of the warning about a changed key. */
 const NOISE =
   /^(debug\d:|OpenSSH_|Authenticated to |Transferred: |Bytes per second|Warning: Permanently added|@@@|IT IS POSSIBLE|Someone could|It is also possible|Please contact|Add correct host key|Connection closed by UNKNOWN)|\.hosts\b|remove with:/;
-const NO_ANSWER =
-  /connect to host .*: |Could not resolve hostname|timed out|not responding|open failed: connect failed/i;
+/** Exact, since the output also has the server's banner. */
+const TIMED_OUT = /(Connection|Operation) timed out|Connection to \S+ port \d+ timed out|Timeout, server \S+ not resp/;
+const NO_CONNECTION = /ssh: connect to host |open failed: connect failed/;
 
 /** How a server is written in messages. */
 export function loginName({ user, address }: Host): string {
@@ -25,12 +26,20 @@ export function loginError(host: Host, identityFile: string | null, failed: Fail
   const said = messagesIn(output);
   const name = loginName(host);
   const tryIt = `Try \`${commandFor(host, identityFile)}\`.`;
-  const quote = endOfOutput(said, 5).replaceAll('\n', ' ') || 'ssh gave no reason';
+  // Most of the default key files do not exist.
+  const isRelevant = (line: string) => !line.startsWith('no such identity') || line.includes(` ${identityFile}:`);
+  const quote =
+    endOfOutput(said.split('\n').filter(isRelevant).join('\n'), 5).replaceAll('\n', ' ') || 'ssh gave no reason';
   if (timedOut === 'operator') return cannotLogIn(host, 'the authentication was not completed in time', tryIt);
   if (failedAtJumpHost(output)) {
     return cannotLogIn(host, `the connection to its jump host failed: ${timedOut ? 'timed out' : quote}`, tryIt);
   }
-  if (timedOut !== null || NO_ANSWER.test(said)) return unreachable(host, timedOut ? 'timed out' : quote, identityFile);
+  if (timedOut !== null) return unreachable(host, 'timed out', identityFile);
+  if (said.includes('ssh: Could not resolve hostname')) {
+    const fix = `Check the host's \`address\` in the stack, and your SSH configuration. ${tryIt}`;
+    return new QuorateError('QRT-HOST-UNREACHABLE', `the host ${host.address} was not found: ${quote}`, fix);
+  }
+  if (TIMED_OUT.test(said) || NO_CONNECTION.test(said)) return unreachable(host, quote, identityFile);
   if (/IDENTIFICATION HAS CHANGED|REVOKED HOST KEY|revoked by file/.test(said) || isOtherKeyType(host, said)) {
     return new QuorateError(
       'QRT-HOST-KEY',
@@ -62,7 +71,7 @@ export function isRefusal(output: string): boolean {
 
 /** Whether the server may only be busy. */
 export function isSlow({ output, timedOut }: FailedLogin): boolean {
-  return timedOut === 'network' || (timedOut === null && /timed out/.test(messagesIn(output)));
+  return timedOut === 'network' || (timedOut === null && TIMED_OUT.test(messagesIn(output)));
 }
 
 /** A login that failed for another reason than the host key or a silent server. */

@@ -122,7 +122,8 @@ async function startMaster(
       const { size } = await log.stat();
       const all = (await log.read(Buffer.alloc(size), 0, size, 0)).buffer.toString();
       if (all !== output) heard = performance.now();
-      if (onTerminal && /Server accepts key: .*-SK\b/.test(all.slice(output.length))) {
+      // ssh would say this itself if its output were a terminal.
+      if (process.stderr.isTTY && /Server accepts key: .*-SK\b/.test(all.slice(output.length))) {
         process.stderr.write(`Confirm the login to ${loginName(to.host)} on your security key.\n`);
       }
       output = all;

@@ -6,6 +6,7 @@ import { logIn, mayPrompt, type Prompts } from './login.js';
 import type { Destination } from './options.js';
 
 const PATIENT_ATTEMPTS = 4;
+const GREETING_MS = 5_000;
 
 /** How a login is attempted. */
 export interface LoginOptions extends Prompts {
@@ -47,11 +48,12 @@ export async function holdMaster(to: Destination, options: LoginOptions): Promis
 
 async function attach({ socket: path }: Destination): Promise<Socket | null> {
   const socket = connect(path).on('error', () => undefined);
+  socket.setTimeout(GREETING_MS, () => socket.destroy());
   // The master greets every client, unless it is about to exit.
   const greeted = new Promise<boolean>((resolve) => {
     socket.once('data', () => resolve(true)).once('close', () => resolve(false));
   });
-  return (await greeted) ? socket.unref() : null;
+  return (await greeted) ? socket.setTimeout(0).unref() : null;
 }
 
 async function sharedLogin(to: Destination, options: LoginOptions): Promise<FailedLogin | null> {

@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -102,7 +103,7 @@ export function defaultKeys(): string[] {
 /** Writes a file that is named after its content, so that processes can share it. Returns its name. */
 export async function runtimeFile(directory: string, extension: string, text: string): Promise<string> {
   const name = `ssh-${shortHash(text)}.${extension}`;
-  await writeFileAtomically(join(directory, name), text);
+  if (!existsSync(join(directory, name))) await writeFileAtomically(join(directory, name), text);
   return name;
 }
 
