@@ -115,13 +115,13 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
     },
     learn: (json) => deleted.assume(json),
   });
-  const end = (result: DeployResult, applied?: Applied) =>
+  const end = async (result: DeployResult, applied?: Applied) =>
     tell(shell, options.json, {
       name,
       review,
       result,
       isLab: newCustodyOf(plan)?.type === 'lab' && isOnThisComputer(plan),
-      hasHolders: newCustodyOf(plan)?.type === 'pgp',
+      firstSteps: result === 'applied' && !options.rebuildState ? await firstStepsOf(shell, name, plan) : [],
       applied,
       outputs: applied?.outputs ?? outputsOf(plan),
     });
@@ -153,6 +153,16 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
   } finally {
     plan.dispose();
   }
+}
+
+/** A deploy that fails leaves no cluster in the state, so the one that creates it there is the first successful one. */
+async function firstStepsOf(shell: Shell, name: string, plan: StackPlan): Promise<readonly string[]> {
+  if (newCustodyOf(plan) === undefined) return [];
+  const { firstSteps } = await import('./deploy/first-steps.js');
+  // The deploy has succeeded, whatever happens here.
+  return await firstSteps(shell, name, plan).catch((error: unknown) => [
+    `\nThe next steps cannot be shown: ${reasonOf(error)}`,
+  ]);
 }
 
 function unapproved(approved: Review, review: Review): string | null {

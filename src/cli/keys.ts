@@ -10,10 +10,11 @@ import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { rekeyCommand, rootCommand, verifyCommand } from './keys/ceremonies.js';
 import { credentialsCommand } from './keys/credentials.js';
+import { decryptCommand } from './keys/decrypt.js';
 import { ownInput, type ShareInput } from './unseal/read-share.js';
 import { writeShares } from './unseal/write-shares.js';
 
-/** `quorate keys status|rotate|rekey|verify|ssh|export|credentials|root ENV` */
+/** `quorate keys status|rotate|rekey|verify|ssh|export|decrypt|credentials|root ENV` */
 export function keysCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
   return new Command('keys')
     .addCommand(statusCommand(shell))
@@ -22,6 +23,7 @@ export function keysCommand(shell: Shell = processShell, input: ShareInput = own
     .addCommand(verifyCommand(shell, input))
     .addCommand(sshCommand(shell))
     .addCommand(exportCommand(shell))
+    .addCommand(decryptCommand(shell))
     .addCommand(credentialsCommand(shell, input))
     .addCommand(rootCommand(shell, input));
 }

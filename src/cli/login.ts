@@ -4,9 +4,10 @@ import { ROLES, type RoleName } from '../custody/index.js';
 import { EngineError, EngineUnreachable, type TokenGrant } from '../engine/index.js';
 import { type Environment, entryOf, namedEntryOf, publishAuthorities, withCluster } from '../environment/index.js';
 import { processShell, quotedWord, type Shell } from '../lib/index.js';
-import { CERTIFICATE_MOUNT, type EngineName, QuorateError } from '../schema/index.js';
+import { CERTIFICATE_MOUNT, type EngineName, hasCode, QuorateError } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
+import { type Holding, holdingOf, rootTokenRecipe } from './keys/recipes.js';
 
 /** `quorate login ENV`: prints a token to standard output, and nothing else. */
 export function loginCommand(shell: Shell = processShell): Command {
@@ -17,7 +18,10 @@ export function loginCommand(shell: Shell = processShell): Command {
     .action((name: string, { role }: { role: string }) =>
       ending(shell, EXIT.failed, async () => {
         const { environment, spec } = await deployed(shell.cwd, name);
-        const grant = await requestToken(environment, spec, role);
+        const grant = await requestToken(environment, spec, role).catch(async (error: unknown) => {
+          const isExpected = role === 'admin' && spec.custody.type !== 'lab' && hasCode(error, 'QRT-ROLE');
+          throw isExpected ? noAdminLogin(name, await holdingOf(shell.env, environment, spec)) : error;
+        });
         shell.print(grant.client_token);
         if (shell.interactive) shell.note(hint(name, role as RoleName, grant.lease_duration));
         return EXIT.done;
@@ -74,7 +78,7 @@ export async function clientEntry(environment: Environment, spec: ClusterSpec) {
  * answers.
  */
 export async function requestToken(environment: Environment, spec: ClusterSpec, role: string): Promise<TokenGrant> {
-  if (!isRole(role)) throw noSuchRole(environment.name, role, 'roles are');
+  if (!isRole(role)) throw noSuchRole(environment.name, role);
   const { host, ...through } = await entryOf(environment, spec);
   return await withCluster(environment, spec, async ({ logins }) => {
     try {
@@ -84,7 +88,7 @@ export async function requestToken(environment: Environment, spec: ClusterSpec, 
       if (error instanceof EngineUnreachable) throw unreachable(environment.name, error);
       // The engine answers the same when a role does not exist as when it does not accept the certificate.
       if (error instanceof EngineError && (error.status === 400 || error.status === 403)) {
-        throw noSuchRole(environment.name, role, 'its cluster does not accept this role; available roles may be');
+        throw rejected(environment.name, role);
       }
       throw error;
     }
@@ -95,11 +99,31 @@ function isRole(role: string): role is RoleName {
   return (ROLES as readonly string[]).includes(role);
 }
 
-function noSuchRole(environment: string, role: string, what: string): QuorateError {
+function noSuchRole(environment: string, role: string): QuorateError {
   return new QuorateError(
     'QRT-ROLE',
-    `there is no role "${role}" in ${environment}: ${what} ${ROLES.join(', ')}`,
-    'Choose one with --role. The role admin exists by default only in a lab: elsewhere administration starts with a root token that the share holders generate (`quorate keys root`).',
+    `there is no role "${role}" in ${environment}: roles are ${ROLES.join(', ')}`,
+    'Choose one with --role. Only a lab has the role admin.',
+  );
+}
+
+function rejected(environment: string, role: RoleName): QuorateError {
+  return new QuorateError(
+    'QRT-ROLE',
+    `the cluster of ${environment} rejects the login with the role "${role}"`,
+    `The role was changed or removed, or the certificate is not valid: see \`quorate status ${environment}\`.`,
+  );
+}
+
+function noAdminLogin(environment: string, holding: Holding): QuorateError {
+  return new QuorateError(
+    'QRT-ROLE',
+    `${environment} has no admin login: only a lab has one`,
+    [
+      'The first admin token is a root token, generated from the key shares:',
+      ...rootTokenRecipe(environment, holding).map((line) => `  ${line}`),
+      `For a token with fewer rights, add --role with one of ${ROLES.filter((role) => role !== 'admin').join(', ')}.`,
+    ].join('\n'),
   );
 }
 

@@ -3,6 +3,7 @@ import { processShell, type Shell } from '../lib/index.js';
 import { deployCommand, hasPeerSeal, type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
+import { hintAtOwnShare } from './keys/recipes.js';
 import { giveShare, isBetweenSeals, type ShareOutcome, sealedNodes } from './unseal/give-share.js';
 import { type UnsealOptions, unsealPeers } from './unseal/peer-key.js';
 import { ownInput, readShare, type ShareInput } from './unseal/read-share.js';
@@ -40,6 +41,7 @@ export function unsealCommand(shell: Shell = processShell, input: ShareInput = o
           shell.note(`${name}: no node is sealed`);
           return EXIT.done;
         }
+        if (input.stdin.isTTY === true) await hintAtOwnShare(input.ask, environment, spec, 'in force');
         const outcomes = await giveShare(environment, sealed, await readShare(input), spec.custody);
         const paint = paintFor(shell.interactive, shell.env);
         for (const outcome of outcomes) shell.print(renderShare(outcome, paint));

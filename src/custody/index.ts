@@ -7,6 +7,14 @@ export { findMasterKey, keepMasterKey, MasterKey, masterKey } from './peers/mast
 export { findKeyInShares, keepMasterShares, masterKeyFrom, readMasterShares } from './peers/master-shares.js';
 export { nameOfKey } from './pgp/holders.js';
 export { decryptMessage, encryptMessage, generateKeyPair, type PgpKeyPair } from './pgp/key-pair.js';
+export {
+  createPersonalKey,
+  type PersonalKey,
+  personalKeyDirectory,
+  personalKeyFile,
+  personalKeyFiles,
+  readPersonalKey,
+} from './pgp/personal-keys.js';
 export { parseRecipients, type Recipient } from './pgp/recipient.js';
 export { type CertificateRole, certificateRoles } from './roles/certificate-roles.js';
 export { policyDocuments } from './roles/documents.js';

@@ -20,8 +20,8 @@ interface Deployed {
   readonly result: DeployResult;
   /** Whether it has initialized a lab. */
   readonly isLab: boolean;
-  /** Whether people hold the key shares of a new cluster. @default false */
-  readonly hasHolders?: boolean;
+  /** Lines that end the first successful deploy of an environment. @default none */
+  readonly firstSteps?: readonly string[];
   readonly applied: Applied | undefined;
   /** Outputs that are not sensitive, by name. */
   readonly outputs: Applied['outputs'];
@@ -38,6 +38,7 @@ export async function tell(shell: Shell, json: boolean, deployed: Deployed): Pro
   for (const error of problems.filter(isError)) shell.note(`\n${error}`);
   if (applied?.succeeded === false && problems.length === 0) shell.note(applied.log);
   if (result === 'applied' && !json) for (const line of nextOf(deployed)) shell.note(line);
+  for (const line of deployed.firstSteps ?? []) shell.note(line);
   return EXIT_CODES[result];
 }
 
@@ -95,16 +96,15 @@ function nextOf({
     quorum: [cluster],
   },
   isLab,
-  hasHolders,
+  firstSteps,
 }: Deployed): readonly string[] {
   if (!cluster?.environment || cluster.verdict === 'destroyed') return [];
   const { environment, verdict } = cluster;
   const course = `  npx quorate lab exercise all ${environment}    # a tour: join, fail over, restore`;
-  const shares = `  npx quorate keys export ${environment} --to shares    # give each holder their files: a restore without the store needs them`;
-  const first = [
-    `  eval "$(npx quorate env ${environment})"`,
-    ...(isLab ? [course] : []),
-    ...(hasHolders ? [shares] : []),
+  const first = [`  eval "$(npx quorate env ${environment})"`, ...(isLab ? [course] : [])];
+  return [
+    '\nNext:',
+    `  npx quorate status ${environment}`,
+    ...(verdict === 'bootstrap' || firstSteps?.length ? first : []),
   ];
-  return ['\nNext:', `  npx quorate status ${environment}`, ...(verdict === 'bootstrap' ? first : [])];
 }

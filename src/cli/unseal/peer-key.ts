@@ -4,6 +4,7 @@ import type { Shell } from '../../lib/index.js';
 import { bringKeyBack, type KeyOutcome } from '../../operations/keys/peer-seal.js';
 import { deployCommand, paintFor } from '../../schema/index.js';
 import { EXIT } from '../exit.js';
+import { hintAtOwnShare } from '../keys/recipes.js';
 import { readShares, type ShareInput, sharesIn } from './read-share.js';
 
 /** Options of `quorate unseal`. */
@@ -19,7 +20,10 @@ export async function unsealPeers(
   { environment, spec }: { readonly environment: Environment; readonly spec: ClusterSpec },
   { node, shares }: UnsealOptions,
 ): Promise<number> {
-  const ask = async (threshold: number) => (await readShares(input, threshold)).map((one) => sharesIn(one)[0] ?? '');
+  const ask = async (threshold: number) => {
+    if (input.stdin.isTTY === true) await hintAtOwnShare(input.ask, environment, spec, 'seal');
+    return (await readShares(input, threshold)).map((one) => sharesIn(one)[0] ?? '');
+  };
   const source = { fromShares: shares, ask, progress: (line: string) => shell.note(line) };
   const outcomes = await bringKeyBack(environment, spec, source, node);
   const paint = paintFor(shell.interactive, shell.env);

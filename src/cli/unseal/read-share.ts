@@ -5,6 +5,7 @@ import type { Environment } from '../../environment/index.js';
 import { textOf } from '../../lib/index.js';
 import { labHoldsShares } from '../../operations/keys/report.js';
 import { QuorateError } from '../../schema/index.js';
+import { hintAtOwnShare } from '../keys/recipes.js';
 
 /** A share of a 256-bit key is 33 bytes: 66 characters. A whole file is not one. */
 const LONGEST_SHARE = 512;
@@ -50,7 +51,7 @@ export async function readShare(input: ShareInput): Promise<string> {
     share === ''
       ? 'no share was given on standard input'
       : `a share is hexadecimal or base64, but the input is ${share.length} characters of something else`,
-    'Enter one share: type it when asked, or pipe it, as in `gpg --decrypt share.asc | quorate unseal ENVIRONMENT`.',
+    'Enter one share: type it when asked, or pipe it, as in `gpg --decrypt share.asc | quorate unseal ENVIRONMENT`. With a key that `quorate init` generated, pipe from `quorate keys decrypt ENVIRONMENT`.',
   );
 }
 
@@ -179,7 +180,9 @@ export async function personalShare(
   input: ShareInput,
   which: 'in force' | 'pending' = 'in force',
 ): Promise<string | null> {
-  return (await labHoldsShares(environment, spec, which)) ? null : await readShare(input);
+  if (await labHoldsShares(environment, spec, which)) return null;
+  if (input.stdin.isTTY === true) await hintAtOwnShare(input.ask, environment, spec, which);
+  return await readShare(input);
 }
 
 /** Says how many shares have been given and what the next share holder has to do. */

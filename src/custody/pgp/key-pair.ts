@@ -60,7 +60,10 @@ export async function encryptMessage(text: string, pair: Pick<PgpKeyPair, 'publi
  *
  * @throws QuorateError `QRT-PGP-DECRYPT`
  */
-export async function decryptMessage(message: string, pair: PgpKeyPair): Promise<string> {
+export async function decryptMessage(
+  message: string,
+  pair: Pick<PgpKeyPair, 'fingerprint' | 'private'>,
+): Promise<string> {
   const pgp = await loadOpenPgp();
   try {
     const { data } = await pgp.decrypt({

@@ -1,0 +1,47 @@
+import { readFileSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
+import * as z from 'zod';
+import type { Shell } from '../../lib/index.js';
+
+import type { StackPlan } from '../../terraform/stack-plan.js';
+import { deployed } from '../day-two.js';
+import { holdingOf, rootTokenRecipe } from '../keys/recipes.js';
+
+const configuration = z.object({
+  terraform: z.object({ backend: z.record(z.string(), z.object({ path: z.string().optional() })) }),
+});
+
+/** What an operator needs after the first successful deploy: an admin token, and a list of what to back up. */
+export async function firstSteps(
+  { cwd, env }: Pick<Shell, 'cwd' | 'env'>,
+  name: string,
+  plan: Pick<StackPlan, 'folder' | 'configurationFile'>,
+): Promise<readonly string[]> {
+  const { environment, spec } = await deployed(cwd, name);
+  const holding = spec.custody.type === 'lab' ? undefined : await holdingOf(env, environment, spec);
+  const shown = (place: string) => (place.startsWith(`${cwd}/`) ? relative(cwd, place) : place);
+  const token = holding
+    ? [...rootTokenRecipe(name, holding), 'It is a root token: set up your own logins with it, then revoke it.']
+    : [`\`export VAULT_TOKEN=$(npx quorate login ${name})\``];
+  const backups = [
+    `store        ${shown(environment.store.location)} (secret: it holds the deploy credentials)`,
+    `state        ${shown(stateOf(plan))}`,
+    ...(holding?.keyFile ? [`private key  ${holding.keyFile} (keep it apart from the rest)`] : []),
+    ...(holding ? [`key shares   \`npx quorate keys export ${name} --to shares\`, for their holders`] : []),
+    `snapshots    \`npx quorate snapshot take ${name}\`, \`npx quorate snapshot pull ${name} latest --to snapshots\``,
+  ];
+  return [
+    '\nGet the first admin token:',
+    ...token.map((line) => `  ${line}`),
+    '\nBack up (node_modules/quorate/docs/guides/restore.md):',
+    ...backups.map((line) => `  ${line}`),
+  ];
+}
+
+/** The file of a local state, else its backend. */
+function stateOf({ folder, configurationFile }: Pick<StackPlan, 'folder' | 'configurationFile'>): string {
+  const text = configurationFile.endsWith('.json') ? readFileSync(configurationFile, 'utf8') : '{}';
+  const backends = configuration.safeParse(JSON.parse(text)).data?.terraform.backend;
+  const file = backends?.['local']?.path;
+  return file === undefined ? "in the stack's backend" : resolve(folder, file);
+}
