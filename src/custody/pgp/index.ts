@@ -1,1 +1,2 @@
-export { holdersIn } from './holders.js';
+export { holdersIn, type KeyFile } from './holders.js';
+export { keyFilesIn } from './key-files.js';

@@ -69,6 +69,7 @@ const APART: Readonly<Record<string, string>> = {
   watch: 'follows the journal, and what it prints are its lines',
   'lab exercise': 'is made of the other commands, each with a lock and a journal of its own',
   login: 'prints a token and nothing else',
+  'keys decrypt': 'prints only a share, for a pipe',
   env: 'prints what a shell evaluates',
   exec: 'runs a command of the user, which prints what it likes',
   rehearse: 'is about a cluster that no environment has',

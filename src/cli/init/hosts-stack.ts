@@ -1,0 +1,137 @@
+import { lookup } from 'node:dns/promises';
+import { isIPv4 } from 'node:net';
+import { isWithin, QuorateError, serverName } from '../../schema/index.js';
+import { indented, type ProdParts } from './prod-stack.js';
+import type { Server } from './servers.js';
+
+const PRIVATE_NETWORKS = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'];
+const LOOPBACK = ['127.0.0.0/8'];
+const ARCHITECTURES = new Map([
+  ['x86_64', 'amd64'],
+  ['aarch64', 'arm64'],
+]);
+
+/** The IPv4 address of a name on this workstation; undefined if it has none, as most aliases. */
+type Resolver = (name: string) => Promise<string | undefined>;
+
+const systemResolver: Resolver = (name) =>
+  lookup(name, 4).then(
+    ({ address }) => address,
+    () => undefined,
+  );
+
+/**
+ * The production stack for these servers.
+ *
+ * @throws QuorateError `QRT-HOST-LIST` when they cannot form a cluster
+ */
+export async function hostsStack(servers: readonly Server[], resolve: Resolver = systemResolver): Promise<ProdParts> {
+  assertDistinct(servers);
+  const architecture = architectureOf(servers);
+  const names = (await Promise.all(servers.map((server) => namesOf(server, resolve)))).flat();
+  const options = [
+    ...(architecture === 'arm64' ? ["architecture: 'arm64',"] : []),
+    ...accessOf(servers),
+    '// Clients use port 8200 of any server. For a load balancer or one DNS name, import Entry and add:',
+    "// entry: Entry.at('vault.example.com'),",
+  ];
+  return {
+    summary: ['Production on existing servers, with one node on each.', 'Deploy it with `npx quorate deploy prod`.'],
+    constants: `/** The servers, as \`ssh\` reaches them. A deploy accepts no other host key than \`hostKey\`. */
+const SERVERS = [
+${indented(servers.map(entryOf).join('\n'), 2)}
+];`,
+    properties: `platform: Platform.hosts(SERVERS, {
+${indented(options.join('\n'), 2)}
+}),
+// Further DNS names and IPv4 addresses at which clients reach the nodes; the certificates carry them.
+${names.length > 0 ? `names: ${listOf(names)},` : "// names: ['vault.example.com'],"}`,
+    peerSeal: true,
+    nodes: servers.length,
+  };
+}
+
+const isUsable = (address: string | undefined): address is string =>
+  address !== undefined && isIPv4(address) && !isWithin(address, LOOPBACK);
+
+/** The address at which the other servers reach this one. */
+function ownAddressOf({ host, assigned, connection, source }: Server): string {
+  const found = [host.address, connection.server, source].filter(isUsable).find((one) => assigned.includes(one));
+  if (found !== undefined) return found;
+  throw new QuorateError(
+    'QRT-HOST-LIST',
+    `${host.address} was not reached at an IPv4 address of its own, and has no default route`,
+    'List it by the IPv4 address at which the other servers reach it.',
+  );
+}
+
+function entryOf(server: Server): string {
+  const { address, user, port, host_key: hostKey } = server.host;
+  const own = ownAddressOf(server);
+  const lines = [
+    `address: ${literal(address)},`,
+    ...(own === address ? [] : [`privateAddress: ${literal(own)}, // where the other servers reach it`]),
+    ...(user === null ? [] : [`user: ${literal(user)},`]),
+    ...(port === null ? [] : [`port: ${port},`]),
+    `hostKey: ${literal(hostKey)},`,
+  ];
+  return `{\n${indented(lines.join('\n'), 2)}\n},`;
+}
+
+/** The address in the list, if clients may use it too and certificates would not carry it anyway. */
+async function namesOf(server: Server, resolve: Resolver): Promise<readonly string[]> {
+  const { address } = server.host;
+  if (address === ownAddressOf(server) || !serverName.safeParse(address).success) return [];
+  return isUsable(isIPv4(address) ? address : await resolve(address)) ? [address] : [];
+}
+
+/** Nothing if the default, the private networks, fits. */
+function accessOf(servers: readonly Server[]): readonly string[] {
+  const isPublic = (address: string) => isUsable(address) && !isWithin(address, PRIVATE_NETWORKS);
+  const operators = [...new Set(servers.map(({ connection }) => connection.client))].filter(isPublic);
+  if (operators.length === 0 && !servers.map(ownAddressOf).some(isPublic)) return [];
+  const networks = listOf([...PRIVATE_NETWORKS, ...operators.map((address) => `${address}/32`)]);
+  return [
+    operators.length > 0
+      ? '// Who may connect: the private networks, and the address from which your SSH login came.'
+      : '// Who may connect: only the private networks, although the servers have public addresses.',
+    '// Add the networks of your clients and colleagues.',
+    `clients: ${networks},`,
+    `operators: ${networks},`,
+  ];
+}
+
+function assertDistinct(servers: readonly Server[]): void {
+  for (const [index, server] of servers.entries()) {
+    for (const other of servers.slice(0, index)) {
+      const both = `${other.host.address} and ${server.host.address}`;
+      // Containers of one host may share a boot id.
+      if (other.bootId === server.bootId && other.assigned.join() === server.assigned.join())
+        throw new QuorateError('QRT-HOST-LIST', `${both} are the same server`, 'List each server once.');
+      if (ownAddressOf(other) !== ownAddressOf(server)) continue;
+      throw new QuorateError(
+        'QRT-HOST-LIST',
+        `${both} both have the address ${ownAddressOf(server)}, so they cannot reach each other there`,
+        'List them by their addresses in a network that they share.',
+      );
+    }
+  }
+}
+
+function architectureOf(servers: readonly Server[]): string {
+  const [only, ...others] = new Set(servers.map(({ processor }) => ARCHITECTURES.get(processor)));
+  if (only !== undefined && others.length === 0) return only;
+  throw new QuorateError(
+    'QRT-HOST-LIST',
+    `the servers must all be x86_64 or all be aarch64: ${servers.map(({ host, processor }) => `${host.address} is ${processor}`).join(', ')}`,
+    'List servers of one of these architectures.',
+  );
+}
+
+function literal(text: string): string {
+  return `'${JSON.stringify(text).slice(1, -1).replaceAll("'", "\\'")}'`;
+}
+
+function listOf(texts: readonly string[]): string {
+  return `[${texts.map(literal).join(', ')}]`;
+}

@@ -1,0 +1,97 @@
+import { DEFAULT_RETENTION } from '../../schema/index.js';
+
+/** Directory of the share holders' public keys, relative to the project. */
+export const HOLDERS = 'stacks/holders';
+
+/** What differs between the production stacks of the platforms. Texts are TypeScript, without outer indentation. */
+export interface ProdParts {
+  /** Docstring of the class, by line. */
+  readonly summary: readonly string[];
+  /** Import statements in addition to those of all stacks. @default none */
+  readonly imports?: string;
+  /** Constants before the class. @default none */
+  readonly constants?: string;
+  /** Values that the user has to fill in, by their name in `OURS`, with a comment for each. @default none */
+  readonly blanks?: Readonly<Record<string, string>>;
+  /** Class and statements of the backend. @default a state file in the environment's directory */
+  readonly backend?: readonly [name: string, statements: string];
+  /** Properties of the cluster: its platform, and whatever depends on that. */
+  readonly properties: string;
+  /** Whether the nodes unseal each other. @default false: the platform has a key service */
+  readonly peerSeal?: boolean;
+  readonly nodes: number;
+  /** Shares that are needed. @default a majority of the holders */
+  readonly threshold?: number | undefined;
+}
+
+const LOCAL_BACKEND = [
+  'LocalBackend',
+  `// The state is stored alongside the environment's keys, outside git: back that directory up.
+// To operate the cluster as a team, see node_modules/quorate/docs/guides/store-and-state.md.
+new LocalBackend(this, { path: \`../../../.quorate/\${id}/terraform.tfstate\` });`,
+] as const;
+
+const PEER_SEAL = `// Nodes unseal each other. After all were off at once, run \`npx quorate unseal prod\`.
+seal: Seal.peers(),
+`;
+
+/**
+ * Text of `stacks/prod.ts`.
+ *
+ * @param version of OpenBao
+ */
+export function prodStack(version: string, parts: ProdParts): string {
+  const { summary, imports, constants, blanks, backend: [backend, statements] = LOCAL_BACKEND, peerSeal } = parts;
+  const { hourly, daily, weekly } = DEFAULT_RETENTION;
+  const cluster = `// To upgrade, run \`npx quorate upgrade prod\` and deploy.
+engine: Engine.openbao('${version}'),
+${parts.properties}
+nodes: ${parts.nodes},
+${peerSeal ? PEER_SEAL : ''}// Each holder gets one key share; \`threshold\` of them generate a root token or open a backup.
+custody: Custody.pgp({ recipients: holders, threshold: ${parts.threshold ?? 'Math.floor(holders.length / 2) + 1'} }),
+// To copy them elsewhere, see node_modules/quorate/docs/guides/snapshot-copies.md.
+snapshots: Snapshots.every('1h').keep({ hourly: ${hourly}, daily: ${daily}, weekly: ${weekly} }),
+// To destroy the cluster, first deploy once with false.
+deletionProtection: true,`;
+  const body = `${blanks ? `if (unfilled.length > 0) throw new Error(\`Fill in \${unfilled.join(', ')} in stacks/prod.ts\`);\n` : ''}if (holders.length === 0) throw new Error('Put the public PGP key of each share holder into ${HOLDERS}');
+${statements}
+const cluster = new HaCluster(this, 'vault', {
+${indented(cluster, 2)}
+});
+new TerraformOutput(this, 'address', { value: cluster.url });`;
+  return `import { ${backend}, TerraformOutput, TerraformStack } from 'cdktf';
+import type { Construct } from 'constructs';
+import { Custody, Engine, HaCluster, ${parts.properties.includes('Platform.') ? 'Platform, ' : ''}${peerSeal ? 'Seal, ' : ''}Snapshots, shareHolders } from 'quorate';
+${imports ? `${imports}\n` : ''}
+${constants ? `${constants}\n\n` : ''}${blanks ? blanksOf(blanks) : ''}/**
+ * Public PGP keys of the share holders, one file per person. To change them after the first deploy, see
+ * node_modules/quorate/docs/guides/share-holders.md.
+ */
+export const holders = ${blanks ? 'unfilled.length > 0 ? [] : ' : ''}shareHolders('${HOLDERS}');
+
+/**
+${summary.map((line) => ` * ${line}`).join('\n')}
+ */
+export class ProdStack extends TerraformStack {
+  constructor(scope: Construct, id: string) {
+    super(scope, id);
+${indented(body, 4)}
+  }
+}
+`;
+}
+
+function blanksOf(blanks: Readonly<Record<string, string>>): string {
+  const lines = Object.entries(blanks).map(([name, comment]) => `// ${comment}\n${name}: 'FILL-IN',`);
+  return `const OURS = {
+${indented(lines.join('\n'), 2)}
+};
+const unfilled = Object.entries(OURS).flatMap(([name, value]) => (value.startsWith('FILL-') ? [name] : []));
+
+`;
+}
+
+/** Indents every line that is not empty. */
+export function indented(text: string, spaces: number): string {
+  return text.replace(/^(?=.)/gm, ' '.repeat(spaces));
+}
