@@ -32,8 +32,10 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   unshare: 'util-linux',
   nsenter: 'util-linux',
   flock: 'util-linux',
+  setpriv: 'util-linux',
   bash: 'bash',
   gzip: 'gzip',
+  '/bin/kill': 'procps',
   'ssh-keygen': 'openssh-client',
 };
 const PROCESSORS: Readonly<Record<Architecture, string>> = { amd64: 'x86_64', arm64: 'aarch64' };
@@ -64,7 +66,7 @@ done`;
 /** Nothing listens on the endpoint's ports, whose connections are redirected: they would be taken from whatever does. */
 function forServices({ addresses, port = PORTS.api }: HostNeeds): string {
   const ip = ipOf(addresses[0] ?? '');
-  return `${programs('ip ss mount flock bash gzip')}
+  return `${programs('ip ss mount flock setpriv /bin/kill bash gzip')}
 command -v nft > /dev/null || command -v apt-get > /dev/null || echo nft
 older() { [ "$(printf '%s\\n' "$2" "$3" | sort -V | head -n 1)" = "$2" ] || echo version $1 $2 $3; }
 older glibc ${LEAST.glibc} "$(getconf GNU_LIBC_VERSION 2>/dev/null | cut -d ' ' -f 2)"

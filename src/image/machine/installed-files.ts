@@ -68,6 +68,7 @@ export async function installedFiles(assets: string, engineFile: string): Promis
     services: false,
     units: unitsOf('quorate'),
     users: MACHINE_USERS,
+    as: { agent: '', engine: '' },
     agent: agentOf('machine'),
     ports: { ...PORTS, credentials: CREDENTIALS_PORT, ssh: SSH_PORT },
     metadata: METADATA_ADDRESS,
@@ -106,6 +107,7 @@ export async function serviceFiles(image: string, order: ServicesOrder): Promise
     ...layout,
     ...{ services: true, environment, id, name, units, users: order.users, engine: order.engineFile },
     agent: agentOf(`services ${environment}-${id}`),
+    as: { agent: asUser(order.users.agent), engine: asUser(order.users.engine) },
     ip: ipOf(address),
     ports: { ...ports, first: portOf('api'), last: portOf('api') + BLOCK_SIZE - 1 },
     endpoint: { port: services.port, to: portOf(services.named ? 'named' : 'api'), probe: PORTS.probe },
@@ -117,6 +119,11 @@ export async function serviceFiles(image: string, order: ServicesOrder): Promise
     aside: asideFile(layout),
     proxied_from: REDIRECTED_FROM,
   });
+}
+
+/** The beginning of a command that runs the rest as this user, without any capability. */
+function asUser(id: number): string {
+  return `/usr/bin/setpriv --reuid=${id} --regid=${id} --clear-groups --inh-caps=-all --bounding-set=-all `;
 }
 
 function agentOf(words: string) {

@@ -63,7 +63,8 @@ export async function prepareServices(
       ...file,
       compressed: () => compressed(from, join(folder, 'compressed'), file.sha256),
     }));
-    await node.receive(files, manifest, (file) => {
+    const sums = Object.fromEntries(files.map(({ file, sha256 }) => [file, sha256]));
+    await node.receive(files, { ...manifest, files: sums }, (file) => {
       if (/^(bin|engine|plugins)\//.test(file)) progress(`machine ${id}: copy ${file} to ${shell.host.address}`);
     });
   };
