@@ -100,11 +100,14 @@ describe.runIf(HAS_ROOT_SSHD)("the operator's configuration", () => {
     const station = await Workstation.create();
     const key = await station.newKey('key', 'ed25519', 'open sesame');
     const sshd = await Sshd.start('', [`AuthorizedKeysFile ${key.file}.pub`]);
-    const host = await station.hostFor(sshd, { identity_file: key.file });
+    const host = await station.hostFor(sshd, { user: null, identity_file: key.file });
     await expectFailure(station.echo(host), 'QRT-HOST-LOGIN', 'accepts no key of');
 
-    const program = `import('./src/drivers/hosted/shell.ts').then(({ HostShell }) =>
-      HostShell.logInFirst([${JSON.stringify(host)}], '/'))`;
+    const { address, user: _, ...login } = host;
+    const stack = JSON.stringify({ locals: { quorate_hosts: [{ address, login }] } });
+    const configurationFile = await station.write('cdk.tf.json', stack);
+    const program = `import('./src/cli/host-logins.ts').then(({ logInToHosts }) =>
+      logInToHosts(${JSON.stringify({ configurationFile })}, '/'))`;
     const env = { ...process.env, SHELL: '/bin/sh', NODE: process.execPath, PROGRAM: program };
     const terminal = spawn('script', ['-qec', '"$NODE" --import tsx -e "$PROGRAM"', '/dev/null'], { env });
     onTestFinished(() => void terminal.kill());
