@@ -79,6 +79,7 @@ const OPERATIONS = {
   heal: ['members'],
   recover: ['keys'],
   status: ['drills'],
+  support: ['logs', 'status'],
 };
 
 /**

@@ -1,4 +1,6 @@
+import { randomBytes } from 'node:crypto';
 import { writeSync } from 'node:fs';
+import type { LogPage } from '../schema/index.js';
 
 /** Fields that may hold a secret, at any depth of a log line. */
 const SECRET_FIELDS = new Set([
@@ -28,6 +30,8 @@ export interface AgentLog {
   readonly info: Say;
   readonly warn: Say;
   readonly error: Say;
+  /** Its last lines. On a machine the agent cannot read the journal that has the others. */
+  readonly recent: RecentLines;
 }
 
 /**
@@ -35,13 +39,44 @@ export interface AgentLog {
  * There is no logging library, because it would cost every agent 2 MB of memory.
  */
 export function agentLog(machineId: string, write: (line: string) => void = toStandardOutput): AgentLog {
+  const recent = new RecentLines();
   const say =
     (level: string): Say =>
     (fields, message) => {
       const line = { level, time: new Date().toISOString(), machine: machineId, ...fields, msg: message };
-      write(`${JSON.stringify(line, strikeOut)}\n`);
+      const text = JSON.stringify(line, strikeOut);
+      recent.add(text);
+      write(`${text}\n`);
     };
-  return { info: say('info'), warn: say('warn'), error: say('error') };
+  return { info: say('info'), warn: say('warn'), error: say('error'), recent };
+}
+
+const RECENT_CHARACTERS = 128 * 1024;
+
+/** The last lines of this run of the agent, in memory. */
+class RecentLines {
+  /** Tells the cursors of this run from those of earlier ones. */
+  readonly #run = randomBytes(4).toString('hex');
+  readonly #lines: string[] = [];
+  #characters = 0;
+  #dropped = 0;
+
+  add(line: string): void {
+    this.#lines.push(line);
+    this.#characters += line.length;
+    while (this.#characters > RECENT_CHARACTERS) {
+      this.#characters -= this.#lines.shift()?.length ?? 0;
+      this.#dropped += 1;
+    }
+  }
+
+  /** The lines after the cursor: all of them if it is from an earlier run. Without a cursor, the last `count` lines. */
+  page(count: number, cursor?: string): LogPage {
+    const [position, run] = cursor?.split('-') ?? [];
+    const after = run === this.#run ? Math.max(0, Number(position) - this.#dropped) : 0;
+    const lines = this.#lines.slice(cursor === undefined ? -count : after);
+    return { lines, cursor: `${this.#dropped + this.#lines.length}-${this.#run}` };
+  }
 }
 
 /** Lines that are kept while they cannot be written. */

@@ -13,6 +13,9 @@ import {
   initReply,
   initState,
   type JoinRequest,
+  type LogsReply,
+  type LogsRequest,
+  logsReply,
   type PeerKeys,
   type PluginList,
   pluginList,
@@ -58,6 +61,13 @@ export class AgentClient {
   } = {}): Promise<AgentStatus> {
     const path = engine ? '/v1/status' : '/v1/status?engine=unasked';
     return agentStatus.parse(await this.call({ method: 'GET', path, ...limits }));
+  }
+
+  /** The logs of agent and engine. Null when the agent is from an earlier version, which cannot send them. */
+  async logs({ lines, agent, engine }: LogsRequest, signal?: AbortSignal): Promise<LogsReply | null> {
+    const query = new URLSearchParams({ lines: `${lines}`, ...(agent && { agent }), ...(engine && { engine }) });
+    const known = await this.callIfKnown({ method: 'GET', path: `/v1/logs?${query}`, signal });
+    return known && logsReply.parse(known.answer);
   }
 
   /** A certificate request for the machine's own key. The private key never leaves the machine. */
@@ -267,7 +277,7 @@ export class AgentClient {
     throw new QuorateError(
       'QRT-AGENT',
       `the agent answered ${request.method} ${request.path} with HTTP ${reply.status}`,
-      'Check logs/agent.log in the directory of this machine.',
+      "Check the agent's log with `quorate logs ENV NODE`.",
     );
   }
 }

@@ -4,7 +4,7 @@ import { programFor } from './program.js';
 
 const args = process.argv.slice(2);
 /** Commands that only show something, some of them until Ctrl-C. */
-const SHOWING = new Set(['status', 'watch']);
+const SHOWING = new Set(['status', 'watch', 'logs']);
 // A reader such as `head` may leave early. The others finish their work all the same.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;

@@ -88,6 +88,14 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       'check that this host has what a deploy needs, and say how to install what is missing',
       async (shell) => (await import('./doctor.js')).doctorCommand(shell),
     ],
+    logs: [
+      'show the logs of agents and engines, also of a node that does not start',
+      async (shell) => (await import('./logs.js')).logsCommand(shell),
+    ],
+    support: [
+      'write an archive for a bug report, without secrets',
+      async (shell) => (await import('./support.js')).supportCommand(shell),
+    ],
     heal: ['replace lost machines, repair members', async (shell) => (await import('./heal.js')).healCommand(shell)],
     secret: [
       'compare single secrets with a snapshot, restore them, and rescue those that only one node can read',

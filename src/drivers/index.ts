@@ -11,6 +11,7 @@ export { HostedMachine, type NodeOnHost, nodesOnHost } from './hosted/machine.js
 export { assertHostFit, lackedByHost } from './hosted/requirements.js';
 export { HostShell } from './hosted/shell.js';
 export { LocalDriver } from './local-driver.js';
+export { machineLogs } from './machine-logs.js';
 export { type MachineRecord, type MachineSpec, newMachineId } from './machine-record.js';
 export { nspawnBuilders } from './nspawn/builders.js';
 export { assertMachinesPossible, lackedForMachines } from './nspawn/requirements.js';

@@ -77,7 +77,7 @@ export async function ensureAudit(engine: EngineClient, byApi: boolean): Promise
   throw new QuorateError(
     'QRT-NO-AUDIT',
     `the engine has no audit device ${AUDIT_DEVICE.path}, though its configuration declares it`,
-    "Check the engine's log for what it says of audit devices, correct templates/engine.hcl.hbs, and deploy again.",
+    'Check `quorate logs ENV` for errors of audit devices, correct templates/engine.hcl.hbs, and deploy again.',
   );
 }
 

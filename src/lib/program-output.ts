@@ -10,15 +10,18 @@ const NAMED =
 /** After a name without an equals sign, for example in "token: expired": such a word is not a secret. */
 const WORD = /^[a-z]{1,12}[.,:;]?$/;
 
-/**
- * The last lines that a program printed, for an error: errors reach logs, journals and reports. What is known to be
- * secret by its form or its name is masked.
- */
-export function endOfOutput(output: string, lines = QUOTED_LINES): string {
-  const masked = maskShapes(output).replace(NAMED, (all, name: string, between: string, value: string) =>
+/** Masks what is known to be secret by its form or its name. */
+export function maskSecrets(text: string): string {
+  return maskShapes(text).replace(NAMED, (all, name: string, between: string, value: string) =>
     !between.includes('=') && WORD.test(value) ? all : `${name}${MASKED}`,
   );
-  const printed = masked.split(/\r?\n/).filter((line) => line.trim() !== '');
+}
+
+/** The last lines that a program printed, for an error. Secrets are masked: errors reach logs, journals and reports. */
+export function endOfOutput(output: string, lines = QUOTED_LINES): string {
+  const printed = maskSecrets(output)
+    .split(/\r?\n/)
+    .filter((line) => line.trim() !== '');
   return printed
     .slice(-lines)
     .map((line) => (line.length > LONGEST_LINE ? `${line.slice(0, LONGEST_LINE)}…` : line))

@@ -45,6 +45,12 @@ export interface Site {
   mark?(id: string, identity: string): Promise<void>;
   /** Ids of this environment's running machines that have no record. Absent where they cannot be listed. */
   unrecorded?(): Promise<readonly string[]>;
+  /** The last `lines` lines of each log that the platform has of a machine, read without asking its agent. */
+  logs?(
+    id: string,
+    lines: number,
+    signal?: AbortSignal,
+  ): Promise<readonly { readonly source: 'agent' | 'engine' | 'console'; readonly text: string }[]>;
   /** Destroys the machine and its data. The caller has to know that this is safe. */
   sweep(id: string): Promise<void>;
   /** What the load balancer says about its targets; null when it does not answer. */

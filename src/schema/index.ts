@@ -15,6 +15,7 @@ export * from './errors.js';
 export * from './host.js';
 export * from './identity.js';
 export * from './image.js';
+export * from './logs.js';
 export * from './machine-paths.js';
 export * from './membership-plan.js';
 export * from './names.js';

@@ -16,7 +16,16 @@ export { pruneJournal, readHistory } from './history.js';
 export { ensureIdentity, type Identity, missingStore, outdatedStore, readIdentity } from './identity.js';
 export { interruptedSteps } from './interrupted-steps.js';
 export type { JournalEntry } from './journal.js';
-export { Journal, type PlacedEntry, readJournal, readLatestOperation, tailJournal, WHOLE } from './journal.js';
+export {
+  Journal,
+  listOperations,
+  type PlacedEntry,
+  readEntries,
+  readJournal,
+  readLatestOperation,
+  tailJournal,
+  WHOLE,
+} from './journal.js';
 export { handOverLease, LeaseWatch } from './lease.js';
 export { type HeldLock, MultiStoreLock } from './multi-store-lock.js';
 export { currentHolder, OperationLock } from './operation-lock.js';

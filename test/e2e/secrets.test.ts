@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EngineError } from '../../src/engine/index.js';
+import { filesInArchive } from '../support/cli/support-archive.js';
 import { ENGINE } from '../support/labs/engine.js';
 import { Lab, type Outcome } from '../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../support/labs/lab-access.js';
@@ -12,6 +13,8 @@ const lab = Lab.create({ variables: { QUORATE_LAB_SEAL: 'transit' }, label: 'sec
 const access = new LabAccess(lab);
 const seen = new Map<string, RunningProcess>();
 const outcomes: [string, Outcome][] = [];
+let logs: Outcome;
+let support: Outcome;
 let rootToken: string | undefined;
 let secrets: readonly Secret[];
 
@@ -46,6 +49,8 @@ beforeAll(async () => {
   await quorate('peers', lab.environment);
   await quorate('env', lab.environment);
   await quorate('doctor');
+  logs = await quorate('logs', lab.environment, '--lines', '5000');
+  support = await quorate('support', lab.environment, '--out', 'support.tar.gz');
   await watched('quorate unseal', lab.quorate(['unseal', lab.environment], { input: `${WRONG_SHARE}\n` }));
   await watched('diff', lab.cdktf(['diff', lab.environment], { variables: { QUORATE_LAB_NODES: '5' } }));
   const cwd = path.join(lab.folder, 'cdktf.out/stacks', lab.environment);
@@ -111,6 +116,28 @@ test('no secret is in the output of any command', () => {
       outcomes.map(([name, { stdout, text }]) => [name, stdout + text] as const),
     ),
   ).toEqual([]);
+});
+
+test('`quorate logs` shows agent and engine of every node, as the agents send them', async () => {
+  expect(logs.exitCode, logs.text).toBe(0);
+  expect(logs.text).not.toContain("the platform's logs");
+  for (const { id } of (await lab.status()).nodes) {
+    expect(logs.stdout).toMatch(new RegExp(`^${id} agent .* agent answers`, 'm'));
+    expect(logs.stdout).toMatch(new RegExp(`^${id} engine .* post-unseal setup|^${id} engine .* is unsealed`, 'm'));
+  }
+});
+
+test('no secret and no audit entry is in the archive of `quorate support`', async () => {
+  expect(support.exitCode, support.text).toBe(0);
+  const files = await filesInArchive(path.join(lab.folder, 'support.tar.gz'));
+  const machines: { id: string }[] = JSON.parse(files.get('machines.json') ?? '');
+  expect(machines).toHaveLength(4);
+  const logFiles = machines.flatMap(({ id }) => [`logs/${id}.log`, `logs/${id}.platform.log`]);
+  const documents = ['journal.json', 'machines.json', 'spec.json', 'status.json', 'versions.json'];
+  expect([...files.keys()]).toEqual([...documents, ...logFiles].sort());
+  expect(JSON.parse(files.get('status.json') ?? '')).toMatchObject({ healthy: true });
+  expect(leaks(secrets, files)).toEqual([]);
+  expect([...files.values()].join()).not.toMatch(/hmac-sha256:|PRIVATE KEY/);
 });
 
 test('no secret is in the arguments or the environment of any process, at any time', () => {

@@ -40,7 +40,7 @@ export async function awaitEngine<T>(
       throw new QuorateError(
         'QRT-ENGINE-TIMEOUT',
         `the engine of ${node.identity.machine_id} was expected to ${what} within ${deadlineMs / 1000} s; last seen: ${last}${lastWords(node)}`,
-        'Read logs/engine.log of this machine; the deploy can be run again.',
+        `Check \`quorate logs ${node.identity.environment} ${node.identity.machine_id}\`, then deploy again.`,
       );
     }
     await delay(POLL_MS * slownessAt(node));

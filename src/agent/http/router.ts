@@ -60,7 +60,7 @@ function statusOf(error: unknown): number {
 function describe(error: unknown): { code: string; message: string; cure: string } {
   if (error instanceof QuorateError) return { code: error.code, message: error.message, cure: error.cure };
   const message = error instanceof ZodError ? `the request was not understood: ${paths(error)}` : reasonOf(error);
-  return { code: 'QRT-AGENT', message, cure: 'Check logs/agent.log in the directory of this machine.' };
+  return { code: 'QRT-AGENT', message, cure: "Check the agent's log with `quorate logs ENV NODE`." };
 }
 
 /** The fields that are wrong in a request, without their values, which may be secret. */

@@ -34,6 +34,7 @@ import { configure, enrol } from '../verbs/configure.js';
 import { forgetInitialization, initialization, initialize, withdrawInitialization } from '../verbs/initialize.js';
 import { join } from '../verbs/join.js';
 import { leave, open, recover, restart, wipe } from '../verbs/lifecycle.js';
+import { logsVerb } from '../verbs/logs.js';
 import { status } from '../verbs/status.js';
 import { unseal } from '../verbs/unseal.js';
 import type { Route } from './router.js';
@@ -50,6 +51,7 @@ export function verbs(node: Node): Route[] {
   const { machine_id } = node.identity;
   const everybody: Route[] = [
     { method: 'GET', path: '/v1/status', answer: (_, query) => status(node, query.get('engine') !== 'unasked') },
+    { method: 'GET', path: '/v1/logs', answer: logsVerb(node) },
     {
       method: 'GET',
       path: '/v1/enrolment',

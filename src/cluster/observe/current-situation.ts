@@ -149,7 +149,7 @@ export async function awaitActive(
     `${node} was expected to become active as a single node within ${ACTIVE_MS / 1000} s, ${why.purpose}; last seen: ${last}${said === null ? '' : `; its engine reports: ${said}`}`,
     said?.includes('audit')
       ? 'An engine that can open none of its audit devices does not become active. Enable one on the original that can be opened everywhere (`vault audit enable -path=everywhere file file_path=stdout`) and take another snapshot.'
-      : `Read logs/engine.log of its machine, and check that it reaches its seal. Then run the ${why.command} again: it continues here.`,
+      : `Check \`quorate logs ENV ${node}\`, and that the node reaches its seal. Then run the ${why.command} again: it continues here.`,
   );
 }
 

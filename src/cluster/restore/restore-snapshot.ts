@@ -114,7 +114,7 @@ export async function putBack(
   throw new QuorateError(
     'QRT-NOT-REACHED',
     `the engine accepted the snapshot, but still serves the old data after ${RESTORED_MS / 60_000} min`,
-    'Read logs/engine.log of the leader; the restore can be run again.',
+    `Check \`quorate logs ${context.spec.environment} ${leader}\`; the restore can be run again.`,
   );
 }
 

@@ -87,7 +87,7 @@ function nodeProblems({ environment, desired, seal }: Facts, node: StatusReport[
         {
           code: 'QRT-UNREACHABLE',
           message: `${node.id} runs and does not answer, or cannot reach the leader`,
-          fix: `${deploy} It restarts an engine that hangs, and replaces no machine that may be alive. If that does not help, read logs/agent.log and logs/engine.log on the machine.`,
+          fix: `${deploy} It restarts an engine that hangs, and replaces no machine that may be alive. If that does not help, check \`quorate logs ${environment} ${node.id}\`.`,
         },
       ];
   }
@@ -213,7 +213,7 @@ function late(every: number, { newest, failure }: SnapshotState, environment: st
     {
       code: 'QRT-SNAPSHOT-STALE',
       message: `${how}, and one was wanted every ${every} s${why}`,
-      fix: `Fix the cause, and take one now: quorate snapshot take ${environment}. The log of the leader's agent has every attempt.`,
+      fix: `Fix the cause, and take one now: quorate snapshot take ${environment}. \`quorate logs ${environment}\` shows every attempt.`,
     },
   ];
 }

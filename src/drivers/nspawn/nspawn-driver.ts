@@ -1,7 +1,7 @@
 import { mkdir, readFile, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type AgentChannel, SshPool } from '../../channel/index.js';
-import { identityOf, isAlive, promptly, waitUntil, writeFileAtomically } from '../../lib/index.js';
+import { endOfOutput, identityOf, isAlive, promptly, waitUntil, writeFileAtomically } from '../../lib/index.js';
 import { AGENT_SOCKET, type IdentityDocument, MACHINE_USERS, machineId, QuorateError } from '../../schema/index.js';
 import type { MachineDriver, MachineState } from '../driver.js';
 import { logTail } from '../log-tail.js';
@@ -18,6 +18,7 @@ import {
 } from '../process/record-files.js';
 import { boot, cutPower, isRunning, powerOff } from './container.js';
 import { unplug } from './fabric.js';
+import { agentJournal } from './journal.js';
 import { EnvironmentNetwork } from './network.js';
 import { mountRoot, unmountRoot } from './root.js';
 
@@ -31,6 +32,7 @@ export interface Operator {
 const START_MS = 60_000;
 const POWER_OFF_MS = 25_000;
 const ANSWER_MS = 2_000;
+const JOURNAL_LINES = 30;
 const ROOT_FILE = 'root.squashfs';
 const HOST_KEY = 'root/etc/ssh/ssh_host_ed25519_key.pub';
 const inFlight = new InFlight();
@@ -221,10 +223,11 @@ export class NspawnDriver implements MachineDriver {
       await write(known);
       return known;
     }
+    const journal = endOfOutput(await agentJournal(id, JOURNAL_LINES), JOURNAL_LINES) || 'the log is empty';
     throw new QuorateError(
       'QRT-MACHINE-START',
-      `machine ${id} on ${address} was booted, and its agent did not answer within ${START_MS / 1_000} s. End of its console:\n${await logTail(join(home, 'console.log'))}`,
-      'Fix the error on the console, then deploy again. What the machine had created was removed.',
+      `machine ${id} on ${address} was booted, and its agent did not answer within ${START_MS / 1_000} s. End of its console:\n${await logTail(join(home, 'console.log'))}\nEnd of its agent's log:\n${journal}`,
+      'Fix the error in these logs, then deploy again. What the machine had created was removed.',
     );
   }
 

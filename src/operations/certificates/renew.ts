@@ -96,6 +96,6 @@ export async function certify(
   throw new QuorateError(
     'QRT-NOT-REACHED',
     `${machine_id} was sent a certificate, but reports none`,
-    'Check logs/agent.log of its machine, then run it again.',
+    `Check \`quorate logs ${spec.environment} ${machine_id}\`, then run it again.`,
   );
 }

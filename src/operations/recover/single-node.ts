@@ -61,7 +61,7 @@ export async function awaitUnsealed(work: StepContext, node: string): Promise<vo
   throw new QuorateError(
     'QRT-NOT-REACHED',
     `${node} was started, but did not unseal within ${UNSEALED_MS / 1000} s`,
-    'Read logs/engine.log of its machine, check that it reaches its seal, and run the same command again.',
+    `Check \`quorate logs ${spec.environment} ${node}\`, and that the node reaches its seal. Then run the same command again.`,
   );
 }
 

@@ -155,7 +155,7 @@ export async function restoreInto(
   throw new QuorateError(
     'QRT-NOT-REACHED',
     `the engine accepted snapshot ${manifest.id}, but was not ${clusterId === null ? 'its cluster' : `cluster ${clusterId}`} within ${RESTORED_MS / 60_000} min`,
-    'Read logs/engine.log of the node; the restore can be run again.',
+    `Check \`quorate logs ${context.spec.environment}\`; the restore can be run again.`,
   );
 }
 

@@ -1,5 +1,11 @@
 import type { TargetState } from '../../cluster/index.js';
-import { type BalancerStatus, findBalancer, markMachine, unrecordedMachines } from '../../drivers/index.js';
+import {
+  type BalancerStatus,
+  findBalancer,
+  machineLogs,
+  markMachine,
+  unrecordedMachines,
+} from '../../drivers/index.js';
 import { imageFolder } from '../../image/index.js';
 import type { StatusReport } from '../../schema/index.js';
 import type { SiteOwner } from '../platform.js';
@@ -31,6 +37,10 @@ export function localSite({ name, driver, paths }: SiteOwner): Site {
     disown: (id) => driver.disown(id),
     mark: (id, identity) => markMachine(paths.root, id, identity),
     unrecorded: () => unrecordedMachines(paths.root, name),
+    logs: async (id, lines) => {
+      const record = await driver.get(id);
+      return record?.environment === name ? await machineLogs(record, lines) : [];
+    },
     sweep: async (id) => {
       const found = await balancer();
       if (found?.state === 'running') await found.client.detach(id);

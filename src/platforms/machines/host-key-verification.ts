@@ -118,9 +118,11 @@ export async function onceBooted<T>(meeting: Meeting, connect: () => Promise<T>)
   const connected = await waitUntil(attempt, { deadlineMs, intervalMs: POLL_MS, signal });
   if (connected !== undefined) return connected;
   const isRefused = hasCode(last, 'QRT-SSH-REFUSED');
+  const shown = await meeting.console?.(generation);
+  const tail = shown && shown.failure === undefined ? `. End of its console:\n${endOfOutput(shown.printed)}` : '';
   throw new QuorateError(
     'QRT-MACHINE-START',
-    `${generation.name} (${address}) ${isRefused ? `has no login for ${SET_UP_USER}` : `does not answer over SSH: ${reasonOf(last)}`}`,
+    `${generation.name} (${address}) ${isRefused ? `has no login for ${SET_UP_USER}` : `does not answer over SSH: ${reasonOf(last)}`}${tail}`,
     isRefused
       ? 'Its cloud-init did not get the user data: pass `userData` to the server, encoded as its provider expects, and use an image with cloud-init.'
       : "Check that this host reaches its port 22, and look at the server's console; then deploy again.",

@@ -1,7 +1,8 @@
 import { type AgentChannel, AgentClient, SshPool } from '../../channel/index.js';
 import type { MachineState } from '../../cluster/index.js';
-import { AGENT_SOCKET, MACHINE_USERS, QuorateError, type StatusReport } from '../../schema/index.js';
+import { AGENT_SOCKET, endOfLog, MACHINE_USERS, QuorateError, type StatusReport } from '../../schema/index.js';
 import { entryAsBalancer, type Health, healthAt, silenceOf } from '../ask-agent.js';
+import { consoleTail } from '../console-tail.js';
 import type { SiteOwner } from '../platform.js';
 import type { Faults } from '../site.js';
 import { type ListedMachine, type Machine, noMachine, type Site } from '../site.js';
@@ -83,7 +84,7 @@ export class StockSite implements Site {
     if (reason === null) return;
     throw new QuorateError(
       'QRT-MACHINE-START',
-      `the agent of ${id} does not answer: ${reason}`,
+      `the agent of ${id} does not answer: ${reason}${await consoleTail(this, id)}`,
       'Check that the server runs, and that this host is in a network that the stack lists in `operators`; then deploy again.',
     );
   }
@@ -103,6 +104,17 @@ export class StockSite implements Site {
 
   async disown(id: string): Promise<void> {
     await this.#records.change(id, { claimed: false });
+  }
+
+  /** Also of a server that is not set up yet. */
+  async logs(id: string, lines: number) {
+    const record = await this.#records.get(id);
+    if (!record?.server) return [];
+    const answer = await this.provider.console?.(record);
+    if (answer === undefined) throw new Error('the stack has no consoleCommand');
+    if (answer.failure !== undefined) throw new Error(answer.failure);
+    const text = endOfLog(answer.printed, lines);
+    return text === '' ? [] : [{ source: 'console', text } as const];
   }
 
   /** Only its provider can delete a server: a node that answers is emptied and stopped permanently. */

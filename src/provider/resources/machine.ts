@@ -28,7 +28,7 @@ export const machine = defineResource(quorateMachine).handledBy({
     if (prior.status === 'unknown') {
       return warn(
         `${prior.id} does not answer`,
-        'It runs, so it is kept: a machine that cannot be reached is not known to be down. Check its agent.log.',
+        `It runs, so it is kept: a machine that cannot be reached is not known to be down. Check \`quorate logs ${prior.environment} ${prior.id}\`.`,
       );
     }
     set('status', 'running');

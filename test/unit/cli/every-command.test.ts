@@ -49,6 +49,8 @@ const READING = [
   'status',
   'plan',
   'peers',
+  'logs',
+  'support',
   'snapshot list',
   'snapshot inspect',
   'snapshot verify',

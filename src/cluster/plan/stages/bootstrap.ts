@@ -105,7 +105,7 @@ function awaitAgents(situation: Situation, nodes: readonly string[]): Decision {
       held(
         'QRT-NODE-UNREACHABLE',
         `No answer from ${list(nodes)}, and a cluster is initialized only when every node is known to be empty.${said[0] ?? ''}`,
-        'Check its agent and engine log, or replace the machine, then deploy again.',
+        `Check \`quorate logs ${situation.desired.environment}\`, or replace the machine, then deploy again.`,
       ),
   });
 }

@@ -98,7 +98,7 @@ function awaitNodes(situation: Situation, nodes: readonly string[]): Decision {
       held(
         'QRT-GATE-FAILED',
         `A new node never became ready to join: ${nodes.map((id) => lastSeen(situation, id)).join('; ')}. No old node was touched.`,
-        'Check the log of its agent and engine, correct the image, and deploy again.',
+        `Check \`quorate logs ${situation.desired.environment} ${nodes[0]}\`, correct the image, and deploy again.`,
       ),
   });
 }

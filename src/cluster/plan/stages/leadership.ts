@@ -41,7 +41,7 @@ export function moveFrom(situation: Situation, leader: string, reason: string): 
       held(
         'QRT-LEADER-STAYS',
         `${leader} is still the leader although it was asked to step down.`,
-        'Check its engine log and the health of the new voters, then deploy again.',
+        `Check \`quorate logs ${desired.environment} ${leader}\` and the health of the new voters, then deploy again.`,
       ),
   });
 }

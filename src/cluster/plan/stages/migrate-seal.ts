@@ -102,7 +102,7 @@ function stays({ desired }: Situation, node: string, from: string): Decision {
   return held(
     'QRT-RESTART-HELD',
     `${node} was started with the seal ${desired.seal} and reports ${from}.`,
-    `Read logs/engine.log of its machine, or replace it, then deploy again.`,
+    `Check \`quorate logs ${desired.environment} ${node}\`, or replace the machine, then deploy again.`,
   );
 }
 

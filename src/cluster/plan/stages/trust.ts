@@ -47,6 +47,6 @@ function neverTrusted(situation: Situation, nodes: readonly string[]): Decision 
   return held(
     'QRT-GATE-FAILED',
     `${list(nodes)} did not pass verification in ${Math.round(gateTime(situation) / 1000)} s.`,
-    'Check the log of its engine, then deploy again.',
+    `Check \`quorate logs ${situation.desired.environment} ${nodes[0]}\`, then deploy again.`,
   );
 }

@@ -13,6 +13,7 @@ import type { MachineState, TargetState } from '../../../cluster/index.js';
 import { waitUntil } from '../../../lib/index.js';
 import {
   AGENT_SOCKET,
+  endOfLog,
   HOST_KEY_ON_CONSOLE,
   hasCode,
   MACHINE_USERS,
@@ -23,6 +24,7 @@ import {
 } from '../../../schema/index.js';
 import { isDenied } from '../../../state/index.js';
 import { silenceOf } from '../../ask-agent.js';
+import { consoleTail } from '../../console-tail.js';
 import { Pins } from '../../pins.js';
 import type { SiteOwner } from '../../platform.js';
 import type { Faults } from '../../site.js';
@@ -125,7 +127,7 @@ export class Ec2Site implements Site {
     if (machine.pin === null) {
       const read = async () => hostKeyOnConsole(await ec2.consoleOutput(machine.instance));
       const hostKey = await waitUntil(read, { deadlineMs: CONSOLE_MS, intervalMs: POLL_MS, signal });
-      if (hostKey === undefined) throw silentConsole(machine);
+      if (hostKey === undefined) throw silentConsole(machine, await consoleTail(this, id));
       const { slot, zone, image, address, instance } = machine;
       const now = new Date().toISOString();
       const about = { id, instance, slot, zone, image, address, host_key: hostKey, pinned_at: now };
@@ -174,6 +176,12 @@ export class Ec2Site implements Site {
   async disown(id: string): Promise<void> {
     await this.props.pins.change(id, { claimed: false });
     this.#seen.forget();
+  }
+
+  async logs(id: string, lines: number) {
+    const machine = await this.#seen.one(id);
+    const text = machine ? endOfLog(await this.props.ec2.consoleOutput(machine.instance), lines) : '';
+    return text === '' ? [] : [{ source: 'console', text } as const];
   }
 
   async sweep(id: string): Promise<void> {
@@ -252,7 +260,7 @@ export class Ec2Site implements Site {
     if (reason === null) return;
     throw new QuorateError(
       'QRT-MACHINE-START',
-      `the agent of ${id} (${instance}) does not answer: ${reason}`,
+      `the agent of ${id} (${instance}) does not answer: ${reason}${await consoleTail(this, id)}`,
       'Check that this host is in a network that the stack lists in `operators`, then deploy again.',
     );
   }
@@ -263,10 +271,10 @@ function unlessProtected(error: unknown): void {
   if (awsCodeOf(error) !== 'OperationNotPermitted') throw error;
 }
 
-function silentConsole({ id, instance }: SeenMachine): QuorateError {
+function silentConsole({ id, instance }: SeenMachine, tail: string): QuorateError {
   return new QuorateError(
     'QRT-CONSOLE-SILENT',
-    `${id} (${instance}) has not shown its SSH host key on its console within ${CONSOLE_MS / 60_000} minutes`,
+    `${id} (${instance}) has not shown its SSH host key on its console within ${CONSOLE_MS / 60_000} minutes${tail}`,
     `Nothing was sent to it. \`aws ec2 get-console-output --instance-id ${instance}\` shows how far it booted; then deploy again.`,
   );
 }

@@ -55,7 +55,7 @@ describe('the router', () => {
     const { status, body } = await answer('POST', '/v1/fail');
     expect(status).toBe(500);
     expect(body).toMatchObject({ code: 'QRT-AGENT', message: 'disk full' });
-    expect(body.cure).toContain('logs/agent.log');
+    expect(body.cure).toContain('quorate logs');
   });
 });
 

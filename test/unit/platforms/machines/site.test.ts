@@ -63,6 +63,24 @@ async function environmentWith(commands: object = {}): Promise<Environment> {
   return environment;
 }
 
+describe('the logs of a server', () => {
+  async function logsWith(console_command?: string) {
+    const environment = await environmentWith({ console_command });
+    const id = await setUp(environment, 'a');
+    await new Generations(environment.store).change(id, { set_up: 'begun' });
+    return await (await environment.site()).logs?.(id, 2);
+  }
+
+  it('are the end of its console, also when its setup has failed', async () => {
+    expect(await logsWith('echo one; echo two; echo three')).toEqual([{ source: 'console', text: 'two\nthree' }]);
+  });
+
+  it('fail with the reason when the console cannot be read', async () => {
+    await expect(logsWith()).rejects.toThrow('no consoleCommand');
+    await expect(logsWith('echo denied >&2; exit 1')).rejects.toThrow('exited with 1: denied');
+  });
+});
+
 describe('a machine that does not answer (law 9)', () => {
   it.each([
     ['no command', undefined, undefined],

@@ -1,6 +1,7 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { machineLogs } from '../../../../../src/drivers/machine-logs.js';
 import {
   boot,
   controlGroupsOf,
@@ -11,6 +12,7 @@ import {
 } from '../../../../../src/drivers/nspawn/container.js';
 import { cutZone, healZone } from '../../../../../src/drivers/nspawn/fabric.js';
 import { changesOf, mountRoot, mountsBelow, unmountRoot } from '../../../../../src/drivers/nspawn/root.js';
+import { MACHINE_HOME } from '../../../../../src/schema/index.js';
 import { HAS_MACHINES } from '../../../../support/drivers/nspawn/has-machines.js';
 import { type RealMachine, RealMachines } from '../../../../support/drivers/nspawn/real-machine.js';
 
@@ -48,6 +50,21 @@ describe.skipIf(!HAS_MACHINES)('real machines', () => {
 
   it('have their own systemd, which runs without a failed unit', async () => {
     expect(await machines.answers(a, 'systemctl is-system-running --wait; cat /proc/1/comm')).toBe('running\nsystemd');
+  });
+
+  it('show their logs to the host without an agent, but no file that a link in them points to', async () => {
+    const record = { id: a.name, driver: 'nspawn', home: a.home } as const;
+    const logs = async () =>
+      Object.fromEntries((await machineLogs(record, 5)).map(({ source, text }) => [source, text]));
+    const directory = `${MACHINE_HOME}/logs`;
+    await machines.answers(a, `mkdir -p ${directory}; echo sealed > ${directory}/engine.log`);
+    await machines.answers(a, 'systemd-run --wait --unit quorate-agent echo cannot start');
+    await expect
+      .poll(logs, { timeout: 10_000 })
+      .toEqual({ console: expect.any(String), agent: expect.stringMatching(/^cannot start$/m), engine: 'sealed' });
+    writeFileSync(join(machines.folder, 'engine.log'), 'a file of the host\n');
+    await machines.answers(a, `rm -r ${directory}; ln -s ${machines.folder} ${directory}`);
+    expect(await logs()).not.toHaveProperty('engine');
   });
 
   it('reach each other across zones, without a change to the host’s own forwarding', async () => {

@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { TargetGroup } from '../../../../../src/cloud-clients/aws/target-groups.js';
 import { Ec2Site } from '../../../../../src/platforms/aws/site/site.js';
+import { consoleTail } from '../../../../../src/platforms/console-tail.js';
 import { Pins } from '../../../../../src/platforms/pins.js';
 import { HOST_KEY_ON_CONSOLE } from '../../../../../src/schema/index.js';
 import { HOST_KEY, ID, MACHINE, PIN, ToldEc2 } from '../../../../support/platforms/aws/site/told-ec2.js';
@@ -34,6 +35,14 @@ describe('machines on EC2', () => {
     const given = AbortSignal.timeout(500);
     await expect(site.meet(MACHINE, given)).rejects.toThrow();
     expect(await pins.get(MACHINE)).toMatchObject({ host_key: HOST_KEY, instance: ID, claimed: false });
+  });
+
+  test('show the end of their console, also before their host key is recorded', async () => {
+    expect(await site.logs(MACHINE, 2)).toEqual([]);
+    ec2.consoles.set(ID, 'one\r\ntwo\r\nthree\r\n');
+    expect(await site.logs(MACHINE, 2)).toEqual([{ source: 'console', text: 'two\nthree' }]);
+    expect(await site.logs('a-00000000', 2)).toEqual([]);
+    expect(await consoleTail(site, MACHINE)).toBe('. End of its console:\none\ntwo\nthree');
   });
 
   test('count as enrolled only once they are, and are protected from then on', async () => {

@@ -1,0 +1,46 @@
+import { Command, InvalidArgumentError } from 'commander';
+import { environmentOf } from '../environment/index.js';
+import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { lineText } from '../operations/logs/lines.js';
+import { followLogs, type LogsOrder, showLogs } from '../operations/logs/logs.js';
+import { MOST_LOG_LINES } from '../schema/index.js';
+import { EXIT, ending, withExitCodes } from './exit.js';
+
+interface LogsOptions {
+  readonly follow: boolean;
+  readonly lines: number;
+  readonly platform: boolean;
+  readonly json: boolean;
+}
+
+/** `quorate logs ENV [NODE]`: the logs of agents and engines. */
+export function logsCommand(shell: Shell = processShell): Command {
+  const command = new Command('logs')
+    .argument('<environment>', 'environment, for example lab')
+    .argument('[node]', 'a node id or a slot; without it, all nodes')
+    .option('-f, --follow', 'print new lines until Ctrl-C', false)
+    .option('-n, --lines <count>', `lines from the end of each log, at most ${MOST_LOG_LINES}`, lineCount, 50)
+    .option('--platform', 'read what the platform has, such as the console, without asking the agent', false)
+    .option('--json', 'print one JSON object per line: node, source, time, text', false)
+    .action((name: string, node: string | undefined, { follow, json, lines, platform }: LogsOptions) =>
+      ending(shell, EXIT.failed, async () => {
+        const environment = environmentOf(shell.cwd, name);
+        const order: LogsOrder = {
+          node,
+          lines,
+          platform,
+          onLine: (line) => shell.print(json ? JSON.stringify(line) : lineText(line)),
+          onNotice: shell.note,
+        };
+        if (!follow) return (await showLogs(environment, order)) ? EXIT.done : EXIT.failed;
+        await interruptible((signal) => followLogs(environment, { ...order, signal }));
+        return EXIT.done;
+      }),
+    );
+  return withExitCodes(command, { 0: 'logs of every node were shown', 1: 'some node has no readable logs' });
+}
+
+function lineCount(text: string): number {
+  if (/^\d+$/.test(text) && Number(text) <= MOST_LOG_LINES) return Number(text);
+  throw new InvalidArgumentError(`Expected a whole number from 0 to ${MOST_LOG_LINES}.`);
+}

@@ -1,0 +1,95 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { readSpec } from '../../cluster/index.js';
+import { assertOwnStore, type Environment, notDeployed } from '../../environment/index.js';
+import type { Site } from '../../platforms/index.js';
+import { machineId, QuorateError } from '../../schema/index.js';
+import type { LogLine } from './lines.js';
+import { type LogOptions, NodeLog, type Reading } from './node-log.js';
+
+const AGENT_POLL_MS = 1_000;
+/** Clouds limit the number of requests. */
+const PLATFORM_POLL_MS = 5_000;
+const SLOW_MS = 2_000;
+
+/** Which logs to show, and where. */
+export interface LogsOrder extends LogOptions {
+  /** A node id or a slot. @default all nodes */
+  readonly node?: string | undefined;
+  readonly onLine: (line: LogLine) => void;
+  /** Gets progress, and the reason why logs are missing. */
+  readonly onNotice: (text: string) => void;
+}
+
+/**
+ * Shows the end of the logs, each node's as soon as they arrive.
+ *
+ * @returns whether there were logs of every node
+ * @throws QuorateError `QRT-NOT-DEPLOYED`, `QRT-NO-MACHINE`, `QRT-FOREIGN-STORE`
+ */
+export async function showLogs(environment: Environment, order: LogsOrder): Promise<boolean> {
+  const { site, ids } = await selected(environment, order.node);
+  const readings = await Promise.all(ids.map((id) => showOnce(new NodeLog(site, id, order), id, order)));
+  return readings.every(({ from }) => from !== null);
+}
+
+/** Like {@link showLogs}, then shows new lines until the signal is aborted, also of nodes that are created meanwhile. */
+export async function followLogs(environment: Environment, order: LogsOrder & { readonly signal: AbortSignal }) {
+  const { signal, node } = order;
+  const pause = (ms: number) => delay(ms, undefined, { signal }).catch(() => undefined);
+  const { site, ids } = await selected(environment, node);
+  let listed = ids;
+  const followers = new Map<string, Promise<void>>();
+  const follow = async (id: string) => {
+    const log = new NodeLog(site, id, order);
+    let last: Reading | undefined;
+    while (!signal.aborted && (id === node || listed.includes(id))) {
+      last = await showOnce(log, id, order, last);
+      await pause(last.from === 'agent' ? AGENT_POLL_MS : PLATFORM_POLL_MS);
+    }
+    if (!signal.aborted) order.onNotice(`${id}: its machine was removed`);
+    followers.delete(id);
+  };
+  while (!signal.aborted) {
+    for (const id of listed) if (!followers.has(id)) followers.set(id, follow(id));
+    await pause(PLATFORM_POLL_MS);
+    if (!signal.aborted) listed = await matching(site, node).catch(() => listed);
+  }
+  await Promise.all(followers.values());
+}
+
+/** Reads once. A notice is repeated only when the situation has changed since the last read. */
+async function showOnce(log: NodeLog, id: string, order: LogsOrder, last?: Reading): Promise<Reading> {
+  const slow = last ? undefined : setTimeout(() => order.onNotice(`${id}: waiting for its logs`), SLOW_MS);
+  const reading = await log.read().finally(() => clearTimeout(slow));
+  if (order.signal?.aborted) return reading;
+  const { from, notice, lines } = reading;
+  const hasChanged = last && (last.from !== from || (last.notice === null) !== (notice === null));
+  if (hasChanged || (!last && notice !== null)) order.onNotice(`${id}: ${notice ?? 'its logs are available again'}`);
+  for (const line of lines) order.onLine(line);
+  return reading;
+}
+
+async function matching(site: Site, node: string | undefined): Promise<readonly string[]> {
+  const machines = (await site.machines()).filter(({ id, slot }) => node === undefined || [id, slot].includes(node));
+  return machines.map(({ id }) => id).sort();
+}
+
+async function selected(environment: Environment, node: string | undefined) {
+  await assertOwnStore(environment);
+  const site = await environment.site();
+  const ids = await matching(site, node);
+  if (ids.length > 0) return { site, ids };
+  // A server whose setup failed is not listed, but it has a console.
+  if (node !== undefined && machineId.safeParse(node).success && (await site.logs?.(node, 1))?.length)
+    return { site, ids: [node] };
+  const all = await matching(site, undefined);
+  if (all.length === 0 && (await readSpec(environment.store)) === undefined) throw notDeployed(environment);
+  const { name } = environment;
+  throw new QuorateError(
+    'QRT-NO-MACHINE',
+    all.length === 0 ? `${name} has no machines` : `${name} has no node or slot "${node}"`,
+    all.length === 0
+      ? `\`quorate status ${name}\` shows what to do.`
+      : `Specify one of ${all.join(', ')}, or its slot.`,
+  );
+}
