@@ -4,9 +4,9 @@ import { MASKED, maskShapes, reasonOf } from '../schema/index.js';
 const QUOTED_LINES = 12;
 const LONGEST_LINE = 300;
 
-/** `password=…`, `"token": "…"`, `--pin …` */
+/** `password=…`, `"token": "…"`, `--pin …`; not the next field in `type=token path=…`. */
 const NAMED =
-  /((?:passw(?:or)?d|passphrase|secret|token|credentials?|\bpin|(?:api|access|private|unseal)[_-]?key)\w*["']?(\s*[=:]\s*|\s+))("[^"]*"|'[^']*'|[^\s"',;]+)/gi;
+  /((?:passw(?:or)?d|passphrase|secret|token|credentials?|\bpin|(?:api|access|private|unseal)[_-]?key)\w*["']?(\s*[=:]\s*|\s+(?![a-z_-]{1,20}=[^=\s])))("[^"]*"|'[^']*'|[^\s"',;]+)/gi;
 /** After a name without an equals sign, for example in "token: expired": such a word is not a secret. */
 const WORD = /^[a-z]{1,12}[.,:;]?$/;
 

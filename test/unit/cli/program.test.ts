@@ -26,6 +26,8 @@ const COMMANDS = [
   'rename',
   'destroy',
   'doctor',
+  'logs',
+  'support',
   'heal',
   'secret',
   'restore',

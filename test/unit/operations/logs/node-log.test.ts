@@ -87,15 +87,16 @@ describe('lines', () => {
       texts(
         `got hvs.${'a1'.repeat(12)}`,
         `got ${share.toString('hex')} and ${share.toString('base64')}`,
-        'password=hunter2',
+        'type=token password="hunter2"',
         ...['-----BEGIN PRIVATE KEY-----', 'c2hvcnQ=', '-----END PRIVATE KEY-----'],
         '{"auth":{"display_name":"root"},"type":"request"}',
       ),
-    ).toEqual(['got (masked)', 'got (masked) and (masked)', 'password=(masked)', '(masked)']);
+    ).toEqual(['got (masked)', 'got (masked) and (masked)', 'type=token password=(masked)', '(masked)']);
   });
 
   it('keep checksums, paths and ids', () => {
     const kept = [
+      'mounted: type=token version="v2"',
       `image sha256:${'ab12'.repeat(16)}`,
       `/var/lib/quorate/${'data/'.repeat(9)}`,
       `Version Sha: ${'1f'.repeat(20)}`,

@@ -61,7 +61,11 @@ describe.skipIf(!HAS_MACHINES)('real machines', () => {
     await machines.answers(a, 'systemd-run --wait --unit quorate-agent echo cannot start');
     await expect
       .poll(logs, { timeout: 10_000 })
-      .toEqual({ console: expect.any(String), agent: expect.stringMatching(/^cannot start$/m), engine: 'sealed' });
+      .toEqual({ agent: expect.stringMatching(/^cannot start$/m), engine: 'sealed' });
+    // Baked images keep their journal in memory.
+    await machines.answers(a, 'journalctl --relinquish-var; rm -r /var/log/journal');
+    await machines.answers(a, 'systemd-run --wait --unit quorate-agent echo in memory');
+    await expect.poll(async () => (await logs())['agent'], { timeout: 10_000 }).toMatch(/^in memory$/m);
     writeFileSync(join(machines.folder, 'engine.log'), 'a file of the host\n');
     await machines.answers(a, `rm -r ${directory}; ln -s ${machines.folder} ${directory}`);
     expect(await logs()).not.toHaveProperty('engine');
