@@ -68,6 +68,10 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
     return [warn(name, `${fit}, but not a second one during an upgrade`, fix)];
   };
   const hosts = stack.locals.quorate_hosts;
+  await HostShell.logInFirst(
+    hosts.map(({ login, address }) => ({ ...login, address })),
+    project,
+  );
   const found = await Promise.all(hosts.map((host) => check(host).catch(failure(`host ${host.address}`))));
   const fit = hosts.filter((host, at) => host.node_addresses.some(hasPortBlock) && found[at]?.every(isNoFailure));
   return [...found.flat(), ...(await checkFirewalls(fit, hosts, Object.values(access).flat(), logIn))];

@@ -29,6 +29,15 @@ export class Servers {
     return (await this.pins.all()).filter(({ released, phase }) => !released && phase !== 'wiped');
   }
 
+  /** On a terminal, logs in to the nodes' hosts now, so that `ssh` can ask for a passphrase before anything else runs. */
+  async logInFirst(): Promise<void> {
+    if (!process.stdin.isTTY) return;
+    await HostShell.logInFirst(
+      (await this.nodes()).flatMap(({ host }) => host ?? []),
+      this.#project,
+    );
+  }
+
   /** Logs in to a host. @throws QuorateError of {@link HostShell.on} */
   async logIn<T>(host: Host, work: (shell: HostShell) => Promise<T>, way: Way = {}): Promise<T> {
     return await HostShell.on(host, { project: this.#project, ...way }, work);

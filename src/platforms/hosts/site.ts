@@ -4,6 +4,7 @@ import { FactsStore, type MachineState } from '../../cluster/index.js';
 import { type HostedNode, nodesOnHost } from '../../drivers/index.js';
 import {
   AGENT_SOCKET,
+  endOfLog,
   type HostsSite,
   hasPortBlock,
   ipOf,
@@ -69,6 +70,13 @@ export class ServersSite implements Site {
     };
   }
 
+  static async open(owner: SiteOwner, place: HostsSite): Promise<ServersSite> {
+    const site = new ServersSite(owner, place);
+    // Containers are reached without a login to their hosts.
+    if (place.services) await site.#servers.logInFirst();
+    return site;
+  }
+
   async machines(): Promise<readonly ListedMachine[]> {
     return (await this.#pins.all()).filter(({ released }) => !released).map(listed);
   }
@@ -122,14 +130,13 @@ export class ServersSite implements Site {
 
   async logs(id: string, lines: number, signal?: AbortSignal) {
     const pin = await this.#known(id);
-    const read = async (node: HostedNode) => [
-      {
-        source: hasPortBlock(pin.address) ? ('agent' as const) : ('console' as const),
-        text: await node.journal(lines),
-      },
-      { source: 'engine' as const, text: await node.engineLog(lines) },
-    ];
-    return await this.#servers.node(pin, read, { signal });
+    const read = (node: HostedNode) => Promise.all([node.journal(lines), node.engineLog(lines)]);
+    const [journal, engine] = await this.#servers.node(pin, read, { signal });
+    const logs = [
+      { source: hasPortBlock(pin.address) ? 'agent' : 'console', text: endOfLog(journal, lines) },
+      { source: 'engine', text: endOfLog(engine, lines) },
+    ] as const;
+    return logs.filter(({ text }) => text !== '');
   }
 
   async claim(id: string): Promise<void> {

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { architecture } from '../architecture.js';
-import { hostLogin } from '../host.js';
-import { environmentName, imageDigest, machineId, serverName } from '../names.js';
+import { host, hostLogin } from '../host.js';
+import { environmentName, imageDigest, machineId } from '../names.js';
 import { nodeAddress } from '../node-address.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 import { machineStatus } from './machine.js';
@@ -21,7 +21,7 @@ export const quorateHostedMachine = resourceSchema('quorate_hosted_machine', 'A 
     description: 'Its `quorate_image` as JSON. That image is baked if this workstation does not have it.',
   }),
   architecture: optional(architecture, { ...fixed, description: 'Architecture of its image; amd64 by default.' }),
-  host: required(serverName, { ...fixed, description: 'Address or name of the server that runs it.' }),
+  host: required(host.shape.address, { ...fixed, description: 'Address or name of the server that runs it.' }),
   login: required(hostLogin, { description: 'How deploys log in to the server with SSH.' }),
   node_addresses: required(z.array(nodeAddress).min(1), {
     description:

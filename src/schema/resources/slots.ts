@@ -1,10 +1,11 @@
 import * as z from 'zod';
-import { environmentName, serverName } from '../names.js';
+import { host } from '../host.js';
+import { environmentName } from '../names.js';
 import { nodeAddress } from '../node-address.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
 const slottedHost = z.object({
-  address: serverName,
+  address: host.shape.address,
   node_addresses: z.array(nodeAddress),
   /** Whether its node is a non-voter in the secondary site. */
   follower: z.boolean().default(false),
