@@ -93,7 +93,7 @@ describe.runIf(isPossible)('three servers with one address each, behind a jump h
 
     await rented.access.prepareMount(one.address);
     const audited = await Promise.all(
-      [one, two, three].map((server) => run(server, 'cat /var/lib/quorate-services/*/home/logs/audit.log')),
+      [one, two, three].map((server) => run(server, 'cat /var/lib/quorate-services/*/home/logs/audit.log; true')),
     );
     expect(audited.join()).toContain(`"remote_address":"${rig.operator}"`);
   });

@@ -7,6 +7,7 @@ import {
   type SnapshotState,
   type StatusReport,
 } from '../../schema/index.js';
+import type { MachineView } from '../access.js';
 import type { Look } from '../observe/observe.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
@@ -24,7 +25,7 @@ type Facts = Omit<StatusReport, 'problems' | 'healthy'> & {
   /** Nodes whose own agent shows what is wrong with them. */
   readonly explained: readonly string[];
   /** Nodes whose host does not answer. No deploy brings them back. @default none */
-  readonly silent?: readonly string[];
+  readonly silent?: readonly Pick<MachineView, 'refusal'>[];
 };
 
 /** What is wrong, each with its fix; empty when nothing is. */
@@ -38,8 +39,9 @@ export function problemsOf(facts: Facts): readonly Problem[] {
   ];
 }
 
-function leadership({ leader, environment, nodes, voters, quorum }: Facts): Problem[] {
-  if (leader) return [];
+function leadership({ leader, environment, nodes, voters, quorum, silent = [] }: Facts): Problem[] {
+  // The leader may be on a host that rejects the login.
+  if (leader || silent.some(({ refusal }) => refusal)) return [];
   const deploy = `\`${deployCommand(environment)}\``;
   const down = nodes.filter(({ voter, state }) => voter && state === 'down').map(({ id }) => id);
   const orRecover =

@@ -11,6 +11,7 @@ import {
   type SnapshotState,
   type StatusReport,
 } from '../../schema/index.js';
+import type { MachineView } from '../access.js';
 import {
   hasLeft,
   isFollower,
@@ -80,7 +81,7 @@ export function statusOf(
     snapshots: snapshotsOf(look),
     paused: look.observed.paused,
   };
-  const silent = silentHosts(look, report);
+  const silent = look.nodes.filter(hasSilentHost).map(({ machine }) => machine);
   const context = {
     desired: votingOf(
       membersOf(spec).map(({ machine_id }) => machine_id),
@@ -91,9 +92,9 @@ export function statusOf(
     explained: [
       ...look.nodes.filter(({ status }) => faultsOf(status).length > 0).map(({ machine }) => machine.id),
       ...look.observed.facts.stale,
-      ...silent.map(({ node }) => node),
+      ...silent.map(({ id }) => id),
     ],
-    silent: silent.map(({ node }) => node),
+    silent,
   };
   const { joining } = look.observed.facts;
   const problems = withCause(causeOf(spec, look.observed, nodes), [
@@ -101,7 +102,7 @@ export function statusOf(
     // Who leads and votes in a foreign cluster is not known here.
     ...(joining === null ? problemsOf({ ...report, ...context }) : [joiningReport(joining, spec.environment)]),
     ...staleNodes(look, spec.environment),
-    ...silent.map(({ problem }) => problem),
+    ...silentHosts(silent, report),
     ...nodeFaults(look, spec.environment),
     ...ghosts(voters, nodes, spec.environment),
     ...expiringCertificates(look, spec.environment, Date.now()),
@@ -145,21 +146,27 @@ function staleNodes({ nodes, observed }: Look, environment: string): Problem[] {
   ];
 }
 
-/** Nodes whose host is silent, or rejects the login. No platform says that a host is dead: only the operator can (law 9). */
+/** One problem for each host that is silent, or rejects the login. Only the operator can say that a host is dead (law 9). */
 function silentHosts(
-  { nodes }: Look,
+  silent: readonly MachineView[],
   { environment, failure_tolerance: spare }: Pick<StatusReport, 'environment' | 'failure_tolerance'>,
-): { readonly node: string; readonly problem: Problem }[] {
-  return nodes.flatMap(({ machine: { id, host, state, refusal }, status }) => {
-    if (refusal && status === null) return [{ node: id, problem: refusal }];
-    if (host === undefined || state !== 'unknown') return [];
-    const problem = {
-      code: 'QRT-HOST-UNREACHABLE',
-      message: `neither ${id} nor its host ${host} answers; ${spare} more hosts may fail`,
-      fix: `If the host is off, switch it on: its node starts by itself. If it is dead, run \`quorate remove ${environment} ${id} --lost\`, put another host in its place in the stack, and deploy.`,
-    };
-    return [{ node: id, problem }];
+): Problem[] {
+  return [...new Set(silent.map(({ host }) => host))].map((host) => {
+    const there = silent.filter((machine) => machine.host === host);
+    const ids = there.map(({ id }) => id);
+    const removals = ids.map((id) => `\`quorate remove ${environment} ${id} --lost\``).join(' and ');
+    return (
+      there.find(({ refusal }) => refusal)?.refusal ?? {
+        code: 'QRT-HOST-UNREACHABLE',
+        message: `neither ${ids.join(', ')} nor its host ${host} answers; ${spare} more hosts may fail`,
+        fix: `If the host is off, switch it on: its node starts by itself. If it is dead, run ${removals}, put another host in its place in the stack, and deploy.`,
+      }
+    );
   });
+}
+
+function hasSilentHost({ machine: { host, state, refusal }, status }: Look['nodes'][number]): boolean {
+  return host !== undefined && status === null && (state === 'unknown' || refusal !== undefined);
 }
 
 function nodesOf(look: Look, voters: ReadonlySet<string>): StatusReport['nodes'] {

@@ -1,6 +1,8 @@
 import { type ClientRequest, Agent as PlainAgent } from 'node:http';
 import { Agent, type AgentOptions } from 'node:https';
+import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
+import { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect, createSecureContext, type SecureContext } from 'node:tls';
 import { httpText } from '../../lib/index.js';
 import type { EngineAnswer } from './answer.js';
@@ -98,12 +100,36 @@ export function agentOf(tls: EngineTls, dial: Dial | undefined, options: AgentOp
     if (dial === undefined) return connect(secured());
     // The code that waits for the connection also handles errors of its TLS handshake.
     dial().then(
-      (socket) => tell?.(null, connect({ ...secured(), socket })),
+      (socket) => tell?.(null, connect({ ...secured(), socket: openUntilRead(socket) })),
       (error: Error) => tell?.(error, undefined as never),
     );
     return undefined;
   };
   return agent;
+}
+
+/**
+ * Node destroys a TLS connection as soon as the stream below it closes, with whatever was not read yet. A tunnel's stream
+ * closes right after the last byte of an answer. This one only ends then, and closes when the TLS connection does.
+ */
+function openUntilRead(stream: Duplex): Duplex {
+  if (stream instanceof Socket) return stream;
+  const kept = new Duplex({
+    autoDestroy: false,
+    read: () => void stream.resume(),
+    write: (part, _, done) => (stream.writable ? void stream.write(part, done) : done()),
+    final: (done) => {
+      stream.end();
+      done();
+    },
+    destroy: (error, done) => {
+      stream.destroy();
+      done(error);
+    },
+  });
+  stream.on('data', (part) => kept.push(part) || stream.pause()).on('error', (error) => kept.destroy(error));
+  stream.once('end', () => kept.push(null)).once('close', () => kept.push(null));
+  return kept;
 }
 
 /** OpenSSL needs longer to read a key and certificates than for a handshake. A command has a few identities. */

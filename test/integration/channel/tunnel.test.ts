@@ -3,12 +3,16 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { AgentUnreachable, Tunnel, tunnelChannel } from '../../../src/channel/index.js';
+import { selfSigned } from '../../../src/custody/index.js';
+import { EngineClient } from '../../../src/engine/index.js';
 import { assetsFolder } from '../../../src/image/index.js';
 import { TUNNEL_PROGRAM } from '../../../src/schema/index.js';
 
@@ -47,6 +51,32 @@ test('a stream that is larger than every window arrives unchanged', async () => 
   expect((await buffer(stream)).equals(sent)).toBe(true);
   tunnel.close();
 });
+
+// Whether the end overtakes the data depends on which buffers are full.
+test.each([20_000, 40_000, 60_000, 80_000, 100_000])(
+  'a snapshot of %i bytes is complete although the engine has closed the connection before it is read',
+  async (size) => {
+    const { certificate, key } = await selfSigned('engine', '127.0.0.1', 60_000);
+    const archive = randomBytes(size);
+    const engine = createTlsServer({ cert: certificate, key }, (_, response) => response.end(archive));
+    await once(engine.listen(0, '127.0.0.1'), 'listening');
+    const { port } = engine.address() as AddressInfo;
+    const tunnel = await Tunnel.over(start());
+    const dial = () => tunnel.connect({ host: '127.0.0.1', port }, SOON());
+    const client = new EngineClient({
+      address: `https://127.0.0.1:${port}`,
+      tls: { ca: certificate },
+      dial,
+      token: () => 't',
+    });
+    const snapshot = await client.raft.snapshot();
+    await new Promise((closed) => engine.close(closed));
+    await delay(300);
+    expect((await buffer(snapshot)).equals(archive)).toBe(true);
+    await client.close();
+    tunnel.close();
+  },
+);
 
 test('a socket that does not exist is an agent that does not answer, and the tunnel stays open', async () => {
   const tunnel = await Tunnel.over(start());
