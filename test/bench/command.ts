@@ -4,7 +4,7 @@ import { lastReport } from '../support/labs/last-report.js';
 import type { Figure } from './measure.js';
 
 /** Leadership does not move within ten seconds of an election. Clusters in use are never as young as a new lab. */
-const SETTLED_MS = 10_000;
+export const SETTLED_MS = 10_000;
 
 const TARGETS = {
   'quorate deploy from nothing': 6,

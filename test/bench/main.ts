@@ -9,12 +9,14 @@ import { benchReview } from './review.js';
 import { benchLeaderLoss } from './rollout/leader-loss.js';
 import { benchLeadership } from './rollout/leadership.js';
 import { benchUpgrades } from './rollout/upgrade.js';
+import { benchServers } from './servers.js';
 
 type Bench = (runs: number) => Promise<readonly MainJobFigure[]> | readonly MainJobFigure[];
 
 const BENCHES: Readonly<Record<string, Bench>> = {
   'main-job': benchMainJob,
   command: benchCommand,
+  servers: benchServers,
   images: benchImages,
   machines: benchMachines,
   leadership: (runs) => benchLeadership(4 * runs),

@@ -8,6 +8,7 @@ const LONG = [
   'e2e/day-two',
   'e2e/vault-upgrade',
   'e2e/servers',
+  'e2e/two-commands',
   'e2e/hosts',
   'e2e/machines',
   'e2e/nspawn',

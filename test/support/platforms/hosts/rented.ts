@@ -1,7 +1,7 @@
 import { once } from 'node:events';
-import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Server as Listener } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { expect } from 'vitest';
 import { nodeProgram } from '../../../../src/image/index.js';
@@ -108,10 +108,10 @@ Host *
   }
 
   /** @param engine `NAME@VERSION` */
-  declare(servers: readonly Server[], engine: string): void {
+  declare(servers: readonly Server[], engine: string, more: object = {}): void {
     const clients = [`${this.rig.operator}/32`];
     const hosts = servers.map(({ address }) => ({ address }));
-    const settings = { hosts, networks: { clients, operators: clients }, engine, ...SPEED[this.kind] };
+    const settings = { hosts, networks: { clients, operators: clients }, engine, ...SPEED[this.kind], ...more };
     writeFileSync(join(this.lab.folder, 'hosts.json'), JSON.stringify(settings));
   }
 
@@ -142,7 +142,8 @@ Host *
     await this.access.close();
     await this.rig.stop();
     this.line.close();
-    await this.lab.remove();
+    // Its servers are gone, whether or not the cluster was destroyed.
+    rmSync(dirname(this.lab.folder), { recursive: true });
   }
 
   #trust({ address, hostKey }: Server): void {
