@@ -1,4 +1,12 @@
-import { deployCommand, type FaultKind, type NodeFault, PORTS } from '../schema/index.js';
+import {
+  BLOCK_PORTS,
+  deployCommand,
+  type FaultKind,
+  hasPortBlock,
+  listenerOf,
+  type NodeFault,
+  PORTS,
+} from '../schema/index.js';
 import type { PlanProblem } from './model/index.js';
 
 /** With these a node has no newer data than when they began, and takes part in no write. */
@@ -9,8 +17,19 @@ export function standsStill({ faults }: { readonly faults: readonly NodeFault[] 
   return faults.some(({ kind }) => WITHOUT_LOG.includes(kind));
 }
 
+interface FaultyNode {
+  readonly id: string;
+  /** @default one with the usual ports */
+  readonly address?: string;
+}
+
 /** A fault that a node's agent found, in words for its operator, with what helps. */
-export function faultProblem({ kind, since, reason }: NodeFault, id: string, environment: string): PlanProblem {
+export function faultProblem(
+  { kind, since, reason }: NodeFault,
+  { id, address = '' }: FaultyNode,
+  environment: string,
+): PlanProblem {
+  const blocks = hasPortBlock(address) ? `the ports ${BLOCK_PORTS.first} to ${BLOCK_PORTS.last}` : undefined;
   const deploy = `\`${deployCommand(environment)}\``;
   const rejoin = `\`quorate rejoin ${environment} ${id}\``;
   switch (kind) {
@@ -24,19 +43,19 @@ export function faultProblem({ kind, since, reason }: NodeFault, id: string, env
       return {
         code: 'QRT-CLUSTER-PORT',
         message: `the other nodes have not reached ${id} since ${since}: ${reason}`,
-        cure: `Stop that process: \`ss -ltnp 'sport = :${PORTS.cluster}'\` on that machine shows it. The engine then restarts by itself.`,
+        cure: `Stop that process: \`ss -ltnp 'sport = :${listenerOf(address, 'cluster').port}'\` on that machine shows it. The engine then restarts by itself.`,
       };
     case 'log':
       return {
         code: 'QRT-CUT-OFF',
         message: `${id} has not replicated since ${since}: ${reason}`,
-        cure: `Let all nodes reach each other on port ${PORTS.cluster}: a firewall is the usual reason. If they do, let it join again: ${rejoin}.`,
+        cure: `Let all nodes reach each other on ${blocks ?? `port ${PORTS.cluster}`}: a firewall is the usual reason. If they do, let it join again: ${rejoin}.`,
       };
     case 'leader':
       return {
         code: 'QRT-CUT-OFF',
         message: `${id} has been unreachable since ${since}: ${reason}`,
-        cure: `Let all nodes reach each other on the ports ${PORTS.api} and ${PORTS.cluster}: a firewall is the usual reason. If there is no leader, run ${deploy}.`,
+        cure: `Let all nodes reach each other on ${blocks ?? `the ports ${PORTS.api} and ${PORTS.cluster}`}: a firewall is the usual reason. If there is no leader, run ${deploy}.`,
       };
     case 'data':
       return {

@@ -1,11 +1,11 @@
 // What `Platform.machines`, the clouds that build on it, and `Platform.hosts` have in common.
+
 import { Token } from 'cdktf';
 import * as z from 'zod';
+import { PRIVATE_NETWORKS } from '../schema/index.js';
 import type { Custody } from './custody.js';
 import type { Placement, PlacementRequest } from './placement.js';
 import { Seal } from './seal.js';
-
-const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'];
 
 /** Networks (CIDR) that the packet filter of a node lets in. */
 export type Access = Readonly<Record<'operators' | 'members' | 'balancers', readonly string[]>>;
@@ -13,7 +13,11 @@ export type Access = Readonly<Record<'operators' | 'members' | 'balancers', read
 type Networks = Readonly<Partial<Record<'operators' | 'members' | 'clients', readonly string[]>>>;
 
 /** The networks that a stack names, else the private ones. @throws Error when one is no CIDR */
-export function accessOf({ operators = PRIVATE, members = PRIVATE, clients = PRIVATE }: Networks): Access {
+export function accessOf({
+  operators = PRIVATE_NETWORKS,
+  members = PRIVATE_NETWORKS,
+  clients = PRIVATE_NETWORKS,
+}: Networks): Access {
   const network = z.string().refine((text) => Token.isUnresolved(text) || z.cidrv4().safeParse(text).success);
   for (const [name, networks] of Object.entries({ operators, clients, members })) {
     if (z.array(network).min(1).safeParse(networks).success) continue;

@@ -68,7 +68,7 @@ export function asideFile({ run }: MachineLayout): string {
 }
 
 /** The first line that the tunnel of a server writes. Whatever comes before it is from the login. */
-export const TUNNEL_GREETING = 'quorate tunnel 1\n';
+export const TUNNEL_GREETING = 'quorate-tunnel 1\n';
 /** The tunnel's program, in an image. */
 export const TUNNEL_PROGRAM = 'agent/tunnel.cjs';
 /**

@@ -75,6 +75,9 @@ export const serverName = z
   .string()
   .refine((text) => isIPv4(text) || DNS_NAME.test(text), 'expected a DNS name in lower case, or an IPv4 address');
 
+/** The IPv4 networks of RFC 1918. */
+export const PRIVATE_NETWORKS: readonly string[] = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'];
+
 /** Whether this is an IPv4 address in one of these networks (CIDR). */
 export function isWithin(address: string, networks: readonly string[]): boolean {
   const list = new BlockList();

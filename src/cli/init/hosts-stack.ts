@@ -1,10 +1,9 @@
 import { lookup } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
-import { isWithin, QuorateError, serverName } from '../../schema/index.js';
+import { isWithin, PRIVATE_NETWORKS, QuorateError, serverName } from '../../schema/index.js';
 import { indented, type ProdParts } from './prod-stack.js';
 import type { Server } from './servers.js';
 
-const PRIVATE_NETWORKS = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'];
 const LOOPBACK = ['127.0.0.0/8'];
 const ARCHITECTURES = new Map([
   ['x86_64', 'amd64'],

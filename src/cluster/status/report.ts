@@ -128,7 +128,7 @@ function nodeFaults({ nodes, observed }: Look, environment: string): Problem[] {
       // A removed node of OpenBao continues as a standby, and its agent sees only that no log arrives.
       if (fault.kind === 'log' && servers?.every(({ id }) => id !== machine.id))
         return removed(machine.id, environment);
-      const { code, message, cure } = faultProblem(fault, machine.id, environment);
+      const { code, message, cure } = faultProblem(fault, machine, environment);
       return { code, message, fix: cure };
     }),
   );

@@ -1,5 +1,5 @@
 import { TerraformStack, Testing } from 'cdktf';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import {
   Custody,
   Engine,
@@ -55,7 +55,7 @@ test('a virtual address gets into the identity, and its package into the image',
 test.each<[string, Parameters<typeof synth>]>([
   ['one host for each node', [[]]],
   ['2 hosts for 3 nodes', [THREE.slice(1)]],
-  ['needs nodeAddresses', [first({ nodeAddresses: undefined })]],
+  ['10.0.0.11 has none', [first({ nodeAddresses: undefined })]],
   ['needs nodeAddresses', [first({ nodeAddresses: ['10.0.0.21/24'] })]],
   ['received 10.0.0.11 twice', [first({ nodeAddresses: ['10.0.0.11'] })]],
   ['received 10.0.0.22 twice', [first({ nodeAddresses: ['10.0.0.22'] })]],
@@ -72,6 +72,36 @@ test.each<[string, Parameters<typeof synth>]>([
   ['could never be replaced', [[{ ...host(1), nodeAddresses: ['10.0.0.21'] }], {}, { nodes: 1 }]],
 ])('refuses with "%s"', (message, args) => {
   expect(() => synth(...args)).toThrow(message);
+});
+
+describe('hosts without nodeAddresses', () => {
+  const OWN = [1, 2, 3].map((n): HostProps => ({ address: `10.0.0.1${n}` }));
+  const with1 = (change: object) => [{ ...OWN[0], ...change } as HostProps, ...OWN.slice(1)];
+  const NO_ENTRY = { entry: undefined as never };
+
+  test('have two blocks of ports on their own address, and leave user and port to ssh', () => {
+    const { hosts, quorate_image: images } = synth(with1({ address: 'one', privateAddress: '10.1.0.1' }), NO_ENTRY);
+    expect(hosts[0]).toMatchObject({ address: 'one', node_addresses: ['10.1.0.1:8210', '10.1.0.1:8220'] });
+    expect(hosts[0].login).toEqual({});
+    expect(images.image.packages ?? []).toEqual([]);
+  });
+
+  test('admit no network as members, so another server changes nothing of the other machines', () => {
+    const before = synth(OWN, NO_ENTRY).quorate_hosted_machine.machines;
+    expect(JSON.parse(before.seed).access.members).toEqual([]);
+    expect(synth(with1({ address: '203.0.113.1' }), NO_ENTRY).quorate_hosted_machine.machines).toEqual(before);
+  });
+
+  test.each<[string, Parameters<typeof synth>]>([
+    ['needs a privateAddress', [with1({ address: 'one.example.com' })]],
+    ['needs a privateAddress', [with1({ address: '127.0.0.1' })]],
+    ['received 10.0.0.12 twice', [with1({ address: 'one', privateAddress: '10.0.0.12' })]],
+    ['needs no gateway', [with1({ gateway: '10.0.0.1' })]],
+    ['Entry.virtualIp needs hosts with nodeAddresses', [OWN, { entry: Entry.virtualIp('10.0.0.10') }]],
+    ['another `port` than 8215', [OWN, {}, { port: 8215 }]],
+  ])('are rejected with "%s"', (message, args) => {
+    expect(() => synth(...args)).toThrow(message);
+  });
 });
 
 test('followers get the hosts of their zones, wherever those are in the list', () => {

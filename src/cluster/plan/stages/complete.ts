@@ -39,11 +39,12 @@ function late(situation: Situation, missing: readonly string[]): Decision {
 
 /** Names a command for each of these nodes. A node that answers is not replaced by a deploy, however often it is run. */
 function cureOf(situation: Situation, missing: readonly string[]): string {
-  const { environment } = situation.desired;
+  const { environment, nodes } = situation.desired;
   const cures = missing.map((id) => {
     const { report } = nodeOf(situation, id);
     const [fault] = report?.faults ?? [];
-    if (fault !== undefined) return faultProblem(fault, id, environment).cure;
+    if (fault !== undefined)
+      return faultProblem(fault, nodes.find((node) => node.id === id) ?? { id }, environment).cure;
     if (report === null) {
       return `Bring ${id} back, or replace its machine: when the platform reports it as gone, ${deployCommand(environment)} creates a new one.`;
     }

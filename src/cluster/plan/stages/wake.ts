@@ -83,7 +83,7 @@ export function awaitDisks(situation: Situation, nodes: readonly string[]): Deci
     late: () => {
       const problems = hanging.flatMap((id) => {
         const fault = nodeOf(situation, id).report?.faults.find(({ kind }) => kind === 'disk');
-        return fault ? [faultProblem(fault, id, situation.desired.environment)] : [];
+        return fault ? [faultProblem(fault, { id }, situation.desired.environment)] : [];
       });
       const told = (what: 'message' | 'cure') => [...new Set(problems.map((problem) => problem[what]))].join(' ');
       return held('QRT-DISK-HANGS', `${told('message')}.`, told('cure'));

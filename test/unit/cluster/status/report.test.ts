@@ -163,3 +163,35 @@ describe('every problem', () => {
     for (const { fix } of problems) expect(fix).toMatch(/ test`|logs\/|below/);
   });
 });
+
+describe('a node on a host', () => {
+  const onHost = (seen: ReturnType<typeof look>, more: object) => ({
+    ...seen,
+    nodes: seen.nodes.map((node) =>
+      node.machine.id === C ? { ...node, machine: { ...node.machine, ...more } } : node,
+    ),
+  });
+  const silent = look({ [C]: { machine: 'unknown', silent: true } });
+
+  it('is one problem when its host is off', () => {
+    const { problems } = report(onHost(silent, { host: 'three' }));
+    expect(problems).toEqual([
+      {
+        code: 'QRT-HOST-UNREACHABLE',
+        message: expect.stringContaining('three'),
+        fix: expect.stringContaining('--lost'),
+      },
+    ]);
+  });
+
+  it('is not taken for off when its host rejects the login', () => {
+    const refusal = { code: 'QRT-HOST-LOGIN', message: 'three accepts no key', fix: 'Add the key.' };
+    expect(report(onHost(silent, { host: 'three', refusal })).problems).toEqual([refusal]);
+  });
+
+  it('is told its own ports', () => {
+    const faults = [{ kind: 'port-taken', since: '2026-01-01T00:00:00Z', reason: 'in use' }] as const;
+    const { problems } = report(onHost(look({ [C]: { faults: [...faults] } }), { address: '10.0.0.13:8220' }));
+    expect(problems.map(({ fix }) => fix).join()).toContain("'sport = :8221'");
+  });
+});
