@@ -88,7 +88,7 @@ describe.runIf(HAS_RIG)('Vault on Debian 12, Debian 13 with firewalld and Ubuntu
     const { lab } = rented;
     for (const words of [
       ['snapshot', 'take', lab.environment],
-      ['restore', lab.environment, 'latest', '--yes'],
+      ['restore', lab.environment, '--snapshot', 'latest'],
     ]) {
       const { exitCode, text } = await lab.quorate(words);
       expect(exitCode, text).toBe(0);

@@ -87,6 +87,14 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
       );
     });
 
+    test('logs and a bug report', () =>
+      reader.page('guides/troubleshooting', async () => {
+        await reader.next(/a-\w+ agent .* c-\w+ engine /);
+        expect(await reader.next(/a-\w+ engine /)).not.toMatch(/^[bc]-\w+ /m);
+        await reader.next(/ engine /, { interrupt: true });
+        await reader.next(/quorate-support-prod-\S+\.tar\.gz/);
+      }));
+
     test('evidence', () =>
       reader.page('guides/evidence', async () => {
         await reader.next(/wrote .*signed/);

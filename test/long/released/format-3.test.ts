@@ -25,35 +25,27 @@ for (const kind of ['local', 'hosts'] as const) {
       }, 1_200_000);
       afterAll(() => site?.end());
 
-      test('is healthy, and a deploy has nothing to do', async () => {
+      test('is healthy with its own agents, and shows their logs', async () => {
         const { exitCode, stdout } = await site.lab.quorate(['status', site.name, '--json']);
         const seal = { type: kind === 'local' ? 'static' : 'peers' };
-        expect({ exitCode, ...JSON.parse(stdout) }).toMatchObject({
-          exitCode: 0,
-          healthy: true,
-          problems: [],
-          notes: [],
-          seal,
-        });
-        expect(await site.deployed()).toContain('nothing to do');
+        expect({ exitCode, ...JSON.parse(stdout) }).toMatchObject({ exitCode: 0, healthy: true, problems: [], seal });
+        const { text } = await site.quorate('logs');
+        for (const id of voters) expect(text).toContain(`${id} engine`);
       });
 
-      test('gets its identity from the next change, and keeps its machines', async () => {
-        site.edit({ deletionProtection: false });
+      test('gets new machines and its identity from the next deploy, and keeps its data', async () => {
         await site.deployed();
-        expect(await site.healthy()).toEqual(voters);
+        expect((await site.healthy()).filter((id) => voters.includes(id))).toEqual([]);
         const read = (file: string) => readFileSync(path.join(site.lab.store, file), 'utf8');
         const { id } = JSON.parse(read('identity'));
         const machines = await site.access.environment.driver.list(site.name);
         expect(machines.map(({ identity }) => identity)).toEqual([id, id, id]);
         expect(read('terraform.tfstate')).toContain(Buffer.from(id).toString('base64'));
-      });
-
-      test('gets new machines from this version, and keeps its data', async () => {
-        site.edit({ generation: 1 });
-        await site.deployed();
-        expect((await site.healthy()).filter((id) => voters.includes(id))).toEqual([]);
       }, 1_200_000);
+
+      test('has nothing to do afterwards', async () => {
+        expect(await site.deployed()).toContain('nothing to do');
+      });
     },
   );
 }
