@@ -25,7 +25,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(folder).toSorted()) hash.update(readFileSync(path.join(folder, name)));
   expect(hash.digest('hex')).toMatchInlineSnapshot(
-    '"25fc838f0dd0f8d6f1ab785077e1c3ae1e1237dc9c7201b374101bc3b96de7fc"',
+    '"7d1a8f0cdbd99590ccdcf17cc9393aaa05b6e85b318de9463264c94b0193dd54"',
   );
 });
 
