@@ -26,12 +26,8 @@ describe.runIf(HAS_RIG)('Vault on Debian 12, Debian 13 with firewalld and Ubuntu
   }, timeout);
   afterAll(() => rented?.stop());
 
-  test('a deploy stops at a firewall, and the commands that the doctor prints open it', async () => {
+  test('the commands that the doctor prints open both firewalls', async () => {
     rented.declare(servers, OLD);
-    const stopped = await rented.quorate('deploy', '--auto-approve');
-    expect(stopped.exitCode).toBe(1);
-    expect(stopped.text).toContain('QRT-HOST-FIREWALL');
-
     const findings = async (): Promise<{ check: string; result: string; fix: string }[]> => {
       const { checks } = JSON.parse((await rented.quorate('doctor', '--json')).stdout);
       return servers.map(({ address }) =>
@@ -46,8 +42,18 @@ describe.runIf(HAS_RIG)('Vault on Debian 12, Debian 13 with firewalld and Ubuntu
     for (const server of [firewalld, ufw]) await rented.noteFootprint(server);
   });
 
-  test('clients reach every server, also after its firewall was reloaded', async () => {
+  test('a deploy stops at a closed firewall, and continues when it is open', async () => {
+    const close =
+      'firewall-cmd --list-rich-rules | while read -r rule; do firewall-cmd --remove-rich-rule="$rule"; done';
+    await run(firewalld, close);
+    const stopped = await rented.quorate('deploy', '--auto-approve');
+    expect(stopped.exitCode).toBe(1);
+    expect(stopped.text).toContain('QRT-HOST-FIREWALL');
+    await run(firewalld, 'firewall-cmd --reload');
     await rented.deploy(servers, OLD);
+  });
+
+  test('clients reach every server, also after its firewall was reloaded', async () => {
     await Promise.all([run(firewalld, 'firewall-cmd --complete-reload'), run(ufw, 'ufw reload')]);
     for (const server of servers) await rented.counting(server, async () => undefined);
   });

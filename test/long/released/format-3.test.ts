@@ -38,8 +38,13 @@ for (const kind of ['local', 'hosts'] as const) {
         expect((await site.healthy()).filter((id) => voters.includes(id))).toEqual([]);
         const read = (file: string) => readFileSync(path.join(site.lab.store, file), 'utf8');
         const { id } = JSON.parse(read('identity'));
-        const machines = await site.access.environment.driver.list(site.name);
-        expect(machines.map(({ identity }) => identity)).toEqual([id, id, id]);
+        const { rig } = site;
+        const marks = rig
+          ? await Promise.all(
+              (await rig.list()).map(({ name }) => rig.run(name, 'cat /var/lib/quorate-nodes/*/environment-id')),
+            )
+          : (await site.access.environment.driver.list(site.name)).map(({ identity }) => identity);
+        expect(marks).toEqual([id, id, id]);
         expect(read('terraform.tfstate')).toContain(Buffer.from(id).toString('base64'));
       }, 1_200_000);
 
