@@ -104,8 +104,8 @@ function assertDistinct(servers: readonly Server[]): void {
   for (const [index, server] of servers.entries()) {
     for (const other of servers.slice(0, index)) {
       const both = `${other.host.address} and ${server.host.address}`;
-      // Containers of one host may share a boot id.
-      if (other.bootId === server.bootId && other.assigned.join() === server.assigned.join())
+      // Containers of one host may share a boot id. A server's other addresses may change between two logins.
+      if (other.bootId === server.bootId && other.assigned.includes(ownAddressOf(server)))
         throw new QuorateError('QRT-HOST-LIST', `${both} are the same server`, 'List each server once.');
       if (ownAddressOf(other) !== ownAddressOf(server)) continue;
       throw new QuorateError(

@@ -82,6 +82,7 @@ describe('is refused:', () => {
     ['10.0.0.13 is aarch64', server('10.0.0.13', '10.0.0.13', { processor: 'aarch64' })],
     ['c is riscv64', { ...C, processor: 'riscv64' }],
     ['10.0.0.11 and c are the same server', { ...A, host: C.host }],
+    ['11 and c are the same server', { ...A, host: C.host, assigned: [...A.assigned, '172.17.0.1'] }],
     ['both have the address 10.0.0.11', server('c', '10.0.0.11')],
     ['has no default route', { ...C, source: undefined, connection: { client: '::1', server: '::1' } }],
   ])('%s', async (message, third) => {
