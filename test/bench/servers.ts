@@ -46,7 +46,7 @@ async function start(newcomer: Newcomer, run: number): Promise<number[]> {
   const rig = await startRig({ kind: 'nspawn' });
   try {
     const servers = await makeServers(rig, NAMES);
-    const { type } = newcomer.workstation(`run-${run}`, servers[0] as Server);
+    const type = newcomer.workstation(`run-${run}`, servers[0] as Server);
     const [init, deploy] = twoCommands(servers);
     const [first, second] = [await timed(() => type(init)), await timed(() => type(deploy))];
     return [first, second, first + second];

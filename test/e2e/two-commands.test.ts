@@ -25,7 +25,7 @@ describe.runIf(HAS_RIG)('three addresses, an empty directory and the package', {
   test("the README's two commands give a healthy cluster, and the deploy's last lines an admin token", async () => {
     const readme = readFileSync(join(CHECKOUT, 'README.md'), 'utf8').split('\n').slice(0, 30).join('\n');
     expect(readme).toMatch(/^npx quorate init --hosts \S+.*\nnpx quorate deploy prod/m);
-    const { type } = newcomer.workstation('first', servers[0] as Server);
+    const type = newcomer.workstation('first', servers[0] as Server);
     const [init, deploy] = twoCommands(servers);
     await type(init);
     const deployed = await type(deploy);

@@ -28,7 +28,13 @@ for (const kind of ['local', 'hosts'] as const) {
       test('is healthy with its own agents, and shows their logs', async () => {
         const { exitCode, stdout } = await site.lab.quorate(['status', site.name, '--json']);
         const seal = { type: kind === 'local' ? 'static' : 'peers' };
-        expect({ exitCode, ...JSON.parse(stdout) }).toMatchObject({ exitCode: 0, healthy: true, problems: [], seal });
+        expect({ exitCode, ...JSON.parse(stdout) }).toMatchObject({
+          exitCode: 0,
+          healthy: true,
+          problems: [],
+          notes: [],
+          seal,
+        });
         const { text } = await site.quorate('logs');
         for (const id of voters) expect(text).toContain(`${id} engine`);
       });

@@ -26,8 +26,8 @@ export class Newcomer {
     await mirror.trustIn(join(installed.folder, 'node_modules/quorate/dist/assets/engines'), [VERSION]);
     const { path } = await acquireEngine({ name: 'openbao', version: VERSION }, { policy: 'lab' });
     await mirror.openbao(VERSION, { amd64: readFileSync(path), arm64: Buffer.from('for another processor') });
-    // The mirror's engine must not get into the cache of other tests.
     await nodeProgram(join(cacheDirectory(), 'node'));
+    // The mirror's engine must not get into the cache of other tests.
     const cache = join(installed.root, 'cache', 'quorate');
     mkdirSync(cache, { recursive: true });
     for (const name of readdirSync(cacheDirectory()).filter((one) => !one.startsWith('engine') && one !== 'v8'))
@@ -63,7 +63,7 @@ export class Newcomer {
       return (await execa('unshare', [...words, join(folder, 'node_modules/.bin/quorate')], { cwd, env, all: true }))
         .all;
     };
-    return { type, cwd };
+    return type;
   }
 
   leave(): void {
