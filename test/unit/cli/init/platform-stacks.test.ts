@@ -36,7 +36,11 @@ async function initialized(...args: string[]) {
   const called = await call(initCommand, folder, ['--yes', '--no-install', ...args]);
   expect(called.exitCode, called.stderr).toBe(0);
   const run = (file: string, ...words: string[]) => execa(file, words, { cwd: folder, reject: false, all: true });
-  const typeErrors = async () => (await run(path.resolve('node_modules/.bin/tsc-7'), '-p', '.')).all;
+  const typeErrors = async () => {
+    // In a fresh clone the type checker is installed first, which is reported on standard error.
+    const { failed, stdout, all } = await run(path.resolve('node_modules/.bin/tsc-7'), '-p', '.');
+    return failed ? `the type checker failed: ${all}` : stdout;
+  };
   return { ...called, folder, typeErrors, synthesize: () => run(process.execPath, '--import', 'tsx', 'main.ts') };
 }
 
