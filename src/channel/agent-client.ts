@@ -30,7 +30,7 @@ import {
   transitTokenReply,
   type UnsealRequest,
 } from '../schema/index.js';
-import type { AgentChannel, AgentReply, AgentRequest } from './channel.js';
+import { type AgentChannel, type AgentReply, type AgentRequest, DEFAULT_TIMEOUT_MS } from './channel.js';
 
 const refusal = z.object({ code: z.string().regex(/^QRT-[A-Z0-9-]+$/), message: z.string(), cure: z.string() });
 const request = z.object({ machine_id: z.string(), csr: z.string() });
@@ -48,7 +48,11 @@ const NO_SUCH_VERB = 404;
 
 /** The verbs of one node's agent, typed. An agent's refusal arrives as the `QuorateError` that it threw. */
 export class AgentClient {
-  constructor(private readonly channel: AgentChannel) {}
+  /** @param slowness how many times as long as usual a request without a limit of its own may take. @default 1 */
+  constructor(
+    private readonly channel: AgentChannel,
+    private readonly slowness = 1,
+  ) {}
 
   /** With `engine: false` the agent does not ask its engine, which may hang for a second. @default it asks */
   async status({
@@ -260,13 +264,20 @@ export class AgentClient {
     return transitTokenReply.parse(reply).token;
   }
 
+  private async send(request: AgentRequest): Promise<AgentReply> {
+    return await this.channel.request({
+      ...request,
+      timeoutMs: request.timeoutMs ?? DEFAULT_TIMEOUT_MS * this.slowness,
+    });
+  }
+
   private async call(request: AgentRequest): Promise<unknown> {
-    return this.answerOf(request, await this.channel.request(request));
+    return this.answerOf(request, await this.send(request));
   }
 
   /** Null when the agent is from an earlier version and has no such verb. */
   private async callIfKnown(request: AgentRequest): Promise<{ readonly answer: unknown } | null> {
-    const reply = await this.channel.request(request);
+    const reply = await this.send(request);
     return reply.status === NO_SUCH_VERB ? null : { answer: this.answerOf(request, reply) };
   }
 

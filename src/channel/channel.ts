@@ -31,7 +31,7 @@ export class AgentUnreachable extends Error {
   override readonly name = 'AgentUnreachable';
 }
 
-const DEFAULT_TIMEOUT_MS = 5_000;
+export const DEFAULT_TIMEOUT_MS = 5_000;
 
 /** What a request is sent over: a unix socket of this host, or a stream to a socket of another host. */
 type Way = { readonly socketPath: string } | { readonly createConnection: () => Duplex };

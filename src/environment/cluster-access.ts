@@ -26,11 +26,12 @@ type Named = Pick<ClusterSpec, 'name'> & Partial<Pick<ClusterSpec, 'settings'>>;
 export function clusterAccess(environment: Environment, { name, settings }: Named): ClusterAccess {
   const { store, working, signer, snapshots } = environment;
   const sealed = new SealedStore(store, name);
+  const slowness = settings && slownessOf(settings);
   return {
     store,
     working,
     signer,
-    platform: clusterPlatform(environment),
+    platform: clusterPlatform(environment, slowness),
     runHook: hookRunner(dirname(environment.paths.root)),
     sealed,
     reader: 'operator',
@@ -42,7 +43,7 @@ export function clusterAccess(environment: Environment, { name, settings }: Name
         return { ...identity, serverCa: bundle((await signer.authorities()).server) };
       },
       (address) => dialOf(environment, address),
-      settings && slownessOf(settings),
+      slowness,
     ),
   };
 }

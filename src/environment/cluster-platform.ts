@@ -6,7 +6,7 @@ import { sealTokenFor } from './seal-server.js';
 import { copiesOf } from './snapshot-copies.js';
 
 /** Gives the cluster code access to the environment's machines, load balancer and transit seal. */
-export function clusterPlatform(environment: Environment): ClusterPlatform {
+export function clusterPlatform(environment: Environment, slowness?: number): ClusterPlatform {
   return {
     machines: async () => {
       const site = await environment.site();
@@ -18,7 +18,7 @@ export function clusterPlatform(environment: Environment): ClusterPlatform {
         }),
       );
     },
-    agent: (id) => environment.agent(id),
+    agent: (id) => environment.agent(id, slowness),
     targets: async () => (await environment.site()).targets(),
     sealToken: (id) => sealTokenFor(environment, id),
     snapshotStorage: async (clusterId) => {

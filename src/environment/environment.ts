@@ -28,8 +28,11 @@ export interface Environment {
   /** Records where the machines are; null for the local host. */
   moveSite<P extends Place>(place: P | null): Promise<void>;
   readonly snapshots: SnapshotFolder;
-  /** @throws QuorateError `QRT-NO-MACHINE` when there is no such machine. */
-  agent(machineId: string): Promise<AgentClient>;
+  /**
+   * @param slowness how many times as long as usual its requests may take. @default 1
+   * @throws QuorateError `QRT-NO-MACHINE` when there is no such machine.
+   */
+  agent(machineId: string, slowness?: number): Promise<AgentClient>;
   /** Public SSH key, in OpenSSH format, of deploys: this environment's machines accept it. */
   operatorKey(): Promise<string>;
 }
@@ -70,7 +73,7 @@ export function openEnvironment(projectDir: string, name: string, platforms = PL
       opened = undefined;
     },
     snapshots: new SnapshotFolder(join(paths.home, 'snapshots')),
-    agent: async (machineId) => new AgentClient(await (await site()).channel(machineId)),
+    agent: async (machineId, slowness) => new AgentClient(await (await site()).channel(machineId), slowness),
     operatorKey: async () => (await operatorKey(working)).publicKey,
   };
 }

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { describeStep, reasonOf, type Step } from '../../schema/index.js';
+import { AgentUnreachable } from '../../channel/index.js';
+import { describeStep, QuorateError, reasonOf, type Step } from '../../schema/index.js';
 import { FactsStore } from '../facts-store.js';
 import { headOf, isMutating, type OperationFacts, type PlannedStep, problemError } from '../model/index.js';
 import { type Look, leaderOf, observe } from '../observe/observe.js';
@@ -167,6 +168,16 @@ async function runOne(
   } catch (error) {
     await convergence.journal.record({ ...entry, state: 'failed', result: reasonOf(error) });
     if (error instanceof GateFinding) return { outcome: { ok: false, finding: error.message } };
-    return { outcome: { ok: false, finding: null }, error };
+    return { outcome: { ok: false, finding: null }, error: explained(error, step) };
   }
+}
+
+function explained(error: unknown, step: Step): unknown {
+  if (!(error instanceof AgentUnreachable)) return error;
+  return new QuorateError(
+    'QRT-UNREACHABLE',
+    `could not ${describeStep(step)}: ${error.message}`,
+    'Run the command again: it continues where it stopped. If the machines are slow, raise `performanceMultiplier`.',
+    { cause: error },
+  );
 }

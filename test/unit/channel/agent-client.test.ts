@@ -4,15 +4,18 @@ import { AgentClient, AgentUnreachable } from '../../../src/channel/index.js';
 import { QuorateError } from '../../../src/schema/index.js';
 
 /** A client whose agent gives this answer; `asked` lists the requests. */
-function client(reply: AgentReply | Error) {
+function client(reply: AgentReply | Error, slowness?: number) {
   const asked: AgentRequest[] = [];
-  const agent = new AgentClient({
-    request: async (request) => {
-      asked.push(request);
-      if (reply instanceof Error) throw reply;
-      return reply;
+  const agent = new AgentClient(
+    {
+      request: async (request) => {
+        asked.push(request);
+        if (reply instanceof Error) throw reply;
+        return reply;
+      },
     },
-  });
+    slowness,
+  );
   return { agent, asked };
 }
 
@@ -38,6 +41,12 @@ describe('an agent client', () => {
     await expect(client(new AgentUnreachable('refused')).agent.status()).rejects.toThrow(AgentUnreachable);
   });
 
+  it('waits longer for the agents of a slow cluster, unless the caller sets a limit', async () => {
+    const { agent, asked } = client(new AgentUnreachable('late'), 3);
+    await Promise.allSettled([agent.status(), agent.snapshots(), agent.status({ timeoutMs: 100 })]);
+    expect(asked.map(({ timeoutMs }) => timeoutMs)).toEqual([15_000, 15_000, 100]);
+  });
+
   it('refuses an answer of another shape', async () => {
     await expect(client({ status: 200, body: { identity: {} } }).agent.status()).rejects.toThrow();
     await expect(client({ status: 200, body: { token: 7 } }).agent.transitToken('a-1a2b3c4d')).rejects.toThrow();
@@ -46,7 +55,7 @@ describe('an agent client', () => {
   it('names exactly one operation to be forgotten, whatever characters are in its name', async () => {
     const { agent, asked } = client({ status: 204, body: undefined });
     await agent.forgetInitialization('init & more');
-    expect(asked).toEqual([{ method: 'DELETE', path: '/v1/init?operation=init%20%26%20more' }]);
+    expect(asked).toEqual([{ method: 'DELETE', path: '/v1/init?operation=init%20%26%20more', timeoutMs: 5_000 }]);
   });
 
   it('waits for verbs that restart the engine longer than the engine takes to stop', async () => {
