@@ -60,6 +60,9 @@ libraries=$(uname -m)-linux-gnu
 printf '#!/bin/sh\\nLD_LIBRARY_PATH=%s exec %s "$@"\\n' "$PWD/files/usr/lib/$libraries:$PWD/files/lib/$libraries" "$PWD/files/usr/sbin/nft" > nft
 chmod 0755 nft`;
 
+/** `has FILE SHA256`. OpenSSL uses the processor's SHA instructions, and is five times as fast as Debian's coreutils. */
+const HAS = `has() { [ "$({ openssl dgst -sha256 -r "$1" || sha256sum "$1"; } 2>/dev/null | cut -c 1-64)" = "$2" ]; }`;
+
 /** A node that runs as services of its host, on the host's own address and a block of ports. */
 export class ServicesNode extends HostedNode {
   readonly #layout: ReturnType<typeof servicesLayout>;
@@ -109,22 +112,28 @@ echo $agent`;
     const look = files.map(({ file, sha256 }) => `link ${quotedWord(file)} ${sha256}`);
     const linked = await this.shell.run(
       'look for the image',
-      `link() {
+      `${HAS}
+link() {
   mkdir -p "$(dirname "${program}/$1")"
   for image in ${SERVICES_HOME}/*/image; do
-    grep -qs "$2" "$image/manifest.json" && echo "$2  $image/$1" | sha256sum --check --status 2>/dev/null || continue
+    grep -qs "$2" "$image/manifest.json" && has "$image/$1" $2 || continue
     if ln -f "$image/$1" "${program}/$1"; then echo "$1"; return; fi
   done
 }
 ${look.join('\n')}`,
     );
-    for (const { file, sha256, mode, compressed } of files.filter((one) => !linked.split('\n').includes(one.file))) {
+    const missing = files.filter((one) => !linked.split('\n').includes(one.file));
+    // Later files are compressed while the first is sent.
+    const copies = missing.map((one) => ({ ...one, copy: one.compressed() }));
+    for (const { copy } of copies) copy.catch(() => undefined);
+    for (const { file, sha256, mode, copy } of copies) {
       sending(file);
       const path = quotedWord(`${program}/${file}`);
-      const script = `gzip -d > ${path}
-echo '${sha256}  '${path} | sha256sum --check --quiet >&2
+      const script = `${HAS}
+gzip -d > ${path}
+has ${path} ${sha256} || { echo 'its checksum does not match' >&2; exit 1; }
 chmod ${(mode & 0o555).toString(8)} ${path}`;
-      await this.shell.run(`store ${file}`, script, createReadStream(await compressed(), { highWaterMark: 1 << 18 }));
+      await this.shell.run(`store ${file}`, script, createReadStream(await copy, { highWaterMark: 1 << 18 }));
     }
     // Under SELinux, systemd may not run files with the label of /var/lib.
     const script = `cat > ${program}/manifest.json
