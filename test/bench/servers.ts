@@ -1,4 +1,10 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
+import { bundle, operatorIdentityFor } from '../../src/custody/index.js';
+import { gapOf } from '../../src/rollout-report/canary/sample.js';
+import { Canary, clientsWith, loginProbe } from '../../src/rollout-report/index.js';
+import { CERTIFICATE_MOUNT } from '../../src/schema/index.js';
 import { lastReport } from '../support/labs/last-report.js';
 import { Newcomer, twoCommands } from '../support/platforms/hosts/newcomer.js';
 import { RentedServers } from '../support/platforms/hosts/rented.js';
@@ -8,6 +14,7 @@ import { benchCommand, SETTLED_MS } from './command.js';
 import type { Figure } from './measure.js';
 
 const NAMES = ['one', 'two', 'three'];
+const DNS_NAME = 'vault.example.com';
 
 async function timed(work: () => Promise<unknown>): Promise<number> {
   const start = performance.now();
@@ -19,7 +26,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
 export async function benchServers(runs: number): Promise<Figure[]> {
   const lab = await benchCommand(runs);
   const inLab = (name: string) => ({ name: "a lab's", samples: lab.find((one) => one.name === name)?.samples ?? [] });
-  const [starts, upgrades]: [number[][], number[][]] = [[], []];
+  const [starts, upgrades, byName]: [number[][], number[][], number[][]] = [[], [], []];
   const newcomer = await Newcomer.arrive();
   try {
     // The first run downloads the engine.
@@ -27,7 +34,8 @@ export async function benchServers(runs: number): Promise<Figure[]> {
   } finally {
     newcomer.leave();
   }
-  while (upgrades.length < runs) upgrades.push(await upgrade());
+  while (upgrades.length < runs) upgrades.push(await timedUpgrade());
+  while (byName.length < runs) byName.push(await gapByName());
   const figure = (name: string, all: number[][], at: number, like?: string): Figure => ({
     ...{ name, unit: 's', target: null },
     samples: all.map((one) => one[at] ?? Number.NaN),
@@ -38,7 +46,8 @@ export async function benchServers(runs: number): Promise<Figure[]> {
     figure('first deploy', starts.slice(1), 1, 'quorate deploy from nothing'),
     figure('both, from an empty directory', starts.slice(1), 2, 'quorate deploy from nothing'),
     figure('upgrade through a jump host', upgrades, 0, 'quorate deploy of an upgrade of three'),
-    figure('write gap that it reports', upgrades, 1, 'write gap that it reports'),
+    figure('write gap at one address, as reported', upgrades, 1, 'write gap that it reports'),
+    figure('write gap at a name for all addresses', byName, 0, 'write gap that it reports'),
   ];
 }
 
@@ -55,20 +64,62 @@ async function start(newcomer: Newcomer, run: number): Promise<number[]> {
   }
 }
 
-async function upgrade(): Promise<number[]> {
+/** Runs `measure` with the upgrade of a new cluster that has these properties. */
+async function withUpgrade<T>(
+  properties: object,
+  measure: (upgrade: () => Promise<unknown>, rented: RentedServers, servers: readonly Server[]) => Promise<T>,
+): Promise<T> {
   const { rented, servers } = await RentedServers.start('nspawn', NAMES);
   const deploy = (engine: string) => {
-    rented.declare(servers, engine, { performanceMultiplier: 1 });
+    rented.declare(servers, engine, { performanceMultiplier: 1, ...properties });
     return rented.lab.deploy();
   };
   try {
     await deploy('openbao@2.6.2');
     await delay(SETTLED_MS);
-    const seconds = await timed(() => deploy('openbao@2.7.2'));
-    const { canary } = lastReport(rented.lab).report;
-    if (canary?.lost !== 0) throw new Error(`writes were lost, or not measured: ${JSON.stringify(canary)}`);
-    return [seconds, (canary.gap?.ms ?? Number.NaN) / 1000];
+    return await measure(() => deploy('openbao@2.7.2'), rented, servers);
   } finally {
     await rented.stop();
   }
+}
+
+function timedUpgrade(): Promise<number[]> {
+  return withUpgrade({}, async (upgrade, { lab }) => {
+    const seconds = await timed(upgrade);
+    const { canary } = lastReport(lab).report;
+    if (canary?.lost !== 0) throw new Error(`writes were lost, or not measured: ${JSON.stringify(canary)}`);
+    return [seconds, (canary.gap?.ms ?? Number.NaN) / 1000];
+  });
+}
+
+/** The write gap of a client whose DNS name has the addresses of all servers. Like curl and Go, it tries them in turn. */
+export function gapByName(): Promise<number[]> {
+  return withUpgrade({ measure: false, names: [DNS_NAME] }, async (upgrade, { access }, servers) => {
+    const { working, signer } = access.environment;
+    const { certificate: cert, key } = await operatorIdentityFor('operator', working, signer);
+    const tls = { ca: bundle((await signer.authorities()).server), cert, key, servername: DNS_NAME };
+    const dial = async () => {
+      for (const { address } of servers) {
+        const socket = connect(8200, address);
+        if (await once(socket, 'connect').catch(() => null)) return socket;
+      }
+      throw new Error('no server accepts connections');
+    };
+    const probe = loginProbe(CERTIFICATE_MOUNT, 'gate');
+    const canary = new Canary({
+      address: `https://${DNS_NAME}:8200`,
+      connect: clientsWith(tls, dial),
+      probe,
+      intervalMs: 100,
+    });
+    canary.start();
+    const failure = await upgrade().then(
+      () => null,
+      (error: unknown) => error,
+    );
+    const samples = await canary.stop();
+    if (failure) throw failure;
+    if (samples.some(({ proof }) => proof === 'lost')) throw new Error('writes were lost');
+    return [(gapOf(samples)?.gapMs ?? Number.NaN) / 1000];
+  });
 }
