@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import packageJson from '../../package.json' with { type: 'json' };
 import { processShell, type Shell } from '../lib/index.js';
+import { QuorateError } from '../schema/index.js';
 
 type Listed = readonly [summary: string, load: (shell: Shell) => Promise<Command>];
 
@@ -193,10 +194,16 @@ const COMMANDS = Object.entries(GROUPS).flatMap(([group, commands]) =>
 /** The program with the one command that the arguments name. When they name none, it only lists the commands. */
 export async function programFor([first, second]: readonly string[], shell: Shell = processShell): Promise<Command> {
   const named = COMMANDS.find(({ name }) => name === (first === 'help' ? second : first));
+  if (named && first !== 'help') assertRunsOn(process.platform, named.name);
   if (named) return programOf([await loaded(named, shell)]);
   // Commander also finds a command after options, as in `quorate -- status`.
   if (second !== undefined) return await wholeProgram(shell);
   return programOf(COMMANDS.map(({ name, summary, group }) => new Command(name).summary(summary).helpGroup(group)));
+}
+
+function assertRunsOn(system: string, command: string): void {
+  if (system !== 'win32' || command === 'review') return;
+  throw new QuorateError('QRT-PLATFORM', 'only `quorate review` runs on Windows', 'Use WSL 2.');
 }
 
 /** The program with all commands. */

@@ -1,5 +1,5 @@
 import { CommanderError } from 'commander';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { programFor } from '../../../src/cli/program.js';
 
 const COMMANDS = [
@@ -102,4 +102,12 @@ test('the help begins with the commands of a first cluster, and has no list with
   const help = (await programFor([])).helpInformation();
   expect(help).toMatch(/Begin here:\n {2}init .*\n {2}deploy .*\n {2}status .*\n {2}env .*\n {2}down .*\nEvery day:/s);
   expect(help).not.toContain('Commands:');
+});
+
+test('on Windows every command but review says to use WSL 2', async () => {
+  const system = vi.spyOn(process, 'platform', 'get').mockReturnValue('win32');
+  onTestFinished(() => system.mockRestore());
+  await expect(programFor(['deploy', 'prod'])).rejects.toMatchObject({ code: 'QRT-PLATFORM', cure: 'Use WSL 2.' });
+  for (const args of [['review', 'plan.json'], ['help', 'deploy'], ['--version']])
+    expect((await programFor(args)).name()).toBe('quorate');
 });
