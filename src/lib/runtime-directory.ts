@@ -1,5 +1,5 @@
 import { lstat, mkdir, stat } from 'node:fs/promises';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { QuorateError } from '../schema/index.js';
 
@@ -14,7 +14,8 @@ const SOCKET_PATH_LIMIT = 107;
  * @throws QuorateError `QRT-RUNTIME-DIR` when the directory is somebody else's or open to others.
  */
 export async function runtimeDirectory(): Promise<string> {
-  const { uid } = userInfo();
+  // A uid need not have an entry in the user database.
+  const uid = process.getuid?.() ?? -1;
   const directory = join(await parentDirectory(uid), `quorate-${uid}`);
   await mkdir(directory, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST') throw unusable(directory, error.message);

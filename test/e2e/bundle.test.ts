@@ -25,7 +25,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(folder).toSorted()) hash.update(readFileSync(path.join(folder, name)));
   expect(hash.digest('hex')).toMatchInlineSnapshot(
-    '"7d1a8f0cdbd99590ccdcf17cc9393aaa05b6e85b318de9463264c94b0193dd54"',
+    '"a0470e0ff23e8c5779f95e0498b7d5472ba997f36623c1dc7661a262da1fa1d9"',
   );
 });
 

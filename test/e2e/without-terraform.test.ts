@@ -34,6 +34,8 @@ describe.runIf(HAS_MICROMAMBA && process.arch === 'x64')('a computer without Ter
     symlinkSync(engineCacheDir(), join(scratch, 'quorate/engines'));
     const variables = { QUORATE_LAB_ENGINE: 'openbao@2.7.2', QUORATE_LAB_SEAL: 'static', QUORATE_LAB_NODES: '1' };
     lab = Lab.create({ label: 'bare', variables: { ...variables, XDG_CACHE_HOME: scratch } });
+    // As in `docker run --user`: the uid has no entry in /etc/passwd.
+    if (process.getuid?.() === 0) lab.wrapper = ['unshare', '--user', '--map-user=54321', '--map-group=54321'];
     // micromamba needs this computer's proxies and certificates. The vendor is out of reach.
     bare = { ...process.env, PATH: withoutTools(scratch), XDG_CACHE_HOME: scratch, QUORATE_ENGINE_MIRROR: NOBODY };
   });

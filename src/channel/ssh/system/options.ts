@@ -58,7 +58,7 @@ export async function destinationOf(host: Host, project: string, signal?: AbortS
     throw cannotLogIn(host, `ssh cannot read a key whose path contains "\${" or a line break: ${identityFile}`, fix);
   }
   const server = [
-    ...(homedir() === userInfo().homedir ? [] : ['-F', await runtimeFile(directory, 'conf', homeConfiguration())]),
+    ...(homedir() === homeOfAccount(host) ? [] : ['-F', await runtimeFile(directory, 'conf', homeConfiguration())]),
     ...flags(identityFile === null ? [] : [`IdentityFile=${pathValue(identityFile)}`]),
     ...(user === null ? [] : ['-l', user]),
     ...(port === null ? [] : ['-p', String(port)]),
@@ -144,4 +144,14 @@ function valueIn(line: string): string {
 
 function shortHash(text: string): string {
   return hexSha256(text).slice(0, 20);
+}
+
+/** Where `ssh` looks for its configuration, whatever `HOME` says. */
+function homeOfAccount(host: Host): string {
+  try {
+    return userInfo().homedir;
+  } catch {
+    const why = `ssh does not run as uid ${process.getuid?.()}, which has no entry in /etc/passwd`;
+    throw cannotLogIn(host, why, 'Add an entry for it. In Docker, `--volume /etc/passwd:/etc/passwd:ro` passes yours.');
+  }
 }
