@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, closeSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -41,9 +41,10 @@ async function main(file: string): Promise<void> {
   process.exit(0);
 }
 
+/** Those that are up. Kernels with tunnel modules put `tunl0` and `sit0`, which are down, into every new namespace. */
 function namesOfInterfaces(): string[] {
-  const lines = readFileSync('/proc/self/net/dev', 'utf8').split('\n').slice(2);
-  return lines.map((line) => line.split(':')[0]?.trim() ?? '').filter((name) => name !== '');
+  const listed = execFileSync('ip', ['-o', 'link', 'show', 'up'], { encoding: 'utf8' });
+  return listed.split('\n').flatMap((line) => /^\d+: ([^:@]+)/.exec(line)?.[1] ?? []);
 }
 
 async function assertUnreachable({ address, port }: Endpoint): Promise<void> {

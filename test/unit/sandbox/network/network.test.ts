@@ -1,12 +1,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, get } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { build } from 'esbuild';
+import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { isAlive, readLivePid } from '../../../../src/lib/index.js';
 import { type IsolatedNetwork, openNetwork } from '../../../../src/sandbox/network/network.js';
@@ -77,6 +78,19 @@ describe.runIf(ROOT)('a fence', () => {
 
   test('is verified from inside: there is only loopback, and forbidden addresses cannot be reached', () => {
     expect(fence.proof).toEqual({ interfaces: ['lo'], refused: 1 });
+  });
+
+  test('accepts interfaces that are down, as in kernels with tunnel modules, and none that is up', async () => {
+    const order = { ...JSON.parse(readFileSync(join(folder, 'order.json'), 'utf8')), command: ['true'], seal: [] };
+    const runWith = (state: string) => {
+      const file = join(folder, `${state}.json`);
+      writeFileSync(file, JSON.stringify({ ...order, engine: { ...order.engine, socket: join(folder, state) } }));
+      const script = `ip link set lo up; ip link add one type veth peer two; ip link set one ${state}; exec "$@"`;
+      const words = ['--net', 'sh', '-ec', script, 'sh', process.execPath, program, file];
+      return execa('unshare', words, { input: '', reject: false, all: true });
+    };
+    expect((await runWith('down')).all).toBe('{"interfaces":["lo"],"refused":1}');
+    expect(await runWith('up')).toMatchObject({ exitCode: 1, all: 'the sandbox has a network interface: lo, one' });
   });
 
   test('restarts the program behind it on demand, and nothing else', async () => {
