@@ -7,6 +7,7 @@ import { endOfOutput, readLivePid, runtimeDirectory, waitUntil, writePidFile } f
 import { PORTS, QuorateError } from '../schema/index.js';
 import { type IsolatedNetwork, type Opening, openNetwork } from './network/network.js';
 import { ENDED, type Endpoint, type IsolationReport } from './network/protocol.js';
+import { sandboxRemedy } from './network/remedy.js';
 
 /** Where the engine listens in the sandbox. A transit server on the local host is unlikely to have this address. */
 export const ENGINE: Endpoint = { address: '127.255.0.1', port: PORTS.api };
@@ -182,7 +183,7 @@ function impossible(why: string): QuorateError {
   return new QuorateError(
     'QRT-FENCE',
     `the sandbox cannot get its own file system: ${why}`,
-    'Nothing was started. Run it on Linux, as root or with unprivileged user namespaces, with `unshare`, `mount` and `chroot`. A container needs the capability SYS_ADMIN.',
+    `Nothing was started. ${sandboxRemedy()}`,
   );
 }
 

@@ -3,13 +3,14 @@ import { statfs } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { MIRROR_CURE, obstructingFile } from '../../distribution/index.js';
-import { findBalancer, freeBalancerAddress, lackedForMachines } from '../../drivers/index.js';
+import { findBalancer, freeBalancerAddress } from '../../drivers/index.js';
 import { enginePlatform, type ListedEngine, listEngines } from '../../engine/index.js';
 import { runtimeDirectory } from '../../lib/index.js';
 import { PORTS, QuorateError, reasonOf } from '../../schema/index.js';
 import { checkAccount } from './account.js';
 import { type Check, type Finding, fail, ok, outputOf, type Surroundings, warn } from './finding.js';
 import { checkHosts } from './hosts.js';
+import { checkMachines, checkSandbox } from './namespaces.js';
 import { checkStore } from './store.js';
 import { checkSupport } from './support.js';
 import { checkTerraform } from './terraform.js';
@@ -130,7 +131,8 @@ const CHECKS: readonly Check[] = [
   checkEngines,
   (surroundings) => checkSupport(surroundings),
   checkBalancer,
-  () => checkMachines(),
+  ({ configuration }) => checkMachines(undefined, configuration),
+  checkSandbox,
   checkAccount,
 ];
 
@@ -168,13 +170,6 @@ export async function checkDisk({ project }: Surroundings, least = LEAST): Promi
     `${message}, expected ${least / GIGABYTE} GB`,
     'Free disk space: `.quorate/images` may hold images that are no longer used.',
   );
-}
-
-/** Checks that `Platform.local({ machines: 'nspawn' })` would work here. Nodes that run as processes do not need it. */
-export function checkMachines(lacked = lackedForMachines()): Finding {
-  return lacked
-    ? warn('machines', lacked.lacks, lacked.cure)
-    : ok('machines', 'nspawn machines can be baked and booted');
 }
 
 const OLDEST = 20;

@@ -15,6 +15,7 @@ import {
   type NetworkOrder,
   type NextProgram,
 } from './protocol.js';
+import { sandboxRemedy } from './remedy.js';
 
 /** A program in a network of its own, from which it can only reach its seal. */
 export interface IsolatedNetwork {
@@ -177,7 +178,7 @@ function notIsolated(cause: unknown): QuorateError {
   return new QuorateError(
     'QRT-FENCE',
     `the copy cannot get an isolated network: ${reasonOf(cause)}`,
-    'Nothing was started: a restored copy that reaches the original destroys itself and may revoke live credentials. Run it as root, or where unprivileged user namespaces are allowed, with `unshare` (util-linux) and `ip` (iproute2).',
+    `A copy is never started without isolation, because it could revoke live credentials. ${sandboxRemedy()}`,
     { cause },
   );
 }

@@ -172,6 +172,7 @@ describe('quorate doctor', () => {
       'engine support',
       'load balancer',
       'machines',
+      'sandbox',
       'account',
     ]);
   });
