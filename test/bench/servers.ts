@@ -93,7 +93,7 @@ function timedUpgrade(): Promise<number[]> {
 }
 
 /** The write gap of a client whose DNS name has the addresses of all servers. Like curl and Go, it tries them in turn. */
-export function gapByName(): Promise<number[]> {
+function gapByName(): Promise<number[]> {
   return withUpgrade({ measure: false, names: [DNS_NAME] }, async (upgrade, { access }, servers) => {
     const { working, signer } = access.environment;
     const { certificate: cert, key } = await operatorIdentityFor('operator', working, signer);
