@@ -15,6 +15,8 @@ interface Order {
   readonly userData: string;
   readonly image?: string | undefined;
   readonly address?: string | undefined;
+  /** @default the rig's kind */
+  readonly kind?: string | undefined;
   /** Terraform's id of it. */
   readonly id?: string | undefined;
 }
@@ -49,7 +51,7 @@ export class Hypervisor {
       if (!image) throw new Error(`there is no image ${wishes.image}: expected one of ${IMAGES.join(', ')}`);
       const address = this.#lease(wishes.address);
       const home = await mkdtemp(join(this.folder, 'machine-'));
-      const make = this.kind === 'qemu' ? qemuGuest : nspawnGuest;
+      const make = (wishes.kind ?? this.kind) === 'qemu' ? qemuGuest : nspawnGuest;
       const guest = await make({ name, userData, image, address, home, network: this.network });
       this.#machines.set(name, { id, address, home, guest });
       await guest.powerOn();

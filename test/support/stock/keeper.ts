@@ -25,12 +25,12 @@ exec curl --silent --show-error --fail-with-body --noproxy '*' --unix-socket '${
 const network = await RigNetwork.open(folder);
 const hypervisor = new Hypervisor(kind, folder, network);
 
-type Given = Partial<Record<'name' | 'image' | 'id' | 'address', string>>;
+type Given = Partial<Record<'name' | 'image' | 'id' | 'address' | 'kind', string>>;
 
 async function answer(verb: string | undefined, given: Given, body: string): Promise<unknown> {
-  const { name = '', image, id, address } = given;
+  const { name = '', image, id, address, kind } = given;
   const verbs: Record<string, () => unknown> = {
-    '/create': () => hypervisor.create({ name, image, id, address, userData: body }),
+    '/create': () => hypervisor.create({ name, image, id, address, kind, userData: body }),
     '/destroy': () => hypervisor.destroy(name),
     '/cut-power': () => hypervisor.cutPower(name),
     '/power-on': () => hypervisor.powerOn(name),

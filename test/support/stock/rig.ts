@@ -30,6 +30,8 @@ interface Order {
   readonly image?: Image;
   /** That of a machine that is gone. @default one that no machine had before */
   readonly address?: string;
+  /** @default the rig's kind */
+  readonly kind?: Kind;
 }
 
 const KEEPER = fileURLToPath(new URL('keeper.ts', import.meta.url));
@@ -54,6 +56,7 @@ export async function startRig({ kind }: { readonly kind: Kind }) {
     minify: true,
   });
   let lastFree = LEASES.last;
+  const kinds = new Map<string, Kind>();
 
   const ask = askingAt(folder);
 
@@ -63,7 +66,10 @@ export async function startRig({ kind }: { readonly kind: Kind }) {
     /** For `rigAt` in another process. */
     folder,
     /** Returns when it is switched on, before it has booted. @throws Error when the name is taken */
-    create: async ({ userData, ...order }: Order) => ({ address: await ask('create', order, userData) }),
+    async create({ userData, ...order }: Order) {
+      kinds.set(order.name, order.kind ?? kind);
+      return { address: await ask('create', order, userData) };
+    },
     destroy: async (name: string) => void (await ask('destroy', { name })),
     cutPower: async (name: string) => void (await ask('cut-power', { name })),
     powerOn: async (name: string) => void (await ask('power-on', { name })),
@@ -79,7 +85,7 @@ export async function startRig({ kind }: { readonly kind: Kind }) {
         const seen = await ask('console', { name });
         const notYet = () => ({ not: seen.slice(-2000) });
         // The shell of a virtual machine does not answer early in a boot.
-        if (kind === 'qemu' && !/Cloud-init .* finished/.test(seen)) return notYet();
+        if ((kinds.get(name) ?? kind) === 'qemu' && !/Cloud-init .* finished/.test(seen)) return notYet();
         return await ask('run', { name }, 'test -e /run/cloud-init/result.json').catch(notYet);
       };
       await until(`${name} boots`, look, BOOT_MS);

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Server as Listener } from 'node:net';
+import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { expect } from 'vitest';
@@ -40,6 +41,9 @@ const WITHOUT_ROOT_AND_ROUTE = [
   'operator',
 ];
 
+/** An emulated server with two nodes keeps one core busy. The servers beyond this number are containers. */
+const VIRTUAL_MACHINES = Math.max(1, availableParallelism() - 1);
+
 /** An emulated processor misses heartbeats, and cannot take five logins a second. */
 const SPEED = { nspawn: { performanceMultiplier: 5 }, qemu: { performanceMultiplier: 10, measure: false } };
 
@@ -65,8 +69,9 @@ export class RentedServers {
   static async start(kind: Kind, names: readonly string[], images: readonly Image[] = []) {
     // The operator cannot download it.
     await nodeProgram(join(cacheDirectory(), 'node'));
-    const rig = await startRig({ kind });
-    const servers = await makeServers(rig, [...names, 'jump'], images);
+    const rig = await startRig({ kind: 'nspawn' });
+    const kinds = names.slice(0, VIRTUAL_MACHINES).map(() => kind);
+    const servers = await makeServers(rig, [...names, 'jump'], images, kinds);
     const jump = servers.pop() as Server;
     const socket = join(rig.folder, 'jump.sock');
     const line = createServer((ssh) => void pipeline(ssh, connect(22, jump.address), ssh, () => undefined));

@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { newSshKeyPair } from '../../../../src/channel/index.js';
 import type { HostProps } from '../../../../src/index.js';
+import type { Kind } from '../../stock/hypervisor.js';
 import type { Rig } from '../../stock/rig.js';
 import type { Image } from '../../stock/systems.js';
 
@@ -18,6 +19,7 @@ export async function makeServers(
   rig: Rig,
   names: readonly string[],
   images: readonly Image[] = [],
+  kinds: readonly Kind[] = [],
 ): Promise<Server[]> {
   const { privateKey, publicKey } = await newSshKeyPair('admin');
   const identityFile = join(rig.folder, `key-${names.join('-')}`);
@@ -27,6 +29,7 @@ export async function makeServers(
     const { address } = await rig.create({
       name,
       ...(images[index] && { image: images[index] }),
+      ...(kinds[index] && { kind: kinds[index] }),
       userData: `#cloud-config\n${JSON.stringify({ users, ssh_genkeytypes: ['ed25519'] })}`,
     });
     await rig.booted(name);
