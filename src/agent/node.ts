@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { type Serializer, writeDurably } from '../lib/index.js';
 import {
+  type AgentStatus,
   type Followed,
   hasPeerSeal,
   type IdentityDocument,
@@ -38,6 +39,8 @@ export interface Node {
   readonly version: string;
   /** State of the scheduled snapshots; null while this node does not lead. */
   snapshots: SnapshotState | null;
+  /** The newest snapshot on this disk, while this node does not lead. */
+  keptSnapshot?: AgentStatus['kept_snapshot'];
   /** Runs whatever starts, stops or changes the engine, one at a time. */
   readonly changes: Serializer;
   readonly faults: NodeFaults;

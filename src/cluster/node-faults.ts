@@ -63,6 +63,18 @@ export function faultProblem(
         message: `the engine of ${id} exits whenever it is started, because its data is damaged: ${reason}`,
         cure: `Run ${deploy}: the node joins again and gets the data of the others. ${rejoin} does only that.`,
       };
+    case 'audit':
+      return {
+        code: 'QRT-AUDIT-LOG',
+        message: `${id} has been unable to write its audit log since ${since}, and fails requests as the leader: ${reason}`,
+        cure: `Repair the log or the device; \`quorate logs ${environment} ${id}\` shows the engine's error. The node then returns by itself.`,
+      };
+    case 'unrecorded':
+      return {
+        code: 'QRT-AUDIT-LOG',
+        message: `the leader ${id} has not recorded a request in its audit log since ${since}: ${reason}`,
+        cure: `Run ${deploy}: it enables an audit device that was disabled. If that does not help, check the other audit devices, and \`quorate logs ${environment} ${id}\`.`,
+      };
     case 'disk':
       return {
         code: 'QRT-DISK-HANGS',

@@ -97,6 +97,7 @@ function quorumAlerts(environment: string): Alert[] {
 function nodeAlerts(environment: string): Alert[] {
   const { of, up } = selectors(environment);
   const free = of('quorate_disk_free_bytes');
+  const auditFault = of('quorate_node_fault', ',kind=~"audit|unrecorded"');
   // A new node is sealed, and its engine does not run yet. That is not a fault before it is admitted.
   const admitted = `${of('quorate_admitted')} == 1`;
   return [
@@ -121,11 +122,20 @@ function nodeAlerts(environment: string): Alert[] {
     {
       name: 'QuorateNodeApart',
       severity: 'warning',
-      when: `${of('quorate_node_fault')} == 1`,
+      when: `${of('quorate_node_fault')} == 1 unless ${auditFault}`,
       during: '2m',
       summary: '{{ $labels.node }} is not participating in its cluster ({{ $labels.kind }})',
       meaning: 'Its engine may run and answer, and still it counts as lost for the quorum.',
       guide: 'monitoring.md#a-node-that-does-not-participate',
+    },
+    {
+      name: 'QuorateAuditLogFailing',
+      severity: 'critical',
+      when: `${auditFault} == 1`,
+      during: '30s',
+      summary: '{{ $labels.node }} does not record requests in its audit log',
+      meaning: 'As the leader it fails requests, or serves them without a record. Another node takes over if it can.',
+      guide: 'monitoring.md#an-audit-log-that-fails',
     },
     {
       name: 'QuorateAgentDown',

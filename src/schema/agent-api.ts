@@ -280,6 +280,8 @@ export const agentStatus = z.object({
   holds_virtual_ip: z.boolean().optional(),
   /** Null while the node does not lead, or no schedule is set. */
   snapshots: snapshotState.nullable().default(null),
+  /** The newest snapshot on the disk of a node that does not lead; left out when it has none. */
+  kept_snapshot: z.object({ cluster_id: z.string(), taken: z.string(), size: z.number() }).optional(),
   /** State of the shipping of the audit log; null when it is not shipped. */
   audit: auditState.nullable().default(null),
   /** What keeps the node from taking part; agents of earlier versions do not look. */

@@ -96,6 +96,8 @@ export const METADATA_ADDRESS = '169.254.169.254';
 export const AZURE_HOST = '168.63.129.16';
 /** Header of `/ready`: for how many milliseconds the load balancer of a cloud has found the node ready. */
 export const BALANCER_HEADER = 'x-quorate-balancer-ms';
+/** Header of `/ready` on the active node, unless the stack wants clients at standbys. */
+export const PREFERRED_HEADER = 'x-quorate-preferred';
 /** Users on a machine: one runs the engine, one runs the agent, and operators log in as the third. */
 export const MACHINE_USERS = {
   engine: 'quorate-engine',

@@ -9,8 +9,10 @@ import * as z from 'zod';
  * - `leader`: it finds no node that is the leader.
  * - `data`: its engine ends whenever it is started, because its data is damaged.
  * - `disk`: its disk does not answer, and its engine was ended for that.
+ * - `audit`: its engine cannot write the audit log, so it fails requests as the leader. Another node takes over.
+ * - `unrecorded`: it is the leader, and a request is not answered or not recorded, for no known reason.
  */
-export const faultKind = z.enum(['port', 'port-taken', 'log', 'leader', 'data', 'disk']);
+export const faultKind = z.enum(['port', 'port-taken', 'log', 'leader', 'data', 'disk', 'audit', 'unrecorded']);
 export type FaultKind = z.infer<typeof faultKind>;
 
 /** One such reason, since when it lasts (ISO 8601), and what was seen. */

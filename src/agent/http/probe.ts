@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
-import { BALANCER_HEADER, isWithin, listenerOf } from '../../schema/index.js';
+import { engineCapabilities } from '../../engine/index.js';
+import { BALANCER_HEADER, isWithin, listenerOf, PREFERRED_HEADER } from '../../schema/index.js';
 import { briefly, isEnrolled, isFitForTraffic, type Node } from '../node.js';
 import { takeoversToTell } from '../watch/sites.js';
 
@@ -53,19 +54,33 @@ export function tls(node: Node): { key: Buffer; cert: Buffer } {
 
 /** Whether the node may get traffic now. */
 export async function isReady(node: Node): Promise<boolean> {
-  if (!node.memory.get().admitted || node.supervisor.process !== 'running') return false;
+  return isFitForTraffic(node, await healthCodeOf(node));
+}
+
+async function healthCodeOf(node: Node): Promise<number | null> {
+  if (!node.memory.get().admitted || node.supervisor.process !== 'running') return null;
   const health = await node.engine
     .get()
     .health(briefly(node))
     .catch(() => undefined);
-  return isFitForTraffic(node, health?.code ?? null);
+  return health?.code ?? null;
+}
+
+/** Whether the stack wants clients at standbys, which then answer reads themselves. */
+function spreadsReads({ memory }: Node): boolean {
+  const { configuration } = memory.get();
+  if (!configuration || configuration.standby_reads === false) return false;
+  return engineCapabilities(configuration.engine).standbysAnswerThemselves;
 }
 
 async function answerReady(node: Node, response: ServerResponse, checks: BalancerChecks | undefined) {
   const caller = response.req.socket.remoteAddress ?? '';
-  const ready = await isReady(node);
+  const code = await healthCodeOf(node);
+  const ready = isFitForTraffic(node, code);
+  if (code === 200 && !spreadsReads(node)) response.setHeader(PREFERRED_HEADER, 'true');
   if (checks) response.setHeader(BALANCER_HEADER, checks.note(caller, ready));
-  response.writeHead(ready ? 200 : 503).end(ready ? 'ready\n' : 'not ready\n');
+  const why = node.faults.has('audit') ? ': the audit log cannot be written' : '';
+  response.writeHead(ready ? 200 : 503).end(ready ? 'ready\n' : `not ready${why}\n`);
 }
 
 async function answerTakeovers(node: Node, url: string, response: ServerResponse) {

@@ -40,9 +40,14 @@ export function keepTaking(node: Node, taking: Taking = { dutyOf, take: takeSnap
 async function takeWhenDue(node: Node, folder: SnapshotFolder, taking: Taking): Promise<number> {
   const duty = await taking.dutyOf(node);
   if (duty === null) {
+    if (node.snapshots !== null || !('keptSnapshot' in node)) {
+      const kept = (await folder.list()).find(isOrdinary);
+      node.keptSnapshot = kept && { cluster_id: kept.cluster_id, taken: kept.taken, size: kept.size };
+    }
     node.snapshots = null;
     return IDLE_LOOK_MS;
   }
+  node.keptSnapshot = undefined;
   const { configuration, schedule, cluster, copies } = duty;
   const all = (await folder.list()).filter((one) => one.cluster_id === cluster && isOrdinary(one));
   // The newest snapshot may be one that another leader has taken and copied, and not be on this disk.

@@ -78,6 +78,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
     ...(node.heldClientAt !== undefined && { held_client_ms_ago: Math.round(performance.now() - node.heldClientAt) }),
     holds_virtual_ip: holdsVirtualIp(node.identity),
     snapshots: node.snapshots,
+    kept_snapshot: node.keptSnapshot,
     audit: node.audit.state,
     faults: [...node.faults.all],
     engine: {

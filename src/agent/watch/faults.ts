@@ -18,7 +18,7 @@ export class NodeFaults {
    * cluster port still serves who reaches it, and nobody else can.
    */
   keepOut(leads: boolean): boolean {
-    return leads ? this.has('disk') : this.#present.size > 0;
+    return leads ? this.has('disk') || this.has('audit') : this.#present.size > 0;
   }
 
   /** @returns whether the fault is new or over */

@@ -2,6 +2,7 @@ import type { Leader } from '../../engine/index.js';
 import { reasonOf } from '../../schema/index.js';
 import type { DiskWatch } from '../disk/disk-watch.js';
 import { briefly, isEnrolled, mayRun, type Node } from '../node.js';
+import { AuditWatch } from './audit-watch.js';
 import { DataWatch } from './data-watch.js';
 import { LogWatch } from './log-watch.js';
 import { OtherMembers } from './members.js';
@@ -29,6 +30,7 @@ export type LeaderGuard = Pick<DiskWatch, 'guard' | 'rest'>;
  * `/ready`, to the node's status and to its metrics.
  */
 export class MemberWatch {
+  readonly #audit: AuditWatch;
   readonly #data: DataWatch;
   readonly #log: LogWatch;
   readonly #port: PortWatch;
@@ -40,6 +42,7 @@ export class MemberWatch {
   ) {
     const members = new OtherMembers(node);
     this.#succession = new Succession(node, members);
+    this.#audit = new AuditWatch(node, this.#succession);
     this.#data = new DataWatch(node);
     this.#log = new LogWatch(node, members);
     this.#port = new PortWatch(node, this.#succession);
@@ -51,6 +54,7 @@ export class MemberWatch {
     if (own === null) {
       this.#log.forget();
       this.#port.forget();
+      this.#audit.rest();
       if (this.node.supervisor.process === 'stopped') this.disk.rest();
       return;
     }
@@ -62,6 +66,9 @@ export class MemberWatch {
     if (this.node.memory.get().admitted) await this.#log.look(own, now);
     else this.#log.forget();
     await this.#port.look(own, now);
+    // The first node gets its audit device before it is admitted, and a node that leaves is not admitted any more.
+    if (this.node.memory.get().admitted) await this.#audit.look(own, now);
+    else this.#audit.forget();
   }
 
   /** What the engine says; null while it is not a member that serves, so that nothing is expected of it. */

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { Leader } from '../../engine/index.js';
 import { isBindable } from '../../lib/index.js';
 import { listenerOf } from '../../schema/index.js';
-import { briefly, type Node } from '../node.js';
+import type { Node } from '../node.js';
 import { restart } from '../verbs/lifecycle.js';
 import { noteFault } from './faults.js';
 import type { Succession } from './succession.js';
@@ -13,8 +13,6 @@ const EVERY_ADDRESS = ['0'.repeat(8), '0'.repeat(32)];
 
 /** An engine opens its cluster port when it is unsealed: only one that is missing at two looks is missing. */
 const CLOSED_LOOKS = 2;
-/** Two moves of leadership within ten seconds leave a cluster without a leader. */
-const LED_MS = 12_000;
 /** If a restart did not help, the next one will hardly do so at once. */
 const RESTART_MS = 60_000;
 
@@ -67,17 +65,10 @@ export class PortWatch {
    * helps even while the port is taken.
    */
   async #restart(own: Leader, now: number): Promise<void> {
-    if (now - this.#restartedAt < RESTART_MS || (own.is_self && !(await this.#mayHandOver(own, now)))) return;
+    if (now - this.#restartedAt < RESTART_MS || (own.is_self && !(await this.succession.mayHandOver(own, now)))) return;
     this.#restartedAt = now;
     this.node.log.warn({ leads: own.is_self }, 'the engine is started again: it has no cluster port');
     await this.node.changes.run(() => restart(this.node));
-  }
-
-  /** An upgrade moves leadership by itself: meanwhile the others run another version. */
-  async #mayHandOver({ active_time: since, raft_applied_index: index = 0 }: Leader, now: number): Promise<boolean> {
-    if (since === undefined || now - Date.parse(since) < LED_MS) return false;
-    const { version } = await this.node.engine.get().sealStatus(briefly(this.node));
-    return await this.succession.isReady(index, version);
   }
 }
 

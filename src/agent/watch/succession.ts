@@ -1,5 +1,6 @@
-import { CERTIFICATE_MOUNT, nodeAt } from '../../schema/index.js';
-import type { Node } from '../node.js';
+import type { Leader } from '../../engine/index.js';
+import { CERTIFICATE_MOUNT, isInSecondPlace, nodeAt } from '../../schema/index.js';
+import { briefly, type Node } from '../node.js';
 import type { OtherMembers } from './members.js';
 
 /** Entries that a voter may lack and lead all the same: it has them before it is elected. */
@@ -12,6 +13,8 @@ const READ_MS = 30_000;
 /** After a failure: a node that has just been elected may not answer at once. */
 const AGAIN_MS = 5_000;
 const WITHIN = { deadlineMs: 2_000 };
+/** Two moves of leadership within ten seconds leave a cluster without a leader. */
+const LED_MS = 12_000;
 
 /** Who could lead in place of this node. It is read while the node leads and its engine still answers. */
 export class Succession {
@@ -19,7 +22,7 @@ export class Succession {
   #readAt = Number.NEGATIVE_INFINITY;
 
   constructor(
-    private readonly node: Pick<Node, 'engine' | 'identity'>,
+    private readonly node: Pick<Node, 'engine' | 'identity' | 'memory'>,
     private readonly members: OtherMembers,
   ) {}
 
@@ -38,7 +41,7 @@ export class Succession {
       const servers = await engine.withToken(client_token).raft.configuration(WITHIN);
       this.#voters = servers.filter(({ voter }) => voter).map(({ address }) => nodeAt(address));
     } catch {
-      // The last answer holds: an engine whose disk hangs gives no other.
+      // The last answer holds: an engine whose disk or audit log fails gives no other.
       this.#readAt = now - READ_MS + AGAIN_MS;
     } finally {
       await engine.close();
@@ -46,21 +49,40 @@ export class Succession {
   }
 
   /**
-   * Whether the other voters are a quorum without this node, serve, and have its log.
+   * Whether this node may give up leadership: the other voters are a quorum without it, serve, and have its log. They
+   * must also run its version, because an upgrade moves leadership by itself.
    *
-   * @param index last entry of this node
-   * @param version that they have to run as well; null for any
+   * @param now milliseconds since the epoch
    */
-  async isReady(index: number, version: string | null): Promise<boolean> {
-    const others = this.#voters.filter((address) => address !== this.node.identity.address);
-    const heard = await Promise.all(others.map((address) => this.members.ask(address)));
+  async mayHandOver({ active_time: since, raft_applied_index: index = 0 }: Leader, now: number): Promise<boolean> {
+    if (since === undefined || now - Date.parse(since) < LED_MS) return false;
+    const { version } = await this.node.engine.get().sealStatus(briefly(this.node));
+    const heard = await Promise.all(this.#others.map((address) => this.members.ask(address)));
     const able = heard.filter(
       (one) =>
         one !== null &&
         isAbleToLead(one.health.code, one.leader.raft_applied_index, index) &&
-        (version === null || one.health.body?.version === version),
+        one.health.body?.version === version,
     );
-    return areQuorum(able.length, this.#voters.length);
+    return areQuorum(able.length, this.#electorate.length);
+  }
+
+  /** Whether the agent of another voter finds nothing wrong with its node. */
+  async isAnyReady(): Promise<boolean> {
+    return (await Promise.all(this.#others.map((address) => this.members.isReady(address)))).includes(true);
+  }
+
+  /** A leader that could never log in knows only the nodes of the last deploy. Those of another site may not vote. */
+  get #electorate(): readonly string[] {
+    if (this.#voters.length > 0) return this.#voters;
+    const { identity, memory } = this.node;
+    const peers = memory.get().configuration?.peers ?? [];
+    const isHere = (id: string) => isInSecondPlace(id) === isInSecondPlace(identity.machine_id);
+    return peers.filter(({ id }) => isHere(id)).map(({ address }) => address);
+  }
+
+  get #others(): readonly string[] {
+    return this.#electorate.filter((address) => address !== this.node.identity.address);
   }
 }
 

@@ -24,6 +24,8 @@ type Facts = Omit<StatusReport, 'problems' | 'healthy'> & {
   readonly seal_server: SealServerView | null;
   /** Nodes whose own agent shows what is wrong with them. */
   readonly explained: readonly string[];
+  /** Nodes whose agent answers, so that their machine runs. @default none */
+  readonly running?: readonly string[];
   /** Nodes whose host does not answer. No deploy brings them back. @default none */
   readonly silent?: readonly Pick<MachineView, 'refusal'>[];
 };
@@ -39,14 +41,16 @@ export function problemsOf(facts: Facts): readonly Problem[] {
   ];
 }
 
-function leadership({ leader, environment, nodes, voters, quorum, silent = [] }: Facts): Problem[] {
+function leadership({ leader, environment, nodes, voters, quorum, silent = [], running = [] }: Facts): Problem[] {
   // The leader may be on a host that rejects the login.
   if (leader || silent.some(({ refusal }) => refusal)) return [];
   const deploy = `\`${deployCommand(environment)}\``;
   const down = nodes.filter(({ voter, state }) => voter && state === 'down').map(({ id }) => id);
+  // An engine that does not start on a running machine still has its data.
+  const off = down.filter((id) => !running.includes(id));
   const orRecover =
-    down.length < voters
-      ? ` If they will not come back: \`npx quorate recover quorum ${environment} --lost ${down.join(' ')}\`.`
+    off.length < voters && voters - off.length < quorum
+      ? ` If they will not come back: \`npx quorate recover quorum ${environment} --lost ${off.join(' ')}\`.`
       : '';
   return [
     {

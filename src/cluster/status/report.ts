@@ -95,6 +95,7 @@ export function statusOf(
       ...silent.map(({ id }) => id),
     ],
     silent,
+    running: look.nodes.filter(({ status }) => status !== null).map(({ machine }) => machine.id),
   };
   const { joining } = look.observed.facts;
   const problems = withCause(causeOf(spec, look.observed, nodes), [
@@ -124,13 +125,16 @@ function faultsOf(status: SeenNode['status']): readonly NodeFault[] {
 function nodeFaults({ nodes, observed }: Look, environment: string): Problem[] {
   const servers = observed.cluster?.membership?.servers;
   return nodes.flatMap(({ machine, status }) =>
-    faultsOf(status).map((fault) => {
-      // A removed node of OpenBao continues as a standby, and its agent sees only that no log arrives.
-      if (fault.kind === 'log' && servers?.every(({ id }) => id !== machine.id))
-        return removed(machine.id, environment);
-      const { code, message, cure } = faultProblem(fault, machine, environment);
-      return { code, message, fix: cure };
-    }),
+    // A log that is full on purpose has a problem of its own.
+    faultsOf(status)
+      .filter(({ kind }) => kind !== 'audit' || !status?.audit?.refusing)
+      .map((fault) => {
+        // A removed node of OpenBao continues as a standby, and its agent sees only that no log arrives.
+        if (fault.kind === 'log' && servers?.every(({ id }) => id !== machine.id))
+          return removed(machine.id, environment);
+        const { code, message, cure } = faultProblem(fault, machine, environment);
+        return { code, message, fix: cure };
+      }),
   );
 }
 
@@ -190,8 +194,16 @@ function nodesOf(look: Look, voters: ReadonlySet<string>): StatusReport['nodes']
   });
 }
 
+/** The leader's report, with the newest snapshot of any node: a former leader may have a newer one on its disk. */
 function snapshotsOf(look: Look): SnapshotState | null {
-  return leaderOf(look)?.status?.snapshots ?? null;
+  const state = leaderOf(look)?.status?.snapshots ?? null;
+  const [kept] = look.nodes
+    .flatMap(({ status }) => status?.kept_snapshot ?? [])
+    .filter(({ cluster_id, taken }) => cluster_id === look.observed.cluster?.clusterId && taken > (state?.newest ?? ''))
+    .toSorted((a, b) => b.taken.localeCompare(a.taken));
+  if (kept === undefined) return state;
+  const empty = { duration_ms: null, failure: null, uncopied: null, copy_failure: null };
+  return { ...(state ?? empty), newest: kept.taken, size: kept.size };
 }
 
 /** Voters whose machine is gone still count in every vote. */
@@ -247,7 +259,7 @@ function stateOf({ machine, status }: SeenNode, left: boolean): NodeState {
   if (sealed) return 'sealed';
   if (!SERVING_CODES.has(health_code)) return 'unknown';
   if (health_code === 200) return 'active';
-  return faultsOf(status).length > 0 ? 'unknown' : 'standby';
+  return faultsOf(status).some(({ kind }) => kind !== 'audit') ? 'unknown' : 'standby';
 }
 
 /**

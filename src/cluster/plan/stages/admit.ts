@@ -3,6 +3,7 @@ import { isTrusted } from '../gate.js';
 import { isRollout } from '../rollout.js';
 import { list, nodeOf, type Situation } from '../situation.js';
 import { turnDown } from './roll-back.js';
+import { hasFault } from './wake.js';
 
 /** Gives traffic to trusted nodes but followers. They get a vote only once the load balancer finds them healthy. */
 export const admit: Stage = (situation) => {
@@ -25,7 +26,9 @@ export const admit: Stage = (situation) => {
     (node) => `${node} is verified; as a non-voter it gets neither traffic nor a vote`,
   );
   if (admitted !== null || kept !== null || !desired.balancer) return admitted ?? kept;
-  const unseen = serving.filter((id) => nodeOf(situation, id).target !== 'healthy');
+  // No deploy repairs the audit log of a member, and that must not keep it from repairing others.
+  const isExcused = (id: string) => situation.established.includes(id) && hasFault(situation, id, 'audit');
+  const unseen = serving.filter((id) => nodeOf(situation, id).target !== 'healthy' && !isExcused(id));
   if (unseen.length === 0) return null;
   return waitFor(situation, {
     phase: 'admit',

@@ -66,6 +66,12 @@ const FAULTS: readonly Fault[] = [
     fire: ['QuorateNodeApart'],
   },
   {
+    what: 'a node cannot write its audit log',
+    c: { 'quorate_node_fault,kind="audit"': always(1) },
+    minutes: 3,
+    fire: ['QuorateAuditLogFailing'],
+  },
+  {
     what: 'a machine is lost',
     c: { ...GONE, up: always(0) },
     minutes: 6,

@@ -1,0 +1,23 @@
+import { faultProblem } from '../../node-faults.js';
+import { held, type Stage, waitFor } from '../decision.js';
+import { nodeOf } from '../situation.js';
+
+/** Time for the leader's agent to hand over and for the election, milliseconds. */
+const HANDOVER = 20_000;
+
+/** A leader that cannot write its audit log rejects every login. Its agent hands over if another node is ready. */
+export const awaitAudit: Stage = (situation) => {
+  const { leader, observed, desired } = situation;
+  if (leader === null || observed.cluster?.membership !== null) return null;
+  const fault = nodeOf(situation, leader).report?.faults.find(({ kind }) => kind === 'audit');
+  if (fault === undefined) return null;
+  const { code, message, cure } = faultProblem(fault, { id: leader }, desired.environment);
+  return waitFor(situation, {
+    phase: 'preflight',
+    until: 'new-leader',
+    nodes: [leader],
+    reason: `${leader} cannot write its audit log: another node takes over`,
+    patience: HANDOVER,
+    late: () => held(code, `${message}. No other node took over.`, cure),
+  });
+};
