@@ -127,6 +127,8 @@ export interface NodeReport {
   readonly lastError: string | null;
   /** What keeps the node from taking part, as its agent found out. */
   readonly faults: readonly NodeFault[];
+  /** Whether its certificate has expired, so that nobody can connect to its engine. @default false */
+  readonly certificateExpired?: boolean;
   /** Duration of the newest snapshot that this node took as leader, milliseconds. */
   readonly snapshotTime: number | null;
   /** Milliseconds since a redirected client last had to wait for its engine. @default none ever had to */
@@ -161,6 +163,8 @@ export function nodeReport(status: AgentStatus, init: InitState['state']): NodeR
     hasData: engine.has_data,
     lastError: engine.last_error,
     faults: status.faults,
+    ...(status.certificate &&
+      Date.parse(status.certificate.not_after) < Date.parse(status.agent.time) && { certificateExpired: true }),
     snapshotTime: status.snapshots?.duration_ms ?? null,
     ...(status.held_client_ms_ago !== undefined && { heldClientAgo: status.held_client_ms_ago }),
     init,

@@ -4,6 +4,7 @@ import { type Desired, isMutating, type Observed } from '../model/index.js';
 import { type Decision, held, type Stage } from './decision.js';
 import { type Situation, situationOf } from './situation.js';
 import { admit } from './stages/admit.js';
+import { awaitAudit } from './stages/audit.js';
 import { initialize, standBy } from './stages/bootstrap.js';
 import { complete } from './stages/complete.js';
 import { convergeConfiguration } from './stages/configuration.js';
@@ -49,6 +50,7 @@ export const STAGES: readonly Stage[] = [
   initialize,
   checkKeys,
   endOutage,
+  awaitAudit,
   confirmKeys,
   keepSettings,
   secure,
@@ -62,11 +64,11 @@ export const STAGES: readonly Stage[] = [
   tryVersion,
   dropSuperseded,
   prepareOutsiders,
+  removeDead,
   holdJoiners,
   recordIntent,
   join,
   renewHold,
-  removeDead,
   openJoined,
   buildTrust,
   admit,

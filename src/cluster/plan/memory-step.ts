@@ -26,7 +26,12 @@ export function noteBeforeStep(facts: OperationFacts, step: Step, now: number): 
     case 'promote':
       return noteNode(facts, step.node, { absentSince: null, absentSeenAt: null });
     case 'remove':
-      return noteNode(facts, step.node, { removeAskedAt: now, absentSince: null, absentSeenAt: null });
+      return noteNode(facts, step.node, {
+        removeAskedAt: now,
+        absentSince: null,
+        absentSeenAt: null,
+        ...(step.finding !== undefined && { gateFailure: step.finding }),
+      });
     case 'step-down':
       return { ...facts, lastLeadershipMoveAt: now };
     case 'snapshot':

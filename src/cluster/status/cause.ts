@@ -17,6 +17,7 @@ export function causeOf(spec: ClusterSpec, observed: Observed, nodes: Nodes): Pr
     waiting(spec, observed, nodes) ??
     lostSite(spec, observed, nodes) ??
     loss(spec, observed, nodes) ??
+    expired(spec, observed) ??
     keyless(spec, observed) ??
     rolledBack(spec, observed, nodes) ??
     sealed(spec, observed, nodes)
@@ -114,6 +115,17 @@ export function quorumLost(environment: string, left: number, voters: number) {
   } as const;
 }
 
+/** Nobody can connect to such an engine, not even its own agent, so it looks as if it hung. */
+function expired({ environment }: ClusterSpec, { cluster, nodes }: Observed): Problem | null {
+  const ids = nodes.filter(({ report }) => report?.certificateExpired).map(({ id }) => id);
+  if (cluster !== null || ids.length === 0) return null;
+  return {
+    code: 'QRT-CERTIFICATE-EXPIRES',
+    message: `clients cannot connect to ${list(ids)}: the certificate has expired`,
+    fix: `Run \`npx quorate certs renew ${environment}\`.`,
+  };
+}
+
 /** Members that wait for the key of their peer seal: all do after a power cut of everything. */
 function keyless({ environment }: ClusterSpec, { peerSeal, nodes }: Observed): Problem | null {
   const ids = nodes.filter(({ id, report }) => peerSeal?.members.includes(id) && report?.keyRevision === null);
@@ -158,6 +170,8 @@ const OF_SURVIVORS = new Set(['QRT-UNREACHABLE', 'QRT-CUT-OFF']);
 export function withCause(cause: Problem | null, problems: readonly Problem[]): Problem[] {
   if (cause === null) return [...problems];
   const follows = (code: string) =>
-    SYMPTOMS.has(code) || (['QRT-QUORUM-LOST', 'QRT-PLACE-LOST'].includes(cause.code) && OF_SURVIVORS.has(code));
+    SYMPTOMS.has(code) ||
+    (cause.code === 'QRT-CERTIFICATE-EXPIRES' && OF_SURVIVORS.has(code)) ||
+    (['QRT-QUORUM-LOST', 'QRT-PLACE-LOST'].includes(cause.code) && OF_SURVIVORS.has(code));
   return [cause, ...problems.map((problem) => (follows(problem.code) ? { ...problem, fix: cause.fix } : problem))];
 }

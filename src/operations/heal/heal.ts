@@ -1,6 +1,6 @@
 // One pass of `quorate heal`. `decideHealing` in losses.ts decides; this file observes, and acts on the decision.
 
-import type { ClusterSpec } from '../../cluster/index.js';
+import { type ClusterSpec, type Look, list } from '../../cluster/index.js';
 import { type Environment, notDeployed, observeCluster, observeWithSettings } from '../../environment/index.js';
 import { interruptible, type Shell } from '../../lib/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
@@ -31,6 +31,13 @@ export async function heal(
   }
   const seen = await observeCluster(environment);
   if (!seen) throw notDeployed(environment);
+  const sealed = sealedByHand(seen);
+  if (sealed.length > 0) {
+    shell.note(
+      `${name}: ${list(sealed)}: sealed manually, or without access to the seal. Healing unseals nothing and waits; \`${deployCommand(name)}\` restarts and unseals them.`,
+    );
+    return 'refused';
+  }
   const before = await readLosses(store);
   const { decision, losses } = decideHealing(seen, before, rules, Date.now());
   if (JSON.stringify(losses) !== JSON.stringify(before)) {
@@ -59,6 +66,16 @@ export async function heal(
   const replaced = [...losses.replaced, ...slots.map(() => now)];
   await writeLosses(store, { schema: 1, lost: {}, replaced });
   return 'done';
+}
+
+/** An engine with an auto-seal unseals itself when it starts. One that runs sealed may have been sealed in an emergency. */
+function sealedByHand({ spec, look }: { readonly spec: ClusterSpec; readonly look: Look }): readonly string[] {
+  if (spec.seal.type === 'shamir') return [];
+  return look.observed.nodes
+    .filter(
+      ({ report }) => report?.sealed === true && report.admitted && report.removed !== true && (report.shares ?? 0) > 0,
+    )
+    .map(({ id }) => id);
 }
 
 /** Every machine runs: repairs the engines that take no part. */

@@ -99,8 +99,8 @@ export function repair({ lab, access, balancer, admin, put }: SharedLab): void {
       expect(sightings.at(-1)?.live).toHaveLength(3);
     });
 
-    test('there were never more than four voters: three and the one that replaces the dead one', () => {
-      expect(Math.max(...sightings.map(({ voters }) => voters.length))).toBeLessThanOrEqual(4);
+    test('the dead peer lost its vote before its replacement got one', () => {
+      expect(Math.max(...sightings.map(({ voters }) => voters.length))).toBe(3);
     });
 
     test('every node still has all data', async () => {

@@ -14,6 +14,7 @@ export const MUTANTS: readonly Mutant[] = [
   { law: '2', mistake: 'restarts joiners before their first log', stages: before('openJoined', openAtOnce) },
   { law: '2', mistake: 'sweeps machines that are still voters', stages: before('complete', sweepVoters) },
   { law: '3', mistake: 'removes before every wanted node votes', stages: before('prepareOutsiders', removeDead) },
+  { law: '3', mistake: 'lets a replacement join next to the dead voter', stages: without('removeDead') },
   { law: '4', mistake: 'does not hold joiners back', stages: without('holdJoiners') },
   { law: '5', mistake: 'admits nodes without a write through them', stages: without('buildTrust') },
   { law: '6', mistake: 'moves leadership first', stages: before('remove', stepDownFirst) },

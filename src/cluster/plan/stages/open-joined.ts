@@ -14,7 +14,7 @@ import { awaitDisks, wakeMember } from './wake.js';
 const FIRST_LOG_LATE = 15_000;
 
 /** Time for auto-unseal: an engine tries it every 5 s from its start on, but never after it was sealed manually. */
-const UNSEAL_LATE = 7_000;
+export const UNSEAL_LATE = 7_000;
 
 /** Brings joined nodes from their first log to a public listener and an unsealed engine. */
 export const openJoined: Stage = (situation) => {

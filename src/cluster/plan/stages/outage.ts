@@ -1,8 +1,10 @@
 import type { ObservedNode } from '../../model/index.js';
-import { type Decision, held, type Stage, step, together, waitFor } from '../decision.js';
+import { type Decision, held, type Stage, step, together, waitedFor, waitFor } from '../decision.js';
+import { outageCause } from '../outage-cause.js';
 import { isLeftBehind, takesShares } from '../seal-change.js';
 import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 import { configureFallen, startFallen } from './configuration.js';
+import { UNSEAL_LATE } from './open-joined.js';
 import { unsealOrHold } from './unseal.js';
 import { memberHangs, wakeDeaf, wakeLeader } from './wake.js';
 
@@ -36,20 +38,17 @@ export const endOutage: Stage = (situation) => {
   if (behind !== undefined) return followSeal(situation, behind);
   const shared = waiting.filter((id) => takesShares(situation, nodeOf(situation, id).report));
   if (shared.length > 0) return unsealOrHold(situation, shared);
-  const woken = wakeDeaf(situation, idsOf(holders)) ?? wakeLeader(situation);
+  const woken = wakeDeaf(situation, idsOf(holders)) ?? startAgain(situation) ?? wakeLeader(situation);
   if (woken !== null) return woken;
   const nodes = (facts.lastServers.length > 0 ? facts.lastServers : observed.nodes).map(({ id }) => id);
+  const { cure, patience } = outageCause(situation);
   return waitFor(situation, {
     phase: 'initialize',
     until: 'leader',
     nodes: [],
     reason: `no node is active: ${describe(observed.nodes)}`,
-    late: () =>
-      held(
-        'QRT-NO-LEADER',
-        `No node of ${list(nodes)} became active: ${describe(observed.nodes)}.`,
-        `Bring back enough of these nodes for a majority. If they are lost, run \`npx quorate recover quorum ${situation.desired.environment}\`.${orFailOver(situation)}`,
-      ),
+    patience,
+    late: () => held('QRT-NO-LEADER', `No node of ${list(nodes)} became active: ${describe(observed.nodes)}.`, cure),
   });
 };
 
@@ -73,9 +72,26 @@ function followSeal(situation: Situation, node: string): Decision {
   return step('initialize', { type: 'migrate-seal', node, from, to }, reason);
 }
 
-function orFailOver({ following, desired }: Situation): string {
-  if (following.length === 0) return '';
-  return ` If their whole site is lost, run \`npx quorate failover ${desired.environment} --to-followers\`.`;
+/**
+ * Restarts voters that stay sealed or keep exiting, each of them once. An engine that was sealed manually uses its
+ * auto-seal only when it starts, and one that exits may wait half a minute for its next attempt.
+ */
+function startAgain(situation: Situation): Decision | null {
+  if (waitedFor(situation, 'leader', []) <= UNSEAL_LATE) return null;
+  const stuck = situation.facts.lastServers.filter(({ id, voter }) => {
+    const { report } = nodeOf(situation, id);
+    if (!voter || !report?.hasData || report.removed === true || report.listener !== 'public') return false;
+    const isSealed = report.sealed === true && (report.shares ?? 0) > 0;
+    const exits =
+      report.process === 'backing-off' && report.faults.every(({ kind }) => kind !== 'data' && kind !== 'disk');
+    return (isSealed || exits) && factsOf(situation, id).startAskedAt === null;
+  });
+  return together(
+    'initialize',
+    stuck.map(({ id }) => id),
+    (node) => ({ type: 'start', node }),
+    (node) => `no node is active and ${node} has not unsealed: a restart uses its auto-seal`,
+  );
 }
 
 function idsOf(nodes: readonly ObservedNode[]): readonly string[] {
@@ -89,10 +105,12 @@ function isClosed({ report }: ObservedNode): boolean {
 function describe(nodes: readonly ObservedNode[]): string {
   const states = nodes.map(({ id, report, machine }) => {
     if (report === null) return `${id} does not answer (machine ${machine})`;
-    if (report.process !== 'running') return `${id} engine ${report.process}`;
+    const error = report.lastError === null ? '' : ` (${report.lastError})`;
+    if (report.process !== 'running')
+      return `${id} engine ${report.process}${report.process === 'stopped' ? '' : error}`;
     if (report.initialized === false) return `${id} empty`;
     const state = report.sealed === null ? 'engine does not answer' : 'sealed';
-    if (report.sealed !== false) return `${id} ${state}${report.lastError === null ? '' : ` (${report.lastError})`}`;
+    if (report.sealed !== false) return `${id} ${state}${error}`;
     return `${id} health ${report.healthCode ?? 'unknown'}`;
   });
   return states.join(', ');

@@ -1,18 +1,29 @@
+import { quorumOf } from '../../model/index.js';
 import { type Stage, step } from '../decision.js';
 import { isProvenDead } from '../node-state.js';
-import { nodeOf } from '../situation.js';
+import { nodeOf, type Situation } from '../situation.js';
 import { canLoseVote } from '../tally.js';
 import { confirmRemovals } from './confirm.js';
+import { isReadyToJoin } from './non-member.js';
 
 /**
- * Removes dead voters as soon as every wanted voter votes, even if new ones are not trusted yet. Dead voters count in
- * the quorum, which has to bear the restart that a new node may need before it can be trusted.
+ * Removes dead voters before another node can get a vote (law 3). A dead voter counts in the quorum: with its
+ * replacement, three voters would become four, and every write would depend on a node that nobody has verified yet.
  */
 export const removeDead: Stage = (situation) => {
-  const { voting, voters, live, retirees, observed } = situation;
-  if (!voting.every((id) => voters.includes(id) && live.has(id))) return null;
+  const { voters, retirees, observed } = situation;
   const dead = retirees.find((id) => voters.includes(id) && isProvenDead(nodeOf(situation, id), observed));
-  if (dead === undefined || !canLoseVote(situation, dead)) return null;
+  if (dead === undefined || !isDue(situation, dead)) return null;
   const removal = step('retire', { type: 'remove', node: dead }, `${dead} is not in the stack and its machine is down`);
   return confirmRemovals(situation) ?? removal;
 };
+
+/** Until a new node is about to vote, a machine that has only stopped could still restore a lost quorum. */
+function isDue(situation: Situation, dead: string): boolean {
+  const { voting, voters, members, live } = situation;
+  if (voting.every((id) => voters.includes(id) && live.has(id))) return canLoseVote(situation, dead);
+  const isArriving = (id: string) =>
+    members.has(id) ? situation.newcomers.includes(id) : isReadyToJoin(situation, id);
+  const left = voters.filter((id) => id !== dead);
+  return voting.some(isArriving) && left.filter((id) => live.has(id)).length >= quorumOf(left.length);
+}

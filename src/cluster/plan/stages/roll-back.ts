@@ -1,11 +1,12 @@
 import { deployCommand } from '../../../schema/index.js';
-import { votingOf } from '../../model/index.js';
+import { quorumOf, votingOf } from '../../model/index.js';
 import { type Decision, held, type Stage, step } from '../decision.js';
 import { isPastReturn, leastToGoBackTo } from '../downgrade.js';
 import { findingOf } from '../gate.js';
 import { isProvenDead } from '../node-state.js';
 import { isRollout } from '../rollout.js';
-import { list, nodeOf, type Situation } from '../situation.js';
+import { factsOf, list, nodeOf, type Situation } from '../situation.js';
+import { confirmRemovals } from './confirm.js';
 
 /** Holds the plan when an operator's rollback has become impossible: the operator did not agree to go forward. */
 export const checkWayBack: Stage = ({ facts, noWayBack, desired, observed }) => {
@@ -26,13 +27,40 @@ export const judgeNewcomers: Stage = (situation) => {
   });
   const { hookFinding } = situation.facts;
   if (hookFinding !== null && isRollout(situation)) findings.push(`the hook rejected them: ${hookFinding}`);
-  return findings.length === 0 ? null : turnDown(situation, findings.join('; '));
+  if (findings.length === 0) return null;
+  return takeVoteBack(situation) ?? turnDown(situation, findings.join('; '));
 };
+
+/**
+ * Removes a replacement that failed verification after autopilot gave it a vote: a repair has no full cluster to roll
+ * back to, and the node would count in the quorum and in elections (law 3).
+ */
+function takeVoteBack(situation: Situation): Decision | null {
+  const { newcomers, voters, live, leader, founding } = situation;
+  if (founding || isRollout(situation) || canGoBack(situation)) return null;
+  const unconfirmed = confirmRemovals(situation);
+  if (unconfirmed !== null) return unconfirmed;
+  for (const node of newcomers.filter((id) => voters.includes(id) && id !== leader)) {
+    const finding = findingOf(situation, node);
+    const left = voters.filter((id) => id !== node);
+    const isKnown = nodeOf(situation, node).report !== null;
+    if (finding !== null && isKnown && left.filter((id) => live.has(id)).length >= quorumOf(left.length))
+      return step(
+        'retire',
+        { type: 'remove', node, finding },
+        `${node} has a vote and failed verification: ${finding}`,
+      );
+  }
+  return null;
+}
 
 /** Takes the new nodes out again if a rollback is possible; otherwise says what was found and how to continue (law 7). */
 export function turnDown(situation: Situation, reason: string): Decision {
   const inside = situation.newcomers.filter((id) => situation.members.has(id));
-  if (situation.founding || inside.length === 0) return failed(situation, reason, 'No member was touched.');
+  if (situation.founding || inside.length === 0) {
+    const wasRemoved = situation.newcomers.some((id) => factsOf(situation, id).removeAskedAt !== null);
+    return failed(situation, reason, wasRemoved ? 'It was removed again.' : 'No member was touched.');
+  }
   if (isPastReturn(situation)) {
     return failed(
       situation,

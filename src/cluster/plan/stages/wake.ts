@@ -106,5 +106,5 @@ function isUntriedHang(situation: Situation, node: ObservedNode): boolean {
 }
 
 function hangs({ report }: ObservedNode): boolean {
-  return report?.process === 'running' && report.hasData && report.healthCode === null;
+  return report?.process === 'running' && report.hasData && report.healthCode === null && !report.certificateExpired;
 }

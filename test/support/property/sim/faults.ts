@@ -22,6 +22,7 @@ export const FAULTS = [
   'leader-hangs',
   'port-taken',
   'data-damaged',
+  'joiner-stalls',
 ] as const;
 
 /** Faults that strike the operator and not a machine. */
@@ -111,6 +112,9 @@ function strike(world: World, terraform: Terraform, fault: Fault): void {
       stopProcess(world, node);
       world.fallen.add(node.id);
       node.damaged = true;
+      return;
+    case 'joiner-stalls':
+      if (world.raft?.servers.get(node.id)?.voter !== true) node.stallsUntil = world.now + 30_000;
       return;
     case 'lag':
       node.lagUntil = world.now + 5_000;

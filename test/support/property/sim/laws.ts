@@ -145,6 +145,15 @@ function judgeLossOfVote(world: World, seen: Truth, step: Extract<Step, { type: 
   if (!voters.includes(node)) return;
   const left = live.filter((id) => id !== node).length;
   const quorum = quorumOf(voters.length - 1);
+  // Neither a machine that is down nor a new voter that failed verification adds to the availability.
+  if (step.type === 'remove' && (isDown(world, node) || step.finding !== undefined)) {
+    if (left < quorum) world.violated('1', `remove ${node} leaves ${left} live voters, and no quorum`);
+    if (step.finding !== undefined && world.facts.established?.includes(node))
+      world.violated('3', `removes ${node}, which is established`);
+    if (step.finding === undefined && wanted.includes(node)) world.violated('3', `remove ${node}, which is wanted`);
+    if (leader === node) world.violated('3', `removes ${node}, which leads`);
+    return;
+  }
   if (left < Math.max(hadThree ? 3 : 1, quorum)) world.violated('1', `${step.type} ${node} leaves ${left} live voters`);
   const missing = wanted.filter((id) => !live.includes(id));
   if (missing.length > 0) world.violated('3', `${step.type} ${node} while ${missing.join()} is no live voter`);
@@ -153,6 +162,10 @@ function judgeLossOfVote(world: World, seen: Truth, step: Extract<Step, { type: 
   if (live.includes(node) && dead.length > 0)
     world.violated('3', `${step.type} ${node} before the dead ${dead.join()}`);
   if (step.type === 'remove' && leader === node) world.violated('3', `removes ${node}, which leads`);
+}
+
+function isDown(world: World, id: string): boolean {
+  return world.nodes.get(id)?.machine !== 'running' || world.facts.declaredLost.includes(id);
 }
 
 /** Leadership first moves to a node with the new seal. Only then may the former leader restart with it. */
@@ -185,8 +198,8 @@ function judgeWipe(world: World, seen: Truth, id: string): void {
 }
 
 function judgeWake(world: World, node: string): void {
-  const { hangs, deaf } = world.node(node);
-  if (!hangs && !deaf) world.violated('2', `${node} is woken and does not hang`);
+  const { hangs, deaf, stallsUntil } = world.node(node);
+  if (!hangs && !deaf && stallsUntil === 0) world.violated('2', `${node} is woken and does not hang`);
 }
 
 type Join = Extract<Step, { type: 'join' }>;
@@ -199,6 +212,11 @@ function judgeJoin(world: World, seen: Truth, step: Join, desired: Desired, capa
   if (pair !== null && judgePair(...pair).verdict === 'unknown' && !world.tried.has(desired.engine.version)) {
     world.violated('10', `${step.node} joins and nobody tried ${desired.engine.version} on a copy`);
   }
+  const dead = seen.voters.filter(
+    (id) => isDown(world, id) && !seen.wanted.includes(id) && world.now >= world.node(id).cutUntil,
+  );
+  if (dead.length > 0 && seen.live.length >= quorumOf(seen.voters.length))
+    world.violated('3', `${step.node} joins while the dead ${dead.join()} has a vote`);
   if (capabilities.nonVoters) {
     if (!step.nonVoter) world.violated('4', `${step.node} joins as a voter`);
     return;

@@ -51,7 +51,7 @@ function observeNode(world: World, node: SimNode): ObservedNode {
 }
 
 function report(world: World, node: SimNode): NodeReport {
-  const running = node.process === 'running' && !node.hangs;
+  const running = node.process === 'running' && !node.hangs && !world.stalls(node);
   const version = node.defect === 'wrong-version' ? '1.0.0' : node.version;
   const initialized = node.data !== null || node.pendingJoin;
   return {
@@ -68,7 +68,7 @@ function report(world: World, node: SimNode): NodeReport {
     shares: running ? (node.pendingJoin ? 1 : node.shares) : null,
     restarted: node.bricked,
     migration: running ? node.migrating : null,
-    removed: node.hangs ? null : node.removedAt === null ? (initialized ? false : null) : true,
+    removed: node.hangs || world.stalls(node) ? null : node.removedAt === null ? (initialized ? false : null) : true,
     version: running ? version : null,
     clusterId: running && !node.sealed && node.data !== null ? node.data.clusterId : null,
     appliedIndex: running && node.data !== null ? node.data.index : null,

@@ -70,6 +70,8 @@ export interface SimNode {
   removedAt: number | null;
   sleepUntil: number;
   lagUntil: number;
+  /** Until then its engine runs for a moment every few seconds, from the time at which it has a vote. */
+  stallsUntil: number;
   init: 'none' | 'asked' | 'replied';
   /** A joiner with the Shamir seal that was asked to join, and becomes a member when it is unsealed. */
   pendingJoin: boolean;
@@ -169,9 +171,14 @@ export class World {
       node.process === 'running' &&
       !node.sealed &&
       !node.deaf &&
+      !this.stalls(node) &&
       node.removedAt === null &&
       node.data?.clusterId === this.raft?.clusterId
     );
+  }
+
+  stalls({ id, stallsUntil }: SimNode): boolean {
+    return this.now < stallsUntil && this.raft?.servers.get(id)?.voter === true && this.now % 4_000 >= 200;
   }
 
   /** Whether the node is in the place that does not lead. */
@@ -238,6 +245,7 @@ export function boot(
     removedAt: null,
     sleepUntil: 0,
     lagUntil: 0,
+    stallsUntil: 0,
     init: 'none',
     pendingJoin: false,
     proven: false,

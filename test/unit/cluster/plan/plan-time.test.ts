@@ -125,11 +125,11 @@ describe('the membership plan of a Terraform plan', () => {
     ]);
   });
 
-  test('replaces a lost machine: the new node votes before the dead one is removed', () => {
+  test('replaces a lost machine: the dead voter is removed before the new node joins', () => {
     const lost = prior('one').map((member) => (member.slot === 'b' ? { ...member, machine: 'gone' as const } : member));
     const repair = steps(lost, members('one'));
-    expect(repair.indexOf('join new b')).toBeGreaterThan(-1);
-    expect(repair.indexOf('remove old b')).toBeGreaterThan(repair.indexOf('join new b'));
+    expect(repair.indexOf('remove old b')).toBeGreaterThan(-1);
+    expect(repair.indexOf('join new b')).toBeGreaterThan(repair.indexOf('remove old b'));
   });
 
   test('replaces a tainted machine of the same image', () => {

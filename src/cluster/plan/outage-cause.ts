@@ -1,0 +1,64 @@
+import { quorumOf } from '../model/index.js';
+import { faultProblem } from '../node-faults.js';
+import { list, nodeOf, type Situation, verb } from './situation.js';
+
+/** What helps a cluster that has no leader. */
+export interface OutageCause {
+  readonly cure: string;
+  /** How long a leader may still appear without it, milliseconds. */
+  readonly patience: number;
+}
+
+/** A known cause is reported after this share of the usual patience: elections and auto-unseal are over by then. */
+const SOON = 1 / 4;
+
+/**
+ * Finds out why no leader is elected. A recovery discards data, so it is recommended only when too few voters are left
+ * for any other fix.
+ */
+export function outageCause(situation: Situation): OutageCause {
+  const { environment, timing } = situation.desired;
+  const voters = situation.facts.lastServers.filter(({ voter }) => voter).map(({ id }) => nodeOf(situation, id));
+  const present = voters.flatMap(({ id, report }) =>
+    report?.hasData && report.removed !== true && !report.faults.some(({ kind }) => kind === 'data')
+      ? [{ id, ...report }]
+      : [],
+  );
+  const quorum = quorumOf(voters.length);
+  if (present.length === 0 || present.length < quorum) return { cure: recovery(situation), patience: timing.patience };
+  const patience = timing.patience * SOON;
+  const expired = present.filter(({ certificateExpired }) => certificateExpired).map(({ id }) => id);
+  if (expired.length > 0) {
+    const cure = `The ${verb(expired, 'certificate', 'certificates')} of ${list(expired)} expired. Run \`npx quorate certs renew ${environment}\`.`;
+    return { cure, patience: 0 };
+  }
+  const open = present.filter(({ sealed }) => sealed === false);
+  const logs = (id = 'NODE') => `\`npx quorate logs ${environment} ${id}\``;
+  const shut = present
+    .filter(({ sealed, process }) => sealed === true || process === 'backing-off')
+    .map(({ id }) => id);
+  if (open.length < quorum && shut.length > 0) {
+    const cure = `${list(shut)} did not start and unseal, and no data is lost. Check that the seal is reachable and still has its key: ${logs(shut[0])} shows the engine's error. Then deploy again.`;
+    return { cure, patience };
+  }
+  const faulty = (open.length < quorum ? present : open).flatMap(({ id, faults }) => {
+    const node = situation.desired.nodes.find((one) => one.id === id) ?? { id };
+    const relevant = faults.filter(({ kind }) => kind !== 'audit' && kind !== 'unrecorded');
+    return relevant.map(
+      (fault) => faultProblem(fault.kind === 'leader' ? { ...fault, kind: 'log' } : fault, node, environment).cure,
+    );
+  });
+  if (faulty.length > 0) return { cure: [...new Set(faulty)].join(' '), patience };
+  return {
+    cure: `Enough voters have their data, so do not recover the quorum. Check ${logs(present[0]?.id)}, then deploy again.`,
+    patience: timing.patience,
+  };
+}
+
+function recovery({ following, desired: { environment } }: Situation): string {
+  const orFailOver =
+    following.length === 0
+      ? ''
+      : ` If their whole site is lost, run \`npx quorate failover ${environment} --to-followers\`.`;
+  return `Bring back enough of these nodes for a majority. If they are lost, run \`npx quorate recover quorum ${environment}\`.${orFailOver}`;
+}

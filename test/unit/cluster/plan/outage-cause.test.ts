@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest';
+import type { NodeReport, Observed } from '../../../../src/cluster/model/index.js';
+import { decide } from '../../../../src/cluster/plan/index.js';
+import { engineCapabilities } from '../../../../src/engine/index.js';
+import { decided, desired, NOW, running, started, withNode, withReport } from '../builders.js';
+
+const IDS = ['a-1', 'b-1', 'c-1'];
+const SEALED = { sealed: true, healthCode: 503 };
+const SILENT = { sealed: null, healthCode: null };
+
+/** A cluster that has waited for a leader this long, in which the first two nodes report this. */
+function leaderless(waited: number, report: Partial<NodeReport>): Observed {
+  const seen = withReport(withReport(running(IDS), 'a-1', report), 'b-1', report);
+  return { ...seen, cluster: null, facts: { ...seen.facts, waiting: { key: 'leader', since: NOW - waited } } };
+}
+
+function cureFor(observed: Observed): string {
+  const decision = decide(desired(IDS), observed, engineCapabilities(desired(IDS).engine), NOW);
+  return decision.kind === 'held' ? decision.problem.cure : decision.kind;
+}
+
+const restarted = (observed: Observed) => started(started(observed, 'a-1'), 'b-1');
+
+test('sealed voters are restarted once auto-unseal has had its turn', () => {
+  expect(decided(desired(IDS), leaderless(5_000, SEALED))).toBe('wait leader');
+  expect(decided(desired(IDS), leaderless(8_000, SEALED))).toBe('start a-1, start b-1');
+});
+
+test.each([
+  ['stay sealed', SEALED],
+  ['exit', { ...SILENT, process: 'backing-off' as const }],
+])('the seal is named when restarted engines %s', (_, report) => {
+  expect(cureFor(restarted(leaderless(16_000, report)))).toMatch(/^a-1 and b-1 did not .* the seal is reachable/);
+});
+
+test('expired certificates are named at once, and no engine is taken for hung', () => {
+  const expired = { ...SILENT, certificateExpired: true };
+  for (const waited of [1, 30_000]) expect(cureFor(leaderless(waited, expired))).toContain('certs renew prod');
+});
+
+test('a firewall is named when the voters run and find no leader', () => {
+  const faults = [{ kind: 'leader', since: '', reason: '' }] as const;
+  expect(cureFor(leaderless(16_000, { healthCode: 429, faults }))).toContain('on port 8201: a firewall');
+});
+
+test('a recovery is recommended only when too few voters have their data', () => {
+  const gone = { machine: 'gone', report: null } as const;
+  const one = withNode(restarted(leaderless(61_000, SEALED)), 'a-1', gone);
+  expect(cureFor(one)).not.toContain('recover quorum');
+  expect(cureFor(withNode(one, 'b-1', gone))).toContain('recover quorum prod');
+});
+
+test('a deploy waits for a leader that cannot audit to hand over, and then names its log', () => {
+  const faults = [{ kind: 'audit', since: '', reason: 'full' }] as const;
+  const seen = withReport(running(IDS), 'a-1', { faults });
+  const failing = { ...seen, cluster: seen.cluster && { ...seen.cluster, membership: null } };
+  expect(decided(desired(IDS), failing)).toBe('wait new-leader a-1');
+  const waiting = { key: 'new-leader a-1', since: NOW - 21_000 };
+  expect(decided(desired(IDS), { ...failing, facts: { ...seen.facts, waiting } })).toBe('held QRT-AUDIT-LOG');
+});
+
+test('a standby that cannot audit does not hold up a deploy', () => {
+  const faults = [{ kind: 'audit', since: '', reason: 'full' }] as const;
+  const seen = withNode(withReport(running(IDS), 'b-1', { faults }), 'b-1', { target: 'unhealthy' });
+  expect(decided(desired(IDS), seen)).toBe('nothing');
+});
