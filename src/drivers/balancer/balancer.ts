@@ -13,13 +13,17 @@ function isFailingOpen(targets: readonly Target[]): boolean {
 class RoundRobin {
   #turn = 0;
 
-  /** The healthy targets, starting with the next one in turn; if none is healthy, all except the draining ones. */
+  /**
+   * The healthy targets, starting with the next one in turn; if none is healthy, all except the draining ones. A preferred
+   * target comes first.
+   */
   next(targets: readonly Target[]): Target[] {
     const wanted = isFailingOpen(targets)
       ? targets.filter(({ state }) => state !== 'draining')
       : targets.filter(({ state }) => state === 'healthy');
     const first = wanted.length === 0 ? 0 : this.#turn++ % wanted.length;
-    return [...wanted.slice(first), ...wanted.slice(0, first)];
+    const inTurn = [...wanted.slice(first), ...wanted.slice(0, first)];
+    return inTurn.toSorted((a, b) => Number(b.isPreferred) - Number(a.isPreferred));
   }
 }
 
@@ -105,7 +109,7 @@ export class Balancer {
     const broken = (): void => void client.destroy();
     client.on('error', broken);
     for (const target of this.#turns.next([...this.#targets.values()])) {
-      const upstream = await this.#connect(target.address);
+      const upstream = await this.#connect(target.address, client.remoteAddress);
       if (client.destroyed) return void upstream?.destroy();
       if (upstream === null) target.refused++;
       else if (target.state === 'draining') upstream.destroy();
@@ -117,10 +121,12 @@ export class Balancer {
     client.resetAndDestroy();
   }
 
-  async #connect(address: string): Promise<Socket | null> {
+  async #connect(address: string, client = ''): Promise<Socket | null> {
     const { port, target_ports = [port], connect_timeout_ms } = this.options;
+    // A target on loopback sees the client's own address, as it does without the balancer. 127.0.0.1 is the default.
+    const from = [client, address].every((one) => one.startsWith('127.')) && client !== '127.0.0.1' ? client : '';
     for (const each of target_ports) {
-      const upstream = await tryConnect(address, each, connect_timeout_ms);
+      const upstream = await tryConnect(address, each, connect_timeout_ms, from);
       if (upstream) return upstream;
     }
     return null;
@@ -155,9 +161,9 @@ export class Balancer {
 }
 
 /** Connects, or returns null when the address refuses or does not accept in time. */
-function tryConnect(host: string, port: number, timeoutMs: number): Promise<Socket | null> {
+function tryConnect(host: string, port: number, timeoutMs: number, from: string): Promise<Socket | null> {
   return new Promise((resolve) => {
-    const socket = connect({ host, port, allowHalfOpen: true, noDelay: true });
+    const socket = connect({ host, port, ...(from && { localAddress: from }), allowHalfOpen: true, noDelay: true });
     const failed = (): void => {
       socket.destroy();
       resolve(null);

@@ -10,7 +10,8 @@ async function main(home: string): Promise<void> {
   const record = await readBalancerRecord(home);
   if (record === null) throw new Error(`${balancerFiles(home).record} is missing`);
   const { address, options, socket } = record;
-  const balancer = new Balancer(address, { ...BALANCER_RULES, ...options }, (target) => log('target', target));
+  const rules = { ...BALANCER_RULES, prefer_active: process.argv[3] !== 'spread' };
+  const balancer = new Balancer(address, { ...rules, ...options }, (target) => log('target', target));
   const store = new TargetStore(balancerFiles(home).targets);
   // Bind the address first: only one process can, and that one may replace a socket file that an earlier one left.
   await balancer.listen();
@@ -34,7 +35,7 @@ function log(event: string, fields: object): void {
 
 const home = process.argv[2];
 if (!home) {
-  process.stderr.write('The load balancer is started by its environment: balancer.mjs FOLDER\n');
+  process.stderr.write('The load balancer is started by its environment: balancer.mjs FOLDER [spread]\n');
   process.exit(1);
 }
 await main(home);

@@ -36,5 +36,10 @@ export const BALANCER_RULES = {
   busy_ms: 1_000,
   /** Whether the connections of an unhealthy target end in the same way, while a healthy one can take over. */
   reset_on_unhealthy: true,
+  /**
+   * Whether the active node gets the new connections. Standbys answer some requests with a redirect that stock clients
+   * cannot follow. A cloud's balancer cannot do this.
+   */
+  prefer_active: false,
 };
 export type BalancerRules = typeof BALANCER_RULES;

@@ -115,7 +115,12 @@ async function run(record: BalancerRecord, program: string, signal?: AbortSignal
   await spawnDetached({
     command: process.execPath,
     // Relayed data is short-lived garbage: a small young generation halves the memory after a burst, at the same speed.
-    args: ['--max-semi-space-size=1', program, record.home],
+    args: [
+      '--max-semi-space-size=1',
+      program,
+      record.home,
+      ...(process.env['QUORATE_LAB_SPREAD'] === '1' ? ['spread'] : []),
+    ],
     cwd: record.home,
     env: minimalEnvironment(),
     stdoutFile: files.log,

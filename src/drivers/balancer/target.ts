@@ -2,7 +2,7 @@ import type { ClientRequest } from 'node:http';
 import { Agent } from 'node:https';
 import type { Socket } from 'node:net';
 import { httpText } from '../../lib/index.js';
-import { reasonOf } from '../../schema/index.js';
+import { PREFERRED_HEADER, reasonOf } from '../../schema/index.js';
 import type { BalancerRules } from './options.js';
 import { Relay } from './relay.js';
 import type { TargetState, TargetStatus } from './status.js';
@@ -67,6 +67,11 @@ export class Target {
 
   get state(): TargetState {
     return this.#draining ? 'draining' : this.#health.state;
+  }
+
+  /** Whether its last health check passed and asked for the clients. */
+  get isPreferred(): boolean {
+    return this.options.prefer_active && this.#reason === null && this.#check.isPreferred;
   }
 
   get connections(): number {
@@ -165,6 +170,7 @@ export class Target {
  * the traffic.
  */
 class HealthCheck {
+  isPreferred = false;
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1, rejectUnauthorized: false });
   readonly #options: BalancerRules;
 
@@ -195,9 +201,10 @@ class HealthCheck {
     let sent: ClientRequest | undefined;
     const onRequest = (request: ClientRequest) => (sent = request);
     try {
-      return (
-        await httpText({ protocol: 'https:', host: this.address, port, path, agent: this.#agent, signal, onRequest })
-      ).status;
+      const request = { protocol: 'https:', host: this.address, port, path, agent: this.#agent, signal, onRequest };
+      const { status, headers } = await httpText(request);
+      this.isPreferred = PREFERRED_HEADER in headers;
+      return status;
     } catch (error) {
       // The target may have closed a kept connection since the last check: that says nothing about its health.
       if (sent?.reusedSocket && !signal.aborted) return await this.#get(signal);

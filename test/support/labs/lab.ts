@@ -241,6 +241,8 @@ export class Lab {
       CI: '1',
       FORCE_COLOR: '0',
       QUORATE_LAB_SEAL: SEAL,
+      // As on other platforms, clients reach standbys too.
+      QUORATE_LAB_SPREAD: '1',
       ...this.variables,
     };
   }
