@@ -11,6 +11,7 @@ export { endRefusal, forgetRefusal, lastRefusal, noteRefusal } from './last-refu
 export { updateMonitoring, writeMonitoring } from './monitoring.js';
 export { MOVED, openStore } from './open-store.js';
 export { CURRENT, knownOperatorKey, operatorKey, sshKeyPair } from './operator-key.js';
+export { awaitOrphanedApply, orphanedApply, recordApply } from './orphaned-apply.js';
 export { assertCurrentStore } from './outdated-store.js';
 export { type EnvironmentPaths, environmentPaths } from './paths.js';
 export {

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { recordApply } from '../environment/index.js';
 import type { Shell } from '../lib/index.js';
 import { type PlanMask, planMaskOf } from '../review/index.js';
 import { APPROVED_BY, PROGRESS_FILE } from '../schema/index.js';
@@ -100,18 +101,23 @@ export async function applyPlan(
     }
     if (said.type === 'outputs') outputs = plainOutputs(said.outputs, mask);
   };
+  let forget = (): void => undefined;
   try {
     const args = ['apply', '-input=false', '-json', plan.file];
     const { provider, folder } = plan;
     const own = { [PROGRESS_FILE]: file, ...(approved !== undefined && { [APPROVED_BY]: approved }) };
     const env = { ...own, ...(await provider.variablesToApply()) };
-    const onStart = (pid: number) => provider.handOver(pid, own);
+    const onStart = (pid: number) => {
+      provider.handOver(pid, own);
+      if (plan.paths) forget = recordApply(plan.paths, pid);
+    };
     const { succeeded, interrupted } = await runTerraform(args, { folder, env, onStart, onLine, onInterrupt });
     // Interrupted work closes its journal and gives up the lock.
     await provider.end();
     const seconds = (performance.now() - started) / 1000;
     return { succeeded, interrupted, problems, errors, log: log.join('\n'), outputs, seconds };
   } finally {
+    forget();
     progress.close();
     rmSync(scratch, { recursive: true, force: true });
   }

@@ -113,16 +113,16 @@ export async function showPlan(
 }
 
 /** An error that carries the end of what a program printed, without what looks like a secret. */
-export function planningFailed(what: string, output: string): QuorateError {
+export function planningFailed(
+  what: string,
+  output: string,
+  cure = 'Fix the error above, then run the command again.',
+): QuorateError {
   const lines = maskShapes(output)
     .split('\n')
     .filter((line) => line.trim() !== '');
   const end = lines.slice(-40).join('\n');
-  return new QuorateError(
-    'QRT-REVIEW-PLAN',
-    end === '' ? what : `${what}:\n${end}`,
-    'Fix the error above, then run the command again.',
-  );
+  return new QuorateError('QRT-REVIEW-PLAN', end === '' ? what : `${what}:\n${end}`, cure);
 }
 
 const INTERVAL_MS = 50;

@@ -1,7 +1,13 @@
 import { chmodSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mirrorObstacle } from '../distribution/index.js';
-import { projectFolder } from '../environment/index.js';
+import {
+  awaitOrphanedApply,
+  type EnvironmentPaths,
+  environmentPaths,
+  originalName,
+  projectFolder,
+} from '../environment/index.js';
 import type { StoredObject } from '../platforms/index.js';
 import { parseJson, planMaskOf } from '../review/index.js';
 import { environmentName, hasCode } from '../schema/index.js';
@@ -27,6 +33,8 @@ export interface StackPlan {
   readonly refreshed: boolean;
   /** Terraform's errors when planning failed but still left a plan, else null. */
   readonly complaint: string | null;
+  /** Where its apply is recorded while it runs. @default nowhere */
+  readonly paths?: EnvironmentPaths | undefined;
   /** The provider that made it, and continues running for its apply. */
   readonly provider: RunningProvider;
   /** Removes the plan, and ends the provider. */
@@ -61,11 +69,16 @@ export interface PlanOptions {
  */
 export async function planStack(name: string, options: PlanOptions): Promise<StackPlan> {
   // Without a project there is nothing to download a program for: synthesis says so.
-  if (hasStacks(options.cwd)) await chooseTerraform(options.cwd, name);
-  return await withProvider((provider) => {
-    startEarly(provider, options.cwd, name);
+  const { cwd } = options;
+  if (hasStacks(cwd)) await chooseTerraform(cwd, name);
+  const isKnown = hasStacks(cwd) && environmentName.safeParse(name).success;
+  const paths = isKnown ? environmentPaths(projectFolder(cwd), originalName(cwd, name)) : undefined;
+  if (paths) await awaitOrphanedApply(paths, name, options.note);
+  const plan = await withProvider((provider) => {
+    startEarly(provider, cwd, name);
     return planProject(name, options, provider);
   });
+  return { ...plan, paths };
 }
 
 /**
@@ -158,7 +171,8 @@ async function planFolder(
     }
     const said =
       halfMade.length === 0 ? (ownErrors(planned.output) ?? planned.output) : `${planned.output}\n${wayOut(halfMade)}`;
-    const failure = planned.succeeded ? null : planningFailed(`planning ${stack.name} failed`, said);
+    const cure = STATE_LOCKED.test(said) ? lockedCure(stack.name) : undefined;
+    const failure = planned.succeeded ? null : planningFailed(`planning ${stack.name} failed`, said, cure);
     // A plan that failed but left a file is shown, together with its errors.
     if (failure && (planned.interrupted || !existsSync(file))) throw failure;
     closePlan(file);
@@ -183,6 +197,12 @@ async function planFolder(
 /** Closes a plan to other users: `cdktf diff` leaves one in the stack's directory, and earlier versions of Quorate did. */
 function closePlan(file: string): void {
   if (existsSync(file)) chmodSync(file, 0o600);
+}
+
+const STATE_LOCKED = /Error acquiring the state lock/;
+
+function lockedCure(name: string): string {
+  return `Another Terraform is working on ${name}: "Who" above names its user and host. Wait for it; \`npx quorate watch ${name}\` shows its steps. If it no longer runs, release the lock with \`force-unlock\` and the ID above.`;
 }
 
 const ASKS_FOR_INIT = /\b(?:terraform|tofu)\s+init\b/;
