@@ -32,7 +32,7 @@ export function planCommand(shell: Shell = processShell): Command {
         const seen = await observeWithSettings(environment);
         if (!seen) throw notDeployed(environment);
         await assertCurrentStore(environment, seen.look);
-        const report = planReportOf(seen.spec, seen.look, Date.now());
+        const report = planReportOf(seen.spec, seen.look, Date.now(), seen.namespaces);
         shell.print(
           json ? JSON.stringify(report, null, 2) : renderPlan(report, paintFor(shell.interactive, shell.env)),
         );

@@ -17,6 +17,13 @@ export { type KeysState, keysState } from './keys/state.js';
 export { type ClientIdentity, Logins } from './logins.js';
 export * from './model/index.js';
 export {
+  namespaceRisk,
+  namespaceWarning,
+  type SealableNamespace,
+  sealableNamespaces,
+  sealedNamespaces,
+} from './namespaces.js';
+export {
   assertLed,
   assertOneVersion,
   awaitActive,
@@ -80,7 +87,7 @@ export {
 export { type ClusterMember, type ClusterSpec, identityOf, membersOf } from './spec/cluster-spec.js';
 export { capabilitiesNow, desiredOf } from './spec/desired.js';
 export { AUTOPILOT_INTERVAL_MS, nodeConfigurationOf, runtimeConfigurationOf } from './spec/runtime.js';
-export { deleteSpec, deployedBefore, deployedWith, readSpec, writeSpec } from './spec/spec-store.js';
+export { deleteSpec, deployedBefore, deployedWith, hasOlderPolicies, readSpec, writeSpec } from './spec/spec-store.js';
 export { quorumLost } from './status/cause.js';
 export { lostSlots } from './status/lost-slots.js';
 export type { SealServerView } from './status/problems.js';

@@ -33,6 +33,8 @@ export interface EngineCapabilities {
    * the record empty after a rekey (measured).
    */
   readonly sharesNamed: boolean;
+  /** A namespace can have a seal of its own, which every change of the leader closes. Measured with 2.7.2. */
+  readonly sealableNamespaces: boolean;
   /** After a restore, standbys keep the old mount table until they are restarted. */
   readonly restartStandbysAfterRestore: boolean;
   /**
@@ -70,6 +72,7 @@ const RANGES: Readonly<Record<EngineName, Ranges>> = {
     strictPolicies: '>=1.21.0',
     strictAuditModes: '>=1.20.1',
     sharesNamed: '*',
+    sealableNamespaces: 'none',
     restartStandbysAfterRestore: 'none',
     losesVersionedSecrets: 'none',
     snapshotShortensLog: '*',
@@ -85,6 +88,7 @@ const RANGES: Readonly<Record<EngineName, Ranges>> = {
     strictPolicies: 'none',
     strictAuditModes: 'none',
     sharesNamed: '<2.6.0',
+    sealableNamespaces: '>=2.6.0',
     restartStandbysAfterRestore: '*',
     losesVersionedSecrets: '*',
     snapshotShortensLog: '<2.7.0',
@@ -108,6 +112,7 @@ export function engineCapabilities({ name, version }: EngineRelease): EngineCapa
     strictPolicies: has('strictPolicies'),
     strictAuditModes: has('strictAuditModes'),
     sharesNamed: has('sharesNamed'),
+    sealableNamespaces: has('sealableNamespaces'),
     restartStandbysAfterRestore: has('restartStandbysAfterRestore'),
     losesVersionedSecrets: has('losesVersionedSecrets'),
     snapshotShortensLog: has('snapshotShortensLog'),

@@ -9,8 +9,10 @@ import {
   type OperationFacts,
   observe,
   readSpec,
+  type SealableNamespace,
   SettingsCheck,
   type SettingsScope,
+  sealableNamespaces,
 } from '../cluster/index.js';
 import { bundle, operatorIdentityFor, type RoleName, SealedStore } from '../custody/index.js';
 import { slownessOf } from '../schema/index.js';
@@ -73,12 +75,17 @@ export async function observeCluster(
 export async function observeWithSettings(
   environment: Environment,
   scope?: SettingsScope,
-): Promise<{ readonly spec: ClusterSpec; readonly look: Look } | undefined> {
-  return await looked(environment, async (access, spec, facts) => {
+): Promise<
+  { readonly spec: ClusterSpec; readonly look: Look; readonly namespaces: readonly SealableNamespace[] } | undefined
+> {
+  let namespaces: readonly SealableNamespace[] = [];
+  const seen = await looked(environment, async (access, spec, facts) => {
     const look = await observe(access, spec, facts);
     const differences = await new SettingsCheck(access, spec, 'configure', scope).differences(look);
+    namespaces = await sealableNamespaces(access, look);
     return { ...look, observed: { ...look.observed, differences } };
   });
+  return seen && { ...seen, namespaces };
 }
 
 async function looked(

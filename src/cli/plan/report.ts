@@ -4,6 +4,7 @@ import {
   desiredOf,
   type Look,
   membersOf,
+  namespaceRisk,
   noteObservation,
   type PlannedStep,
   type PlanProblem,
@@ -12,6 +13,7 @@ import {
   planAtPlanTime,
   problemAtPlanTime,
   type Risk,
+  type SealableNamespace,
   statusOf,
 } from '../../cluster/index.js';
 import { engineCapabilities } from '../../engine/index.js';
@@ -58,8 +60,14 @@ export interface PlanReport {
 }
 
 /** Reports desired and observed nodes, and what a deploy of the same stack would do. */
-export function planReportOf(spec: ClusterSpec, look: Look, now: number): PlanReport {
+export function planReportOf(
+  spec: ClusterSpec,
+  look: Look,
+  now: number,
+  namespaces: readonly SealableNamespace[] = [],
+): PlanReport {
   const { outcome, steps, risks, problem, replaced } = foresee(spec, look, now);
+  const sealing = steps.length > 0 ? namespaceRisk(namespaces) : null;
   return {
     environment: spec.environment,
     cluster_id: look.observed.cluster?.clusterId ?? null,
@@ -68,7 +76,7 @@ export function planReportOf(spec: ClusterSpec, look: Look, now: number): PlanRe
     paused: look.observed.paused,
     nodes: nodes(spec, look, new Set(replaced)),
     steps,
-    risks,
+    risks: sealing ? [...risks, sealing] : risks,
     problem: problem && { code: problem.code, message: problem.message, fix: problem.cure },
   };
 }

@@ -1,6 +1,7 @@
 import { EngineError, EngineUnreachable } from '../../engine/index.js';
 import type { CataloguePlugin, PluginList } from '../../schema/index.js';
 import type { ClusterAccess } from '../access.js';
+import { readNamespaces } from '../namespaces.js';
 import type { SeenNode } from '../observe/nodes.js';
 import { type Look, leaderOf } from '../observe/observe.js';
 import { type Mounts, unserved } from './plugins-in-use.js';
@@ -46,7 +47,7 @@ export class PluginCheck {
     const failures = this.#failures.get(image) ?? 0;
     const node = nodes[failures % nodes.length];
     if (node === undefined || failures >= MOST_TRIES) return [];
-    const mounts = await this.#mounts(leader.machine.address);
+    const mounts = await this.#mounts(leader);
     if (mounts === null) return [];
     const plugins = await this.#plugins(node.machine.id);
     if (plugins === null) {
@@ -66,10 +67,19 @@ export class PluginCheck {
   }
 
   /** Null while the leader does not answer. Empty for older clusters, whose operators may not read the mounts. */
-  async #mounts(leader: string): Promise<{ readonly secret: Mounts; readonly auth: Mounts } | null> {
+  async #mounts({ machine, status }: SeenNode): Promise<{ readonly secret: Mounts; readonly auth: Mounts } | null> {
+    const { logins } = this.access;
     try {
-      const active = await this.access.logins.as('operator', leader);
+      const active = await logins.as('operator', machine.address);
       const [secret, auth] = await Promise.all([active.mounts.list(), active.auth.list()]);
+      const namespaces = status?.engine?.release?.name === 'openbao' ? await readNamespaces(active) : [];
+      for (const { path } of namespaces.filter(({ sealed }) => sealed !== true)) {
+        const inside = (await logins.as('configure', machine.address)).inNamespace(path);
+        const below = (mounts: Mounts) =>
+          Object.fromEntries(Object.entries(mounts).map(([at, one]) => [path + at, one]));
+        Object.assign(secret, below(await inside.mounts.list()));
+        Object.assign(auth, below(await inside.auth.list()));
+      }
       return { secret, auth };
     } catch (error) {
       if (error instanceof EngineError) return error.status === 403 ? { secret: {}, auth: {} } : null;

@@ -96,7 +96,7 @@ export function lackedBy({ name, version }: EngineRelease, plugins: readonly str
 
 /**
  * Plugins that the catalog has and that the next image loses or has as another program. The catalog decides and
- * not the mounts, because no role of ours sees database connections or the mounts of namespaces.
+ * not the mounts, because a plan sees neither database connections nor the mounts of namespaces.
  *
  * @param seen has what {@link registeredPlugins} found
  */

@@ -68,7 +68,7 @@ function issuer({ name }: ClusterSpec, signer: Signer, authority: string, nodes:
       const certificate = new X509Certificate(present);
       const above = new X509Certificate(authority);
       if (!certificate.verify(above.publicKey)) return 'is under another CA';
-      if (!(await isBoundTo(present, namesOfAll(nodes)))) return 'can issue certificates for names that are not nodes';
+      if (!(await isBoundTo(present, namesOfAll(nodes)))) return 'is limited to another set of nodes';
       if ((await engine.list(`${RENEWAL_MOUNT}/keys`)).length > 1) return 'still has the keys of former issuers';
       const end = Date.parse(certificate.validTo);
       // An issuer cannot outlast a customer's own CA, and neither could a new one.

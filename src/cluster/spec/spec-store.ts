@@ -32,6 +32,16 @@ export async function deployedBefore(store: EnvironmentStore, attribute: keyof C
   return value !== undefined && !(attribute in decodeJson(z.looseObject({}), value.body, KEY));
 }
 
+/** Raised with every change of Quorate's own policies and roles. `long/released` checks that. */
+const POLICY_REVISION = 1;
+const recordedRevision = z.object({ policy_revision: z.number().default(0) });
+
+/** Whether the last deploy was made by a release that gave Quorate's own roles other policies. */
+export async function hasOlderPolicies(store: EnvironmentStore): Promise<boolean> {
+  const value = await store.get(KEY);
+  return value !== undefined && decodeJson(recordedRevision, value.body, KEY).policy_revision < POLICY_REVISION;
+}
+
 /** Earlier releases did not record the tool, and ran Terraform unless a variable specified another. */
 const recordedTool = z.object({ tool: z.enum(['terraform', 'opentofu']).default('terraform') });
 
@@ -42,7 +52,7 @@ export async function deployedWith(store: EnvironmentStore): Promise<TerraformTo
 }
 
 export async function writeSpec(store: EnvironmentStore, spec: ClusterSpec, tool?: TerraformTool): Promise<void> {
-  await store.put(KEY, encodeJson({ ...spec, tool }));
+  await store.put(KEY, encodeJson({ ...spec, tool, policy_revision: POLICY_REVISION }));
 }
 
 export async function deleteSpec(store: EnvironmentStore): Promise<void> {

@@ -3,6 +3,7 @@ import { type AutopilotSettings, PORTS, type Step } from '../../schema/index.js'
 import type { HookRun } from '../execute/hook-run.js';
 import { coreMounts } from '../execute/plugins-in-use.js';
 import { formerSharesFor } from '../keys/shares.js';
+import { namespaceWarning } from '../namespaces.js';
 import { giveSealKey, rotateSealKey } from '../peer-seal/give.js';
 import { restoreSnapshot } from '../restore/restore-snapshot.js';
 import { findStored } from '../snapshots/stored.js';
@@ -42,7 +43,10 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
       await renewSealToken(context, step.node);
       return await (await platform.agent(step.node)).restart();
     case 'restart':
-      if (await leads(context, await addressOf(context, step.node))) await assertSecretsSaved(context);
+      if (await leads(context, await addressOf(context, step.node))) {
+        await assertSecretsSaved(context);
+        await warnOfNamespaces(context);
+      }
       return await (await platform.agent(step.node)).restart();
     case 'wake':
       return await (await platform.agent(step.node)).restart();
@@ -68,6 +72,7 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
       return await demote(context, step.node);
     case 'step-down':
       await assertSecretsSaved(context);
+      await warnOfNamespaces(context);
       await nameSuccessors(context, step.node);
       return await stepDown(context, step.node);
     case 'remove':
@@ -96,6 +101,11 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
       await context.access.sealed.apply({ event: 'migrated', seal: step.seal });
       return;
   }
+}
+
+async function warnOfNamespaces(context: StepContext): Promise<void> {
+  const warning = await namespaceWarning(context);
+  if (warning !== null) context.progress(warning);
 }
 
 /** A node whose engine cannot forward to the next leader relays clients that others redirect to it. */

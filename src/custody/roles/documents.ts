@@ -39,7 +39,7 @@ export function policyDocuments(
 }
 
 /** Everything. By default this role exists in labs only; elsewhere administrators start with `quorate keys root`. */
-const adminRules: PolicyRules = { '*': ['create', 'read', 'update', 'delete', 'list', 'sudo'] };
+const adminRules: PolicyRules = { '*': ['create', 'read', 'update', 'patch', 'delete', 'list', 'sudo'] };
 
 /**
  * Nodes take snapshots, which only the seal can open. The leader reads how many leases there are, and who votes: it may
@@ -60,6 +60,17 @@ const agentRules: PolicyRules = {
  */
 const gateRules: PolicyRules = { 'auth/token/revoke-self': ['update'] };
 
+/** How many levels of namespaces Quorate's roles can list. A policy has no wildcard for several path segments. */
+export const NAMESPACE_DEPTH = 4;
+
+/** Lists namespaces, and reads whether they are sealed. */
+const namespaceRules: PolicyRules = Object.fromEntries(
+  Array.from({ length: NAMESPACE_DEPTH }, (_, depth) => `${'+/'.repeat(depth)}sys/namespaces`).flatMap((path) => [
+    [path, ['list']],
+    [`${path}/+/seal-status`, ['read']],
+  ]),
+);
+
 /** Reads the state of the cluster, but no secrets and no leases. */
 const stateRules: PolicyRules = {
   'sys/storage/raft/configuration': ['read'],
@@ -70,6 +81,7 @@ const stateRules: PolicyRules = {
   'sys/host-info': ['read'],
   'sys/config/state/sanitized': ['read'],
   'sys/metrics': ['read'],
+  ...namespaceRules,
   'auth/token/lookup-self': ['read'],
 };
 
@@ -177,6 +189,13 @@ const ownRules: PolicyRules = {
   'sys/audit': ['read', 'sudo'],
   'sys/audit/quorate-*': ['create', 'update', 'delete', 'sudo'],
   'sys/storage/raft/autopilot/configuration': ['read', 'update'],
+  // Tells which plugins the namespaces use. These patterns could also match a secret, so other roles do not have them.
+  ...Object.fromEntries(
+    Array.from({ length: NAMESPACE_DEPTH }, (_, depth) => '+/'.repeat(depth + 1)).flatMap((namespace) => [
+      [`${namespace}sys/mounts`, ['read']],
+      [`${namespace}sys/auth`, ['read']],
+    ]),
+  ),
   // Has the issuer of identity tokens, and nothing else.
   'identity/oidc/config': ['read', 'update'],
   // Tells which nodes are members: only their certificates are accepted.

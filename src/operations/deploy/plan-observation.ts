@@ -5,14 +5,18 @@ import {
   type Logins,
   type Look,
   leaderOf,
+  NO_FACTS,
+  namespaceRisk,
   observe,
+  type Risk,
   readSpec,
   registeredPlugins,
   SettingsCheck,
+  sealableNamespaces,
   specialPlugins,
 } from '../../cluster/index.js';
 import { KnownAuthorities, WorkingStore } from '../../custody/index.js';
-import { EngineError, EngineUnreachable, executableAudit } from '../../engine/index.js';
+import { EngineError, EngineUnreachable, engineCapabilities, executableAudit } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
 import {
   clusterPlatform,
@@ -96,6 +100,18 @@ async function lookAsObserver(
     return { look: { ...look, observed: { ...look.observed, differences } }, special };
   } finally {
     await logins.close();
+  }
+}
+
+/** Which namespaces a change of the leader would seal; null for none, and without a login for plans. */
+export async function namespaceRiskToPlan(environment: Environment): Promise<Risk | null> {
+  const [spec, access] = await Promise.all([readSpec(environment.store), readPlanningAccess(environment.store)]);
+  if (!spec || !access || !engineCapabilities(spec.engine).sealableNamespaces) return null;
+  const view = await viewToPlan(environment, spec, access, { elsewhere: await isRemote(environment) });
+  try {
+    return namespaceRisk(await sealableNamespaces(view, await observe(view, spec, NO_FACTS)));
+  } finally {
+    await view.logins.close();
   }
 }
 

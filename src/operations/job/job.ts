@@ -1,4 +1,4 @@
-import type { Convergence, JobContext } from '../../cluster/index.js';
+import { type Convergence, type JobContext, namespaceWarning } from '../../cluster/index.js';
 import { type AnyStep, describeStep, reasonOf, type StepRecord } from '../../schema/index.js';
 
 /** One step of an operator's command, announced before it is run. */
@@ -30,8 +30,28 @@ export async function runJob<R>(
   interrupted: readonly StepRecord[] = [],
 ): Promise<R> {
   const job = await prepare(work, interrupted);
+  const warning = await warningOf(work, job.steps);
+  if (warning !== null) work.progress(warning);
   for (const one of job.steps) await runStep(work, one);
   return await job.conclude(work);
+}
+
+/** Steps after which another process may be the active one. */
+const ENDS_LEADERSHIP: readonly AnyStep['type'][] = [
+  'step-down',
+  'restart',
+  'restart-where-needed',
+  'restore-into',
+  'restore-cluster',
+  'start-recovery-mode',
+  'cut-power',
+  'reboot',
+  'cut-zone-off',
+];
+
+/** What these steps may do to clients besides their purpose; null for nothing. */
+export async function warningOf(context: JobContext, steps: readonly JobStep[]): Promise<string | null> {
+  return steps.some(({ step }) => ENDS_LEADERSHIP.includes(step.type)) ? await namespaceWarning(context) : null;
 }
 
 async function runStep(work: Convergence, { step, reason, run }: JobStep): Promise<void> {

@@ -3,7 +3,7 @@ import { assertCurrentStore, type Environment, withCluster } from '../../environ
 import { versionTrial } from '../../sandbox/index.js';
 import { describeStep } from '../../schema/index.js';
 import { interruptedSteps } from '../../state/index.js';
-import { type Preparation, runJob } from './job.js';
+import { type Preparation, runJob, warningOf } from './job.js';
 import { type Operation, operate } from './operate.js';
 
 /** The steps that an operator's command would run now, in order. Takes no lock and changes nothing. */
@@ -18,7 +18,11 @@ export async function foresee(
   const interrupted = await interruptedSteps(environment.store, kind);
   return await withCluster(environment, spec, async (access) => {
     const { steps } = await prepare({ access, spec, signal }, interrupted);
-    return steps.map(({ step, reason }) => ({ step: describeStep(step), reason }));
+    const warning = await warningOf({ access, spec, signal }, steps);
+    return steps.map(({ step, reason }, index) => ({
+      step: describeStep(step),
+      reason: warning !== null && index === steps.length - 1 ? `${reason}. ${warning}` : reason,
+    }));
   });
 }
 

@@ -1,4 +1,4 @@
-import { deployedBefore, type Look, type SealServerView, statusOf } from '../../cluster/index.js';
+import { hasOlderPolicies, type Look, type SealServerView, sealedNamespaces, statusOf } from '../../cluster/index.js';
 import { knownReleaseData } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
 import {
@@ -7,13 +7,11 @@ import {
   findSealServer,
   lastRefusal,
   observeWithSettings,
+  orphanedApply,
 } from '../../environment/index.js';
 import { isRemote } from '../../platforms/index.js';
 import { deployCommand, hasCode, type StatusReport, safetyOf, supportGap } from '../../schema/index.js';
 import { lastDrill } from '../drills/restore-record.js';
-
-/** An attribute that was added with the last change of Quorate's own policies and roles. `e2e/released` checks that. */
-const SINCE_CURRENT_SETTINGS = 'hosts';
 
 /** What `quorate status --json` prints. */
 export interface Status extends StatusReport {
@@ -24,7 +22,7 @@ export interface Status extends StatusReport {
 /** The report of `quorate status`; undefined before the first deploy. Changes nothing. */
 export async function readStatus(environment: Environment): Promise<Status | undefined> {
   await assertOwnStore(environment);
-  const isOlder = await deployedBefore(environment.store, SINCE_CURRENT_SETTINGS);
+  const isOlder = await hasOlderPolicies(environment.store);
   const [seen, balancer, sealServer, drill, snapshots, last_refusal] = await Promise.all([
     // Drift is a problem. Settings that only a newer Quorate wants are not.
     observeWithSettings(environment, isOlder ? 'stack' : 'all'),
@@ -36,7 +34,15 @@ export async function readStatus(environment: Environment): Promise<Status | und
   ]);
   const restoreDrill = drill && { when: drill.when, snapshot: drill.snapshot };
   if (!seen) return undefined;
-  const report = statusOf(seen.spec, seen.look, balancer, sealServer);
+  const ofCluster = statusOf(seen.spec, seen.look, balancer, sealServer);
+  const orphan = orphanedApply(environment.paths, environment.name);
+  const cause = orphan && { code: orphan.code, message: orphan.message, fix: orphan.cure };
+  // While that deploy runs, another one is no fix for anything.
+  const ofNodes = cause
+    ? [cause, ...ofCluster.problems.map((one) => ({ ...one, fix: cause.fix }))]
+    : ofCluster.problems;
+  const problems = [...ofNodes, ...sealedNamespaces(seen.namespaces)];
+  const report = { ...ofCluster, healthy: problems.length === 0, problems };
   const inEscrow = snapshots.find(({ kind, cluster_id }) => kind === 'escrow' && cluster_id === report.cluster_id);
   const escrow = inEscrow ? { when: inEscrow.taken, snapshot: inEscrow.id } : null;
   const now = Date.now();

@@ -3,7 +3,7 @@ import { type ClusterSpec, describeHolders, FactsStore, type Look, lostSlots } f
 import { assertCurrentStore, type Environment } from '../../environment/index.js';
 import { namesCertificateDue } from '../../operations/certificates/names-certificate.js';
 import { convergeCluster } from '../../operations/deploy/converge.js';
-import { observeForPlan, type PlanObservation } from '../../operations/deploy/plan-observation.js';
+import { namespaceRiskToPlan, observeForPlan, type PlanObservation } from '../../operations/deploy/plan-observation.js';
 import { assertSameName } from '../../operations/deploy/unchangeable.js';
 import { dissolveCluster } from '../../operations/destroy/dissolve.js';
 import { keepLastDeploy } from '../../operations/heal/last-deploy.js';
@@ -56,7 +56,10 @@ export const cluster = defineResource(quorateCluster).handledBy({
     const holders = holdersOf(work.config.custody);
     const voters =
       work.prior?.converged === false ? await readVoters(work.provider.environment(work.prior.environment)) : null;
-    if (planMembership(work, returnTo, holders, voters, await secondLeads(work))) await warnIfPaused(work);
+    if (planMembership(work, returnTo, holders, voters, await secondLeads(work))) {
+      await warnIfPaused(work);
+      await warnOfNamespaces(work);
+    }
     warnOfOtherHolders(work, holders);
     await warnOfMovedReads(work);
     await checkFirstDeploy(work);
@@ -176,6 +179,11 @@ async function warnIfPaused({ config, provider, warn }: PlanWork): Promise<void>
   if (typeof config.environment !== 'string') return;
   const notice = await pauseNotice(provider.environment(config.environment));
   if (notice !== null) warn(notice, `Nothing is changed until you run: quorate resume ${config.environment}`);
+}
+
+async function warnOfNamespaces({ prior, provider, warn }: PlanWork): Promise<void> {
+  const risk = prior && (await namespaceRiskToPlan(provider.environment(prior.environment)));
+  if (risk) warn(`${risk.code}: this change may seal namespaces`, risk.message);
 }
 
 /** The people who are to hold shares, as text for a plan; null when no person does, or when it is not known yet. */

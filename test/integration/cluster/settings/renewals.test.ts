@@ -87,7 +87,7 @@ describe.runIf(HAS_VAULT)('the issuer of a cluster on a real engine', () => {
     expect(await isBoundTo(await present(), namesOfAll(nodesOf(wanted)))).toBe(true);
     expect(await keep()).toEqual([]);
     const others = spec([MEMBER, ...FORMER]);
-    expect(await keep(others)).toContain(`issuer ${RENEWAL_MOUNT} can issue certificates for names that are not nodes`);
+    expect(await keep(others)).toContain(`issuer ${RENEWAL_MOUNT} is limited to another set of nodes`);
     expect(await isBoundTo(await present(), namesOfAll(nodesOf(others)))).toBe(true);
     expect(await root.list(`${RENEWAL_MOUNT}/issuers`)).toHaveLength(1);
     expect(await root.list(`${RENEWAL_MOUNT}/keys`)).toHaveLength(1);

@@ -11,6 +11,7 @@ describe('the policies', () => {
     for (const role of ['quorate-operator', 'quorate-gate', 'quorate-agent']) {
       for (const path of pathsOf(policies[role])) {
         if (role === 'quorate-operator' && /^sys\/(mounts|auth)$/.test(path ?? '')) continue;
+        if (role === 'quorate-operator' && /^(\+\/)*sys\/namespaces(\/\+\/seal-status)?$/.test(path ?? '')) continue;
         expect(path).not.toMatch(/^sys\/(policies|policy|auth|audit|mounts|seal$|raw)|\*|\+/);
       }
     }
