@@ -11,6 +11,7 @@ const mayRun = (...programs: readonly string[]) =>
   process.getuid?.() === 0 && programs.every((name) => FOLDERS.some((folder) => existsSync(path.join(folder, name))));
 
 export const HAS_FIREWALL = mayRun('nft');
+export const HAS_VOLUMES = mayRun('mount');
 export const HAS_DISKS = mayRun('mkfs.ext4', 'fsfreeze') && existsSync('/dev/loop-control');
 
 /** Ends a fault. */
@@ -30,6 +31,35 @@ export function blockClusterPort(address: string): Promise<Undo> {
   const rules = `table ip ${table} { chain out { type filter hook output priority 0;
     ip daddr ${address} tcp dport ${PORTS.cluster} drop; ip saddr ${address} tcp sport ${PORTS.cluster} drop; }; }`;
   return hold('nft "$2"', 'nft delete table ip "$1"', table, rules);
+}
+
+/**
+ * Drops all packets between the engine of one node of a lab and the cluster ports of the others, in both directions. Its
+ * own connections come from 127.0.0.1: they are known by their ports, and later ones by a control group.
+ */
+export async function isolateEngine(address: string, pid: number): Promise<Undo> {
+  const unblock = await blockClusterPort(address);
+  const [table, root] = [`quorate_test_${pid}`, existsSync('/sys/fs/cgroup/unified') ? 'unified/' : ''];
+  const script = `group=/sys/fs/cgroup/${root}$1; home=/sys/fs/cgroup/${root}$(sed -n 's/^0:://p' /proc/$2/cgroup)
+    mkdir "$group" && echo "$2" > "$group/cgroup.procs" &&
+    ports=$(ss -Htnp 'dport = :${PORTS.cluster}' | awk -v own="pid=$2," 'index($0, own) { sub(/.*:/, "", $4); printf ", %s", $4 }') &&
+    nft "table ip $1 { chain out { type filter hook output priority 0;
+      ip daddr 127.0.0.0/8 tcp dport ${PORTS.cluster} socket cgroupv2 level 1 \\"${root}$1\\" drop;
+      ip daddr 127.0.0.0/8 tcp dport ${PORTS.cluster} tcp sport { 0$ports } drop; }; }"`;
+  const release = await hold(
+    script,
+    'nft delete table ip "$1"; echo "$2" > "$home/cgroup.procs"; rmdir "$group"',
+    table,
+    `${pid}`,
+  );
+  return async () => void (await Promise.all([unblock(), release()]));
+}
+
+/** Mounts a small file system without free space, with one empty file. */
+export function fullVolume(folder: string, file: string): Promise<Undo> {
+  const fill =
+    'mount -t tmpfs -o size=16k none "$1" && : > "$1/$2" && { cat /dev/zero > "$1/fill" 2>/dev/null; true; }';
+  return hold(fill, 'umount -l "$1"', folder, file);
 }
 
 /** A file system in a file, mounted over a folder, with that folder's content. */

@@ -25,20 +25,25 @@ const MOST_COMMANDS = 3;
 export class Scene {
   /** Every command that the operator typed, with its exit code. */
   readonly typed: string[] = [];
-  readonly lab = Lab.create({ label: 'troubles' });
+  readonly lab: Lab;
   readonly random: Random;
-  access = new LabAccess(this.lab);
+  access: LabAccess;
   /** The clients log in with it, also after the project has moved. */
-  private readonly ofClients = new LabAccess(this.lab);
+  private readonly ofClients: LabAccess;
   private clients: readonly CountingClient[] = [];
   private clusterId: string | null = null;
 
-  constructor(seed: number) {
+  /** @param variables of the lab's commands */
+  constructor(seed: number, variables: Readonly<Record<string, string>> = {}) {
+    this.lab = Lab.create({ label: 'troubles', variables });
+    this.access = new LabAccess(this.lab);
+    this.ofClients = new LabAccess(this.lab);
     this.random = new Random(seed);
   }
 
-  async open(): Promise<void> {
-    await this.lab.deploy();
+  /** @param variables of the first deploy */
+  async open(variables: Readonly<Record<string, string>> = {}): Promise<void> {
+    await this.lab.deploy(variables);
     const balancer = await this.access.balancer();
     await this.access.prepareMount(balancer);
     this.clusterId = (await this.lab.status()).cluster_id;
@@ -82,17 +87,22 @@ export class Scene {
     await this.look(`status names ${code} of ${id}`, ({ healthy, problems }) => !healthy && problems.some(isIt));
   }
 
-  /** Waits until the node's metrics have the fault, from which Prometheus raises its alert. */
-  async metricsShow(kind: FaultKind, { address }: Member): Promise<void> {
+  /** What the node's agent answers on its probe port. */
+  async probe(path: string, { address }: Member): Promise<string> {
     const ca = bundle((await this.access.environment.signer.authorities()).server);
+    const signal = AbortSignal.timeout(PATIENCE_MS);
+    const [response] = await once(
+      get(`https://${address}:${PORTS.probe}${path}`, { ca, agent: false, signal }),
+      'response',
+    );
+    return await consume(response);
+  }
+
+  /** Waits until the node's metrics have the fault, from which Prometheus raises its alert. */
+  async metricsShow(kind: FaultKind, node: Member): Promise<void> {
     const line = new RegExp(`^quorate_node_fault\\{.*kind="${kind}".*\\} 1$`, 'm');
     await until(`the metrics have the fault ${kind}`, async () => {
-      const signal = AbortSignal.timeout(PATIENCE_MS);
-      const [response] = await once(
-        get(`https://${address}:${PORTS.probe}/metrics`, { ca, agent: false, signal }),
-        'response',
-      );
-      const metrics = await consume(response);
+      const metrics = await this.probe('/metrics', node);
       return line.test(metrics) || (await delay(BETWEEN_LOOKS_MS, { not: metrics }));
     });
   }

@@ -11,6 +11,7 @@ import { freezeByPidFile, killByPidFiles } from '../labs/processes.js';
 import { until } from '../until.js';
 import { blockClusterPort, HAS_DISKS, HAS_FIREWALL, OwnDisk, takeClusterPort, type Undo } from './host.js';
 import type { Member, Scene } from './scene.js';
+import { UNSERVED } from './unserved.js';
 
 /** Something that goes wrong in a healthy lab. */
 export interface Trouble {
@@ -34,6 +35,7 @@ export const TROUBLES: readonly Trouble[] = [
   { name: 'an engine hangs', happen: hangingEngine },
   { name: 'the leader is sealed by hand', happen: sealedLeader },
   { name: 'a machine is lost', happen: lostMachine },
+  ...UNSERVED,
 ];
 
 const PAGE = 4_096;
@@ -87,8 +89,19 @@ async function removedNode(scene: Scene): Promise<void> {
   await scene.followStatus();
 }
 
-/** All files of the machine are on the disk, so that the file calls of its agent hang, too. */
-async function hangingDisk(scene: Scene): Promise<void> {
+function hangingDisk(scene: Scene): Promise<void> {
+  return onOwnDisks(scene, async (leader, disk) =>
+    during(await disk.freeze(), async () => {
+      await scene.clientsCount();
+      await scene.told('QRT-DISK-HANGS', leader);
+      await scene.metricsShow('disk', leader);
+      await scene.outOfBalancer(leader);
+    }),
+  );
+}
+
+/** All files of a machine are on its disk, so that the file calls of its agent hang, too. */
+export async function onOwnDisks(scene: Scene, work: (leader: Member, disk: OwnDisk) => Promise<void>): Promise<void> {
   const { nodes } = await scene.lab.status();
   const disks = new Map<string, OwnDisk>();
   await powerOff(scene);
@@ -98,12 +111,7 @@ async function hangingDisk(scene: Scene): Promise<void> {
     await scene.followStatus();
     await scene.clientsCount();
     const leader = await scene.member('active');
-    await during(await (disks.get(leader.id) as OwnDisk).freeze(), async () => {
-      await scene.clientsCount();
-      await scene.told('QRT-DISK-HANGS', leader);
-      await scene.metricsShow('disk', leader);
-      await scene.outOfBalancer(leader);
-    });
+    await work(leader, disks.get(leader.id) as OwnDisk);
     await scene.look('the node is back without a command', ({ healthy }) => healthy);
   } finally {
     await powerOff(scene);
