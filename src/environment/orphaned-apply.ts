@@ -8,7 +8,7 @@ import type { EnvironmentPaths } from './paths.js';
 
 type Paths = Pick<EnvironmentPaths, 'home'>;
 
-const WAIT_MS = 120_000;
+const WAIT_MINUTES = 10;
 const record = z.object({ terraform: processIdentity, command: processIdentity });
 
 /** Next to the environment's directory, which a first deploy does not have yet and a destroy removes. */
@@ -42,7 +42,7 @@ export function orphanedApply(paths: Paths, environment: string): QuorateError |
 }
 
 /**
- * Waits up to two minutes for such a Terraform.
+ * Waits up to ten minutes for such a Terraform.
  *
  * @throws QuorateError `QRT-LOCKED` when it still runs then
  */
@@ -53,7 +53,10 @@ export async function awaitOrphanedApply(
 ): Promise<void> {
   const found = orphanedApply(paths, environment);
   if (found === null) return;
-  note?.(`${found.message}; waiting up to ${WAIT_MS / 1000} s for it`);
   const hasEnded = async () => orphanedApply(paths, environment) === null || undefined;
-  if (!(await waitUntil(hasEnded, { deadlineMs: WAIT_MS, intervalMs: 500 }))) throw found;
+  for (let minutes = WAIT_MINUTES; minutes > 0; minutes -= 1) {
+    note?.(`${found.message}; waiting up to ${minutes} min for it`);
+    if (await waitUntil(hasEnded, { deadlineMs: 60_000, intervalMs: 500 })) return;
+  }
+  throw found;
 }

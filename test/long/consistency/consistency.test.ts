@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { agentHome } from '../../../src/agent/home.js';
 import { readLivePid } from '../../../src/lib/index.js';
 import { HAS_GO } from '../../support/agent/go.js';
-import { checkHistory, type Endpoint, Recording, staleRead } from '../../support/consistency/history.js';
+import { CLIENTS, checkHistory, Recording, staleRead } from '../../support/consistency/history.js';
 import { entryOf } from '../../support/labs/counting-client.js';
 import { ENGINE, NEW, OLD } from '../../support/labs/engine.js';
 import type { LabAccess } from '../../support/labs/lab-access.js';
@@ -23,19 +23,18 @@ const WRITES = 100;
 async function recorded(
   name: string,
   access: LabAccess,
-  work: (served: () => Promise<void>) => Promise<unknown>,
-  change: Partial<Endpoint> = {},
+  work: (served: () => Promise<void>, recording: Recording) => Promise<unknown>,
 ) {
   const balancer = await access.balancer();
   const { address, ca } = await entryOf(access, balancer);
   const token = (await access.admin(balancer)).tokenInUse ?? '';
-  const recording = new Recording({ addresses: [address], ca, token, timeoutMs: 5_000, ...change });
+  const recording = new Recording({ address, ca, token });
   const served = async () => {
     const goal = recording.writes + WRITES;
     await until('clients write', async () => recording.writes >= goal || { not: recording.writes }, 300_000);
   };
   await served()
-    .then(() => work(served))
+    .then(() => work(served, recording))
     .then(served)
     .finally(() => recording.stop());
   const { history } = recording;
@@ -44,7 +43,7 @@ async function recorded(
   const stale = staleRead(history);
   process.stdout.write(`${ENGINE.name}, ${name}: ${history.length} requests, ${unknown} unknown: ${verdict.result}\n`);
   if (stale) process.stdout.write(`${stale.map((one) => JSON.stringify(one)).join('\n')}\n`);
-  return { verdict, stale };
+  return { verdict, history };
 }
 
 describe.runIf(HAS_GO)('requests through the load balancer are linearizable', { timeout: 900_000 }, () => {
@@ -70,6 +69,23 @@ describe.runIf(HAS_GO)('requests through the load balancer are linearizable', { 
   test('when the leader is paused', async () => {
     const leader = await scene.member('active');
     await check('pause', (served) => freezeEngine(scene.access, leader.id, () => replaced(leader).then(served)));
+  });
+
+  test('except for reads that wait at a paused leader on connections that bypass it', async () => {
+    const leader = await scene.member('active');
+    const { history, verdict } = await recorded('pause, direct', scene.access, async (served, recording) => {
+      const read = await recording.connect(`https://${leader.address}:8200`);
+      let answered: Promise<void> | undefined;
+      await freezeEngine(scene.access, leader.id, async () => {
+        await replaced(leader).then(served);
+        answered = read();
+        await delay(200);
+      });
+      await answered;
+    });
+    if (verdict.kept) process.stdout.write(`its history is in ${verdict.kept}\n`);
+    // Whether the engine answers them before it notices its successor is a race. Everything else must hold.
+    expect(await checkHistory(history.filter(({ client }) => client < CLIENTS))).toEqual({ result: 'Ok' });
   });
 
   test.runIf(HAS_FIREWALL)('when the leader is cut off from the other nodes, but not from clients', async () => {

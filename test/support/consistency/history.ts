@@ -1,6 +1,7 @@
 // Clients that record their requests, and the check of such a history with Porcupine.
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { Agent } from 'node:https';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -10,8 +11,10 @@ import { go } from '../agent/go.js';
 import { MOUNT } from '../labs/lab-access.js';
 import { Random } from '../property/sim/random.js';
 
-const CLIENTS = 5;
+export const CLIENTS = 5;
 const KEYS = 3;
+const KEPT_CONNECTIONS = 9;
+const TIMEOUT_MS = 5_000;
 const PAUSE_MS = 20;
 const AFTER_FAILURE_MS = 250;
 
@@ -32,11 +35,10 @@ export interface Request {
 }
 
 export interface Endpoint {
-  /** Each request goes to one of these, on a new connection. */
-  readonly addresses: readonly string[];
+  /** Each request goes there on a new connection. */
+  readonly address: string;
   readonly ca: string;
   readonly token: string;
-  readonly timeoutMs: number;
 }
 
 /** Clients that read, write and compare-and-set a few new keys with unique values, until they are stopped. */
@@ -60,6 +62,30 @@ export class Recording {
     return this.history;
   }
 
+  /**
+   * Opens connections to one node, as SDKs keep them.
+   *
+   * @returns a function that sends a read on each of them
+   */
+  async connect(address: string): Promise<() => Promise<void>> {
+    const agent = new Agent({ keepAlive: true });
+    const read = async (_: unknown, index: number) => {
+      const asked = {
+        client: CLIENTS + index,
+        key: `key-${index % KEYS}`,
+        kind: 'read',
+        value: '',
+        expect: 0,
+        call: now(),
+      } as const;
+      const answer = await this.#send(address, asked, agent).catch(() => UNKNOWN);
+      if (answer.outcome === 'ok') this.history.push({ ...asked, ...answer, return: now() });
+    };
+    await Promise.all(Array.from({ length: KEPT_CONNECTIONS }, read));
+    return async () =>
+      void (await Promise.all(Array.from({ length: KEPT_CONNECTIONS }, read)).finally(() => agent.destroy()));
+  }
+
   async #run(client: number): Promise<void> {
     const random = new Random(client);
     const versions = new Map<string, number>();
@@ -67,7 +93,7 @@ export class Recording {
       const key = `key-${random.below(KEYS)}`;
       const kind = random.pick(['read', 'read', 'write', 'cas'] as const) ?? 'read';
       const asked = { client, key, kind, value: `${client}.${count}`, expect: versions.get(key) ?? 0, call: now() };
-      const answer = await this.#send(random.pick(this.endpoint.addresses) ?? '', asked).catch(() => UNKNOWN);
+      const answer = await this.#send(this.endpoint.address, asked).catch(() => UNKNOWN);
       // A read without an answer has no effect.
       if (kind !== 'read' || answer.outcome === 'ok') this.history.push({ ...asked, ...answer, return: now() });
       if (answer.outcome === 'ok') versions.set(key, answer.version);
@@ -76,15 +102,19 @@ export class Recording {
   }
 
   /** Follows one redirect, as the stock client does, and never repeats a request. */
-  async #send(address: string, { key, kind, value, expect }: Pick<Request, 'key' | 'kind' | 'value' | 'expect'>) {
-    const { ca, token, timeoutMs } = this.endpoint;
+  async #send(
+    address: string,
+    { key, kind, value, expect }: Pick<Request, 'key' | 'kind' | 'value' | 'expect'>,
+    agent: Agent | false = false,
+  ) {
+    const { ca, token } = this.endpoint;
     const body = kind === 'read' ? null : { data: { value }, ...(kind === 'cas' && { options: { cas: expect } }) };
     const request = {
       method: body ? 'POST' : 'GET',
       body: body && JSON.stringify(body),
       headers: { 'x-vault-token': token },
-      signal: AbortSignal.timeout(timeoutMs),
-      agent: false,
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+      agent,
       ca,
     };
     const first = await httpText({ ...request, url: `${address}/v1/${MOUNT}/data/${this.#prefix}/${key}` });

@@ -4,10 +4,10 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, s
 import { createServer, type Socket } from 'node:net';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { expect, vi } from 'vitest';
+import { expect } from 'vitest';
 import { agentHome } from '../../../src/agent/home.js';
 import { identityOf, membersOf, readSpec } from '../../../src/cluster/index.js';
-import { bundle } from '../../../src/custody/index.js';
+import { bundle, FileSigner } from '../../../src/custody/index.js';
 import { AUDIT_DEVICE } from '../../../src/engine/index.js';
 import { readLivePid } from '../../../src/lib/index.js';
 import { deployersBelow, isProvider, signal } from '../crash/process-tree.js';
@@ -130,18 +130,16 @@ async function expiredCertificates(scene: Scene): Promise<void> {
   const spec = await readSpec(environment.store);
   if (!spec) throw new Error('the lab is not deployed');
   const { server, client } = await environment.signer.authorities();
+  const longAgo = new FileSigner(environment.working, environment.name, () => Date.now() - 91 * DAY_MS);
   for (const member of membersOf(spec)) {
     const agent = await environment.agent(member.machine_id);
     const { csr } = await agent.certificateRequest();
-    // It is valid when it is delivered, and ends a few seconds later.
-    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() - 90 * DAY_MS + 5_000 });
-    const { certificate } = await environment.signer
-      .signServer(csr, identityOf(spec, member))
-      .finally(vi.useRealTimers);
+    const { certificate } = await longAgo.signServer(csr, identityOf(spec, member));
     await agent.enrol({ certificate, server_ca: bundle(server), client_ca: bundle(client) });
   }
   await scene.look('status names the cause first', ({ problems }) => /has expired/.test(problems[0]?.message ?? ''));
   const { text } = await scene.lab.quorate(['deploy', scene.lab.environment, '--auto-approve']);
+  expect(text).toContain('certs renew');
   expect(text).not.toContain('recover quorum');
   await scene.followStatus();
 }
