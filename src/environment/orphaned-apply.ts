@@ -37,7 +37,7 @@ export function orphanedApply(paths: Paths, environment: string): QuorateError |
   return new QuorateError(
     'QRT-LOCKED',
     `a deploy of ${environment} was killed, and its Terraform (process ${pid}) is still applying the plan`,
-    `Wait until it has finished: \`npx quorate watch ${environment}\` shows its steps. \`kill -INT ${pid}\` stops it safely.`,
+    `Wait until it has finished: \`npx quorate watch ${environment}\` shows its steps. \`kill ${pid}\` stops it safely.`,
   );
 }
 
