@@ -53,6 +53,9 @@ outputs:
   posted:
     description: Whether the comment was posted
     value: ${{ steps.review.outputs.posted }}
+  reports:
+    description: Directory with the whole report; on GitHub Enterprise Server, upload it in a step of your own
+    value: ${{ steps.review.outputs.reports }}
 runs:
   using: composite
   steps:
@@ -61,7 +64,8 @@ runs:
       env:
         ACTION: ${{ github.action_path }}
       run: |
-        if [ ! -d "$ACTION/node_modules" ]; then npm ci --prefix "$ACTION" --ignore-scripts --no-audit --no-fund; fi
+        # The installed package is built, and has no lock file.
+        if [ -f "$ACTION/package-lock.json" ] && [ ! -d "$ACTION/node_modules" ]; then npm ci --prefix "$ACTION" --ignore-scripts --no-audit --no-fund; fi
     - id: review
       shell: bash
       env:
@@ -99,6 +103,7 @@ runs:
         # Two artifacts of one run may not share a name.
         name=quorate-review${ENVIRONMENT:+-${ENVIRONMENT//[^A-Za-z0-9._-]/-}}
         echo "artifact_name=${ARTIFACT_NAME:-$name}" >>"$GITHUB_OUTPUT"
+        echo "reports=$REPORTS" >>"$GITHUB_OUTPUT"
     - if: ${{ always() && steps.review.outputs.artifact_name != '' && (github.server_url == 'https://github.com' || endsWith(github.server_url, '.ghe.com')) }}
       uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
       with:
@@ -111,12 +116,8 @@ runs:
       with:
         name: quorate-review
         path: ${{ runner.temp }}/quorate-review
-    # GitHub Enterprise Server does not know the artifacts of version 4.
-    - if: ${{ always() && steps.review.outputs.artifact_name != '' && github.server_url != 'https://github.com' && !endsWith(github.server_url, '.ghe.com') }}
-      uses: actions/upload-artifact@c24449f33cd45d4826c6702db7e49f7cdb9b551d # v3.2.1-node20
-      with:
-        name: ${{ steps.review.outputs.artifact_name }}
-        path: ${{ runner.temp }}/quorate-review
+    # No upload for GitHub Enterprise Server, which needs version 3: github.com fails every job that mentions that
+    # version, whatever the step's condition.
     - shell: bash
       env:
         EXIT_CODE: ${{ steps.review.outputs.exit_code }}

@@ -9,7 +9,15 @@ import { EXIT, ending, withExitCodes } from './exit.js';
 import { configurationLines, IGNORED, mainLines, type ProjectStyle, prodLines, projectFiles } from './init/files.js';
 import { generateOperatorKey } from './init/holders.js';
 import { packageManagerOf } from './init/package-manager.js';
-import { hasQuorate, install, missingPackages, NEW_PACKAGE, ownSpec, readPackage } from './init/packages.js';
+import {
+  hasQuorate,
+  install,
+  missingPackages,
+  NEW_PACKAGE,
+  needsArchive,
+  ownSpec,
+  readPackage,
+} from './init/packages.js';
 import { TEMPLATES } from './init/platform-stacks.js';
 import { type TargetOptions, targetOf } from './init/target.js';
 
@@ -51,7 +59,8 @@ async function initialize(shell: Shell, options: InitOptions): Promise<number> {
   // An existing project has its own app file, whatever its name is: do not add main.ts.
   const missing = Object.entries(files).filter(([name]) => !exists(name) && !(isProject && name === 'main.ts'));
   const specs = missingPackages(known, target?.packages);
-  const needsQuorate = target !== undefined && !hasQuorate(cwd, known);
+  const isForCi = missing.some(([name]) => name.startsWith('.github/')) && needsArchive(known);
+  const needsQuorate = isForCi || (target !== undefined && !hasQuorate(cwd, known));
 
   const changes = [
     ...missing.map(([name]) => `write    ${name}`),
@@ -66,6 +75,7 @@ async function initialize(shell: Shell, options: InitOptions): Promise<number> {
     writeFileSync(join(cwd, name), text, { flag: 'wx' });
     shell.print(`wrote ${name}`);
   }
+  if (isForCi) shell.print('Commit the archive of Quorate: the workflow cannot install it from its previous source.');
   for (const line of toAdd(cwd, isProject, style, target !== undefined)) shell.print(line);
   try {
     if (packages.length > 0) await install(shell, manager, packages, options.install);

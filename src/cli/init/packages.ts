@@ -1,6 +1,6 @@
 // The packages of a project: which are missing, and their installation.
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { execa } from 'execa';
 import * as z from 'zod';
 import packageJson from '../../../package.json' with { type: 'json' };
@@ -64,6 +64,17 @@ export function hasQuorate(cwd: string, { dependencies, devDependencies }: Packa
   const isInstalled = (folder: string): boolean =>
     existsSync(join(folder, 'node_modules', 'quorate')) || (dirname(folder) !== folder && isInstalled(dirname(folder)));
   return 'quorate' in dependencies || 'quorate' in devDependencies || isInstalled(cwd);
+}
+
+/**
+ * Whether a CI job could not install the project's Quorate. It runs no install scripts, which a git URL needs, and has
+ * no files from outside the project.
+ */
+export function needsArchive({ dependencies, devDependencies }: PackageFile): boolean {
+  const spec = devDependencies['quorate'] ?? dependencies['quorate'] ?? '';
+  const path = /^file:(.*\.tgz)$/.exec(spec)?.[1];
+  if (path !== undefined) return /^(\.\.\/|\/|~)/.test(posix.normalize(path));
+  return /^(git[+:@]|(github|gitlab|bitbucket):|[\w-]+\/[\w.-]+(#|$))|\.git(#|$)/.test(spec);
 }
 
 /**

@@ -10,8 +10,9 @@ const HAS_STACK = "if: hashFiles('stacks/holders/**') != ''";
 export function reviewWorkflow({ install, run, setup }: PackageManager): string {
   return `# Plans production for every pull request and comments what would change, and whether quorum is kept.
 #
-# Once, in the settings of the repository: an environment \`plan\` with a variable AWS_ROLE, the ARN of a role that trusts this
-# environment (repo:OWNER/NAME:environment:plan). \`${run} quorate permissions prod\` prints its policies, those of \`reviewer\`.
+# Once, in the settings of the repository: a variable AWS_ROLE, the ARN of a role with the policies of \`reviewer\` that
+# \`${run} quorate permissions prod\` prints. It must trust the subject repo:OWNER@OWNER_ID/NAME@ID:pull_request, or in
+# repositories created before 2026-07-15 repo:OWNER/NAME:pull_request. See docs/guides/strangers.md in the package.
 name: quorate
 
 on: pull_request
@@ -24,7 +25,6 @@ jobs:
     # Branches of this repository only: planning runs code of the pull request with credentials that can read the state.
     if: github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
-    environment: plan # reads state, changes nothing
     permissions:
       contents: read
       pull-requests: write

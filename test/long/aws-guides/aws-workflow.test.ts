@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { closeAccount, DEPLOYS, type ProdAccount, prodAccount, statusOfProd } from '../../support/aws/prod-account.js';
 import { HAS_PROVIDER } from '../../support/aws/provider.js';
 import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
-import { action, outputsIn, scriptOf, workflow } from '../../support/review/action.js';
+import { action, OWN_ACTION, outputsIn, scriptOf, workflow } from '../../support/review/action.js';
 import { HEAD } from '../../support/review/github.js';
 
 const SECRETS: Readonly<Record<string, string>> = {
@@ -27,6 +27,8 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the example workflow on emulated A
   let account: ProdAccount;
   let endGitHub = () => {};
   let variables: Record<string, string>;
+  /** Of the latest review: what a person copies to approve it. */
+  let fingerprint = '';
   const artifact = () => path.join(account.lab.folder, '../to-approve');
   const git = (cwd: string, ...args: string[]) =>
     execFileSync('git', ['-c', 'user.name=tests', '-c', 'user.email=tests@example.org', ...args], { cwd }).toString();
@@ -85,11 +87,12 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the example workflow on emulated A
       text
         .replace(/\$\{\{\s*secrets\.(\w+)\s*\}\}/g, (_all, secret: string) => SECRETS[secret] ?? '')
         .replace(/\$\{\{\s*github\.token\s*\}\}/g, 'a-token')
+        .replace(/\$\{\{\s*[\w.]+\.fingerprint\s*\}\}/g, fingerprint)
         .replace(/\bprod\b/g, lab.environment);
     const said: string[] = [];
     let outputs: Readonly<Record<string, string>> = {};
     for (const step of workflow.jobs[name]?.steps ?? []) {
-      if (step.uses === './') {
+      if (step.uses === OWN_ACTION) {
         const given = Object.entries(step.with ?? {}).map(([key, value]) => [key, filled(String(value))]);
         const inputs: Record<string, string> = { token: 'a-token', ...Object.fromEntries(given) };
         for (const own of action.runs.steps.flatMap(({ run, id, env }) =>
@@ -101,6 +104,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the example workflow on emulated A
           said.push(text);
           if (own === 'review') outputs = outputsIn(readFileSync(files.GITHUB_OUTPUT, 'utf8'));
         }
+        fingerprint = outputs['fingerprint'] ?? '';
         cpSync(path.join(temp, 'quorate-review'), artifact(), { recursive: true });
       } else if (step.uses?.startsWith('actions/download-artifact')) {
         cpSync(artifact(), path.join(folder, String(step.with?.['path'])), { recursive: true });
@@ -128,7 +132,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the example workflow on emulated A
   });
 
   test('applies exactly what was approved, and leaves nothing on the runner', async () => {
-    const { text } = await job('apply', 'deployer', { after: HEAD });
+    const { text } = await job('apply', 'deployer', { inputs: { run: '100', fingerprint } });
     expect(text).toContain('pull request 7: comment');
     expect(await statusOfProd(account)).toMatchObject({ voters: 3, healthy: true });
   });

@@ -27,6 +27,9 @@ export const action = z
   })
   .parse(parse(readFileSync(join(ROOT, 'action.yml'), 'utf8')));
 
+/** How a workflow refers to the action in the installed package. */
+export const OWN_ACTION = './node_modules/quorate';
+
 /** The workflow that users copy. */
 export const workflow = z
   .object({ on: z.record(z.string(), z.unknown()), jobs: z.record(z.string(), job) })

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import * as z from 'zod';
+import packageJson from '../../../package.json' with { type: 'json' };
 import { initCommand } from '../../../src/cli/init.js';
 import { call } from '../../support/cli/called.js';
 
@@ -13,7 +14,6 @@ const workflow = z.object({
   jobs: z.strictObject({
     review: z.looseObject({
       if: z.string(),
-      environment: z.string(),
       permissions: z.record(z.string(), z.string()),
       steps: z.array(
         z.looseObject({
@@ -60,15 +60,15 @@ describe.each([
     expect(used.filter((action) => !/@[0-9a-f]{40} # v\d+\.\d+\.\d+$/.test(action ?? ''))).toEqual([]);
   });
 
-  test('credentials are for the environment `plan`, for branches of the repository, after the installation', async () => {
+  test('credentials need no environment, are for branches of the repository, and follow the installation', async () => {
     const { permissions, jobs } = workflow.parse(parse(await written(lockFile, content)));
     const { steps, ...job } = jobs.review;
     expect(permissions).toEqual({ contents: 'read' });
     expect(job).toMatchObject({
       if: 'github.event.pull_request.head.repo.full_name == github.repository',
-      environment: 'plan',
       permissions: { contents: 'read', 'pull-requests': 'write', 'id-token': 'write' },
     });
+    expect(job).not.toHaveProperty('environment');
     const installation = steps.findIndex(({ run }) => run?.endsWith(install));
     const credentials = steps.findIndex(({ uses }) => uses?.startsWith('aws-actions/configure-aws-credentials@'));
     expect(installation).toBeGreaterThan(0);
@@ -83,4 +83,21 @@ describe.each([
     expect(text).not.toMatch(/secrets\.|QUORATE_APPROVAL_KEY|upload-artifact|actions\/cache/);
     expect(steps.at(-1)).toMatchObject({ if: 'always()', run: 'git clean -ffdxq' });
   });
+});
+
+test.each([
+  ['git+https://example.org/team/quorate.git#v0.2.0', true],
+  ['git+ssh://git@example.org/team/quorate.git', true],
+  ['github:team/quorate', true],
+  ['team/quorate#main', true],
+  ['file:../Downloads/quorate-0.2.0.tgz', true],
+  ['file:vendor/quorate-0.2.0.tgz', false],
+  ['https://example.org/quorate-0.2.0.tgz', false],
+  ['^0.2.0', false],
+])('Quorate from %s is replaced by an archive that a workflow can install: %s', async (spec, isReplaced) => {
+  writeFileSync(path.join(folder, 'package.json'), JSON.stringify({ dependencies: { quorate: spec } }));
+  writeFileSync(path.join(folder, `quorate-${packageJson.version}.tgz`), '');
+  const { exitCode, stderr } = await call(initCommand, folder, ['--yes', '--no-install']);
+  expect(exitCode, stderr).toBe(0);
+  expect(stderr.includes(`./quorate-${packageJson.version}.tgz`)).toBe(isReplaced);
 });

@@ -1,9 +1,9 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { action, outputsIn, scriptOf, workflow } from '../../../support/review/action.js';
+import { action, OWN_ACTION, outputsIn, scriptOf, workflow } from '../../../support/review/action.js';
 import { GitHubStandIn, HEAD } from '../../../support/review/github.js';
 import { realPlanText } from '../../../support/review/plans.js';
 
@@ -119,6 +119,12 @@ describe('the composite action', () => {
     expect(broken.stderr).toContain('QRT-REVIEW-INPUT');
   });
 
+  it('is part of the package, where it installs nothing', async () => {
+    expect(JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).files).toContain('action.yml');
+    const { script, env } = scriptOf('install', { inputs: {}, actionPath: folder, temp: folder });
+    expect(await execa('bash', ['-ec', script], { env, reject: false })).toMatchObject({ exitCode: 0 });
+  });
+
   it('never executes text from an input', async () => {
     const trap = join(folder, 'trap');
     await review('update', { environment: `$(touch ${trap})\`touch ${trap}\`"; touch ${trap}; "` });
@@ -161,6 +167,10 @@ describe('everything that runs on GitHub', () => {
     expect(uses.filter(([, line]) => !/uses: [\w./-]+@[0-9a-f]{40} # v\d+\.\d+\.\d+/.test(line))).toEqual([]);
   });
 
+  it('mentions no artifact action below version 4, for which github.com fails the job before its first step', () => {
+    expect(lines.filter(([, line]) => /uses: actions\/\w+-artifact@.* # v[1-3]\./.test(line))).toEqual([]);
+  });
+
   it('runs no install scripts of packages', () => {
     const installs = lines.filter(([file, line]) => file.endsWith('.yml') && /\bnpm (?:ci|install)\b/.test(line));
     expect(installs.length).toBeGreaterThan(2);
@@ -171,10 +181,32 @@ describe('everything that runs on GitHub', () => {
 describe('the example workflow', () => {
   it('uses only inputs that the action has', () => {
     const given = Object.values(workflow.jobs).flatMap(({ steps }) =>
-      steps.filter(({ uses }) => uses === './').flatMap((one) => Object.keys(one.with ?? {})),
+      steps.filter(({ uses }) => uses === OWN_ACTION).flatMap((one) => Object.keys(one.with ?? {})),
     );
     expect(given.length).toBeGreaterThan(0);
     expect(given.filter((name) => action.inputs[name] === undefined)).toEqual([]);
+  });
+
+  it('deploys only in a job that a person starts on the main branch', () => {
+    const deploying = Object.values(workflow.jobs).filter((job) => /DEPLOYER|quorate deploy/.test(JSON.stringify(job)));
+    expect(deploying.map((job) => job.if)).toEqual([
+      "github.event_name == 'workflow_dispatch' && github.ref == 'refs/heads/main'",
+    ]);
+  });
+
+  it('gets the credentials of a deployer only for the fingerprint of the review', async () => {
+    const steps = workflow.jobs['apply']?.steps ?? [];
+    const at = steps.findIndex(({ id }) => id === 'approval');
+    expect(steps[at]?.env).toEqual({ FINGERPRINT: '${{ inputs.fingerprint }}' });
+    expect(steps.findIndex(({ uses }) => uses?.startsWith('aws-actions/'))).toBeGreaterThan(at);
+    const { fingerprint = '' } = (await review('lab-upgrade')).outputs;
+    mkdirSync(join(folder, 'approved'));
+    writeFileSync(join(folder, 'approved/review.json'), readFileSync(join(folder, 'quorate-review/review.json')));
+    const approve = async (FINGERPRINT: string) =>
+      (await execa('bash', ['-ec', steps[at]?.run ?? ''], { cwd: folder, env: { FINGERPRINT }, reject: false }))
+        .exitCode;
+    expect(await approve(fingerprint)).toBe(0);
+    for (const other of ['', '*', fingerprint.slice(0, -1)]) expect(await approve(other)).toBe(1);
   });
 
   it('gets credentials by OpenID Connect once packages are installed, and leaves nothing on the runner', () => {
