@@ -5,6 +5,7 @@ export type Holding =
   | 'cluster'
   | 'key'
   | 'secret'
+  | 'mount'
   | 'database'
   | 'store'
   | 'disk'
@@ -41,7 +42,8 @@ const HOLDINGS: Readonly<Record<string, Partial<Record<Holding, string>>>> = {
     messages: 'kinesis_stream msk_cluster msk_serverless_cluster mq_broker',
     code: 'codecommit_repository',
     workloads: 'eks_cluster',
-    group: 'cloudformation_stack cloudformation_stack_set',
+    group:
+      'cloudformation_stack cloudformation_stack_set grafana_workspace prometheus_workspace glue_catalog_database sagemaker_domain',
   },
   azurerm: {
     key: 'key_vault key_vault_key key_vault_certificate key_vault_managed_hardware_security_module key_vault_managed_hardware_security_module_key',
@@ -57,9 +59,10 @@ const HOLDINGS: Readonly<Record<string, Partial<Record<Holding, string>>>> = {
     accounts: 'subscription',
     names: 'dns_zone private_dns_zone',
     logs: 'log_analytics_workspace application_insights',
-    messages: 'eventhub_namespace eventhub',
+    messages: 'eventhub_namespace eventhub servicebus_namespace',
     workloads: 'kubernetes_cluster',
-    group: 'resource_group resource_group_template_deployment',
+    group:
+      'resource_group resource_group_template_deployment api_management data_factory automation_account iothub cognitive_account',
   },
   google: {
     key: 'kms_key_ring kms_crypto_key privateca_ca_pool privateca_certificate_authority',
@@ -76,12 +79,14 @@ const HOLDINGS: Readonly<Record<string, Partial<Record<Holding, string>>>> = {
     messages: 'managed_kafka_cluster managed_kafka_topic',
     code: 'sourcerepo_repository secure_source_manager_repository',
     workloads: 'container_cluster',
+    group: 'apigee_organization composer_environment',
   },
   kubernetes: { disk: 'persistent_volume* persistent_volume_claim*', group: 'namespace namespace_v1' },
   helm: { workloads: 'release' },
   vault: {
-    key: 'transit_secret_backend_key',
-    secret: 'mount kv_secret_v2 kv_secret kv_secret_backend_v2 generic_secret',
+    key: 'transit_secret_backend_key pki_secret_backend_root_cert pki_secret_backend_key pki_secret_backend_issuer ssh_secret_backend_ca keymgmt_key managed_keys identity_oidc_key kmip_secret_ca_* transform_transformation',
+    secret: 'kv_secret_v2 kv_secret kv_secret_backend_v2 generic_secret',
+    mount: 'mount *_secret_backend database_secrets_mount',
     group: 'namespace',
   },
   github: { code: 'repository' },

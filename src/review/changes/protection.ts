@@ -1,4 +1,4 @@
-import { field, isRecord, stringField } from '../value/json.js';
+import { field, isRecord, isUnset, stringField } from '../value/json.js';
 import { type Holding, holdingOf } from './holdings.js';
 
 /** Attributes that make a resource refuse its deletion. */
@@ -24,9 +24,20 @@ const MANIFESTS: Readonly<Record<string, Holding>> = {
 
 /** What an object holds that cannot be recreated; null when there is nothing like that. */
 export function holdingIn(type: string, values: unknown): Holding | null {
-  if (!type.endsWith('_manifest')) return holdingOf(type);
+  if (!type.endsWith('_manifest')) return holdingOf(type) ?? (isBackedUp(values) ? 'store' : null);
   const kind = stringField(values, 'kind') ?? stringField(field(values, 'manifest'), 'kind') ?? '';
   return Object.hasOwn(MANIFESTS, kind) ? (MANIFESTS[kind] ?? null) : null;
+}
+
+/** Attributes that only something with data of its own has, whatever its type. */
+const RECOVERY =
+  /^(?:(?:backup|snapshot)_retention|point_in_time_recovery|soft_delete|purge_protection|final_snapshot)/;
+
+function isBackedUp(values: unknown): boolean {
+  return (
+    isRecord(values) &&
+    Object.keys(values).some((name) => RECOVERY.test(name) && values[name] && !isUnset(values[name]))
+  );
 }
 
 /** Names of the switches that protect the object itself from its deletion. */

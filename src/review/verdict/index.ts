@@ -1,17 +1,20 @@
-import type { Reviewed } from '../changes/resource-change.js';
+import { kindOf, type Reviewed } from '../changes/resource-change.js';
 import type { Fleet } from '../fleet/index.js';
 import type { Masker } from '../mask/masker.js';
 import type { Action, Check, DeferredChange, Finding, QuorumVerdict, Severity } from '../model.js';
 import type { PlanDocument } from '../plan/format.js';
 import { CATALOGUE } from './catalogue.js';
 import { destroyedFindings, preventDestroyFindings } from './destruction/destroyed.js';
+import { safetyNetFindings } from './destruction/safety-nets.js';
 import { switchedOffFindings } from './destruction/switched-off.js';
 import { type Draft, findingOf } from './draft.js';
 import { situationOf } from './quorum/situation.js';
 import { judgeQuorum } from './quorum/verdict.js';
 import { securityFindings } from './security/index.js';
+import { Surroundings } from './security/surroundings.js';
 import { actionFindings, checkFindings, soundnessFindings } from './soundness.js';
 import { unjudgedFindings } from './unjudged.js';
+import { vaultFindings } from './vault/index.js';
 
 /** Everything that the verdicts look at. */
 export interface Evidence {
@@ -34,19 +37,30 @@ function gravityOf({ code }: Finding): number {
   return CODES.indexOf(code);
 }
 
+/** True for a plan that deletes everything, up to the image that every Quorate stack has. */
+function destroysStack({ resource_changes: all, complete }: PlanDocument): boolean {
+  const managed = (all ?? []).filter(({ mode }) => mode !== 'data');
+  const isWhole = complete !== false && managed.some(({ type }) => type === 'quorate_image');
+  return isWhole && managed.every((raw) => kindOf(raw) === 'delete');
+}
+
 /** All verdicts on a plan, most severe first. */
 export function judge(evidence: Evidence, masker: Masker): { findings: Finding[]; quorum: QuorumVerdict[] } {
   const { plan, items, fleets, configurations } = evidence;
-  const quorum = fleets.map((fleet) => judgeQuorum(situationOf(fleet, plan.errored === true), masker));
+  const around = new Surroundings(plan, items);
+  const isDestroy = destroysStack(plan);
+  const quorum = fleets.map((fleet) => judgeQuorum(situationOf(fleet, plan.errored === true, isDestroy), masker));
   const drafts: Draft[] = [
     ...soundnessFindings(evidence),
     ...quorum.flatMap(({ findings }) => findings),
-    ...destroyedFindings(items, fleets, masker),
+    ...destroyedFindings(items, fleets, isDestroy, masker),
+    ...safetyNetFindings(items, around, masker),
+    ...vaultFindings(items, around, masker),
     ...switchedOffFindings(items),
     ...(configurations === undefined
       ? []
       : preventDestroyFindings(configurations.before, configurations.after, masker)),
-    ...securityFindings(plan, items, masker),
+    ...securityFindings(plan, items, around, masker),
     ...checkFindings(evidence.checks),
     ...actionFindings(evidence.actions),
     ...unjudgedFindings(items, masker),

@@ -1,3 +1,4 @@
+import type { Reviewed } from '../changes/resource-change.js';
 import type { Fleet } from '../fleet/index.js';
 import { say } from '../mask/safe-text.js';
 import type { Action, Check, DeferredChange } from '../model.js';
@@ -7,13 +8,16 @@ import type { Draft } from './draft.js';
 /** What shows whether a plan can be judged at all. */
 interface SoundnessEvidence {
   readonly plan: PlanDocument;
+  readonly items: readonly Reviewed[];
   readonly fleets: readonly Fleet[];
   readonly deferred: readonly DeferredChange[];
   readonly refreshed: boolean | undefined;
 }
 
+const ACTIONS = new Set(['no-op', 'create', 'read', 'update', 'delete', 'forget']);
+
 /** Findings for a plan that is incomplete or out of date. With one of them, no other verdict may be green. */
-export function soundnessFindings({ plan, fleets, deferred, refreshed }: SoundnessEvidence): Draft[] {
+export function soundnessFindings({ plan, items, fleets, deferred, refreshed }: SoundnessEvidence): Draft[] {
   const drafts: Draft[] = [];
   if (plan.errored === true) {
     drafts.push({
@@ -22,7 +26,7 @@ export function soundnessFindings({ plan, fleets, deferred, refreshed }: Soundne
       cure: say`Read the errors of the plan, cure them, and plan again.`,
     });
   }
-  if (deferred.length > 0 || plan.complete === false) {
+  if (deferred.length > 0 || (plan.complete === false && plan.errored !== true)) {
     drafts.push({
       code: 'QRV-PLAN-INCOMPLETE',
       title: say`the plan leaves something out`,
@@ -31,6 +35,15 @@ export function soundnessFindings({ plan, fleets, deferred, refreshed }: Soundne
           ? say`${deferred.length} changes are deferred to a later plan`
           : say`it was made with -target, or parts of it are deferred`,
       cure: say`Plan without -target; after the apply, plan and review again.`,
+    });
+  }
+  for (const { raw, change } of items) {
+    if (raw.change.actions.every((action) => ACTIONS.has(action))) continue;
+    drafts.push({
+      code: 'QRV-PLAN-UNKNOWN-ACTION',
+      address: change.address,
+      title: say`cannot tell what happens to it: its action is unknown, and may destroy it`,
+      cure: say`Read the output of \`terraform show\`, and update Quorate.`,
     });
   }
   if (plan.format_version.startsWith('0.')) {

@@ -20,6 +20,21 @@ interface Answer {
 }
 
 const ANSWERS: Readonly<Record<string, Answer>> = {
+  'api-management-replaced': { codes: ['QRV-DATA-DESTROYED'] },
+  'boundary-removed': { codes: ['QRV-GUARD-REMOVED'], texts: ['permissions_boundary no longer applies'] },
+  'errored-blamed-on-target': { codes: ['QRV-PLAN-ERRORED'], never: ['-target'] },
+  'iam-user-called-a-bucket': { codes: ['QRV-PROTECTION-OFF'], texts: ['this aws_iam_user'], never: ['bucket'] },
+  'ingress-unknown-new': { codes: ['QRV-VALUE-UNKNOWN'], texts: ['ingress is known only after apply'] },
+  'key-vault-access-policy-resource': {
+    codes: ['QRV-IAM-ATTACHED'],
+    texts: ['gives newcomer Get, List, Set, Delete, Purge on secrets in vault kv-shop'],
+  },
+  'last-snapshot-promised': { codes: ['QRV-DATA-DESTROYED'], texts: ['the deletion will fail'], never: ['is kept'] },
+  'new-api-policy-one-address': { codes: [] },
+  's3-expire-all': { codes: ['QRV-DATA-DESTROYED'], texts: ['older than 1 day'] },
+  's3-versioning-suspended': { codes: ['QRV-PROTECTION-OFF'], texts: ['status is switched off'] },
+  'unknown-action-read-as-update': { codes: ['QRV-PLAN-UNKNOWN-ACTION'], texts: ['CANNOT TELL'] },
+  'vault-auth-destroyed': { codes: ['QRV-ACCESS-LOST'], texts: ['logs in through approle is locked out'] },
   'azure-google-open': {
     codes: ['QRV-DATA-DESTROYED', 'QRV-NET-WORLD', 'QRV-PUBLIC-STORE'],
     texts: [

@@ -35,6 +35,19 @@ export function isForEverybody({ allows, namesPrincipals, principals, conditions
   return !conditions.some(closes);
 }
 
+/** True for a statement that only applies to callers from private address ranges. */
+export function isForPrivateAddresses({ conditions }: Statement): boolean {
+  const isPrivate = (text: string) => {
+    const range = parseRange(text);
+    return range?.family === 4 && PRIVATE.some((one) => one && one.low <= range.low && range.high <= one.high);
+  };
+  return conditions.some(
+    ({ operator, key, values }) => operator === 'ipaddress' && key === 'aws:sourceip' && values.every(isPrivate),
+  );
+}
+
+const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'].map(parseRange);
+
 /** Services that vouch for everybody who has an account there: any repository of GitHub, for example. */
 const ANYBODYS_LOGIN = /^Federated:.*(?:token\.actions\.githubusercontent\.com|gitlab\.com|app\.terraform\.io)$/;
 

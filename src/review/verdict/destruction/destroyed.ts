@@ -8,7 +8,12 @@ import { field, isRecord, stringField } from '../../value/json.js';
 import type { Draft } from '../draft.js';
 
 /** Findings for objects that are destroyed and cannot be recreated, with what would be lost. */
-export function destroyedFindings(items: readonly Reviewed[], fleets: readonly Fleet[], masker: Masker): Draft[] {
+export function destroyedFindings(
+  items: readonly Reviewed[],
+  fleets: readonly Fleet[],
+  isDestroy: boolean,
+  masker: Masker,
+): Draft[] {
   const created = new Map(items.filter(({ change }) => change.kind === 'create').map((item) => [nameIn(item), item]));
   return items.flatMap((item) => {
     const { raw, change } = item;
@@ -19,7 +24,7 @@ export function destroyedFindings(items: readonly Reviewed[], fleets: readonly F
     const title = titleOf(item);
     const where = { address: change.address, title, detail };
     const fact = factOf(raw);
-    if (isSealKey(fact) && !isTornDown(fact, fleets)) {
+    if (isSealKey(fact) && !isTornDown(fact, fleets, isDestroy)) {
       return [
         {
           ...where,
@@ -78,12 +83,13 @@ function forgotten({ change }: Reviewed): Draft[] {
 }
 
 /** True when the same plan destroys the whole cluster, and nothing protects it: then nobody needs its local seal. */
-function isTornDown({ raw: { type }, environment }: Fact, fleets: readonly Fleet[]): boolean {
+function isTornDown({ raw: { type }, environment }: Fact, fleets: readonly Fleet[], isDestroy: boolean): boolean {
   if (!type.startsWith('quorate_')) return false;
   const fleet = fleets.find((one) => one.environment === environment);
   const clusters = fleet?.clusters ?? [];
   return (
-    clusters.length > 0 && clusters.every(({ fate, raw }) => fate === 'destroy' && !refusesDeletion(raw.change.before))
+    (clusters.length > 0 || isDestroy) &&
+    clusters.every(({ fate, raw }) => fate === 'destroy' && !refusesDeletion(raw.change.before))
   );
 }
 
@@ -105,9 +111,12 @@ const COSTS: Readonly<Record<string, Cost>> = {
   aws_db_instance: (before) =>
     field(before, 'skip_final_snapshot') === true
       ? say`the database is deleted at once, without a last snapshot`
-      : say`the database is deleted; a last snapshot is kept`,
+      : stringField(before, 'final_snapshot_identifier')
+        ? say`the database is deleted; a last snapshot is kept`
+        : say`the deletion will fail: a last snapshot is required, and final_snapshot_identifier is not set`,
   aws_secretsmanager_secret: (before) =>
     say`the secret can be restored for ${days(before, 'recovery_window_in_days')} days, then it is gone`,
+  aws_iam_user: () => say`the user is deleted, with the access keys and MFA devices that Terraform does not manage`,
   aws_backup_vault: () => say`the vault is deleted; the apply fails while there are backups in it`,
 };
 
@@ -123,6 +132,7 @@ const LOSSES: Readonly<Record<Holding, SafeText>> = {
   cluster: say`all secrets of the cluster are lost`,
   key: say`everything that the key encrypts is lost`,
   secret: say`the secret is lost, and whoever reads it fails`,
+  mount: say`all secrets and keys of the mount are deleted, and its leases are revoked`,
   database: say`the database and its data are deleted`,
   store: say`the store and everything in it is deleted`,
   disk: say`the disk and its data are deleted`,

@@ -35,7 +35,7 @@ function protections({ raw, change }: Reviewed): Draft[] {
   return relevant.map((name) => ({
     code: 'QRV-PROTECTION-OFF',
     address: change.address,
-    title: say`${PROTECTION_WORDS[name] ?? (name as SafeText)} is switched off`,
+    title: say`${wordsFor(name, change.type)} is switched off`,
     detail: say`the next plan may destroy it: ${costOf(raw.type, before)}`,
   }));
 }
@@ -46,6 +46,12 @@ const PROTECTION_WORDS: Readonly<Record<string, ReturnType<typeof say>>> = {
   force_destroy: say`the refusal to delete a bucket that is not empty`,
   skip_final_snapshot: say`the last snapshot before deletion`,
 };
+
+function wordsFor(name: string, type: SafeText): SafeText {
+  if (name === 'force_destroy' && !type.includes('bucket'))
+    return say`the refusal to delete this ${type} while it is in use`;
+  return PROTECTION_WORDS[name] ?? (name as SafeText);
+}
 
 function disabledSeal({ raw, change }: Reviewed): Draft[] {
   const { before, after } = raw.change;

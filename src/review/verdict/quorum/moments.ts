@@ -60,10 +60,14 @@ function figuresOf(voters: number | null, dead: number): Figures {
   return { voters, quorum: quorumOf(voters), tolerance: voters - dead - quorumOf(voters) };
 }
 
-/** Voters that stop without being removed: they still count for the quorum, but cannot vote. */
+/**
+ * Voters that stop without being removed: they still count for the quorum, but cannot vote. A failed deploy leaves more
+ * machines than voters, and no more votes can be lost than there are.
+ */
 function lose(figures: Figures, count: number): Figures {
-  const { voters, tolerance } = figures;
-  return voters === null || tolerance === null ? figures : { ...figures, voters, tolerance: tolerance - count };
+  const { quorum, tolerance } = figures;
+  if (quorum === null || tolerance === null) return figures;
+  return { ...figures, tolerance: Math.max(tolerance - count, -quorum) };
 }
 
 function stepsOf(plan: MembershipPlan) {

@@ -26,6 +26,10 @@ export function orderFindings(situation: Situation, masker: Masker): Draft[] {
 export function convergenceFindings(situation: Situation, masker: Masker): Draft[] {
   const { converges, tornDown, arriving, leaving, cluster, votersBefore, deadBefore } = situation;
   const moving = [...new Set([...leaving, ...arriving])].filter((machine) => !isNoMember(machine, cluster));
+  if (situation.unfinished && moving.length > 0) {
+    const title = say`an unfinished first deploy is removed: ${counted(moving.length, 'machine')} and any data there`;
+    return [{ code: 'QRV-DATA-DESTROYED', title, detail: namesOf(moving, masker) }];
+  }
   if (tornDown || moving.length === 0) return [];
   if (converges) return keptAsMember(situation, masker);
   if (situation.clusterNotPlanned) {

@@ -20,6 +20,8 @@ export interface Situation {
   readonly clusterNotPlanned: boolean;
   /** The whole cluster is destroyed, and nothing protects it. */
   readonly tornDown: boolean;
+  /** The stack is destroyed after a first deploy that failed, which leaves no cluster in the state. */
+  readonly unfinished: boolean;
   /** Null when the plan does not say. */
   readonly votersBefore: number | null;
   /** Voters that are known to be gone or stopped before the apply. */
@@ -27,14 +29,15 @@ export interface Situation {
   readonly votersAfter: number | null;
 }
 
-/** The situation of the cluster of a fleet. */
-export function situationOf(fleet: Fleet, errored = false): Situation {
+/** The situation of the cluster of a fleet. @param isDestroy whether the plan deletes the whole stack */
+export function situationOf(fleet: Fleet, errored = false, isDestroy = false): Situation {
   const cluster = fleet.clusters.find(({ fate }) => fate !== 'destroy') ?? fleet.clusters[0];
   const members = fleet.machines.filter(({ role }) => role !== 'seal');
   const [lead] = (cluster?.before ?? cluster?.after)?.keys() ?? [];
   const voting = members.filter(({ slot }) => !lead || !slot || isInSecondPlace(slot) === isInSecondPlace(lead));
   const leaving = members.filter(leaves);
   const goes = cluster?.fate === 'destroy' && !refusesDeletion(cluster.raw.change.before);
+  const unfinished = isDestroy && cluster === undefined;
   return {
     fleet,
     cluster,
@@ -45,8 +48,9 @@ export function situationOf(fleet: Fleet, errored = false): Situation {
     destroyedFirst: voting.filter(leaves).filter(({ destroyedFirst }) => destroyedFirst),
     converges: cluster !== undefined && (cluster.fate === 'create' || cluster.fate === 'update'),
     clusterNotPlanned: errored && (cluster === undefined || cluster.outside),
-    tornDown: goes === true && members.every(({ fate }) => fate === 'destroy'),
-    votersBefore: votersBefore(cluster, members),
+    unfinished,
+    tornDown: (goes === true || unfinished) && members.every(({ fate }) => fate === 'destroy'),
+    votersBefore: unfinished ? 0 : votersBefore(cluster, members),
     deadBefore: deadBefore(cluster, members),
     votersAfter: votersAfter(cluster, members),
   };

@@ -4,16 +4,22 @@ import type { PlanDocument } from '../../plan/format.js';
 import type { Draft } from '../draft.js';
 import { encryptionFindings } from './encryption.js';
 import { everybodyFindings, grantFindings } from './grants.js';
+import { keyVaultFindings } from './key-vault.js';
 import { networkFindings } from './network.js';
 import { policyFindings } from './policies.js';
-import { removalFindings } from './removals.js';
+import { detachedFindings, removalFindings } from './removals.js';
 import { outputFindings, secretFindings } from './secrets.js';
 import { settingFindings, windowFindings } from './settings.js';
-import { Surroundings } from './surroundings.js';
+import type { Surroundings } from './surroundings.js';
+import { unknownFindings } from './unknown.js';
 
 /** Whether security gets weaker, and whether a secret leaks. */
-export function securityFindings(plan: PlanDocument, items: readonly Reviewed[], masker: Masker): Draft[] {
-  const around = new Surroundings(plan, items);
+export function securityFindings(
+  plan: PlanDocument,
+  items: readonly Reviewed[],
+  around: Surroundings,
+  masker: Masker,
+): Draft[] {
   return [
     ...networkFindings(plan, items, around, masker),
     ...everybodyFindings(items, around, masker),
@@ -22,6 +28,9 @@ export function securityFindings(plan: PlanDocument, items: readonly Reviewed[],
     ...settingFindings(items, around),
     ...encryptionFindings(items, around),
     ...removalFindings(items, around),
+    ...detachedFindings(items, masker),
+    ...keyVaultFindings(items, around, masker),
+    ...unknownFindings(items, around, masker),
     ...windowFindings(items),
     ...secretFindings(items, masker),
     ...outputFindings(plan, masker),

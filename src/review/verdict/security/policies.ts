@@ -4,7 +4,7 @@ import { listed, type SafeText, say } from '../../mask/safe-text.js';
 import { filled } from '../../semantic/filled.js';
 import { comparePolicies, type PolicyComparison } from '../../semantic/iam/compare.js';
 import { policyOfDataSource } from '../../semantic/iam/data-source.js';
-import { isForEverybody } from '../../semantic/iam/everybody.js';
+import { isForEverybody, isForPrivateAddresses } from '../../semantic/iam/everybody.js';
 import { globCovers } from '../../semantic/iam/glob.js';
 import { describeStatement } from '../../semantic/iam/meaning.js';
 import { parsePolicy, type Statement } from '../../semantic/iam/policy.js';
@@ -152,7 +152,9 @@ function judge(
       detail: evidence(denied),
     });
   }
-  const rest = allowed.filter((statement) => !open.includes(statement) && !rights.includes(statement));
+  const rest = allowed.filter(
+    (one) => !open.includes(one) && !rights.includes(one) && !(change.kind === 'create' && isForPrivateAddresses(one)),
+  );
   const wild = rest.filter((statement) => policy.wildcards.includes(statement));
   if (wild.length > 0) {
     const detail = evidence(wild);

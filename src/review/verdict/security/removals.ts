@@ -1,8 +1,11 @@
 import type { Reviewed } from '../../changes/resource-change.js';
-import { type SafeText, say } from '../../mask/safe-text.js';
+import type { Masker } from '../../mask/masker.js';
+import { listed, type SafeText, say } from '../../mask/safe-text.js';
 import { field } from '../../value/json.js';
+import { leavesOf } from '../../value/leaves.js';
 import type { Code } from '../catalogue.js';
 import type { Draft } from '../draft.js';
+import { valuesAt } from './settings.js';
 import type { Surroundings } from './surroundings.js';
 
 /** Resources that protect something else, or record what happens to it. */
@@ -19,6 +22,19 @@ interface Guard {
 const BLOCKS = ['block_public_acls', 'block_public_policy', 'ignore_public_acls', 'restrict_public_buckets'];
 
 const switchedOff = (name: string) => (before: unknown) => field(before, name) === false;
+
+/** Attributes by which a guard of any provider names what it protects. */
+const OWNERS = [
+  ...['bucket', 'resource_arn', 'file_system_id', 'target_id', 'permission_set_arn', 'resource_group_id', 'project'],
+  ...[
+    'repository',
+    'repository_id',
+    'disk',
+    'database',
+    'recovery_vault_name',
+    'storage_container_resource_manager_id',
+  ],
+];
 
 const GUARDS: readonly Guard[] = [
   {
@@ -72,6 +88,19 @@ const GUARDS: readonly Guard[] = [
     title: say`what records events is removed`,
     idle: switchedOff('enabled'),
   },
+  {
+    code: 'QRV-PROTECTION-OFF',
+    type: /_(?:versioning|backup_(?:plan|selection|schedule|policy\w*)|(?:object_lock|replication)_configuration|immutability_policy|dlm_lifecycle_policy|snapshot_(?:schedule|agent_config)|disk_resource_policy_attachment)$/,
+    title: say`less can be recovered: its backups, versions or replicas end`,
+    of: OWNERS,
+    idle: (before) => valuesAt(before, ['versioning_configuration', 'status']).some((status) => status !== 'Enabled'),
+  },
+  {
+    code: 'QRV-GUARD-REMOVED',
+    type: /_(?:web_acl_association|permissions_boundary_attachment|organizations_policy_attachment|policy_assignment|(?:org_policy|organization)_policy|service_perimeter|network_policy(?:_v1)?|firewall_(?:attachment|policy_association)|frontdoor_security_policy|conditional_access_policy|branch_protection(?:_v3)?|ruleset|mfa_login_enforcement|[er]gp_policy|quota_(?:rate_limit|lease_count))$/,
+    title: say`what it limited or filtered is no longer restricted`,
+    of: OWNERS,
+  },
 ];
 
 /** Findings for protections that are removed while the protected object stays. */
@@ -84,3 +113,31 @@ export function removalFindings(items: readonly Reviewed[], around: Surroundings
     return removed.map(({ code, title }) => ({ code, title, address: change.address }));
   });
 }
+
+/** The path of an attribute or block that limits access as long as it is there. */
+const ATTACHED =
+  /^condition\b|^(?:.*\.)?\w*(?:permissions_boundary|web_acl_(?:id|arn)|waf_configuration|firewall_policy_(?:link_)?id|security_policy|network_security_group_id|authorizer_id|ip_restriction|network_acls|network_rules|network_policy|binary_authorization|mutual_authentication|firewall_ids)(?=\.|$)|^iap\b/;
+
+/** Findings for guards that an update takes off an object. */
+export function detachedFindings(items: readonly Reviewed[], masker: Masker): Draft[] {
+  return items.flatMap(({ raw, after, change }): Draft[] => {
+    if (raw.mode === 'data' || (change.kind !== 'update' && change.kind !== 'replace')) return [];
+    const [old, next] = [leavesOf(raw.change.before, isActive), leavesOf(after, isActive)];
+    const guards = new Set([...old.keys()].flatMap((path) => ATTACHED.exec(path)?.[0] ?? []));
+    const gone = [...guards].filter((guard) => {
+      // The plan does not contain what another boundary allows.
+      if (guard === 'permissions_boundary' && change.kind === 'update')
+        return `${old.get(guard)}` !== `${next.get(guard)}`;
+      // A block that is unknown as a whole is a leaf above the guard.
+      return ![...next.keys()].some((path) => `${path}.`.startsWith(`${guard}.`) || guard.startsWith(`${path}.`));
+    });
+    if (gone.length === 0) return [];
+    const title = say`its ${listed(
+      gone.map((guard) => masker.text(guard)),
+      3,
+    )} no longer applies`;
+    return [{ code: 'QRV-GUARD-REMOVED', address: change.address, title }];
+  });
+}
+
+const isActive = (block: unknown) => field(block, 'enabled') !== false;

@@ -9,7 +9,7 @@ import type { Surroundings } from './surroundings.js';
 import { WEAKNESSES } from './weaknesses.js';
 
 /** Weaknesses that objects of a type can have. */
-const weaknessesOf = remembered((type) =>
+export const weaknessesOf = remembered((type) =>
   WEAKNESSES.map((weakness) => ({ ...weakness, places: weakness.places.filter(([types]) => types.test(type)) })).filter(
     ({ places }) => places.length > 0,
   ),
@@ -80,6 +80,11 @@ const RETENTIONS: readonly (readonly [type: RegExp, name: string, kept: 'records
   [/^aws_(?:db_instance|rds_cluster|docdb_cluster|neptune_cluster)$/, 'backup_retention_period', 'backups'],
   [/^azurerm_\w+_server$/, 'backup_retention_days', 'backups'],
 ];
+
+/** True for an attribute that {@link windowFindings} judges, because it knows what zero means there. */
+export function hasRetentionRule(type: string, attribute: string): boolean {
+  return RETENTIONS.some(([types, name]) => name === attribute && types.test(type));
+}
 
 /** Findings for records and backups that are deleted because they are kept for less time. */
 function retentionFindings(type: string, before: unknown, after: unknown, address: SafeText): Draft[] {

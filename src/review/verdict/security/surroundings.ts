@@ -105,6 +105,11 @@ export class Surroundings {
     return this.#references.isSet(raw, attribute);
   }
 
+  /** Addresses of the blocks that an attribute gets its value from, as far as the configuration tells them. */
+  referred(raw: ResourceChange, attribute: string): string[] {
+    return this.#references.of(raw, attribute);
+  }
+
   /** The data source that an attribute gets its value from, also through variables of modules; else undefined. */
   sourceOf(raw: ResourceChange, attribute: string, type: string): ResourceChange | undefined {
     const blocks = this.#references.of(raw, attribute).filter((address) => address.includes(`data.${type}.`));

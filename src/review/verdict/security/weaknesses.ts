@@ -179,7 +179,6 @@ export const WEAKNESSES: readonly Weakness[] = [
         (value) =>
           [value].flat().some((rule) => ['verbs', 'resources'].every((name) => any(/^\*$/)(field(rule, name)))),
       ],
-      [/^vault_policy$/, ['policy'], one(/path\s+"\*"\s*\{[^}]{0,200}"(?:sudo|create|update|delete)"/)],
     ],
   },
   {
