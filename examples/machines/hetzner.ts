@@ -1,14 +1,17 @@
-// Needs HCLOUD_TOKEN, the command `hcloud`, and a computer that reaches the private network.
+// Needs HCLOUD_TOKEN, the command `hcloud`, and an existing private network that you can reach: deploy from a server
+// in it, or through a VPN. The stack adds a subnet to it.
 import { Fn, type TerraformStack } from 'cdktf';
 import { Entry, Platform } from 'quorate';
-import { Provider, Resource } from './blocks.js';
+import { Data, Provider, Resource } from './blocks.js';
 
+const NETWORK = 'vault';
+/** Within the network's range, and not in use yet. */
 const SUBNET = '10.0.1.0/24';
 
 /** Servers of Hetzner Cloud in three locations. */
 export function hetzner(stack: TerraformStack) {
   new Provider(stack, 'hetznercloud/hcloud', '~> 1.68');
-  const network = new Resource(stack, 'hcloud_network', 'network', { name: 'vault', ip_range: '10.0.0.0/16' });
+  const network = new Data(stack, 'hcloud_network', 'network', { name: NETWORK });
   const subnet = new Resource(stack, 'hcloud_network_subnet', 'subnet', {
     network_id: network.getStringAttribute('id'),
     type: 'cloud',

@@ -31,7 +31,8 @@ export function libvirt(stack: TerraformStack) {
         create: { content: { url: iso.getStringAttribute('path') } },
       });
       const attached = (volume: Resource, dev: string, type: string) => ({
-        source: { volume: { pool: 'default', volume: volume.getStringAttribute('name') } },
+        // By path: for a volume of a pool, AppArmor would deny access to its backing image.
+        source: { file: { file: volume.getStringAttribute('path') } },
         target: { dev, bus: 'virtio' },
         driver: { type },
       });

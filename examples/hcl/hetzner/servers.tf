@@ -1,4 +1,5 @@
-# Needs HCLOUD_TOKEN, the command `hcloud`, and a computer that reaches the private network.
+# Needs HCLOUD_TOKEN, the command `hcloud`, and an existing private network that you can reach: deploy from a server
+# in it, or through a VPN. `members` becomes a new subnet of it.
 
 terraform {
   required_providers {
@@ -33,13 +34,12 @@ locals {
   }
 }
 
-resource "hcloud_network" "network" {
-  name     = "vault"
-  ip_range = "10.0.0.0/16"
+data "hcloud_network" "network" {
+  name = "vault"
 }
 
 resource "hcloud_network_subnet" "subnet" {
-  network_id   = hcloud_network.network.id
+  network_id   = data.hcloud_network.network.id
   type         = "cloud"
   network_zone = "eu-central"
   ip_range     = local.members[0]

@@ -82,7 +82,6 @@ function cloud({ title, factory, region, account: [account, comment], network, p
         [account]: comment,
         network: `Your network, with which that of the cluster is peered:\n// ${network}`,
         operators: OPERATORS,
-        pluginVersion: `A version of the plugin ${plugin} from ${PLUGINS}`,
       },
       properties: `platform: ${factory}({
   ${account}: OURS.${account},
@@ -92,8 +91,9 @@ function cloud({ title, factory, region, account: [account, comment], network, p
   // Networks from which clients reach the load balancer.
   clients: [OURS.operators],
 }),
-// With this plugin OpenBao reaches the cloud's key service, which unseals the nodes.
-image: { plugins: [{ name: '${plugin}', version: OURS.pluginVersion }] },`,
+// With this plugin OpenBao reaches the cloud's key service, which unseals the nodes. Its versions are listed at
+// ${PLUGINS}
+image: { plugins: [{ name: '${plugin}', version: 'v0.1.0' }] },`,
       nodes: 5,
     },
     todo: FILL_IN,

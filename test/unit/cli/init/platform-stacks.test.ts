@@ -14,13 +14,11 @@ const VALUES: Record<string, Record<string, string>> = {
     subscription: SUBSCRIPTION,
     network: `/subscriptions/${SUBSCRIPTION}/resourceGroups/hub/providers/Microsoft.Network/virtualNetworks/hub`,
     operators: '10.1.0.0/24',
-    pluginVersion: 'v0.1.0',
   },
   google: {
     project: 'acme-secrets',
     network: 'projects/acme-hub/global/networks/hub',
     operators: '10.1.0.0/24',
-    pluginVersion: 'v0.1.0',
   },
   machines: {},
 };
