@@ -1,12 +1,16 @@
+import { generateKeyPairSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import type { ServerResponse } from 'node:http';
+import type { RequestListener, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
+import type { Socket } from 'node:net';
 import { BALANCER_HEADER, isWithin, listenerOf } from '../../schema/index.js';
+import { selfSigned } from '../keys/keys.js';
 import { briefly, isEnrolled, isFitForTraffic, type Node } from '../node.js';
 import { takeoversToTell } from '../watch/sites.js';
 
 /** Balancers of clouds check every 2 to 5 seconds. */
 const SILENCE_MS = 20_000;
+const TEN_YEARS_MS = 10 * 365 * 24 * 3_600_000;
 
 /** What the load balancer of a cloud was told by this node, and so believes: a deploy cannot ask it. */
 export class BalancerChecks {
@@ -31,17 +35,41 @@ export class BalancerChecks {
  * `/takeovers`.
  */
 export function probeServer(node: Node): Server {
-  const checks = node.identity.balancer && new BalancerChecks(node.identity.balancer.checks);
-  const server = createServer(tls(node), async (request, response) => {
+  const { address, balancer } = node.identity;
+  const checks = balancer && new BalancerChecks(balancer.checks);
+  const answer: RequestListener = async (request, response) => {
     const path = request.url?.split('?')[0];
     if (path === '/live') return response.writeHead(200).end('live\n');
     if (path === '/ready') return await answerReady(node, response, checks);
     if (path === '/metrics') return await answerMetrics(node, response);
     if (path === '/takeovers') return await answerTakeovers(node, request.url ?? '', response);
     return response.writeHead(404).end();
+  };
+  const server = createServer(tls(node), answer);
+  if (balancer) divert(server, balancer.checks, () => createServer(rsaTls(), answer));
+  return server.listen(listenerOf(address, 'probe'));
+}
+
+/** Hands connections from these networks to another server, which is created for the first of them. */
+function divert(server: Server, sources: readonly string[], create: () => Server): void {
+  const own = server.listeners('connection');
+  let other: Server | undefined;
+  server.removeAllListeners('connection').on('connection', (socket: Socket) => {
+    if (isWithin(socket.remoteAddress ?? '', sources)) {
+      other ??= create();
+      other.emit('connection', socket);
+    } else for (const listener of own) listener.call(server, socket);
   });
-  server.listen(listenerOf(node.identity.address, 'probe'));
-  return server;
+}
+
+/**
+ * For the health checks of a cloud, which verify no certificate. Azure does not document whether its probes accept
+ * ECDSA, which the machine's own certificate has.
+ */
+function rsaTls(): { key: string; cert: string } {
+  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  return { key, cert: selfSigned(privateKey, 'health checks', TEN_YEARS_MS, 'server') };
 }
 
 /** The machine's own certificate once it is enrolled; until then a self-signed one. */

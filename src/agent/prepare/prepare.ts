@@ -13,6 +13,7 @@ import {
 import { cloudOf } from '../cloud.js';
 import { balancerRules, virtualIpRules } from '../entry/packet-filter.js';
 import { machineHome } from '../home.js';
+import { awaitKeyAccess } from './key-access.js';
 import { identityFromPlatform } from './metadata.js';
 
 const HOST_KEY = '/etc/ssh/ssh_host_ed25519_key';
@@ -33,6 +34,12 @@ export async function prepareMachine(): Promise<void> {
   shareVirtualIp(identity);
   filter([...balancerRules(identity), ...(cloudOf(identity)?.rules ?? [])]);
   tellEngine(identity);
+}
+
+/** A step of a server's set-up: waits until the cloud lets the engine use this key. */
+export async function awaitKey(key: string): Promise<void> {
+  const check = cloudOf(await identityKeptIn(machineHome().identity))?.mayUseKey;
+  if (check) process.stdout.write(`${await awaitKeyAccess(check, key)}\n`);
 }
 
 /**

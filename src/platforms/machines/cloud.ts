@@ -28,11 +28,15 @@ export function wantedOf({ environment, image, instance_type, slots }: Preflight
   return { missing: Math.max(0, slots.length - fresh.length), isFirst: own.length === 0 };
 }
 
-/** A limit on virtual processors in a region. */
+/** A limit of the account. */
 export interface Quota {
   readonly name: string;
   readonly limit: number;
   readonly used: number;
+  /** What it counts, and how much of it one machine takes. @default its vCPUs */
+  readonly each?: readonly [amount: number, unit: string];
+  /** Where it applies. @default the region */
+  readonly scope?: string;
 }
 
 /** Quotas need room for the new machines, and for old and new ones in the next rollout. @param cpus of one machine */
@@ -42,9 +46,10 @@ export function roomIn(
   { missing, isFirst, cpus }: ReturnType<typeof wantedOf> & { readonly cpus: number },
   cure: (quota: string, least: number) => string,
 ): AccountFinding[] {
-  const wanted = missing * cpus;
-  return quotas.flatMap(({ name, limit, used }): AccountFinding[] => {
-    const message = `${limit} vCPUs may exist in ${region} (quota ${name}), ${used} do, and ${missing} ${type} need ${wanted}`;
+  return quotas.flatMap(({ name, limit, used, scope = region, each }): AccountFinding[] => {
+    const [amount, unit] = each ?? [cpus, 'vCPUs'];
+    const wanted = missing * amount;
+    const message = `${limit} ${unit} may exist in ${scope} (quota ${name}), ${used} do, and ${missing} ${type} need ${wanted}`;
     const peak = used + wanted * (isFirst ? 2 : 1);
     if (used + wanted > limit) return [{ severity: 'error', code: 'QRT-QUOTA', message, cure: cure(name, peak) }];
     if (peak <= limit) return [];

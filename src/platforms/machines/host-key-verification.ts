@@ -1,7 +1,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { SshSession } from '../../channel/index.js';
 import { hostKeyOnConsole } from '../../image/index.js';
-import { endOfOutput, quotedWord, waitUntil } from '../../lib/index.js';
+import { type Clock, endOfOutput, MONOTONIC, quotedWord, waitUntil } from '../../lib/index.js';
 import { hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 import { BOOTSTRAP_TOKEN_FILE, SET_UP_USER } from './recipe.js';
 import type { Generation } from './records.js';
@@ -9,6 +9,9 @@ import type { ServerProvider } from './state-command.js';
 
 /** Booting takes half a minute; a provider may return before it has copied the disk. */
 const BOOT_MS = 600_000;
+/** Azure documents up to 10 minutes until a serial log can be read, which begin after the boot. */
+const CONSOLE_MS = BOOT_MS + 600_000;
+const PROGRESS_MS = 60_000;
 const POLL_MS = 500;
 const CONSOLE_POLL_MS = 3_000;
 
@@ -47,8 +50,11 @@ export interface Meeting {
   readonly privateKey: string;
   readonly console: ServerProvider['console'];
   readonly signal: AbortSignal;
-  /** @default ten minutes */
+  /** @default 10 minutes for a login, 20 for the console */
   readonly deadlineMs?: number;
+  /** Gets a line for each minute of waiting for the console. */
+  readonly progress?: (line: string) => void;
+  readonly time?: Clock;
 }
 
 /**
@@ -89,14 +95,20 @@ async function vouchedKey(meeting: Meeting, word: string): Promise<string> {
   }
 }
 
-async function shownKey({ generation, console, signal, deadlineMs = BOOT_MS }: Meeting): Promise<string> {
+async function shownKey(meeting: Meeting): Promise<string> {
+  const { generation, console, signal, progress, deadlineMs = CONSOLE_MS, time = MONOTONIC } = meeting;
+  const began = time.now();
+  let minutes = 0;
   let reason = 'the stack has no consoleCommand any more';
   const read = async (ask: NonNullable<Meeting['console']>) => {
     const answer = await ask(generation);
     reason = answer.failure ?? 'its console shows none';
+    if (time.now() - began >= (minutes + 1) * PROGRESS_MS)
+      progress?.(`no host key after ${++minutes} of ${deadlineMs / PROGRESS_MS} minutes: ${reason}`);
     return answer.failure === undefined ? hostKeyOnConsole(answer.printed) : undefined;
   };
-  const key = console && (await waitUntil(() => read(console), { deadlineMs, intervalMs: CONSOLE_POLL_MS, signal }));
+  const key =
+    console && (await waitUntil(() => read(console), { deadlineMs, intervalMs: CONSOLE_POLL_MS, signal, time }));
   if (key) return key;
   throw new QuorateError(
     'QRT-CONSOLE-SILENT',

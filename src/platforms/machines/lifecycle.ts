@@ -108,7 +108,7 @@ export async function takeOn(owner: Owner, declared: DeclaredMachine, work: Work
 
   progress(`wait for it on ${address}`);
   const { console, isClosed } = (await siteOf(owner)).provider;
-  const meeting: Meeting = { generation, address, privateKey, console, signal };
+  const meeting: Meeting = { generation, address, privateKey, console, signal, progress };
   const hostKey = generation.host_key ?? (await verifiedHostKey(meeting));
   await records.change(id, { host_key: hostKey, word: null });
 
@@ -123,7 +123,7 @@ export async function takeOn(owner: Owner, declared: DeclaredMachine, work: Work
     await installMissing(root, declared.packages, { signal, progress, carried });
     await records.change(id, { set_up: 'begun' });
     const order = { folder, manifest: image.manifest, architecture, steps: declared.provision, identity };
-    await setUp(root, { ...order, signal, progress });
+    await setUp(root, { ...order, caller: found.caller, signal, progress });
     await records.change(id, { set_up: 'done' });
   } finally {
     login.close();

@@ -1,5 +1,5 @@
 import { BASE_PACKAGES } from '../../image/index.js';
-import { digestOf } from '../../schema/index.js';
+import { digestOf, MACHINE_USERS } from '../../schema/index.js';
 
 /** Account through which a server is set up. The last step removes it. */
 export const SET_UP_USER = 'quorate-set-up';
@@ -37,9 +37,13 @@ const UNWANTED = [
 /** Agents of Azure and Google Cloud, by which whoever may change a machine's settings could run commands on it. */
 const AGENTS = ['walinuxagent.service', 'google-*.service', 'google-*.timer', 'gce-*.timer'];
 
+const SSH_SETTINGS = '/etc/ssh/sshd_config.d/quorate.conf';
+
 /**
  * Switches off what a machine must not have; the system's network service stays. cloud-init would run again, and make
  * new host keys, whenever the provider gives the server another instance id.
+ *
+ * sshd takes the first value that it reads, and both Google's OS Login and cloud-init put theirs before the directory's.
  */
 export const QUIET = `
 for unit in ${UNWANTED.join(' ')}; do systemctl --quiet mask --now "$unit" 2>/dev/null || true; done
@@ -47,7 +51,17 @@ for unit in $(cd /lib/systemd/system && ls -d ${AGENTS.join(' ')} 2>/dev/null); 
 [ "$(wc -l < /proc/swaps)" -le 1 ] || systemd-detect-virt --quiet --container || swapoff --all
 sed -i -E '/^[^#]\\S*\\s+\\S+\\s+swap\\s/d' /etc/fstab 2>/dev/null || true
 [ ! -d /etc/cloud ] || touch /etc/cloud/cloud-init.disabled
+sed -i '1i Include ${SSH_SETTINGS}' /etc/ssh/sshd_config
 passwd --quiet --lock root`;
+
+/** Prints each of Quorate's SSH settings that would not apply to an operator who connects from `$caller`. */
+export const OVERRIDDEN_SSH_SETTINGS = `
+operator="user=${MACHINE_USERS.operator},host=$caller,addr=$caller"
+effective=$(sshd -T -C "$operator")
+wanted=$(sshd -T -C "$operator" -f ${SSH_SETTINGS})
+for name in $(sed -n 's/^\\([A-Za-z0-9]*\\) .*/\\1/p' ${SSH_SETTINGS}); do
+  printf '%s\\n' "$wanted" | grep -i "^$name " | grep -vxF "$effective" || true
+done`;
 
 /** Starts what a baked machine starts when it boots, and closes the way by which the server was set up. */
 export const START = `

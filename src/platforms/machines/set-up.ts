@@ -22,7 +22,7 @@ import {
   reasonOf,
   unixLineEnds,
 } from '../../schema/index.js';
-import { QUIET, START } from './recipe.js';
+import { OVERRIDDEN_SSH_SETTINGS, QUIET, SET_UP_USER, START } from './recipe.js';
 
 /** Runs every command of a login as root. */
 export function asRoot(login: Runner): Runner {
@@ -87,13 +87,16 @@ interface Order extends Work {
   readonly architecture: Architecture;
   readonly steps: readonly ProvisioningStep[];
   readonly identity: IdentityDocument;
+  /** The address from which the server sees this host. */
+  readonly caller: string;
 }
 
 /**
  * Takes the steps of a bake on the server itself, and starts its agent. Cannot be repeated: afterwards nobody can log
  * in, and after a failure the server is replaced.
  *
- * @throws QuorateError `QRT-IMAGE-STEP` when a step of the stack fails
+ * @throws QuorateError `QRT-IMAGE-STEP` when a step of the stack fails; `QRT-SERVER-UNFIT` when the server's SSH
+ *   configuration overrides Quorate's
  */
 export async function setUp(root: Runner, order: Order): Promise<void> {
   const { folder, manifest, steps, identity, signal, progress } = order;
@@ -104,6 +107,7 @@ export async function setUp(root: Runner, order: Order): Promise<void> {
   await provision(root, { assets: folder, engineFile, programs: lacking, quiet: QUIET }, signal);
   const { files: _, ...about } = manifest;
   await putJson(root, join(MACHINE_PROGRAM, 'manifest.json'), { ...about, files: filesOf(programs) }, signal);
+  await putJson(root, MACHINE_IDENTITY, identity, signal);
   for (const { name, script } of steps) {
     progress(name);
     await runOn(root, `do the step "${name}"`, unixLineEnds(script), signal).catch((error: unknown) => {
@@ -112,8 +116,20 @@ export async function setUp(root: Runner, order: Order): Promise<void> {
       throw new QuorateError('QRT-IMAGE-STEP', reasonOf(error), cure);
     });
   }
-  await putJson(root, MACHINE_IDENTITY, identity, signal);
+  await assertSshSettings(root, order);
   await runOn(root, 'start its agent', START, signal);
+}
+
+/** Runs while the set-up's own login still works: after it, nobody could find out why operators cannot connect. */
+async function assertSshSettings(root: Runner, { identity, caller, signal }: Order): Promise<void> {
+  const script = `caller=${quotedWord(caller)}${OVERRIDDEN_SSH_SETTINGS}`;
+  const overridden = (await runOn(root, 'report its SSH settings', script, signal)).trim();
+  if (overridden === '') return;
+  throw new QuorateError(
+    'QRT-SERVER-UNFIT',
+    `the SSH configuration of ${identity.machine_id} overrides these settings of Quorate: ${overridden.replaceAll('\n', '; ')}`,
+    `Remove the Match block or other cause from your image or provisioning steps; \`sshd -T\` as ${SET_UP_USER}@${identity.address} shows the settings. The next deploy replaces the server.`,
+  );
 }
 
 /** The programs that the server does not have. A baked disk has them, or those of another image, which are deleted. */

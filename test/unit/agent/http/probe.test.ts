@@ -1,3 +1,4 @@
+import type { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
@@ -7,6 +8,7 @@ import { ensureKeys } from '../../../../src/agent/keys/keys.js';
 import { PORTS } from '../../../../src/schema/index.js';
 import { type FakeEngine, fakeNode } from '../../../support/agent/fake-node.js';
 import { IDENTITY } from '../../../support/agent/machine.js';
+import { ONLY_RSA } from '../../../support/clouds/front.js';
 
 const ADDRESS = '127.64.205.7';
 
@@ -48,6 +50,29 @@ describe('/ready', () => {
 
   it('says no before the node has passed the trust gate, whatever the engine says', async () => {
     expect(await (await probed(answering(200), false))('/ready')).toMatchObject({ code: 503 });
+  });
+});
+
+describe("a cloud's health checks", () => {
+  const CHECKER = '127.64.205.8';
+
+  it('get an RSA certificate, and everybody else the certificate of the machine', async () => {
+    const balancer = { checks: [`${CHECKER}/32`] };
+    const { node } = fakeNode(SILENT, { identity: { ...IDENTITY, address: ADDRESS, balancer } });
+    ensureKeys(node.home, IDENTITY.machine_id);
+    const server = probeServer(node);
+    await once(server, 'listening');
+    onTestFinished(() => new Promise<void>((closed) => server.close(() => closed())));
+    const shown = async (localAddress: string, options: object) => {
+      const target = { host: ADDRESS, port: PORTS.probe, path: '/live', rejectUnauthorized: false, agent: false };
+      const [answer] = await once(request({ ...target, localAddress, ...options }).end(), 'response');
+      const certificate: X509Certificate = answer.socket.getPeerX509Certificate();
+      expect([await text(answer), certificate.verify(certificate.publicKey)]).toEqual(['live\n', true]);
+      return certificate.publicKey.asymmetricKeyType;
+    };
+    expect(await shown(CHECKER, ONLY_RSA)).toBe('rsa');
+    expect(await shown(ADDRESS, {})).toBe('ec');
+    await expect(shown(ADDRESS, ONLY_RSA)).rejects.toThrow('handshake failure');
   });
 });
 
