@@ -1,7 +1,10 @@
-import type { TerraformResource } from 'cdktf';
+import { type TerraformResource, TerraformStack } from 'cdktf';
 import type { Construct } from 'constructs';
 import { LABELS } from '../../platforms/machines/recipe.js';
 import { Blocks } from '../cloud/blocks.js';
+import { QuorateStorageLock } from '../l1/index.js';
+import type { Site } from '../machines/stock.js';
+import { pinned } from '../pinned.js';
 import type { PlacementRequest } from '../placement.js';
 import type { AzurePlatformProps } from './props.js';
 
@@ -14,6 +17,8 @@ export interface Group {
   readonly within: { readonly resource_group_name: string };
   /** Arguments of an object in the region. */
   readonly located: Group['within'] & { readonly location: string; readonly tags: Readonly<Record<string, string>> };
+  /** Declares that blobs in this container can be neither deleted nor replaced for so many days. */
+  lockStorage(container: string, days: number): TerraformResource;
 }
 
 /** Declares the provider, and the group unless it exists. Every object in it is created after `preflight`. */
@@ -21,12 +26,13 @@ export function groupOf(
   scope: Construct,
   props: AzurePlatformProps,
   { environment, deletionProtection }: PlacementRequest,
+  site: Site,
   preflight: TerraformResource,
 ): Group {
   const { subscription, region: location, resourceGroup } = props;
   const blocks = new Blocks(scope, {
     name: 'azurerm',
-    version: '~> 4.74',
+    version: '4.74.0',
     dependsOn: [preflight],
     settings: {
       subscription_id: subscription,
@@ -50,5 +56,11 @@ export function groupOf(
   // A stack that names the group of an earlier deploy still has everything in it, with or without deletion protection.
   if (!own) blocks.placeholder('resource_group', 'cluster', ['name', 'location']);
   const within = { resource_group_name: own ? own.getStringAttribute('name') : (resourceGroup ?? prefix) };
-  return { blocks, prefix, within, located: { ...within, location, tags } };
+  const lockStorage = (container: string, days: number) => {
+    // Earlier releases declared this resource, whose deletion Azure refuses.
+    const former = { from: 'azurerm_storage_container_immutability_policy.snapshots', lifecycle: { destroy: false } };
+    TerraformStack.of(scope).addOverride('removed', [former]);
+    return pinned(new QuorateStorageLock(scope, 'storage-lock', { environment, site, container, days }), 'snapshots');
+  };
+  return { blocks, prefix, within, located: { ...within, location, tags }, lockStorage };
 }

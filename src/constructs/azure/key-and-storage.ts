@@ -24,6 +24,11 @@ export interface Keeping {
   readonly isProtected: boolean;
 }
 
+/** Address of the seal key in this vault. */
+export function keyUrlOf(vault: string): string {
+  return `https://${vault}.vault.azure.net/keys/${KEY}`;
+}
+
 /**
  * A private key vault with one key, which only the engines may use. Resource Manager creates the key: the resource
  * `azurerm_key_vault_key` would need a way into the vault, and a role that can delete keys.
@@ -109,17 +114,12 @@ export function snapshotStorageOf(keeping: Keeping, { retention }: Snapshots, lo
     base_blob: { delete_after_days_since_modification_greater_than: days },
     version: { delete_after_days_since_creation: days + UNDO_DAYS },
   };
-  const policy = {
-    storage_container_resource_manager_id: container,
-    immutability_period_in_days: lockDays,
-    locked: true,
-  };
   const made = [
     blocks.resource('storage_management_policy', 'snapshots', {
       ...of,
       rule: { name: 'expire', enabled: true, filters: { blob_types: ['blockBlob'] }, actions },
     }),
-    ...(lockDays > 0 ? [blocks.resource('storage_container_immutability_policy', 'snapshots', policy)] : []),
+    ...(lockDays > 0 ? [group.lockStorage(container, lockDays)] : []),
     assigned(keeping, 'snapshots', 'Storage Blob Data Contributor', container),
     ...endpointOf(group, network, {
       id: idOf(account),

@@ -3,12 +3,12 @@ import type { Construct } from 'constructs';
 import { SET_UP_USER } from '../../platforms/machines/recipe.js';
 import { AZURE_HOST, PORTS, tcpPort } from '../../schema/index.js';
 import { idOf } from '../cloud/blocks.js';
-import { assertNetworks, CloudPlatform, labelsOf, namedSeal } from '../cloud/platform.js';
+import { assertNetworks, awaitingKey, CloudPlatform, labelsOf, namedSeal } from '../cloud/platform.js';
 import type { MachineAnswer, MachineRequest } from '../machines/props.js';
 import { stockMachines } from '../machines/stock.js';
 import type { Placement, PlacementRequest } from '../placement.js';
 import { type Group, groupOf } from './group.js';
-import { protectFormerKey, protectFormerStorage, sealKeyOf, snapshotStorageOf } from './key-and-storage.js';
+import { keyUrlOf, protectFormerKey, protectFormerStorage, sealKeyOf, snapshotStorageOf } from './key-and-storage.js';
 import { balancerOf, networkOf, securityGroupOf } from './network.js';
 import type { AzurePlatformProps } from './props.js';
 
@@ -73,6 +73,7 @@ export class AzurePlatform extends CloudPlatform {
       scope,
       this.props,
       request,
+      site,
       this.preflight(scope, request, { site, instanceType: this.#size, names }),
     );
 
@@ -108,6 +109,7 @@ export class AzurePlatform extends CloudPlatform {
         azure: { agent: clientOf(agent), engine: clientOf(engine) },
         balancer: { checks: [`${AZURE_HOST}/32`] },
       },
+      ...(!named && { steps: [awaitingKey(keyUrlOf(vault))] }),
       machine: (own, asked, sshKey) =>
         this.#machine(own, group, shared, { ...asked, sshKey, labels: labelsOf(request, asked) }),
       dependsOn: [...network.made, ...security.rules, balancer.rule, ...key.made, ...(copies?.made ?? [])],
@@ -122,7 +124,7 @@ export class AzurePlatform extends CloudPlatform {
     asked: MachineRequest & { sshKey: string; labels: object },
   ): MachineAnswer {
     const { slot, name, zone, userData, sshKey, labels } = asked;
-    const { image } = this.props;
+    const { image, diskSize = 128 } = this.props;
     const address = { name: 'own', subnet_id: shared.subnet, private_ip_address_allocation: 'Dynamic' };
     const card = blocks.resource('network_interface', slot, { ...located, name, ip_configuration: address }, { scope });
     const of = { network_interface_id: idOf(card) };
@@ -147,7 +149,7 @@ export class AzurePlatform extends CloudPlatform {
       identity: { type: 'UserAssigned', identity_ids: shared.identities },
       ...(image === undefined ? { source_image_reference: debian } : { source_image_id: image }),
       // A cache for writes would acknowledge what a host's crash loses.
-      os_disk: { name, caching: 'ReadOnly', storage_account_type: 'Premium_LRS', disk_size_gb: this.diskSize },
+      os_disk: { name, caching: 'ReadOnly', storage_account_type: 'Premium_LRS', disk_size_gb: diskSize },
       ...{ admin_username: SET_UP_USER, admin_ssh_key: { username: SET_UP_USER, public_key: sshKey } },
       custom_data: Fn.base64encode(userData),
       ...{ provision_vm_agent: false, allow_extension_operations: false },

@@ -1,9 +1,15 @@
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import * as z from 'zod';
-import { hexSha256 } from '../../lib/index.js';
+import { hexSha256, quotedWord } from '../../lib/index.js';
 import { imageLabel, LABELS, STOCK_RECIPE } from '../../platforms/machines/recipe.js';
-import { PORTS, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import {
+  AGENT_PROGRAM,
+  MACHINE_PROGRAM,
+  PORTS,
+  type ProvisioningStep,
+  USUAL_ARCHITECTURE,
+} from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
 import type { Custody } from '../custody.js';
 import { QuoratePreflight } from '../l1/index.js';
@@ -13,6 +19,8 @@ import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
 import { type Access, namedCustody, sealsOf } from '../self-managed.js';
 import type { CloudPlatformProps } from './props.js';
+
+type Disk = NonNullable<ConstructorParameters<typeof QuoratePreflight>[2]['disk']>;
 
 const UNIQUE_NAME = /^(?=.{3,22}$)[a-z][a-z0-9]*(-[a-z0-9]+)*$/;
 
@@ -37,8 +45,6 @@ export abstract class CloudPlatform implements Platform {
   protected readonly cidr: string;
   /** @internal */
   protected readonly access: Access;
-  /** @internal */
-  protected readonly diskSize: number;
   readonly #uniqueName: string | undefined;
 
   protected constructor(
@@ -51,7 +57,7 @@ export abstract class CloudPlatform implements Platform {
       clients = [cidr],
       peers = [],
       subnet,
-      diskSize = 128,
+      diskSize,
       snapshotLockDays = 0,
       uniqueName,
     } = props;
@@ -66,7 +72,7 @@ export abstract class CloudPlatform implements Platform {
     for (const [name, networks] of Object.entries({ operators, clients, cidr: [cidr] })) assertNetworks(name, networks);
     if (Number(cidr.split('/')[1]) > 27)
       throw new Error(`An upgrade needs addresses for twice the machines: cidr is /27 or wider, received ${cidr}`);
-    if (!Number.isInteger(diskSize) || diskSize < 30)
+    if (diskSize !== undefined && (!Number.isInteger(diskSize) || diskSize < 30))
       throw new Error(`diskSize is a whole number of GiB, 30 or more, received ${diskSize}`);
     if (!Number.isInteger(snapshotLockDays) || snapshotLockDays < 0)
       throw new Error(`snapshotLockDays is a whole number of days, received ${snapshotLockDays}`);
@@ -78,7 +84,6 @@ export abstract class CloudPlatform implements Platform {
     this.architecture = architectureNamed(props.architecture ?? USUAL_ARCHITECTURE);
     this.cidr = cidr;
     this.access = { operators, members: [cidr], balancers: clients };
-    this.diskSize = diskSize;
     this.#uniqueName = uniqueName;
   }
 
@@ -107,7 +112,7 @@ export abstract class CloudPlatform implements Platform {
   protected preflight(
     scope: Construct,
     { environment, image, slots }: PlacementRequest,
-    about: { site: Site; instanceType: string; names: Record<string, string> },
+    about: { site: Site; instanceType: string; names: Record<string, string>; disk?: Disk },
   ): TerraformResource {
     const order = {
       ...about,
@@ -140,6 +145,18 @@ export function namedSeal(request: PlacementRequest): Placement['seal'] | undefi
   throw new Error(
     `In a cloud a cluster cannot be moved to another seal yet, received ${seal.type} after ${seal.former.type}`,
   );
+}
+
+/**
+ * The step of a set-up that waits for the engine's role on the platform's own key. It trusts the CAs that engines do.
+ * @internal
+ */
+export function awaitingKey(key: string): ProvisioningStep {
+  const agent = `${MACHINE_PROGRAM}/bin/node ${MACHINE_PROGRAM}/${AGENT_PROGRAM}`;
+  return {
+    name: 'wait for its role on the seal key, which can take 10 minutes when it is new',
+    script: `NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt ${agent} await-key ${quotedWord(key)}`,
+  };
 }
 
 /**

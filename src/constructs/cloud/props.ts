@@ -28,7 +28,8 @@ export interface CloudPlatformProps {
   /**
    * Size of each machine's SSD in GiB, 30 or more. The engine's data is on it, and larger ones are faster. A change
    * replaces the machines.
-   * @default 128
+   * @default 128 on Azure. On Google Cloud 40 for a new cluster, whose upgrade then fits a quota of 500 GB; a deployed
+   *   one keeps its size
    */
   readonly diskSize?: number;
   /**

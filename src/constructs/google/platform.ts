@@ -3,7 +3,7 @@ import type { Construct } from 'constructs';
 import { LABELS, startupScript } from '../../platforms/machines/recipe.js';
 import { PORTS } from '../../schema/index.js';
 import { Blocks } from '../cloud/blocks.js';
-import { CloudPlatform, labelsOf, namedSeal } from '../cloud/platform.js';
+import { awaitingKey, CloudPlatform, labelsOf, namedSeal } from '../cloud/platform.js';
 import type { MachineAnswer, MachineRequest } from '../machines/props.js';
 import { stockMachines } from '../machines/stock.js';
 import type { Placement, PlacementRequest } from '../placement.js';
@@ -13,6 +13,8 @@ import type { GooglePlatformProps } from './props.js';
 
 const TYPES = { amd64: 'n2-standard-2', arm64: 't2a-standard-2' } as const;
 const DEBIAN = { amd64: 'debian-12', arm64: 'debian-12-arm64' } as const;
+/** Ten of them, five nodes in an upgrade, fit the 500 GB of SSD that new projects commonly get. */
+const DEFAULT_DISK = { size: 40, formerDefault: 128 };
 const WITHOUT_ZONE_A = ['europe-west1', 'us-east1'];
 const NETWORK = /^projects\/[^/]+\/global\/networks\/[^/]+$/;
 
@@ -21,6 +23,8 @@ interface Shared {
   readonly subnetwork: string;
   /** Address of their service account. */
   readonly email: string;
+  /** In GiB; may be a token. */
+  readonly diskSize: number;
   /** Instance groups by zone. */
   readonly groups: ReadonlyMap<string, TerraformResource>;
 }
@@ -59,15 +63,17 @@ export class GooglePlatform extends CloudPlatform {
   /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
     const { environment, snapshots, port, deletionProtection: isProtected } = request;
-    const { project, region, snapshotLockDays = 0 } = this.props;
+    const { project, region, diskSize, snapshotLockDays = 0 } = this.props;
     const named = namedSeal(request);
     const name = this.uniqueName(environment, [project, region]);
     const bucket = `${name}-snapshots`;
     const keepsCopies = snapshots?.storage === null;
     const site = { type: 'google', project, region, zones: [...this.zones] } as const;
     const names = { ...(!named && { key: keyNameOf(this.props, name) }), ...(keepsCopies && { storage: bucket }) };
-    const dependsOn = [this.preflight(scope, request, { site, instanceType: this.#type, names })];
-    const blocks = new Blocks(scope, { name: 'google', version: '~> 7.33', settings: { project, region }, dependsOn });
+    const disk = diskSize === undefined ? DEFAULT_DISK : { size: diskSize };
+    const preflight = this.preflight(scope, request, { site, instanceType: this.#type, names, disk });
+    const dependsOn = [preflight];
+    const blocks = new Blocks(scope, { name: 'google', version: '7.33.0', settings: { project, region }, dependsOn });
     const own = {
       blocks,
       prefix: `quorate-${environment}`,
@@ -97,7 +103,12 @@ export class GooglePlatform extends CloudPlatform {
     if (isProtected && named) protectFormerKey(own);
     if (isProtected && !keepsCopies) protectFormerStorage(own);
 
-    const shared = { subnetwork: network.subnetwork, email, groups };
+    const shared = {
+      subnetwork: network.subnetwork,
+      email,
+      groups,
+      diskSize: diskSize ?? preflight.getNumberAttribute('disk_size'),
+    };
     const passes = { address, port, node_port: request.isNamed ? PORTS.named : PORTS.api };
     const machines = stockMachines(scope, request, {
       site,
@@ -107,6 +118,7 @@ export class GooglePlatform extends CloudPlatform {
         google: { project, engine: engine.getStringAttribute('email') },
         balancer: { checks: HEALTH_CHECKS, passes },
       },
+      ...(!named && { steps: [awaitingKey(keyNameOf(this.props, name))] }),
       machine: (within, asked, sshKey) =>
         this.#machine(within, own, shared, { ...asked, sshKey, labels: labelsOf(request, asked) }),
       dependsOn: [...network.made, ...firewall, rule, impersonation, ...key.made, ...(copies?.made ?? [])],
@@ -117,19 +129,23 @@ export class GooglePlatform extends CloudPlatform {
   #machine(
     scope: Construct,
     { blocks, labels }: Project,
-    { subnetwork, email, groups }: Shared,
+    { subnetwork, email, groups, diskSize }: Shared,
     asked: MachineRequest & { sshKey: string; labels: object },
   ): MachineAnswer {
     const { slot, name, zone, userData, sshKey } = asked;
     const { image = `projects/debian-cloud/global/images/family/${DEBIAN[this.architecture]}` } = this.props;
     const machine = {
       ...{ name, zone, machine_type: this.#type, labels: { ...labels, ...asked.labels } },
-      boot_disk: { initialize_params: { image, size: this.diskSize, type: 'pd-ssd' } },
+      boot_disk: { initialize_params: { image, size: diskSize, type: 'pd-ssd' } },
       // Without `access_config` it has no public address.
       network_interface: { subnetwork },
       service_account: { email, scopes: ['cloud-platform'] },
       // Google's own Debian has no cloud-init, and other images run no startup script.
-      metadata: { 'user-data': userData, 'startup-script': startupScript(sshKey), 'block-project-ssh-keys': 'true' },
+      metadata: {
+        ...{ 'user-data': userData, 'startup-script': startupScript(sshKey), 'block-project-ssh-keys': 'true' },
+        // OS Login itself stays as the project has it: a policy may require it. A second factor would stop the set-up.
+        'enable-oslogin-2fa': 'false',
+      },
       ...(this.architecture === 'amd64' && { shielded_instance_config: { enable_secure_boot: true } }),
     };
     const resource = blocks.resource('compute_instance', slot, machine, { scope });

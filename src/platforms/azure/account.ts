@@ -4,11 +4,12 @@ import { nullOn } from '../../lib/index.js';
 import type { Account, StoredObject } from '../platform.js';
 import { permissions } from './permissions.js';
 import { NAMED, preflight } from './preflight.js';
+import { lockStorage } from './storage-lock.js';
 
 const object = z.object({ properties: z.object({ provisioningState: z.string().optional() }) });
 
 /** The subscription that a stack names. */
-export const azureAccount: Account = { preflight, permissions, isWhole };
+export const azureAccount: Account = { preflight, permissions, isWhole, lockStorage };
 
 /** Knows the objects that stacks protect: key vaults and storage accounts. */
 async function isWhole({ type, id }: StoredObject): Promise<boolean> {

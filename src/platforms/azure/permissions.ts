@@ -13,7 +13,11 @@ const BLOBS = 'Microsoft.Storage/storageAccounts/blobServices/containers/blobs';
 
 /** By resource type, what Terraform's provider and Quorate do with such an object. No role may list an account's keys. */
 const ACTIONS: Readonly<Record<string, readonly string[]>> = {
-  azurerm_resource_group: [...all(GROUPS), read(`${GROUPS}/resources`)],
+  azurerm_resource_group: [
+    ...all(GROUPS),
+    read(`${GROUPS}/resources`),
+    read('Resources/subscriptions/operationresults'),
+  ],
   azurerm_virtual_network: all('Network/virtualNetworks'),
   azurerm_subnet: all('Network/virtualNetworks/subnets'),
   azurerm_virtual_network_peering: [
@@ -58,11 +62,13 @@ const ACTIONS: Readonly<Record<string, readonly string[]>> = {
     action('KeyVault/vaults/PrivateEndpointConnectionsApproval'),
     read('KeyVault/checkNameAvailability'),
     read('KeyVault/locations/deletedVaults'),
+    read('KeyVault/locations/operationResults'),
   ],
   azurerm_resource_group_template_deployment: [
     ...all('Resources/deployments'),
     ...['validate', 'exportTemplate'].map((verb) => action(`Resources/deployments/${verb}`)),
     read('Resources/deployments/operationstatuses'),
+    read('Resources/subscriptions/operationresults'),
     read('KeyVault/vaults/keys'),
     'Microsoft.KeyVault/vaults/keys/write',
   ],
@@ -75,10 +81,9 @@ const ACTIONS: Readonly<Record<string, readonly string[]>> = {
   ],
   azurerm_storage_container: all('Storage/storageAccounts/blobServices/containers'),
   azurerm_storage_management_policy: all('Storage/storageAccounts/managementPolicies'),
-  azurerm_storage_container_immutability_policy: [
-    ...all('Storage/storageAccounts/blobServices/containers/immutabilityPolicies'),
-    action('Storage/storageAccounts/blobServices/containers/immutabilityPolicies/lock'),
-  ],
+  quorate_storage_lock: ['read', 'write', 'lock/action', 'extend/action'].map(
+    (verb) => `Microsoft.Storage/storageAccounts/blobServices/containers/immutabilityPolicies/${verb}`,
+  ),
   azurerm_linux_virtual_machine: [
     ...all('Compute/virtualMachines'),
     ...all('Compute/disks'),
@@ -101,7 +106,9 @@ const synthesised = z.object({
 export function permissions(stack: string, configuration: unknown, store: StorePlace | undefined): NeededPermissions {
   const { resource } = synthesised.parse(configuration);
   const { subscription } = resource.quorate_operator.operator.site;
-  const types = Object.keys(declaredResources.parse(resource)).filter((type) => !type.startsWith('quorate_'));
+  const types = Object.keys(declaredResources.parse(resource)).filter(
+    (type) => type in ACTIONS || !type.startsWith('quorate_'),
+  );
   const actions = [...new Set(types.flatMap((type) => ACTIONS[type] ?? []))].sort();
   const role = (who: string, Actions: readonly string[], DataActions: readonly string[]) => ({
     Name: `Quorate ${stack}: ${who}`,

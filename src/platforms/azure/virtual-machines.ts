@@ -1,8 +1,7 @@
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import { arm, armPath } from '../../cloud-clients/azure/index.js';
-import { isRefusal, nullOn, waitUntil, webRequest } from '../../lib/index.js';
+import { isRefusal, MONOTONIC, nullOn, waitUntil, webRequest } from '../../lib/index.js';
 import { type AzureSite, QuorateError, reasonOf } from '../../schema/index.js';
 import type { Generation } from '../machines/records.js';
 import type { ServerProvider, Told } from '../machines/state-command.js';
@@ -10,8 +9,8 @@ import type { ServerProvider, Told } from '../machines/state-command.js';
 export const COMPUTE = 'api-version=2024-03-01';
 const LOCK = 'providers/Microsoft.Authorization/locks/quorate?api-version=2020-05-01';
 const NOTES = 'A node of a Quorate cluster. A deploy lifts this lock once the node has left the cluster.';
-/** Not every server of Azure knows at once that a lock is gone. */
-const UNLOCK = { looks: 3, intervalMs: 4_000, deadlineMs: 180_000 };
+/** Not every server of Azure knows at once that a lock is gone. Terraform's provider also waits for 12 answers in a row. */
+const UNLOCK = { looks: 12, intervalMs: 10_000, deadlineMs: 900_000 };
 
 /** A subscription that the caller does not see has the same status, and proves nothing (law 9). */
 const GONE = ['ResourceNotFound', 'ResourceGroupNotFound'];
@@ -75,6 +74,6 @@ async function lift(lock: string): Promise<void> {
     looks = (await arm('GET', lock).catch(nullOn(404))) ? 0 : looks + 1;
     return looks >= UNLOCK.looks || undefined;
   };
-  await sleep(UNLOCK.intervalMs);
+  await MONOTONIC.sleep(UNLOCK.intervalMs);
   if (!(await waitUntil(staysGone, UNLOCK))) throw new Error('Azure still shows the lock');
 }

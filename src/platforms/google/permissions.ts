@@ -40,7 +40,7 @@ const PERMISSIONS: Readonly<Record<string, readonly string[]>> = {
     ...own('compute.instances', 'list', 'getSerialPortOutput', 'setLabels', 'setMetadata', 'setServiceAccount'),
     ...on('compute.disks', 'create', 'get'),
     ...on('compute.images', 'get', 'getFromFamily', 'useReadOnly'),
-    ...['zones', 'regions', 'machineTypes', 'zoneOperations', 'regionOperations', 'globalOperations'].map(
+    ...['projects', 'zones', 'regions', 'machineTypes', 'zoneOperations', 'regionOperations', 'globalOperations'].map(
       (kind) => `compute.${kind}.get`,
     ),
     'compute.subnetworks.use',

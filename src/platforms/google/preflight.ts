@@ -2,11 +2,12 @@ import * as z from 'zod';
 import { googleApi } from '../../cloud-clients/google/index.js';
 import { isRefusal, nullOn } from '../../lib/index.js';
 import { type GoogleSite, googleSite } from '../../schema/index.js';
-import { findingsOf, type Present, roomIn, wantedOf } from '../machines/cloud.js';
+import { findingsOf, type Present, type Quota, roomIn, wantedOf } from '../machines/cloud.js';
 import type { AccountFinding, PreflightOrder } from '../platform.js';
 
 /** Without `iamcredentials` Terraform would succeed, and no engine could unseal. */
 const ALWAYS = ['compute', 'iam', 'iamcredentials'];
+const SSD = 'SSD_TOTAL_GB';
 const OTHER_NAME = 'Platform.google another `uniqueName`';
 
 const page = z.object({
@@ -70,13 +71,24 @@ async function room({ project, region }: GoogleSite, order: PreflightOrder): Pro
   if (wanted.missing === 0) return [];
   // E2 and N1 share one quota; the newest series have quotas that this interface does not list.
   const metric = /^(e2|n1)-/.test(name) ? 'CPUS' : `${name.split('-')[0]?.toUpperCase()}_CPUS`;
-  const all = quotas.parse(await googleApi('compute', `${compute}/regions/${region}`)).quotas;
-  const own = all
-    .filter((one) => one.metric === metric)
-    .map(({ limit, usage: used }) => ({ name: metric, limit, used }));
+  const { disk } = order;
+  const limits = async (path: string, metrics: Readonly<Record<string, Pick<Quota, 'each' | 'scope'>>>) =>
+    quotas
+      .parse(await googleApi('compute', path))
+      .quotas.filter(({ metric: name }) => name in metrics)
+      .map(({ metric: name, limit, usage: used }) => ({ name, limit, used, ...metrics[name] }));
   const cure = (quota: string, least: number) =>
-    `Ask Google for at least ${least} of ${quota} in ${region}: https://console.cloud.google.com/iam-admin/quotas?project=${project}`;
-  return roomIn(own, order, { ...wanted, cpus: type.guestCpus }, cure);
+    `Ask Google for at least ${least} of ${quota}: https://console.cloud.google.com/iam-admin/quotas?project=${project}${quota === SSD ? ' Or lower `diskSize` in Platform.google.' : ''}`;
+  const fitting = async (...asked: Parameters<typeof limits>) =>
+    roomIn(await limits(...asked), order, { ...wanted, cpus: type.guestCpus }, cure);
+  return await findingsOf({
+    "the region's quotas": () =>
+      fitting(`${compute}/regions/${region}`, {
+        [metric]: {},
+        ...(disk && { [SSD]: { each: [disk.size, 'GB of SSD'] } }),
+      }),
+    "the project's quotas": () => fitting(compute, { CPUS_ALL_REGIONS: { scope: 'all regions' } }),
+  });
 }
 
 async function present(path: string, pageToken = ''): Promise<Present[]> {

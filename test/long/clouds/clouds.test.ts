@@ -69,6 +69,8 @@ for (const { name, play, place, zones, seal, left } of CLOUDS) {
       if (name === 'google') await stockRoot('google-debian-12');
       rig = await startRig({ kind: 'nspawn' });
       cloud = play(rig);
+      // Longer than an engine gets for its start: 30 s times the performance multiplier.
+      cloud.world.roles.delayMs = 180_000;
       ground = await startGround(rig, cloud);
       const main = stackIn(
         name,

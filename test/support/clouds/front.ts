@@ -113,3 +113,6 @@ export async function startFront(cloud: Cloud, address = '127.0.0.1') {
     },
   };
 }
+
+/** TLS options of a health check that accepts as little as Azure's might. */
+export const ONLY_RSA = { maxVersion: 'TLSv1.2', ciphers: 'ECDHE-RSA-AES256-GCM-SHA384' } as const;

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { BRIDGE } from '../stock/network.js';
 import type { Rig } from '../stock/rig.js';
-import { type Cloud, startFront } from './front.js';
+import { type Cloud, ONLY_RSA, startFront } from './front.js';
 
 /** A load balancer as its cloud has it now. */
 export interface BalancerLayout {
@@ -98,6 +98,7 @@ export async function startGround(rig: Rig, cloud: PlayedCloud) {
     const from = { localAddress: rig.operator, localPort: PROBES.first + (probes++ % PROBES.count) };
     const options = {
       ...from,
+      ...ONLY_RSA,
       host: backend,
       port,
       path,

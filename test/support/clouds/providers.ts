@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { CACHE } from '../drivers/nspawn/has-machines.js';
 
-const VERSIONS = { azurerm: '4.74.0', google: '7.33.0' };
+export const VERSIONS = { azurerm: '4.74.0', google: '7.33.0' };
 const PLACE = 'plugins/registry.terraform.io/hashicorp';
 
 const folderOf = (name: string, version: string) =>

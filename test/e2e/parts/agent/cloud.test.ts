@@ -9,6 +9,7 @@ import { onAzure } from '../../../../src/agent/azure/identities.js';
 import { giveEngineItsTokens } from '../../../../src/agent/cloud.js';
 import { onGoogle } from '../../../../src/agent/google/identities.js';
 import { BalancerChecks } from '../../../../src/agent/http/probe.js';
+import { awaitKeyAccess } from '../../../../src/agent/prepare/key-access.js';
 import { sealStanza } from '../../../../src/engine/index.js';
 import { deniedToOperator, sealAccess, sealEndpoints, settingsOf } from '../../../../src/sandbox/cluster-seal.js';
 import { Isolation, temporaryPaths } from '../../../../src/sandbox/isolation.js';
@@ -68,6 +69,7 @@ const CLOUDS = [
   {
     cloud: azure,
     make: makeAzure,
+    key: 'https://acme.vault.azure.net/keys/seal',
     /** The operator's data actions or permissions. */
     grant: (may: boolean) => {
       const actions = ['keys/read', 'keys/wrap/action', 'keys/unwrap/action'];
@@ -86,6 +88,7 @@ const CLOUDS = [
   {
     cloud: google,
     make: makeGoogle,
+    key: `projects/${PROJECT}/locations/${REGION}/keyRings/acme/cryptoKeys/seal`,
     grant: (may: boolean) => {
       const names = ['cryptoKeys.get', 'cryptoKeyVersions.useToEncrypt', 'cryptoKeyVersions.useToDecrypt'];
       google.world.role = { includedPermissions: may ? names.map((name) => `cloudkms.${name}`) : [] };
@@ -106,7 +109,7 @@ const ENGINES = [
 
 describe.each(CLOUDS)(
   'an agent that gives its engine the tokens for $seal.type',
-  ({ cloud, make, grant, identities, seal, forbidden }) => {
+  ({ cloud, make, key, grant, identities, seal, forbidden }) => {
     const front = reachedHere(cloud);
 
     async function serving() {
@@ -182,6 +185,17 @@ describe.each(CLOUDS)(
       await sandbox.restart(program, settings, []);
       expect(await sandbox.engine.withToken(token).policies.get('kept')).toContain('"kept"');
       await sandbox.engine.close();
+    });
+
+    test("lets a set-up wait until the engine's new role has reached the key, and no longer than its limit", async () => {
+      const { own } = await serving();
+      const { roles } = cloud.world;
+      onTestFinished(() => void Object.assign(roles, { delayMs: 0 }));
+      roles.delayMs = 600_000;
+      expect(await awaitKeyAccess(own.mayUseKey, key, { deadlineMs: 1 })).toContain('may still not');
+      roles.delayMs = 2_000;
+      expect(await awaitKeyAccess(own.mayUseKey, key)).toBe('the engine may use its key');
+      expect([roles.hasReached('engine'), cloud.complaints]).toEqual([true, []]);
     });
 
     test("gives nothing to a request without the library's header, and nothing of the machine's own", async () => {

@@ -9,7 +9,7 @@ import { accountOf } from '../../../../src/platforms/index.js';
 import { declaredResources } from '../../../../src/schema/resources/index.js';
 import { HUB } from '../../../support/clouds/azure/world.js';
 import type { Json } from '../../../support/clouds/front.js';
-import { HAS_CLOUD_PROVIDERS, offerCloudProviders } from '../../../support/clouds/providers.js';
+import { HAS_CLOUD_PROVIDERS, offerCloudProviders, VERSIONS } from '../../../support/clouds/providers.js';
 import { CLOUDS } from '../../../support/clouds/stacks.js';
 import { assetsWith } from '../../../support/image/assets.js';
 import { temporaryFolder } from '../../../support/state/temporary-folder.js';
@@ -120,6 +120,32 @@ describe.each(CLOUDS)('Platform.$name', ({ name, place, seal }) => {
     });
   });
 
+  test('pins the version of the provider that the tests run', () => {
+    expect(synth().terraform.required_providers[provider].version).toBe(VERSIONS[provider]);
+  });
+
+  test("has each set-up wait for the role on the platform's own key", () => {
+    const steps = (cluster: object) => synth({}, cluster).resource.quorate_stock_machine.a.provision ?? [];
+    expect(steps({}).at(-1).script).toMatch(/ await-key '?(https:.*keys|projects.*cryptoKeys)\/seal'?$/);
+    expect(steps({ seal: ownKey })).toEqual([]);
+  });
+
+  test.runIf(name === 'google')('takes the size of its disks from the preflight, unless the stack sets one', () => {
+    const sizes = ({ resource }: Json) => [
+      resource[machine].a.boot_disk.initialize_params.size,
+      resource.quorate_preflight.preflight.disk,
+    ];
+    expect(sizes(synth())).toEqual(['${quorate_preflight.preflight.disk_size}', { size: 40, former_default: 128 }]);
+    expect(sizes(synth({ diskSize: 64 }))).toEqual([64, { size: 64 }]);
+  });
+
+  test.runIf(name === 'azure')('locks snapshots with no resource that would try to delete the lock', () => {
+    const { resource, removed } = synth(every);
+    expect(resource.quorate_storage_lock.snapshots).toMatchObject({ days: 7 });
+    expect(Object.keys(resource).filter((type) => type.includes('immutability'))).toEqual([]);
+    expect(removed).toMatchObject([{ from: expect.stringContaining('immutability'), lifecycle: { destroy: false } }]);
+  });
+
   test('has nothing public, and creates nothing before the preflight has passed', () => {
     const { resource } = synth();
     expect(JSON.stringify(resource)).not.toMatch(
@@ -201,11 +227,12 @@ describe.each(CLOUDS)('Platform.$name', ({ name, place, seal }) => {
   });
 
   test.runIf(HAS_CLOUD_PROVIDERS)('is valid for the real provider with every option', async () => {
-    const { terraform, provider: blocks, resource, data } = synth(every, { port: 443 });
+    const { terraform, provider: blocks, resource, data, removed } = synth(every, { port: 443 });
     // What Quorate's provider gives is a variable here.
     const own = {
       provider: { [provider]: blocks[provider] },
       data,
+      removed,
       resource: Object.fromEntries(Object.entries(resource).filter(([type]) => type.startsWith(provider))),
     };
     const text = JSON.stringify(

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Answer, Call, Json } from '../front.js';
+import { immutabilityPolicy } from './immutability.js';
 import { CPUS, completed, FAMILY, removed, SIZE, serialLogOf } from './objects.js';
 import { DEPLOYER, isBelow, REGION, ROLES, ROOT, refuse, roleId, TENANT, typeOf, type World } from './world.js';
 
@@ -15,6 +16,8 @@ const LINKED: Readonly<Record<string, string>> = {
 };
 /** Objects of their own that their parent lists, too. */
 const LISTED = ['subnets', 'virtualNetworkPeerings', 'backendAddressPools', 'securityRules'];
+/** Types whose deletion is answered with 202. DNS records are deleted at once. */
+const DELETED_LATER = /^Microsoft\.(Network|Compute)\/(?!.*\/A$)|\/resourceGroups$/;
 
 /** Azure Resource Manager: roles, locks, references between objects, and operations that have ended when they are asked. */
 export async function resourceManager(world: World, call: Call): Promise<Answer> {
@@ -40,6 +43,7 @@ export async function resourceManager(world: World, call: Call): Promise<Answer>
     );
   const group = /^.*?\/resourceGroups\/[^/]+(?=\/)/.exec(id)?.[0];
   if (group && !world.get(group)) refuse(404, 'ResourceGroupNotFound', 'Resource group could not be found.');
+  if (id.includes('/immutabilityPolicies/')) return immutabilityPolicy(world, id, call);
   if (method === 'GET') return [200, await read(world, id, query)];
   if (method === 'POST') return [200, act(world, id, json)];
   return method === 'DELETE'
@@ -78,7 +82,10 @@ async function read(world: World, id: string, query: URLSearchParams): Promise<J
   if (id === ROOT) return { id, tenantId: TENANT };
   if (id === `${ROOT}/providers`) return { value: ['Microsoft.Compute'].map(registration) };
   if (before === 'providers') return registration(last);
-  if (before === 'operations' || before === 'privateDnsOperationStatuses') return { status: 'Succeeded' };
+  if (/^(operations|operationresults|privateDnsOperationStatuses)$/.test(before)) {
+    world.polled.add(typeOf(id));
+    return { status: 'Succeeded' };
+  }
   if (last === 'roleDefinitions')
     return { value: roles.filter(({ properties }) => query.get('$filter')?.includes(properties.roleName)) };
   if (before === 'roleDefinitions') return roles.find(({ name }) => name === last);
@@ -149,17 +156,19 @@ async function write(world: World, id: string, document: Json): Promise<Answer> 
     if (verb) allow(world, `${type}/${verb}/action`);
   }
   const made = world.add(id, await completed(world, id, { ...document, properties: document.properties ?? {} }));
+  const isLong = /^Microsoft\.(Network|Compute|Storage)\//.test(made.type);
+  return [made.type.endsWith('/roleAssignments') ? 201 : 200, found(world, id), isLong ? operationOn(id) : {}];
+}
+
+/** Headers with the place where a client polls a long operation. */
+function operationOn(id: string): Record<string, string> {
+  const at = (path: string) => `https://management.azure.com${ROOT}/${path}/${randomUUID()}?api-version=2024-03-01`;
+  if (!id.includes('/providers/')) return { location: at('operationresults'), 'retry-after': '0' };
   const provider = id.includes('/Microsoft.Compute/') ? 'Compute' : 'Network';
   const operations = id.includes('/privateDnsZones/')
     ? 'privateDnsOperationStatuses'
     : `locations/${REGION}/operations`;
-  const operation = `https://management.azure.com${ROOT}/providers/Microsoft.${provider}/${operations}/${randomUUID()}?api-version=2024-03-01`;
-  const isLong = /^Microsoft\.(Network|Compute|Storage)\//.test(made.type);
-  return [
-    made.type.endsWith('/roleAssignments') ? 201 : 200,
-    found(world, id),
-    isLong ? { 'azure-asyncoperation': operation, 'retry-after': '0' } : {},
-  ];
+  return { 'azure-asyncoperation': at(`providers/Microsoft.${provider}/${operations}`), 'retry-after': '0' };
 }
 
 async function remove(world: World, id: string): Promise<Answer> {
@@ -178,5 +187,5 @@ async function remove(world: World, id: string): Promise<Answer> {
   }
   await removed(world, document);
   for (const key of world.objects.keys()) if (isBelow(key, id)) world.objects.delete(key);
-  return [200];
+  return DELETED_LATER.test(document.type) ? [202, undefined, operationOn(id)] : [200];
 }

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Rig } from '../../stock/rig.js';
 import { type Call, type Json, Refused } from '../front.js';
+import { SlowRoles } from '../slow-roles.js';
 
 export const SUBSCRIPTION = '44444444-4444-4444-4444-444444444444';
 export const TENANT = '11111111-1111-1111-1111-111111111111';
@@ -45,6 +46,9 @@ export class World {
   quota = 40;
   /** The deployer's custom role; null for an owner. */
   role: { Actions: readonly string[]; DataActions: readonly string[] } | null = null;
+  readonly roles = new SlowRoles();
+  /** Types of the operations whose status was read. */
+  readonly polled = new Set<string>();
   cards = 0;
 
   /** @param rig for machines */
@@ -102,6 +106,7 @@ export class World {
   mayUse(principal: string, id: string, action: string): boolean {
     if (principal === DEPLOYER.client)
       return this.role?.DataActions.some((one) => one.endsWith(`/${action}`)) ?? action.startsWith('blobs/');
+    if (action.startsWith('keys/') && !this.roles.hasReached(principal)) return false;
     return this.all('roleAssignments').some(({ properties: { principalId, scope, roleDefinitionId } }) => {
       const allowed = Object.entries(ROLES).find(([name]) => roleId(name) === roleDefinitionId)?.[1];
       return principalId === principal && isBelow(id, scope) && allowed?.includes(action);

@@ -25,6 +25,10 @@ export function cloudKms(world: World, call: Call): Answer {
   const { method, query, json } = call;
   const [path = '', verb] = call.path.replace('/v1/', '').split(':');
   if (verb?.endsWith('IamPolicy')) return [200, world.policy(call, 'cloudkms.cryptoKeys', path, json.policy)];
+  if (verb === 'testIamPermissions') {
+    const permissions = json.permissions.filter((one: string) => world.may(call, one, path));
+    return [200, permissions.length > 0 ? { permissions } : {}];
+  }
   const isList = path.split('/').length % 2 === 1;
   const collection = path.split('/').at(isList ? -1 : -2);
   world.allow(

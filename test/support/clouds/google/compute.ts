@@ -29,6 +29,10 @@ export async function compute(world: World, call: Call): Promise<Json> {
   const path = call.path.replace(/^\/compute\/(v1|beta)\//, '');
   if (path.startsWith('projects/debian-cloud/'))
     return { name: IMAGE.split('/').at(-1), selfLink: `${LINK}${IMAGE}`, diskSizeGb: '10' };
+  if (path === `projects/${PROJECT}`) {
+    world.allow(call, 'compute.projects.get');
+    return { name: PROJECT, quotas: quotasOf(world).filter(({ metric }) => metric === 'CPUS_ALL_REGIONS') };
+  }
   if (!path.startsWith(`projects/${PROJECT}/`))
     refuse(404, 'NOT_FOUND', `The resource '${path.split('/', 2).join('/')}' was not found`);
   const [, scope = '', collection, own, verb] =
@@ -61,7 +65,7 @@ export async function compute(world: World, call: Call): Promise<Json> {
       name: place,
       selfLink: `${LINK}${scope}`,
       region: `${LINK}projects/${PROJECT}/regions/${REGION}`,
-      quotas: [{ metric: 'N2_CPUS', limit: world.quota, usage: world.all('instances').length * CPUS }],
+      quotas: quotasOf(world).filter(({ metric }) => metric !== 'CPUS_ALL_REGIONS'),
     };
   if (collection === 'operations') return done;
   if (collection === 'machineTypes')
@@ -74,6 +78,17 @@ export async function compute(world: World, call: Call): Promise<Json> {
   else if (own) throw new Error(`no deploy should change ${name}`);
   else await create(world, call, scope, name);
   return done;
+}
+
+/** @param added GB of the disk of one more instance */
+function quotasOf(world: World, added?: number) {
+  const cpus = (world.all('instances').length + (added === undefined ? 0 : 1)) * CPUS;
+  const gb = world.all('disks').reduce((sum, { sizeGb }) => sum + Number(sizeGb), added ?? 0);
+  return [
+    { metric: 'N2_CPUS', limit: world.quota, usage: cpus },
+    { metric: 'CPUS_ALL_REGIONS', limit: world.limits.CPUS_ALL_REGIONS, usage: cpus },
+    { metric: 'SSD_TOTAL_GB', limit: world.limits.SSD_TOTAL_GB, usage: gb },
+  ];
 }
 
 function placed(scope: string): Json {
@@ -133,9 +148,9 @@ async function boot(world: World, call: Call, scope: string, made: Json): Promis
   ]) {
     world.allow(call, permission);
   }
-  if ((world.all('instances').length + 1) * CPUS > world.quota)
-    refuse(403, 'QUOTA_EXCEEDED', "Quota 'N2_CPUS' exceeded.");
   const [[card], [disk]] = [made.networkInterfaces, made.disks];
+  const exceeded = quotasOf(world, Number(disk.initializeParams.diskSizeGb)).find(({ usage, limit }) => usage > limit);
+  if (exceeded) refuse(403, 'QUOTA_EXCEEDED', `Quota '${exceeded.metric}' exceeded.`);
   const { network, ipCidrRange } = world.found(card.subnetwork);
   Object.assign(card, {
     name: 'nic0',

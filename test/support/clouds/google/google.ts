@@ -101,6 +101,7 @@ async function metadata(world: World, { path, query, headers, from }: Call): Pro
   const instance = world.all('instances').find((one) => from === null || addressOf(one) === from);
   if (!instance) return [404];
   const attributes = Object.fromEntries(instance.metadata.items.map(({ key, value }: Json) => [key, value]));
+  const common = world.osLogin ? { 'enable-oslogin': 'TRUE', 'enable-oslogin-2fa': 'TRUE' } : {};
   const own = { 'metadata-flavor': 'Google', etag: '1' };
   // Nothing ever changes, and the agent would ask again at once.
   if (query.get('last_etag') === own.etag)
@@ -108,10 +109,10 @@ async function metadata(world: World, { path, query, headers, from }: Call): Pro
   const known: Readonly<Record<string, () => unknown>> = {
     '': () => ({
       instance: { id: Number(instance.id), machineType: instance.machineType, attributes, networkInterfaces: [] },
-      project: { projectId: PROJECT, attributes: {} },
+      project: { projectId: PROJECT, attributes: common },
     }),
     'instance/attributes': () => attributes,
-    'project/attributes': () => ({}),
+    'project/attributes': () => common,
     'instance/service-accounts/default/token': () => ({
       access_token: world.issue(instance.serviceAccounts[0].email),
       expires_in: 3599,

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Rig } from '../../stock/rig.js';
 import { type Call, type Json, Refused } from '../front.js';
+import { SlowRoles } from '../slow-roles.js';
 
 export const [PROJECT, REGION] = ['acme-secrets', 'europe-west1'];
 export const ZONES = ['b', 'c', 'd'].map((letter) => `${REGION}-${letter}`);
@@ -47,6 +48,11 @@ export class World {
   readonly taken = new Set<string>();
   /** In vCPUs. */
   quota = 40;
+  /** Those of a new project. */
+  readonly limits = { SSD_TOTAL_GB: 500, CPUS_ALL_REGIONS: 32 };
+  /** Whether the project enforces OS Login, with a second factor. */
+  osLogin = true;
+  readonly roles = new SlowRoles();
   /** The deployer's custom role; null for an owner. */
   role: { includedPermissions: readonly string[] } | null = null;
   serial = 0;
@@ -74,6 +80,7 @@ export class World {
     const account = this.tokens.get(headers.authorization?.replace('Bearer ', '') ?? '');
     if (account === undefined) refuse(401, 'UNAUTHENTICATED', 'Request had invalid authentication credentials.');
     if (account === DEPLOYER) return this.role?.includedPermissions.includes(permission) ?? true;
+    if (permission.startsWith('cloudkms.') && !this.roles.hasReached(account)) return false;
     const bindings: Json[] = this.policies.get(on)?.bindings ?? [];
     return bindings.some(
       ({ role, members }) => members.includes(`serviceAccount:${account}`) && ROLES[role]?.includes(permission),

@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto';
-import { describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { type Environment, openEnvironment } from '../../../../../src/environment/index.js';
+import { MONOTONIC } from '../../../../../src/lib/index.js';
 import { azure } from '../../../../../src/platforms/azure/platform.js';
 import { google } from '../../../../../src/platforms/google/platform.js';
 import { conditionOf, issue } from '../../../../../src/platforms/machines/lifecycle.js';
@@ -40,6 +41,13 @@ const CLOUDS = [
 
 describe.each(CLOUDS)('$place.type', ({ cloud, platform, place, elsewhere, idOf }) => {
   reachedHere(cloud);
+  let sleptMs = 0;
+  beforeEach(() => {
+    const skipped = vi.spyOn(MONOTONIC, 'sleep').mockImplementation(async (ms) => {
+      sleptMs += ms;
+    });
+    return () => skipped.mockRestore();
+  });
 
   async function create(environment: Environment, slot: string): Promise<string> {
     const { id, name } = await issue(environment, {
@@ -94,7 +102,10 @@ describe.each(CLOUDS)('$place.type', ({ cloud, platform, place, elsewhere, idOf 
       await expect(site.release(id)).rejects.toMatchObject({ code: 'QRT-AZURE-LOCK' });
       expect(await site.machine(id)).not.toBeNull();
       onAzure.world.role = null;
+      sleptMs = 0;
       await site.release(id);
+      // As long as Terraform's provider waits for a deleted lock to replicate.
+      expect(sleptMs).toBeGreaterThanOrEqual(120_000);
       expect([locks(), await site.machine(id)]).toEqual([[], null]);
     },
   );

@@ -9,7 +9,7 @@ import { reachedHere } from '../../../../support/clouds/here.js';
 
 const image = `sha256:${'a'.repeat(64)}`;
 const labels = { [LABELS.environment]: 'prod', [LABELS.image]: imageLabel(image) };
-const USUAL = { environment: 'prod', image, slots: ['a', 'b', 'c'], architecture: null };
+const USUAL = { environment: 'prod', image, slots: ['a', 'b', 'c'], architecture: null, disk: null };
 
 const [azure, google] = [playAzure(), playGoogle()];
 const GROUP = `${Azure.ROOT}/resourceGroups/hub`;
@@ -130,6 +130,15 @@ describe.each(CLOUDS)('the preflight on $order.site.type', ({ cloud, off, servic
       expect(await found()).toEqual(one('^error QRT-NAME-TAKEN.*deleted key vault .*/other/'));
     },
   );
+
+  test.runIf(cloud === google)("counts SSD and the vCPUs of all regions against a new project's quotas", async () => {
+    const five = (size: number) => ({ slots: [...'abcde'], disk: { size } });
+    expect(await found(five(40))).toEqual([]);
+    expect(await found(five(128))).toEqual(one('^error QRT-QUOTA: 500 GB of SSD.* need 640 .*at least 1280.*diskSize'));
+    google.world.limits.CPUS_ALL_REGIONS = 8;
+    expect(await found(five(40))).toEqual(one('^error QRT-QUOTA: 8 vCPUs may exist in all regions.*at least 20'));
+    google.world.limits.CPUS_ALL_REGIONS = 32;
+  });
 
   test.runIf(cloud === google)('refuses the key ring of a cluster that was destroyed', async () => {
     google.world.objects.set(KEY, { primary: { state: 'ENABLED' } });

@@ -1,0 +1,25 @@
+import { accountOf } from '../../platforms/index.js';
+import { type ConfigOf, quorateStorageLock } from '../../schema/resources/index.js';
+import { defineResource } from '../deployment.js';
+
+/** Locks a container's retention policy, or extends it. Deleting this resource leaves the policy. */
+export const storageLock = defineResource(quorateStorageLock).handledBy({
+  plan: ({ prior, config: { container, days }, error }) => {
+    if (prior === null || container !== prior.container || typeof days !== 'number' || days >= prior.days) return;
+    error(
+      `QRT-STORAGE-LOCK: snapshots are locked for ${prior.days} days, which cannot be lowered to ${days}`,
+      `Set snapshotLockDays to ${prior.days} or more.`,
+    );
+  },
+  create: ({ config }) => lock(config),
+  update: ({ config }) => lock(config),
+  read: async () => ({}),
+  delete: async () => undefined,
+});
+
+async function lock({ site, container, days }: ConfigOf<(typeof quorateStorageLock)['attributes']>) {
+  const { lockStorage } = await accountOf([], site);
+  if (!lockStorage) throw new Error(`quorate_storage_lock is not available on a site of the type ${site.type}`);
+  await lockStorage(container, days);
+  return { id: container };
+}

@@ -1,0 +1,20 @@
+import * as z from 'zod';
+import { environmentName } from '../names.js';
+import { anySite } from '../site.js';
+import { computed, required, resourceSchema } from './attributes.js';
+
+/** Azure refuses to delete a locked policy, so a resource that tries to, like that of azurerm, blocks every destroy. */
+export const quorateStorageLock = resourceSchema(
+  'quorate_storage_lock',
+  'A locked retention policy on a storage container. It is only deleted with its container.',
+  {
+    environment: required(environmentName, {
+      requiresReplace: true,
+      description: 'Name of the environment that it belongs to.',
+    }),
+    site: required(anySite, { description: 'The site of the quorate_operator.' }),
+    container: required(z.string(), { requiresReplace: true, description: 'Resource ID of the container.' }),
+    days: required(z.number().int().min(1), { description: 'Retention of each blob. It can only be raised.' }),
+    id: computed(z.string(), { description: 'The same as `container`.' }),
+  },
+);
