@@ -14,7 +14,7 @@ import {
   install,
   missingPackages,
   NEW_PACKAGE,
-  needsArchive,
+  obstacleInCi,
   ownSpec,
   readPackage,
 } from './init/packages.js';
@@ -23,6 +23,12 @@ import { type TargetOptions, targetOf } from './init/target.js';
 
 /** How long the vendor may take. */
 const PATIENCE_MS = 10_000;
+
+const FOR_WORKFLOW = {
+  git: '\nCommit the archive of Quorate: the workflow runs no install scripts, so it could not build the git URL.',
+  outside:
+    '\nThe workflow needs the archive of Quorate: move it into the project, install it from there, and commit it.',
+};
 
 interface InitOptions extends TargetOptions {
   readonly install: boolean;
@@ -59,8 +65,8 @@ async function initialize(shell: Shell, options: InitOptions): Promise<number> {
   // An existing project has its own app file, whatever its name is: do not add main.ts.
   const missing = Object.entries(files).filter(([name]) => !exists(name) && !(isProject && name === 'main.ts'));
   const specs = missingPackages(known, target?.packages);
-  const isForCi = missing.some(([name]) => name.startsWith('.github/')) && needsArchive(known);
-  const needsQuorate = isForCi || (target !== undefined && !hasQuorate(cwd, known));
+  const obstacle = missing.some(([name]) => name.startsWith('.github/')) ? obstacleInCi(known) : null;
+  const needsQuorate = obstacle === 'git' || (target !== undefined && !hasQuorate(cwd, known));
 
   const changes = [
     ...missing.map(([name]) => `write    ${name}`),
@@ -75,7 +81,7 @@ async function initialize(shell: Shell, options: InitOptions): Promise<number> {
     writeFileSync(join(cwd, name), text, { flag: 'wx' });
     shell.print(`wrote ${name}`);
   }
-  if (isForCi) shell.print('Commit the archive of Quorate: the workflow cannot install it from its previous source.');
+  if (obstacle) shell.print(FOR_WORKFLOW[obstacle]);
   for (const line of toAdd(cwd, isProject, style, target !== undefined)) shell.print(line);
   try {
     if (packages.length > 0) await install(shell, manager, packages, options.install);

@@ -67,14 +67,14 @@ export function hasQuorate(cwd: string, { dependencies, devDependencies }: Packa
 }
 
 /**
- * Whether a CI job could not install the project's Quorate. It runs no install scripts, which a git URL needs, and has
- * no files from outside the project.
+ * Why a CI job could not install the project's Quorate: it runs no install scripts, which a git URL needs, and has no
+ * files from outside the project.
  */
-export function needsArchive({ dependencies, devDependencies }: PackageFile): boolean {
+export function obstacleInCi({ dependencies, devDependencies }: PackageFile): 'git' | 'outside' | null {
   const spec = devDependencies['quorate'] ?? dependencies['quorate'] ?? '';
-  const path = /^file:(.*\.tgz)$/.exec(spec)?.[1];
-  if (path !== undefined) return /^(\.\.\/|\/|~)/.test(posix.normalize(path));
-  return /^(git[+:@]|(github|gitlab|bitbucket):|[\w-]+\/[\w.-]+(#|$))|\.git(#|$)/.test(spec);
+  const path = /^(?:file:)?([^:]*\.tgz)$/.exec(spec)?.[1];
+  if (path !== undefined) return /^(\.\.\/|\/|~)/.test(posix.normalize(path)) ? 'outside' : null;
+  return /^(git[+:@]|(github|gitlab|bitbucket):|[\w-]+\/[\w.-]+(#|$))|\.git(#|$)/.test(spec) ? 'git' : null;
 }
 
 /**

@@ -164,6 +164,8 @@ for (const { name, play, place, zones, seal, left } of CLOUDS) {
     test('is destroyed with nothing left but its key, and the doctor knows what that means for the next deploy', async () => {
       await quorate(['destroy', '--auto-approve'], NEWER);
       expect([cloud.left(), await rig.list()]).toEqual([left, []]);
+      // With the printed role, the provider has polled the operations that Azure answered with 202.
+      if ('polled' in cloud.world) expect(cloud.world.polled).toContain('Microsoft.Network/locations/operations');
       expect((await lab.quorate(['doctor', lab.environment])).text).toContain('QRT-NAME-TAKEN');
     });
   });

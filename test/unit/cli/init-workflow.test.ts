@@ -90,7 +90,6 @@ test.each([
   ['git+ssh://git@example.org/team/quorate.git', true],
   ['github:team/quorate', true],
   ['team/quorate#main', true],
-  ['file:../Downloads/quorate-0.2.0.tgz', true],
   ['file:vendor/quorate-0.2.0.tgz', false],
   ['https://example.org/quorate-0.2.0.tgz', false],
   ['^0.2.0', false],
@@ -100,4 +99,10 @@ test.each([
   const { exitCode, stderr } = await call(initCommand, folder, ['--yes', '--no-install']);
   expect(exitCode, stderr).toBe(0);
   expect(stderr.includes(`./quorate-${packageJson.version}.tgz`)).toBe(isReplaced);
+});
+
+test('an archive outside the project, which a workflow does not have, is reported', async () => {
+  writeFileSync(path.join(folder, 'package.json'), '{ "dependencies": { "quorate": "file:../quorate-0.2.0.tgz" } }');
+  const { stdout } = await call(initCommand, folder, ['--yes', '--no-install']);
+  expect(stdout).toContain('move it into the project');
 });

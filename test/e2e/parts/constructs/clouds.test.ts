@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Provider } from '../../../../examples/machines/blocks.js';
 import { Custody, Engine, HaCluster, Platform, Seal, Snapshots } from '../../../../src/constructs/index.js';
 import { accountOf } from '../../../../src/platforms/index.js';
-import { declaredResources } from '../../../../src/schema/resources/index.js';
+import { configSchema, declaredResources, quoratePreflight } from '../../../../src/schema/resources/index.js';
 import { HUB } from '../../../support/clouds/azure/world.js';
 import type { Json } from '../../../support/clouds/front.js';
 import { HAS_CLOUD_PROVIDERS, offerCloudProviders, VERSIONS } from '../../../support/clouds/providers.js';
@@ -133,7 +133,8 @@ describe.each(CLOUDS)('Platform.$name', ({ name, place, seal }) => {
   test.runIf(name === 'google')('takes the size of its disks from the preflight, unless the stack sets one', () => {
     const sizes = ({ resource }: Json) => [
       resource[machine].a.boot_disk.initialize_params.size,
-      resource.quorate_preflight.preflight.disk,
+      // As the doctor reads it.
+      configSchema(quoratePreflight.attributes).parse(resource.quorate_preflight.preflight).disk,
     ];
     expect(sizes(synth())).toEqual(['${quorate_preflight.preflight.disk_size}', { size: 40, former_default: 128 }]);
     expect(sizes(synth({ diskSize: 64 }))).toEqual([64, { size: 64 }]);

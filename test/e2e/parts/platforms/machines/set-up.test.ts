@@ -29,7 +29,7 @@ describe.runIf(HAS_RIG)('a stock server', { timeout }, () => {
     await environment.moveSite({ type: 'machines' });
     const none = { architecture: null, base: null, base_image_id: null, packages: null, plugins: null };
     const engine = { name: 'openbao', version: '2.7.2', policy: 'lab', file: null, sha256: null } as const;
-    const contents = { ...none, form: 'stock', engine, provision: [] } as const;
+    const contents = { ...none, form: 'stock' as const, engine, provision: [] };
     const assets = join(import.meta.dirname, '../../../../../dist/assets');
     image = imageDigestOf(await imageInputsOf(contents, assets, projectDir));
     const declared = { ...contents, digest: image, environment: null, signers: [] };
