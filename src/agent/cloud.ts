@@ -3,6 +3,7 @@ import { CREDENTIALS_PORT, type IdentityDocument } from '../schema/index.js';
 import { onAws, rolesIn } from './aws/identity.js';
 import { onAzure } from './azure/identities.js';
 import { onGoogle } from './google/identities.js';
+import type { KeyCheck } from './prepare/key-access.js';
 
 /**
  * The two identities of a machine in a cloud. The agent's own writes snapshots; the engine's uses the seal key. The
@@ -13,6 +14,8 @@ export interface CloudIdentities extends EngineIdentity {
   readonly rules: readonly string[];
   /** The agent's own access token for object storage. On AWS the SDK finds the credentials. */
   storageToken?(): Promise<string>;
+  /** Asks the key service with the engine's identity. Not on AWS, where roles take seconds. */
+  readonly mayUseKey?: KeyCheck;
 }
 
 const known = new WeakMap<IdentityDocument, CloudIdentities>();

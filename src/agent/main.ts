@@ -37,7 +37,7 @@ import { ensureOperators } from './operators.js';
 import { HeldKeys } from './peers/held-keys.js';
 import { keepKeys, PeerPorts } from './peers/keep-keys.js';
 import { ProcessMemory, RamfsMemory } from './peers/key-memory.js';
-import { prepareMachine } from './prepare/prepare.js';
+import { awaitKey, prepareMachine } from './prepare/prepare.js';
 import { proxyVariables, useProxy } from './proxy.js';
 import { GivenShares } from './seal/given-shares.js';
 import { renewMinter, unsealServer } from './seal/transit.js';
@@ -184,12 +184,13 @@ function underSystemd(layout: MachineLayout): Station {
 const where = process.argv[2];
 if (!where) {
   process.stderr.write(
-    'The node agent is started by its machine: agent.cjs FOLDER | prepare | entry FOLDER | machine | services NAME\n',
+    'The node agent is started by its machine: agent.cjs FOLDER | prepare | await-key KEY | entry FOLDER | machine | services NAME\n',
   );
   process.exit(1);
 }
 // This script is CommonJS and cannot await here; a failure ends it all the same, as an unhandled rejection.
 if (where === 'prepare') void prepareMachine();
+else if (where === 'await-key') void awaitKey(process.argv[3] ?? '');
 else if (where === 'entry') prepareKeepalived(process.argv[3] ?? '.');
 else if (where === 'machine') void main(underSystemd(MACHINE_LAYOUT));
 else if (where === 'services') void main(underSystemd(servicesLayout(process.argv[3] ?? '')));

@@ -114,6 +114,8 @@ export interface Account {
    * settings. False for types that the platform cannot check.
    */
   isWhole(object: StoredObject): Promise<boolean>;
+  /** Locks a container's retention policy, where the cloud's own Terraform resource could never be destroyed. */
+  readonly lockStorage?: (container: string, days: number) => Promise<void>;
 }
 
 /** An account into which images are baked. */

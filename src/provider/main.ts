@@ -16,6 +16,7 @@ import { preflight } from './resources/preflight.js';
 import { seal } from './resources/seal.js';
 import { slots } from './resources/slots.js';
 import { stockMachine } from './resources/stock-machine.js';
+import { storageLock } from './resources/storage-lock.js';
 
 // No top-level await: this is bundled as a script, so that the launcher beside it can keep its compiled code.
 void serveProvider(
@@ -30,6 +31,7 @@ void serveProvider(
       machine,
       generation,
       stockMachine,
+      storageLock,
       slots,
       hostedMachine,
       operator,

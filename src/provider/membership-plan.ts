@@ -73,7 +73,8 @@ export function planMembership(
     request && capabilities
       ? planAtPlanTime(before, request.members, request.settings, capabilities, holders)
       : 'unknown';
-  const steps = inTurn && usual !== 'unknown' ? [...inTurn, ...afterRemovals(usual)] : usual;
+  const foreseen = inTurn && usual !== 'unknown' ? [...inTurn, ...afterRemovals(usual)] : usual;
+  const steps = foreseen.length === 0 ? starting(before, secondLeads) : foreseen;
   const weakest = hosts && steps !== 'unknown' ? hostsWarning(steps, Boolean(inTurn)) : null;
   if (weakest) work.warn(...weakest);
   // Neither members nor settings explain why the cluster differs.
@@ -81,6 +82,17 @@ export function planMembership(
   if (steps === 'unknown' || isUnexplained) giveUp(work);
   else work.set('membership_plan', steps);
   return true;
+}
+
+/** The planner takes stopped machines that are kept for running, because the platform starts them before it runs. */
+function starting(before: readonly PriorMember[], secondLeads: boolean) {
+  const stopped = before.filter(({ machine }) => machine === 'stopped').map(({ slot }) => slot);
+  if (stopped.length === 0) return [];
+  const slots = before.map(({ slot }) => slot);
+  const voters = votingOf(slots, { secondLeads }).length;
+  const quorum = quorumOf(voters);
+  const step = `start ${stopped.join(', ')}`;
+  return [{ step, reason: 'a stopped machine returns with its data', voters, quorum, tolerance: voters - quorum }];
 }
 
 /** The desired members and settings for the planner; undefined while a part of them is only known after apply. */

@@ -3,6 +3,7 @@ import { azureIdentity } from '../../engine/index.js';
 import { cachedToken, webJson } from '../../lib/index.js';
 import { AZURE_HOST, type IdentityDocument, MACHINE_USERS, METADATA_ADDRESS } from '../../schema/index.js';
 import { TABLE } from '../entry/packet-filter.js';
+import { askKeyService } from '../prepare/key-access.js';
 
 const issued = z.object({ access_token: z.string(), expires_on: z.coerce.number() });
 
@@ -25,6 +26,10 @@ export function onAzure(
     rules: [
       `add rule ${TABLE} output meta skuid ${MACHINE_USERS.engine} ip daddr ${AZURE_HOST} tcp dport != 53 reject`,
     ],
+    async mayUseKey(key: string) {
+      await askKeyService(`${key}?api-version=7.4`, (await tokenOf(engine, 'https://vault.azure.net')).token);
+      return true;
+    },
     storageToken: async () => (await forStorage()).token,
   };
 }

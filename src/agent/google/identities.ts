@@ -4,7 +4,9 @@ import { GOOGLE_ACCOUNT, googleIdentity } from '../../engine/index.js';
 import { cachedToken, webJson } from '../../lib/index.js';
 import { type IdentityDocument, METADATA_ADDRESS } from '../../schema/index.js';
 import { TABLE } from '../entry/packet-filter.js';
+import { askKeyService, granted } from '../prepare/key-access.js';
 
+const ON_KEY = ['cryptoKeys.get', 'cryptoKeyVersions.useToEncrypt'].map((name) => `cloudkms.${name}`);
 const issued = z.object({ access_token: z.string(), expires_in: z.number() });
 
 /** The machine's service account may impersonate the engine's. The engine's library takes the agent for the metadata server. */
@@ -26,6 +28,11 @@ export function onGoogle(
     ...googleIdentity(project, engine, forEngine),
     // The metadata server is also the DNS server.
     rules: [`insert rule ${TABLE} output ip daddr ${METADATA_ADDRESS} meta l4proto { tcp, udp } th dport 53 accept`],
+    async mayUseKey(key: string) {
+      const url = `https://cloudkms.googleapis.com/v1/${key}:testIamPermissions`;
+      const answer = await askKeyService(url, (await forEngine()).token, { permissions: ON_KEY });
+      return granted.parse(answer).permissions.length === ON_KEY.length;
+    },
     storageToken: async () => (await own()).token,
   };
 }

@@ -85,9 +85,11 @@ function time(moment: Date): Buffer {
 }
 
 const ECDSA_WITH_SHA256 = sequence(identifier('1.2.840.10045.4.3.2'));
+const SHA256_WITH_RSA = sequence(identifier('1.2.840.113549.1.1.11'), value(0x05));
+const algorithmOf = (key: KeyObject) => (key.asymmetricKeyType === 'rsa' ? SHA256_WITH_RSA : ECDSA_WITH_SHA256);
 const COMMON_NAME = identifier('2.5.4.3');
 const EXTENDED_KEY_USAGE = identifier('2.5.29.37');
-const CLIENT_AUTH = identifier('1.3.6.1.5.5.7.3.2');
+const PURPOSES = { client: identifier('1.3.6.1.5.5.7.3.2'), server: identifier('1.3.6.1.5.5.7.3.1') };
 /** Certificates begin this long before they are made, so that they are valid for a clock that is a little behind. */
 const BEGINS_BEFORE_MS = 300_000;
 
@@ -103,22 +105,27 @@ function requestOver(key: KeyObject, commonName: string): string {
   return signed('CERTIFICATE REQUEST', sequence(version, nameOf(commonName), publicHalf(key), noAttributes), key);
 }
 
-/** A self-signed client certificate. */
-export function selfSigned(key: KeyObject, commonName: string, lifetimeMs: number): string {
+/** A self-signed certificate for a P-256 or RSA key. */
+export function selfSigned(
+  key: KeyObject,
+  commonName: string,
+  lifetimeMs: number,
+  purpose: keyof typeof PURPOSES = 'client',
+): string {
   const now = Date.now();
   const v3 = tagged(0, integer(Buffer.from([2])));
   // RFC 5280, 4.1.2.2: positive, 20 octets at most.
   const serial = integer(randomBytes(16));
   const name = nameOf(commonName);
   const life = sequence(time(new Date(now - BEGINS_BEFORE_MS)), time(new Date(now + lifetimeMs)));
-  const usage = sequence(EXTENDED_KEY_USAGE, octets(sequence(CLIENT_AUTH)));
+  const usage = sequence(EXTENDED_KEY_USAGE, octets(sequence(PURPOSES[purpose])));
   const extensions = tagged(3, sequence(usage));
-  const content = sequence(v3, serial, ECDSA_WITH_SHA256, name, life, name, publicHalf(key), extensions);
+  const content = sequence(v3, serial, algorithmOf(key), name, life, name, publicHalf(key), extensions);
   return signed('CERTIFICATE', content, key);
 }
 
 function signed(kind: string, content: Buffer, key: KeyObject): string {
-  const whole = sequence(content, ECDSA_WITH_SHA256, bits(sign('sha256', content, key)));
+  const whole = sequence(content, algorithmOf(key), bits(sign('sha256', content, key)));
   const lines = whole.toString('base64').match(/.{1,64}/g) ?? [];
   return [`-----BEGIN ${kind}-----`, ...lines, `-----END ${kind}-----`, ''].join('\n');
 }

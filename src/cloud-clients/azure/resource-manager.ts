@@ -22,12 +22,13 @@ export async function arm(
   method: string,
   path: string,
   content?: unknown,
+  headers: Readonly<Record<string, string>> = {},
 ): Promise<{ status: number; found: unknown }> {
   const token = await azureToken(`${ORIGIN}/`, path.split('/')[2]);
   const answer = await webRequest({
     method,
     url: `${ORIGIN}${path}`,
-    headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+    headers: { ...headers, authorization: `Bearer ${token}`, 'content-type': 'application/json' },
     body: content === undefined ? undefined : JSON.stringify(content),
     deadlineMs: DEADLINE_MS,
   });

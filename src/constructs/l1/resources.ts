@@ -12,6 +12,7 @@ import {
   quorateSeal,
   quorateSlots,
   quorateStockMachine,
+  quorateStorageLock,
 } from '../../schema/resources/index.js';
 import { resourceClass } from './resource-class.js';
 
@@ -55,3 +56,6 @@ export class QuorateSlots extends resourceClass(quorateSlots) {}
 
 /** `quorate_stock_machine`: a server of another provider, set up as a machine. */
 export class QuorateStockMachine extends resourceClass(quorateStockMachine) {}
+
+/** `quorate_storage_lock`: a locked retention policy on a storage container. */
+export class QuorateStorageLock extends resourceClass(quorateStorageLock) {}

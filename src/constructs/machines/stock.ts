@@ -1,6 +1,6 @@
 import { Fn, Lazy, TerraformLocal, TerraformResource } from 'cdktf';
 import { Construct } from 'constructs';
-import type { IdentitySeed } from '../../schema/index.js';
+import type { IdentitySeed, ProvisioningStep } from '../../schema/index.js';
 import { QuorateGeneration, QuorateImage, QuorateOperator, QuorateStockMachine } from '../l1/index.js';
 import { enrolments, MEMBERS, REPLACED } from '../members.js';
 import { pinned } from '../pinned.js';
@@ -21,6 +21,8 @@ interface Servers {
   readonly identity: Pick<IdentitySeed, 'virtual_ip' | 'azure' | 'google' | 'balancer'> & { readonly access: Access };
   /** Beside those of every machine. @default none */
   readonly packages?: readonly string[];
+  /** Follow the provisioning steps of the stack, and are no part of the image. @default none */
+  readonly steps?: readonly ProvisioningStep[];
   /** Declares one server. @param sshKey the public key in its user data; a token */
   readonly machine: (scope: Construct, request: MachineRequest, sshKey: string) => MachineAnswer;
   /** Are created before the first server, and destroyed after the last. @default none */
@@ -60,6 +62,7 @@ export function stockMachines(
 function machineOf(parent: Construct, request: PlacementRequest, slot: string, servers: Servers) {
   const { environment, image } = request;
   const { packages = [], dependsOn = [] } = servers;
+  const provision = [image.provision ?? [], servers.steps ?? []].flat();
   const zone = request.zones[slot] ?? '';
   const scope = new Construct(parent, slot);
   const identity = Fn.jsonencode(servers.identity);
@@ -88,7 +91,7 @@ function machineOf(parent: Construct, request: PlacementRequest, slot: string, s
     ...(image.architecture && { architecture: image.architecture }),
     identity,
     ...(packages.length > 0 && { packages: [...packages] }),
-    ...(image.provision && { provision: image.provision }),
+    ...((image.provision || servers.steps) && { provision }),
     dependsOn: resourcesIn(scope),
     lifecycle: { createBeforeDestroy: true, ignoreChanges: ['address'] },
   });

@@ -45,6 +45,7 @@ const PLACES: Places = {
   'quorate-verbs@.service': [`${UNITS}/quorate-verbs@.service`],
   verbs: [`${MACHINE_PROGRAM}/verbs`, 0o755],
   'sshd.conf': ['/etc/ssh/sshd_config.d/quorate.conf'],
+  'ssh.conf': [`${UNITS}/ssh.service.d/quorate.conf`],
   'nftables.conf': ['/etc/nftables.conf'],
   'tmpfiles.conf': ['/etc/tmpfiles.d/quorate.conf'],
   'limits.conf': ['/etc/security/limits.d/quorate.conf'],

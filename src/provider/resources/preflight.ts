@@ -3,7 +3,7 @@ import { type ClusterSpec, FactsStore, readSpec } from '../../cluster/index.js';
 import { type Environment, mayOnlyPlan } from '../../environment/index.js';
 import { type Account, accountOf, type PreflightOrder } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
-import { type ConfigOf, quoratePreflight } from '../../schema/resources/index.js';
+import { type ConfigOf, quoratePreflight, type StateOf } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 import { isWhollyKnown } from '../protocol/index.js';
 import { assertSameOrder } from '../zone-order.js';
@@ -33,10 +33,11 @@ export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPl
     plan: async ({ prior, config, provider, set, unknown, error, warn }) => {
       // Subnets that the stack itself creates are unknown before that.
       const { subnet_ids, ...rest } = config;
+      if (isDisk(rest.disk)) set('disk_size', diskOf(rest.disk, prior)?.size ?? null);
       if (!isConfig(rest)) return;
       set('id', rest.environment);
       if (prior === null) set('refused', []);
-      const order = { ...rest, subnet_ids: isIds(subnet_ids) ? subnet_ids : null };
+      const order = { ...rest, disk: diskOf(rest.disk, prior), subnet_ids: isIds(subnet_ids) ? subnet_ids : null };
       if (prior !== null) await checkDeployed(provider.environment(rest.environment), prior, order, warn);
       const found = await examine(order);
       // Whoever only reviews may not start machines. That says nothing about who will deploy.
@@ -49,9 +50,11 @@ export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPl
       const isUpdate = prior !== null && !isDeepStrictEqual(config, configIn(prior));
       if (isUpdate || (prior !== null && findings.some(({ severity }) => severity === 'error'))) unknown('refused');
     },
-    create: async ({ config }) => ({ id: config.environment, refused: [] }),
-    update: async ({ config }) => {
-      const refusal = (await examine(config)).find(({ severity }) => severity === 'error');
+    create: async ({ config }) => ({ id: config.environment, refused: [], disk_size: config.disk?.size ?? null }),
+    update: async ({ config, prior }) => {
+      const refusal = (await examine({ ...config, disk: diskOf(config.disk, prior) })).find(
+        ({ severity }) => severity === 'error',
+      );
       if (refusal) throw new QuorateError(refusal.code, refusal.message, refusal.cure);
       return { refused: [] };
     },
@@ -60,8 +63,19 @@ export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPl
   });
 }
 
-function configIn({ id: _id, refused: _refused, ...config }: Config & { id: string; refused: readonly string[] }) {
+type State = StateOf<(typeof quoratePreflight)['attributes']>;
+
+function configIn({ id: _id, refused: _refused, disk_size: _size, ...config }: State) {
   return config;
+}
+
+/** A smaller default must not shrink the disks of a cluster that has data. */
+function diskOf(disk: Config['disk'], prior: State | null): Config['disk'] {
+  return disk?.former_default && prior ? { ...disk, size: prior.disk_size ?? disk.former_default } : disk;
+}
+
+function isDisk(disk: unknown): disk is Config['disk'] {
+  return isWhollyKnown(disk);
 }
 
 function isConfig(config: object): config is Omit<Config, 'subnet_ids'> {

@@ -25,3 +25,4 @@ export * from './provider.js';
 export * from './seal.js';
 export * from './slots.js';
 export * from './stock-machine.js';
+export * from './storage-lock.js';

@@ -39,6 +39,11 @@ export const quoratePreflight = resourceSchema(
       description:
         'Names of what the stack creates to keep data: the seal `key`, the `storage` of snapshots, the `audit` bucket.',
     }),
+    disk: optional(z.object({ size: z.number().int(), former_default: z.number().int().optional() }), {
+      description:
+        "GiB of each machine's disk. With `former_default`, `size` is only for a new environment: a deployed one keeps its own, or that default if none was recorded.",
+    }),
+    disk_size: computed(z.number().int().nullable(), { description: 'The size in GiB that follows from `disk`.' }),
     id: computed(z.string(), { description: 'Identity of the check.' }),
     refused: computed(z.array(z.string()), {
       description: 'Error codes for which the deploy is refused; empty after a successful one.',

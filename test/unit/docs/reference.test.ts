@@ -71,6 +71,12 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
   environment = "prod"
   site        = { type = "ec2", region = "eu-west-1" }
 }`,
+  quorate_storage_lock: `resource "quorate_storage_lock" "snapshots" {
+  environment = "prod"
+  site        = quorate_operator.operator.site
+  container   = azurerm_storage_container.snapshots.id
+  days        = 30
+}`,
   quorate_preflight: `resource "quorate_preflight" "preflight" {
   environment   = "prod"
   region        = "eu-west-1"

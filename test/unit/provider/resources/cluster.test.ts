@@ -119,6 +119,12 @@ describe('the plan of a cluster', () => {
     expect(diagnostics).toMatchObject([{ severity: 'WARNING', summary: 'the membership plan cannot be known yet' }]);
   });
 
+  test('starts a stopped machine that the stack keeps', async () => {
+    const { planned, diagnostics } = await project().plan({ ...STATE, converged: false, down: ['b'] }, CONFIG);
+    expect(planned).toMatchObject({ membership_plan: [{ step: 'start b', voters: 3, quorum: 2, tolerance: 1 }] });
+    expect(diagnostics).toEqual([]);
+  });
+
   test('has no steps and no warning if settings of the engine are all that differs', async () => {
     const drifted = { ...STATE, converged: false, drift: ['policy app is missing'] };
     expect(await project().plan(drifted, CONFIG)).toMatchObject({ planned: { membership_plan: [] }, diagnostics: [] });

@@ -12,7 +12,7 @@ const REFUSAL: AccountFinding = {
   cure: 'Ask for more.',
 };
 const OTHER = { ...ORDER, image: `sha256:${'3'.repeat(64)}` };
-const MADE = { ...ORDER, id: 'prod', refused: [] };
+const MADE = { ...ORDER, id: 'prod', refused: [], disk_size: null };
 
 /** The resource for an account in which every check has these findings. */
 const over = (...findings: readonly AccountFinding[]) =>
@@ -67,4 +67,14 @@ test('a review is not refused for permissions that only deploys need', async () 
     (await planned(plansOnly)).diagnostics?.map(({ summary }) => summary.split(':')[0]);
   expect(await told(false)).toEqual(['QRT-PERMISSION', 'QRT-QUOTA']);
   expect(await told(true)).toEqual(['QRT-QUOTA']);
+});
+
+test('a default disk size is for new environments, and deployed ones keep theirs', async () => {
+  const byDefault = { ...ORDER, disk: { size: 40, former_default: 128 } };
+  const sizeAfter = async (prior: typeof MADE | { disk_size: number } | null, config: object) =>
+    ((await over().plan(prior && { ...MADE, ...prior }, config as typeof ORDER)).planned as typeof MADE).disk_size;
+  expect(await sizeAfter(null, byDefault)).toBe(40);
+  expect(await sizeAfter({ disk_size: 40 }, byDefault)).toBe(40);
+  expect(await sizeAfter(MADE, byDefault)).toBe(128);
+  expect(await sizeAfter({ disk_size: 128 }, { ...ORDER, disk: { size: 64, former_default: null } })).toBe(64);
 });

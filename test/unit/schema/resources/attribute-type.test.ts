@@ -65,6 +65,7 @@ describe('a resource type', () => {
       'quorate_seal',
       'quorate_slots',
       'quorate_stock_machine',
+      'quorate_storage_lock',
     ]);
     for (const { attributes } of schemas) expect(attributes.id.kind).toBe('computed');
   });

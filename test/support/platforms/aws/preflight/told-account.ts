@@ -10,6 +10,7 @@ export const ORDER: PreflightOrder = {
   instance_type: 'm6i.large',
   site: null,
   names: null,
+  disk: null,
   architecture: null,
   image: IMAGE,
   base_image_id: null,
