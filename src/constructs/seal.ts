@@ -1,4 +1,5 @@
-import { maskShapes, sealSecretId, unixLineEnds } from '../schema/index.js';
+import { maskShapes, sealSecretId, unixLineEnds, WRAPPING_PACKAGES } from '../schema/index.js';
+import { type PeerSealProps, peerOptions } from './seal-peers.js';
 
 /** A transit key in an existing Vault or OpenBao. */
 export interface TransitSealProps {
@@ -172,10 +173,13 @@ export class Seal {
   /**
    * A key that exists only in the nodes' memory: a node that starts gets it from the others, and every removal of a
    * member rotates it. Needs no key service, and a disk alone opens nothing. When all nodes were off at once, `quorate
-   * unseal` brings the key back, from the environment's store or from the shares of its holders.
+   * unseal` brings the key back, from the environment's store or from the shares of its holders. With `tpm` or
+   * `hsm`, each node also keeps a wrapped copy on its disk, and the cluster comes back by itself.
+   *
+   * @throws Error when both are set, or a property of `hsm` is invalid
    */
-  static peers(): Seal {
-    return new Seal('peers');
+  static peers(props: PeerSealProps = {}): Seal {
+    return new Seal('peers', peerOptions(props));
   }
 
   /** A key in AWS KMS. */
@@ -237,6 +241,14 @@ export class Seal {
     /** The auto-seal from which the cluster migrates. */
     readonly former: Seal | undefined = undefined,
   ) {}
+
+  /**
+   * Debian packages that machines need for it.
+   * @internal
+   */
+  get packages(): readonly string[] {
+    return Object.entries(WRAPPING_PACKAGES).flatMap(([wrap, name]) => (wrap === this.options['wrap'] ? name : []));
+  }
 
   /**
    * Specifies the cluster's current auto-seal, so that the next deploy migrates it to Shamir, in place. The old

@@ -33,7 +33,16 @@ export const peerSealStatus = z.object({
   state: peerSealState.nullable(),
   /** Whether the keys of that state are in its memory. */
   has_keys: z.boolean(),
+  /** Why the last check could not unwrap the copy on its disk, null if it could. Left out without a TPM or an HSM. */
+  wrapped: z.object({ by: z.enum(['tpm', 'hsm']), failure: z.string().nullable() }).optional(),
 });
+export type PeerSealStatus = z.infer<typeof peerSealStatus>;
+
+/** A server's TPM 2.0, behind the kernel's resource manager. */
+export const TPM_DEVICE = '/dev/tpmrm0';
+
+/** The Debian package with the tools for each kind of hardware. */
+export const WRAPPING_PACKAGES = { tpm: 'tpm2-tools', hsm: 'opensc' } as const;
 
 /** `POST /v1/keys`, the one verb of the peers' port: the revision whose keys the asking node has, null for none. */
 export const peerKeysRequest = z.object({ revision: z.number().nullable() });

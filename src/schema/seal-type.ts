@@ -11,6 +11,20 @@ export const sealSecretId = z.string().regex(/^[\w.-]{1,64}$/, 'expected letters
  */
 const credentialsId = text.optional();
 
+/** An RSA key pair in an HSM, and the name of its PIN. */
+export const hsmKey = z.object({
+  wrap: z.literal('hsm'),
+  lib: z.string().regex(/^\/[^\0\n]{1,1023}$/),
+  token_label: z.string().regex(/^[^\0\n]{1,32}$/),
+  key_id: z.string().regex(/^([0-9a-f]{2}){1,64}$/i),
+  credentials_id: sealSecretId,
+});
+export type HsmKey = z.infer<typeof hsmKey>;
+
+/** The hardware that wraps the copy of a peer seal's keys on a node's disk. */
+export const keyWrapping = z.discriminatedUnion('wrap', [z.object({ wrap: z.literal('tpm') }), hsmKey]);
+export type KeyWrapping = z.infer<typeof keyWrapping>;
+
 /**
  * What protects a cluster's root key, in the form that nodes get. Nothing in it is secret: credentials come from the
  * machine's own role, or from a file or variables on the machine.
@@ -39,8 +53,12 @@ export const sealConfiguration = z.discriminatedUnion('type', [
   }),
   /** The key itself gets to the machines by another way; it is never part of a configuration. */
   z.object({ type: z.literal('static'), key_id: text }),
-  /** The keys are in the memory of the nodes alone, which give them to each other. */
-  z.object({ type: z.literal('peers') }),
+  /** The keys are in the memory of the nodes, which give them to each other. The rest is a {@link keyWrapping}. */
+  z
+    .object({ ...hsmKey.partial().shape, type: z.literal('peers'), wrap: z.enum(['tpm', 'hsm']).optional() })
+    .refine((seal) => seal.wrap === undefined || keyWrapping.safeParse(seal).success, {
+      path: ['lib, token_label, key_id or credentials_id'],
+    }),
   z.object({
     type: z.literal('azurekeyvault'),
     tenant_id: text,
@@ -75,6 +93,16 @@ export type SealConfiguration = z.infer<typeof sealConfiguration>;
 /** Whether the seal is a key in the environment's own transit server, which gives each node its token. */
 export function isOwnTransit(seal: SealConfiguration): boolean {
   return seal.type === 'transit' && seal.credentials_id === undefined;
+}
+
+/** Undefined unless it is a peer seal with a TPM or an HSM. */
+export function wrappingOf(seal: SealConfiguration | undefined): KeyWrapping | undefined {
+  return seal?.type === 'peers' ? keyWrapping.safeParse(seal).data : undefined;
+}
+
+/** The seal without its {@link keyWrapping}, which concerns only the agent. */
+export function withoutWrapping(seal: SealConfiguration): SealConfiguration {
+  return seal.type === 'peers' ? { type: seal.type } : seal;
 }
 
 /** A key of a static seal: 32 bytes, as base64. */

@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { PeerStanza } from '../../engine/index.js';
-import { type PeerKeys, type PeerSealState, peerSealState } from '../../schema/index.js';
+import { type PeerKeys, type PeerSealState, type PeerSealStatus, peerSealState } from '../../schema/index.js';
 import { DurableDocument } from '../durable-document.js';
 import type { AgentHome } from '../home.js';
 import type { KeyMemory } from './key-memory.js';
@@ -13,6 +13,10 @@ export class HeldKeys {
   #held: PeerKeys | null;
   /** Called when keys have arrived, before an engine is started with them. */
   onArrival: () => Promise<void> = async () => undefined;
+  /** Called when the keys or the configuration have changed, so that the wrapped copy follows. */
+  onChange: () => Promise<void> = async () => undefined;
+  /** The result of the last check of the wrapped copy. */
+  wrapped: PeerSealStatus['wrapped'];
 
   /** @param transit loopback address and port on which the agent is the transit server of its engine */
   constructor(
@@ -30,9 +34,13 @@ export class HeldKeys {
     return this.#state;
   }
 
-  /** Null after a boot, until a peer or an operator has given them. */
+  /** Null after a boot, until a peer, an operator or the hardware has given them. */
   get held(): PeerKeys | null {
     return this.#held;
+  }
+
+  get status(): PeerSealStatus {
+    return { state: this.#state, has_keys: this.#held !== null, ...(this.wrapped && { wrapped: this.wrapped }) };
   }
 
   /** Replaces the keys; null forgets them with their state. */

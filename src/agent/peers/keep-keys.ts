@@ -5,8 +5,11 @@ import { transitServer } from '../../engine/index.js';
 import { listenerOf, type PeerKeys, reasonOf } from '../../schema/index.js';
 import { isEnrolled, type Node } from '../node.js';
 import { askPeers } from './ask-peers.js';
+import { ownHardware } from './hardware.js';
+import { hardwareBehind } from './hardware-verb.js';
 import { peerServer, peerTls } from './peer-server.js';
 import { takeKeys } from './take-keys.js';
+import { WrappedKeys } from './wrapped-keys.js';
 
 const WITHOUT_KEYS_MS = 1_000;
 /** A node that a deploy did not reach learns within this time of a removal, and of a new key. */
@@ -41,19 +44,25 @@ async function listening<S extends Server>(server: S, at: ListenOptions): Promis
   return server;
 }
 
-/** Asks the other members for the keys when this node has none, and for newer ones, for as long as the agent runs. */
-export function keepKeys(node: Node, ports: PeerPorts): void {
+/**
+ * Asks the other members for the keys when this node has none, and for newer ones, for as long as the agent runs. The
+ * TPM or HSM is asked after them, because the copy on the disk may have missed a change.
+ *
+ * @param verbs the socket through which root uses the hardware. @default the agent uses it itself
+ */
+export function keepKeys(node: Node, ports: PeerPorts, verbs?: string): void {
+  const wrapped = new WrappedKeys(node, verbs === undefined ? ownHardware : hardwareBehind(verbs));
   let said = '';
   const complain = (reason: string): void => {
     if (reason !== '' && reason !== said) node.log.warn({ reason }, 'the keys of the seal could not be exchanged');
     said = reason;
   };
-  const look = (): void =>
-    void exchange(node, ports)
+  const look = (): Promise<void> =>
+    exchange(node, ports)
       .catch(reasonOf)
       .then(complain)
       .finally(() => setTimeout(look, node.peerKeys.held ? WITH_KEYS_MS : WITHOUT_KEYS_MS).unref());
-  look();
+  void look().then(() => wrapped.keep());
 }
 
 /** @returns why no member has answered; empty when one has */

@@ -3,7 +3,7 @@ import { isEnrolled, type Node, writeConfiguration } from '../node.js';
 import { startConfigured } from '../verbs/configure.js';
 
 /**
- * Takes keys from an operator or a peer, and starts the engine if it has waited for them. A running engine continues with
+ * Takes keys from an operator, a peer or the hardware, and starts the engine if it has waited for them. A running engine continues with
  * the keys that it has read, until it is told to restart.
  *
  * @throws QuorateError `QRT-SEAL-OTHER-KEY` when the node's data is sealed with another master key
@@ -29,4 +29,5 @@ export async function takeKeys(node: Node, given: PeerKeys): Promise<void> {
   if (!isEnrolled(node) || !hasPeerSeal(memory.get().configuration)) return;
   writeConfiguration(node);
   if (held === null || before !== peerKeys.readAtStart) await startConfigured(node);
+  await peerKeys.onChange();
 }

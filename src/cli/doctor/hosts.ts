@@ -12,6 +12,7 @@ import {
   USUAL_ARCHITECTURE,
 } from '../../schema/index.js';
 import { type Finding, fail, ok, type Surroundings, warn } from './finding.js';
+import { wrappingIn } from './wrapping.js';
 
 const { user, port, host_key, identity_file } = hostLogin.shape;
 const declared = z.object({
@@ -53,16 +54,17 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
   const { machines } = stack.resource.quorate_hosted_machine;
   const { hosting } = await openEnvironment(project, machines.environment).siteAt({ type: 'hosts' });
   const { virtual_ip, services, access } = seed.parse(JSON.parse(machines.seed));
+  const wrapping = wrappingIn(configuration);
   const logIn: LogIn = ({ login, address }, work) =>
     HostShell.on({ ...login, address }, { project, patient: true }, work);
   const check = async (host: Declared): Promise<Finding[]> => {
     const { address, login, node_addresses: addresses } = host;
     const name = `host ${address}`;
-    const needs = { architecture: machines.architecture, addresses, port: services?.port };
+    const needs = { architecture: machines.architecture, addresses, port: services?.port, wrapping };
     const lacked = await logIn(host, (shell) => lackedByHost(shell, needs));
     if (lacked.length > 0) return lacked.map(({ lacks, cure }) => fail(name, lacks, cure));
     await hosting?.assertFree({ ...login, address }, { nodes: addresses, virtual: virtual_ip?.address });
-    const fit = `can run a node on ${addresses.join(' and ')}`;
+    const fit = `can run a node on ${addresses.join(' and ')}${wrapping ? `, with its ${wrapping.wrap.toUpperCase()}` : ''}`;
     if (addresses.length > 1) return [ok(name, fit)];
     const fix = 'A second address in `nodeAddresses` enables blue/green upgrades.';
     return [warn(name, `${fit}, but not a second one during an upgrade`, fix)];

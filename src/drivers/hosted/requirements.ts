@@ -1,11 +1,15 @@
+import { quotedWord } from '../../lib/index.js';
 import {
   type Architecture,
   BLOCK_PORTS,
   hasPortBlock,
   ipOf,
+  type KeyWrapping,
   PORTS,
   QuorateError,
   SERVICES_HOME,
+  TPM_DEVICE,
+  WRAPPING_PACKAGES,
 } from '../../schema/index.js';
 import type { HostShell } from './shell.js';
 import { FIND_LINK, HOSTED } from './unit.js';
@@ -22,6 +26,8 @@ export interface HostNeeds {
   readonly addresses: readonly string[];
   /** The clients' port, for nodes on the host's own address. @default 8200 */
   readonly port?: number | undefined;
+  /** The hardware of the peer seal. @default none */
+  readonly wrapping?: KeyWrapping | undefined;
 }
 
 /** Debian's package of each program that is run on a host. */
@@ -37,6 +43,8 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   gzip: 'gzip',
   '/bin/kill': 'procps',
   'ssh-keygen': 'openssh-client',
+  tpm2_createprimary: WRAPPING_PACKAGES.tpm,
+  'pkcs11-tool': WRAPPING_PACKAGES.hsm,
 };
 const PROCESSORS: Readonly<Record<Architecture, string>> = { amd64: 'x86_64', arm64: 'aarch64' };
 /** Two images, and room for the data of two nodes. */
@@ -80,20 +88,36 @@ blocks=$(seq ${BLOCK_PORTS.first} ${BLOCK_PORTS.last})
 for port in ${port} ${PORTS.probe} $blocks; do [ -z "$(ss -Hltn sport = :$port)" ] || echo port $port; done`;
 }
 
+/** Sends no PIN, and stores nothing in a TPM. A container has the tools and the HSM's library in its image. */
+function forWrapping({ wrapping, addresses }: HostNeeds): string {
+  if (wrapping === undefined) return '';
+  const device = wrapping.wrap === 'tpm' ? `[ -e ${TPM_DEVICE} ] || { echo tpm; exit 0; }\n` : '';
+  if (!addresses.some(hasPortBlock)) return device;
+  const [tool, args] =
+    wrapping.wrap === 'tpm'
+      ? ['tpm2_createprimary', `--tcti=device:${TPM_DEVICE} -C o -G ecc256`]
+      : ['pkcs11-tool', `--module=${quotedWord(wrapping.lib)} --token-label=${quotedWord(wrapping.token_label)} -M`];
+  return `${device}command -v ${tool} > /dev/null || { echo program ${tool}; exit 0; }
+said=$(TSS2_LOG=all+none timeout 10 ${tool} ${args} 2>&1 > /dev/null < /dev/null) ||
+  printf '%s\\n' "hardware ${wrapping.wrap} $(printf %s "\${said:-no answer}" | head -n 1)"`;
+}
+
 /** Finds what a host lacks, and changes nothing on it. */
 export async function lackedByHost(shell: HostShell, needs: HostNeeds): Promise<readonly HostLack[]> {
   const script = `[ -d /run/systemd/system ] || echo systemd
 echo processor $(uname -m)
 echo disk $(df -Pm /var/lib | tail -n 1 | tr -s ' ' | cut -d ' ' -f 4)
+(
+:
+${forWrapping(needs)}
+)
 ${needs.addresses.some(hasPortBlock) ? forServices(needs) : forContainers(needs)}`;
   const lines = (await shell.run('be examined', script)).trim().split('\n');
   return lines.flatMap((line) => lackOf(line.split(' '), needs) ?? []);
 }
 
-function lackOf(
-  [kind, value = '', least, found = 'none']: readonly string[],
-  { architecture }: HostNeeds,
-): HostLack | null {
+function lackOf([kind, value = '', ...rest]: readonly string[], { architecture }: HostNeeds): HostLack | null {
+  const [least, found = 'none'] = rest;
   switch (kind) {
     case 'systemd':
       return { lacks: 'it does not run systemd', cure: 'Use a server with systemd, for example Debian 12.' };
@@ -140,6 +164,19 @@ function lackOf(
       return {
         lacks: `another program listens on port ${value}`,
         cure: `Stop that program: \`ss -ltnp sport = :${value}\` shows it. For clients, the cluster's \`port\` selects another port.`,
+      };
+    case 'tpm':
+      return {
+        lacks: `it has no TPM 2.0: ${TPM_DEVICE} does not exist`,
+        cure: 'Enable the TPM in its firmware, or add one to the virtual machine.',
+      };
+    case 'hardware':
+      return {
+        lacks: `it cannot use the ${value.toUpperCase()}: ${rest.join(' ')}`,
+        cure:
+          value === 'tpm'
+            ? 'The TPM needs an enabled owner hierarchy without a password.'
+            : 'Check `lib` and `tokenLabel`: as root, `pkcs11-tool --module LIB --list-token-slots` must show that label.',
       };
     default:
       return null;
