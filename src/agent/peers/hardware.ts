@@ -52,13 +52,14 @@ const PARTS = ['public', 'private'];
 /** A sealed object of up to 128 bytes, below a primary key that the TPM derives again each time: it stores nothing. */
 function tpm(directory: string): Device {
   if (!existsSync(TPM_DEVICE)) throw new Error(`the machine has no TPM 2.0: ${TPM_DEVICE} does not exist`);
-  const tool = async (name: string, args: readonly string[], input = '') => {
-    const tcti = `--tcti=device:${TPM_DEVICE}`;
-    // The kernel does this when a program ends. An emulated device has no resource manager, and room for three objects.
-    await run(directory, 'tpm2_flushcontext', [tcti, '--transient-object']);
-    return await run(directory, name, [tcti, ...args], input);
+  const tool = (name: string, args: readonly string[], input = '') =>
+    run(directory, name, [`--tcti=device:${TPM_DEVICE}`, ...args], input);
+  // The kernel does this when a program ends. An emulated device has no resource manager, and room for three objects.
+  const flush = () => tool('tpm2_flushcontext', ['--transient-object']);
+  const primary = async () => {
+    await flush();
+    await tool('tpm2_createprimary', ['-C', 'o', '-G', 'ecc256', '-a', PRIMARY, '-c', 'primary']);
   };
-  const primary = () => tool('tpm2_createprimary', ['-C', 'o', '-G', 'ecc256', '-a', PRIMARY, '-c', 'primary']);
   const object = ['-C', 'primary', '-u', 'public', '-r', 'private'];
   return {
     async wrap(secret) {
@@ -72,6 +73,7 @@ function tpm(directory: string): Device {
       }
       await primary();
       await tool('tpm2_load', [...object, '-c', 'sealed']);
+      await flush();
       return await tool('tpm2_unseal', ['-c', 'sealed']);
     },
   };
@@ -81,7 +83,7 @@ function tpm(directory: string): Device {
  * pkcs11-tool reads the PIN from standard input only if its standard output is a terminal, so it gets one that nobody
  * reads. Its result goes to a pipe: it cannot open the sockets that Node.js uses as pipes.
  */
-const PIN_FROM_INPUT = '"$@" --output-file /dev/fd/3 3>&1 1<> /dev/ptmx | cat';
+const PIN_FROM_INPUT = ['bash', '--norc', '-o', 'pipefail', '-c', '"$0" "$@" -o /dev/fd/3 3>&1 1<> /dev/ptmx | cat'];
 /** SHA-1 is the only digest for OAEP that SoftHSM has. OAEP does not rely on collision resistance. */
 const OAEP = ['--mechanism=RSA-PKCS-OAEP', '--hash-algorithm=SHA-1', '--mgf=MGF1-SHA1'];
 
@@ -121,9 +123,14 @@ function trustedModule(lib: string): string {
 const NOT_FOUND = 127;
 
 /** Returns the program's output. `timeout` kills the whole pipeline, because an HSM's library may wait forever. */
-async function run(cwd: string, name: string, args: readonly string[], input = '', script = '"$@"'): Promise<Buffer> {
-  const command = ['--signal=KILL', `${TOOL_SECONDS}`, 'bash', '--norc', '-o', 'pipefail', '-c', script, '-', name];
-  const child = spawn('timeout', [...command, ...args], {
+async function run(
+  cwd: string,
+  name: string,
+  args: readonly string[],
+  input = '',
+  shell: string[] = [],
+): Promise<Buffer> {
+  const child = spawn('timeout', ['--signal=KILL', `${TOOL_SECONDS}`, ...shell, name, ...args], {
     cwd,
     env: { ...minimalEnvironment(), TSS2_LOG: 'all+none' },
   });

@@ -67,13 +67,15 @@ export class WrappedKeys {
       const { configuration, left } = memory.get();
       const wrapping = left ? undefined : wrappingOf(configuration?.seal);
       const { held } = peerKeys;
-      const subject = JSON.stringify([wrapping, this.#ids, held === null]);
-      if (faults.has('disk') || (subject === this.#checked && performance.now() < this.#dueAt)) return undefined;
-      this.#checked = subject;
+      const subject = (hasKeys: boolean) => JSON.stringify([wrapping, this.#ids, hasKeys]);
+      const isDue = subject(held !== null) !== this.#checked || performance.now() >= this.#dueAt;
+      if (!isDue || faults.has('disk')) return undefined;
+      this.#checked = subject(held !== null);
+      const verified = subject(true);
       try {
         const keys = await this.#reconcile(wrapping);
         peerKeys.wrapped = wrapping && peerKeys.state ? { by: wrapping.wrap, failure: null } : undefined;
-        [this.#failures, this.#dueAt] = [0, performance.now() + (keys ? TICK_MS : CHECK_MS)];
+        [this.#checked, this.#failures, this.#dueAt] = [verified, 0, performance.now() + CHECK_MS];
         return keys;
       } catch (error) {
         const failure = reasonOf(error);
@@ -93,7 +95,8 @@ export class WrappedKeys {
   }
 
   async #reconcile(wrapping: KeyWrapping | undefined): Promise<PeerKeys | undefined> {
-    const { state, held } = this.node.peerKeys;
+    const { peerKeys, log } = this.node;
+    const { state, held } = peerKeys;
     if (wrapping === undefined || state === null) return void (this.#read() && this.#document.remove());
     const ids = this.#ids;
     const of = digestOf({ ids, ...wrapping, credentials_id: undefined });
@@ -104,16 +107,18 @@ export class WrappedKeys {
     if (held === null) {
       if (wrapped === undefined) throw new Error('its disk has no wrapped copy of the current keys');
       const keys = (await use('unwrap', wrapped)).split(' ');
-      this.node.log.info({ by: wrapping.wrap }, 'the seal keys were unwrapped');
+      log.info({ by: wrapping.wrap }, 'the seal keys were unwrapped');
       return { state, keys: ids.map((id, at) => ({ id, key: keys[at] ?? '' })) };
     }
     const secret = held.keys.map(({ key }) => key).join(' ');
     if (wrapped !== undefined && (await use('unwrap', wrapped).catch(() => null)) === secret) return undefined;
+    if (!peerKeys.wrapped?.failure)
+      peerKeys.wrapped = { by: wrapping.wrap, failure: 'its copy is still being written' };
     // The old copy stays until a new one is known to work: the HSM may only be away.
     const fresh = await use('wrap', secret);
     if ((await use('unwrap', fresh)) !== secret) throw new Error('it returned other keys than it was given');
     this.#document.write({ of, wrapped: fresh });
-    this.node.log.info({ by: wrapping.wrap, generation: state.generation }, 'the seal keys were wrapped');
+    log.info({ by: wrapping.wrap, generation: state.generation }, 'the seal keys were wrapped');
     return undefined;
   }
 

@@ -46,9 +46,9 @@ async function machines(kind: Kind): Promise<Site> {
 
 describe.runIf(HAS_RIG).each([
   { platform: 'hosts', kind: 'tpm', engine: 'vault' },
-  { platform: 'hosts', kind: 'hsm', engine: 'openbao' },
+  { platform: 'hosts', kind: 'hsm', engine: 'vault' },
   { platform: 'machines', kind: 'tpm', engine: 'openbao' },
-  { platform: 'machines', kind: 'hsm', engine: 'vault' },
+  { platform: 'machines', kind: 'hsm', engine: 'openbao' },
 ] as const)('$platform with $kind and $engine', { timeout }, ({ platform, kind, engine }) => {
   const [OLD, NEW] = RELEASES[engine];
   const { peers, inside } = HARDWARE[kind];
@@ -85,7 +85,8 @@ describe.runIf(HAS_RIG).each([
   beforeAll(async () => {
     site = await (platform === 'hosts' ? hosts : machines)(kind);
     if (kind === 'hsm') await quorate('keys credentials', [], `${PIN}\n`);
-    expect(await deploy(OLD, peers)).not.toContain('QRT-SEAL-WRAP');
+    await deploy(OLD, peers);
+    await healthy();
     await site.access.prepareMount(site.address);
     await (await secrets()).put('kept', { value: 'from the beginning' });
     await quorate('snapshot take');
@@ -106,6 +107,7 @@ describe.runIf(HAS_RIG).each([
 
   test('also after an upgrade, which rotates the key', async () => {
     await deploy(NEW, peers);
+    await healthy();
     expect((await keyTexts(site.access)).derived).toHaveLength(4);
     await survivesPowerCut();
   });
@@ -169,6 +171,7 @@ describe.runIf(HAS_RIG).each([
       '',
     ]);
     await deploy(NEW, peers);
+    await healthy();
     expect(await onAll(COPIES)).toEqual(['1', '1', '1']);
     expect(await engines()).toEqual(before);
   });

@@ -90,6 +90,17 @@ describe.runIf(HAS_HSM)('a node with an HSM', () => {
     expect(node.peerKeys.status.wrapped).toEqual({ by: 'hsm', failure: null });
   });
 
+  test('reports that it has no copy until one is written', async () => {
+    const { node, hardware, give } = await wrappingNode();
+    const meanwhile: unknown[] = [];
+    hardware.mockImplementation((request) =>
+      ownHardware(request).finally(() => meanwhile.push(node.peerKeys.wrapped?.failure)),
+    );
+    await give(2, 2, 1);
+    expect(meanwhile).toEqual(Array(2).fill('its copy is still being written'));
+    expect(node.peerKeys.wrapped?.failure).toBeNull();
+  });
+
   test('does not take older keys for the current ones', async () => {
     const { node, tokens, boot, give } = await wrappingNode();
     renameSync(tokens, `${tokens}.away`);
