@@ -6,6 +6,7 @@ import { filesWith, keyTexts } from '../../support/labs/peer-seal.js';
 import { RentedServers } from '../../support/platforms/hosts/rented.js';
 import { cutAllPower, equip, expectBackUnattended, HARDWARE, PIN } from '../../support/stock/hardware.js';
 import { HAS_RIG, type Rig } from '../../support/stock/rig.js';
+import { until } from '../../support/until.js';
 
 const timeout = 1_500_000;
 const SOON = { timeout: 180_000, interval: 2_000 };
@@ -65,7 +66,8 @@ describe.runIf(HAS_RIG).each([
     return text;
   };
   const problems = async (): Promise<StatusReport['problems']> => (await site.access.lab.status()).problems;
-  const healthy = () => expect.poll(problems, SOON).toEqual([]);
+  const healthy = () =>
+    until('the cluster is healthy', () => problems().then((all) => all.length === 0 || { not: all }), SOON.timeout);
   const deploy = async (release: string, options: object | undefined) => {
     variables = site.declare(release, options);
     const text = await quorate('deploy', ['--auto-approve']);

@@ -1,7 +1,15 @@
 import { TerraformStack, Testing } from 'cdktf';
 import { expect, test } from 'vitest';
 import { wrappingIn } from '../../../src/cli/doctor/wrapping.js';
-import { Custody, Engine, HaCluster, type PeerSealProps, Platform, Seal } from '../../../src/constructs/index.js';
+import {
+  Custody,
+  Engine,
+  Entry,
+  HaCluster,
+  type PeerSealProps,
+  Platform,
+  Seal,
+} from '../../../src/constructs/index.js';
 import { asKeptBy, credentialsIdOf, readAtStart, sealConfiguration } from '../../../src/schema/index.js';
 import { CONFIGURATION } from '../../support/agent/machine.js';
 
@@ -18,7 +26,7 @@ function synth(seal: Seal, containers: boolean) {
     address: `10.0.0.1${n}`,
     ...(containers && { nodeAddresses: [`10.0.0.2${n}`, `10.0.0.3${n}`] }),
   }));
-  const platform = Platform.hosts(hosts);
+  const platform = Platform.hosts(hosts, containers ? { entry: Entry.at('vault.example.com') } : {});
   new HaCluster(stack, 'vault', { engine: Engine.vault('1.21.4'), platform, seal, custody: Custody.lab() });
   return JSON.parse(Testing.synth(stack));
 }
