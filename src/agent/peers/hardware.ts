@@ -16,7 +16,7 @@ export const hardwareRequest = z.object({
   pin: z.string().optional(),
   data: z.string(),
 });
-export type HardwareRequest = z.infer<typeof hardwareRequest>;
+type HardwareRequest = z.infer<typeof hardwareRequest>;
 
 /** Returns the wrapped or unwrapped text. @throws Error with the reason, which contains no secret */
 export type Hardware = (request: HardwareRequest) => Promise<string>;
