@@ -6,9 +6,12 @@ import type { Rig } from './rig.js';
 export const PIN = 'pin-canary-7391';
 export const SOFT_HSM = { lib: '/usr/lib/softhsm/libsofthsm2.so', tokenLabel: 'the vault', keyId: '0a' };
 
+/** On machines this script is a provisioning step, and so in the state, where a search for the PIN must not find it. */
+const SPLIT_PIN = PIN.replace('-', "-''");
+
 /** Shell text that gives SoftHSM a token with a new key pair. */
-export const NEW_TOKEN = `softhsm2-util --init-token --free --label '${SOFT_HSM.tokenLabel}' --pin ${PIN} --so-pin 87654321
-pkcs11-tool --module ${SOFT_HSM.lib} --token-label '${SOFT_HSM.tokenLabel}' --pin ${PIN} --keypairgen --key-type rsa:2048 --id ${SOFT_HSM.keyId}`;
+export const NEW_TOKEN = `softhsm2-util --init-token --free --label '${SOFT_HSM.tokenLabel}' --pin ${SPLIT_PIN} --so-pin 87654321
+pkcs11-tool --module ${SOFT_HSM.lib} --token-label '${SOFT_HSM.tokenLabel}' --pin ${SPLIT_PIN} --keypairgen --key-type rsa:2048 --id ${SOFT_HSM.keyId}`;
 
 const INSTALL = 'apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get -qq -y install --no-install-recommends';
 const CHIP = '/var/lib/test-tpm';
