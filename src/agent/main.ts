@@ -34,6 +34,7 @@ import { ensureKeys } from './keys/keys.js';
 import { agentLog, whileWritable } from './log.js';
 import type { Node } from './node.js';
 import { ensureOperators } from './operators.js';
+import { answerHardwareVerb } from './peers/hardware-verb.js';
 import { HeldKeys } from './peers/held-keys.js';
 import { keepKeys, PeerPorts } from './peers/keep-keys.js';
 import { ProcessMemory, RamfsMemory } from './peers/key-memory.js';
@@ -120,7 +121,7 @@ async function main({ home, layout }: Station): Promise<void> {
   else {
     const disk = new DiskWatch(node, dirname(fileURLToPath(import.meta.url)));
     disk.keep();
-    keepKeys(node, ports);
+    keepKeys(node, ports, layout?.verbs);
     keepWatching(node, disk);
     keepWatchingSites(node);
     keepPublishing(node);
@@ -184,12 +185,13 @@ function underSystemd(layout: MachineLayout): Station {
 const where = process.argv[2];
 if (!where) {
   process.stderr.write(
-    'The node agent is started by its machine: agent.cjs FOLDER | prepare | entry FOLDER | machine | services NAME\n',
+    'The node agent is started by its machine: agent.cjs FOLDER | prepare | hardware | entry FOLDER | machine | services NAME\n',
   );
   process.exit(1);
 }
 // This script is CommonJS and cannot await here; a failure ends it all the same, as an unhandled rejection.
 if (where === 'prepare') void prepareMachine();
+else if (where === 'hardware') void answerHardwareVerb();
 else if (where === 'entry') prepareKeepalived(process.argv[3] ?? '.');
 else if (where === 'machine') void main(underSystemd(MACHINE_LAYOUT));
 else if (where === 'services') void main(underSystemd(servicesLayout(process.argv[3] ?? '')));

@@ -42,6 +42,7 @@ export {
   resumePeerSeal,
 } from './peer-seal/prepare.js';
 export { caughtUp, deletePeerSeal, findPeerSeal, readPeerSeal, recordLost } from './peer-seal/record.js';
+export { wrappingProblem, wrappingProblems } from './peer-seal/wrapping.js';
 export { isInSync } from './plan/gate.js';
 export {
   askRollback,

@@ -154,18 +154,19 @@ export class HaCluster extends Construct {
 /** Only labs and rehearsals accept engines built from source; others need a signed release or an `Engine.file`. */
 function imageOf(
   assets: string,
-  { engine: { file, release }, image }: HaClusterProps,
+  { engine: { file, release }, image, seal }: HaClusterProps,
   {
     imageForm: form,
     baseImageId,
     imageRecipe: recipe,
-    imagePackages: packages = [],
+    imagePackages = [],
     architecture = USUAL_ARCHITECTURE,
   }: Platform,
   lab: boolean,
 ): ImageProps {
   const sha256 = file?.sha256 ?? null;
   const { base, provision, plugins, signers } = imageOptions(image ?? {}, form);
+  const packages = [...imagePackages, ...(form === 'machine' ? (seal?.packages ?? []) : [])];
   const custom = { base, recipe, packages, provision, plugins };
   const digest = imageDigestOf(readImageInputs(assets, form, { ...release, sha256, architecture }, custom));
   const policy = file ? 'file' : lab ? 'lab' : 'vendor';

@@ -54,5 +54,6 @@ export {
   type StaticSealProps,
   type TransitSealProps,
 } from './seal.js';
+export type { HsmKeyProps, PeerSealProps } from './seal-peers.js';
 export { shareHolders } from './share-holders.js';
 export { type RetentionProps, Snapshots } from './snapshots.js';

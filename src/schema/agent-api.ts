@@ -6,7 +6,7 @@ import { engineRelease } from './names.js';
 import { nodeFault } from './node-fault.js';
 import { peerSealStatus } from './peer-seal.js';
 import { outwardProxy } from './proxy.js';
-import { type SealConfiguration, sealConfiguration, sealKey, sealType } from './seal-type.js';
+import { type SealConfiguration, sealConfiguration, sealKey, sealType, withoutWrapping } from './seal-type.js';
 import { snapshotId, snapshotKind, snapshotManifest, snapshotSchedule, snapshotState } from './snapshots.js';
 
 /** Where the engine's API listener stands: `closed` demands the agent's own certificate, `public` serves clients. */
@@ -62,7 +62,8 @@ export type RuntimeConfiguration = z.infer<typeof runtimeConfiguration>;
 
 /** The configuration without what can change while an engine runs: a change of the rest restarts it. */
 export function readAtStart(configuration: RuntimeConfiguration | null): object {
-  return { ...configuration, peers: [], balancer_address: null, snapshots: null, audit: null, former_seal: undefined };
+  const changing = { peers: [], balancer_address: null, snapshots: null, audit: null, former_seal: undefined };
+  return { ...configuration, ...changing, ...(configuration && { seal: withoutWrapping(configuration.seal) }) };
 }
 
 /** Name of the credentials that a node needs for its seal, or for the one that it leaves; undefined for none. */
@@ -77,10 +78,10 @@ export function credentialsIdOf({
  * Version of the runtime configuration: 1 is that of the first release, 2 adds `audit.when_full`, 3 adds `proxy`, and
  * `client_id` and `credentials_id` of seals, 4 adds `named`, 5 adds `standby_reads` and `max_entry_size`, 6 adds
  * `additions`, Azure's `environment` and `resource`, and existing transit servers, 7 adds storage of snapshots with
- * delivered credentials or without Amazon's defaults, and the seal `peers`. An agent ignores
+ * delivered credentials or without Amazon's defaults, and the seal `peers`, 8 adds its TPM or HSM. An agent ignores
  * fields that it does not know, also in the digest that it reports.
  */
-export const CONFIGURATION_FORMAT = 7;
+export const CONFIGURATION_FORMAT = 8;
 
 /** Since this {@link CONFIGURATION_FORMAT} agents can keep standbys from answering reads. */
 const READS_FORMAT = 5;
@@ -88,7 +89,7 @@ const READS_FORMAT = 5;
 /** The configuration without the fields that an agent with this format ignores. */
 export function asKeptBy(format: number | undefined, configuration: RuntimeConfiguration): RuntimeConfiguration {
   const has = (since: number) => (format ?? 1) >= since;
-  const known = (one: SealConfiguration) => (has(6) ? one : beforeSix(one));
+  const known = (one: SealConfiguration) => (has(8) ? one : withoutWrapping(has(6) ? one : beforeSix(one)));
   const { audit } = configuration;
   const seal = known(configuration.seal);
   const former = configuration.former_seal && known(configuration.former_seal);

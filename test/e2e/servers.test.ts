@@ -7,6 +7,7 @@ import { SERVERS } from '../support/labs/platform.js';
 import { nodeOn, RentedServers } from '../support/platforms/hosts/rented.js';
 import { footprintOf, type Server } from '../support/platforms/hosts/servers.js';
 import { HAS_QEMU } from '../support/qemu/virtual-machine.js';
+import { equip, expectBackUnattended } from '../support/stock/hardware.js';
 import { HAS_RIG } from '../support/stock/rig.js';
 
 const [OLD, NEW] = [`${ENGINE.name}@${ENGINE.older}`, `${ENGINE.name}@${ENGINE.version}`];
@@ -29,6 +30,9 @@ describe.runIf(isPossible)('three servers with one address each, behind a jump h
     const started = await RentedServers.start(SERVERS, ['one', 'two', 'three']);
     rented = started.rented;
     [one, two, three] = started.servers as [Server, Server, Server];
+    if (SERVERS === 'qemu') return;
+    await Promise.all(started.servers.map(({ name }) => equip(rented.rig, name, 'tpm')));
+    for (const server of started.servers) await rented.noteFootprint(server);
   }, timeout);
   afterAll(() => rented?.stop());
 
@@ -113,6 +117,12 @@ describe.runIf(isPossible)('three servers with one address each, behind a jump h
     expect(text).toContain('for a moment no host may fail');
     expect(text).not.toContain('bin/node');
     expect(nodeOn(await rented.lab.status(), one).address).toBe(`${one.address}:8220`);
+  });
+
+  test.runIf(SERVERS !== 'qemu')('with their TPMs, the servers come back from a power cut by themselves', async () => {
+    await rented.deploy([one, two, three], NEW, { peers: { tpm: true } });
+    await expectBackUnattended(rented.rig, [one.name, two.name, three.name], rented.access, one.address);
+    await rented.healthy([one, two, three], NEW);
   });
 
   test('a server that is off is one problem, and another server takes its place', async () => {

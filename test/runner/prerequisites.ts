@@ -30,6 +30,11 @@ const QUICK = [
 const END_TO_END = [
   [HAS_RIG, 'real machines', 'as root: npm run test:e2e'],
   [HAS_SSHD, 'a real SSH server', 'apt-get install openssh-server'],
+  [
+    runs('softhsm2-util', '--version') && existsSync('/usr/bin/pkcs11-tool'),
+    'an HSM',
+    'apt-get install softhsm2 opensc',
+  ],
   [browserPath() !== undefined, 'pages in a browser', 'apt-get install chromium'],
   [PROMTOOL !== undefined && PROMETHEUS !== undefined, 'alerts', 'apt-get install prometheus'],
   [runs('micromamba', '--version'), 'downloads from conda-forge', 'install micromamba'],

@@ -41,6 +41,7 @@ export async function configure(node: Node, request: ConfigureRequest): Promise<
   if (!hasPeerSeal(request.configuration) && node.peerKeys.state) node.peerKeys.keep(null);
   await startConfigured(node);
   if (isNewCertificate && mayRun(node)) await node.supervisor.reload();
+  await node.peerKeys.onChange();
 }
 
 /** Starts the engine if it may run; restarts one that is still empty and has read another configuration. */

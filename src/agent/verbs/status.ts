@@ -69,7 +69,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
       time: new Date().toISOString(),
     },
     ...files,
-    peer_seal: { state: node.peerKeys.state, has_keys: node.peerKeys.held !== null },
+    peer_seal: node.peerKeys.status,
     listener: state.listener,
     admitted: state.admitted,
     ...(state.follows && { follows: true, followed: node.followed }),

@@ -14,6 +14,7 @@ import { checkMachines, checkSandbox } from './namespaces.js';
 import { checkStore } from './store.js';
 import { checkSupport } from './support.js';
 import { checkTerraform } from './terraform.js';
+import { checkWrapping } from './wrapping.js';
 
 /** Checks that the address of the environment's load balancer is free, or used by that load balancer. */
 export const checkBalancer: Check = async ({ project, environment }) => {
@@ -138,7 +139,9 @@ const CHECKS: readonly Check[] = [
 
 /** Runs all checks. The findings are in the order in which to fix them. */
 export async function examine(surroundings: Surroundings): Promise<readonly Finding[]> {
-  const hosts = Promise.all([checkStore(surroundings), checkHosts(surroundings)]).then((found) => found.flat());
+  const hosts = Promise.all([checkStore, checkHosts, checkWrapping].map((check) => check(surroundings))).then((found) =>
+    found.flat(),
+  );
   const findings = await Promise.all(
     CHECKS.map(async (check) => {
       try {

@@ -24,6 +24,7 @@ import {
 import { faultProblem } from '../node-faults.js';
 import type { SeenNode } from '../observe/nodes.js';
 import { type Look, leaderOf } from '../observe/observe.js';
+import { wrappingProblems } from '../peer-seal/wrapping.js';
 import { decide, joiningProblem, noteObservation } from '../plan/index.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
@@ -108,6 +109,7 @@ export function statusOf(
     ...expiringCertificates(look, spec.environment, Date.now()),
     ...expiringNames(look, spec, Date.now()),
     ...virtualIpProblems(report, look),
+    ...wrappingProblems(look),
     ...fullDisks(look),
     ...wrongClocks(look),
     ...unshippedAudit(look),

@@ -59,7 +59,8 @@ export function stockMachines(
 /** Each slot has resources of its own, so that a server that cannot be created holds up no other. */
 function machineOf(parent: Construct, request: PlacementRequest, slot: string, servers: Servers) {
   const { environment, image } = request;
-  const { packages = [], dependsOn = [] } = servers;
+  const { dependsOn = [] } = servers;
+  const packages = [...(servers.packages ?? []), ...(request.seal?.packages ?? [])];
   const zone = request.zones[slot] ?? '';
   const scope = new Construct(parent, slot);
   const identity = Fn.jsonencode(servers.identity);

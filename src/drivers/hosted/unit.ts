@@ -1,3 +1,5 @@
+import { TPM_DEVICE } from '../../schema/index.js';
+
 /** Directory of all machines on a host. It goes with the last one. */
 export const HOSTED = '/var/lib/quorate-nodes';
 
@@ -83,7 +85,8 @@ export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1
 exec "$libraries"/ld-linux-*.so.? --inhibit-cache --library-path "$libraries:$libraries/systemd" \\
   image/usr/bin/systemd-nspawn --quiet --register=no --keep-unit --settings=no --boot --directory="$PWD/root" \\
   --machine=${machine.id} --network-namespace-path="$net" --capability=CAP_NET_ADMIN --resolv-conf=off \\
-  --bind-ro=/run/${name}/resolv.conf:/etc/resolv.conf --timezone=off --link-journal=no --console=pipe
+  --bind-ro=/run/${name}/resolv.conf:/etc/resolv.conf --timezone=off --link-journal=no --console=pipe \\
+  $([ ! -e ${TPM_DEVICE} ] || echo --bind=${TPM_DEVICE})
 `;
 }
 

@@ -7,6 +7,7 @@ import {
   preparePeerSeal,
   runtimeConfigurationOf,
   shareNamesCertificate,
+  wrappingProblems,
   writeSpec,
 } from '../../cluster/index.js';
 import { ensureStaticSealKey, sealCredentials, storageCredentials } from '../../custody/index.js';
@@ -52,6 +53,7 @@ export async function convergeCluster(
       );
       await shareNamesCertificate({ access, spec }, converged);
       await untilVirtualIpIsHeld(access, spec, converged, { signal: operation.signal, progress });
+      for (const { code, message } of wrappingProblems(converged)) progress(`${code}: ${message}`);
       return converged;
     });
   });

@@ -46,18 +46,19 @@ const SERVER = {
  * Text of `stacks/main.ts`: a cluster on servers of the rig.
  *
  * Variables: `ENGINE` (`name@version`), `NODES`, `FOLLOWERS`, `LABEL` (an argument of every server), `IMAGES` (of all
- * slots), `IMAGE` (of the slot c), `ASKS` (`no`: without stateCommand), `CONSOLE` (`yes`: with consoleCommand).
+ * slots), `IMAGE` (of the slot c), `ASKS` (`no`: without stateCommand), `CONSOLE` (`yes`: with consoleCommand), `PEERS`
+ * (JSON for `Seal.peers`), `STEP` (a provisioning script, as base64).
  */
 const stack =
   (rig: Rig, { kind, openStack }: Options, entry: string) =>
   (environment: string) =>
     `
 import { App, LocalBackend, TerraformStack } from 'cdktf';
-import { Custody, Engine, Entry, HaCluster, Platform } from '../src/constructs/index.js';
+import { Custody, Engine, Entry, HaCluster, Platform, Seal } from '../src/constructs/index.js';
 import { Provider, Resource } from '${here('../../../examples/machines/blocks.ts')}';
 import { rigAt } from '${here('../stock/server.ts')}';
 
-const { ENGINE = 'openbao@2.6.2', NODES = '3', FOLLOWERS, LABEL = '', ASKS, CONSOLE, IMAGES, IMAGE = IMAGES } = process.env;
+const { ENGINE = 'openbao@2.6.2', NODES = '3', FOLLOWERS, LABEL = '', ASKS, CONSOLE, IMAGES, IMAGE = IMAGES, PEERS, STEP } = process.env;
 const [engine, version] = ENGINE.split('@');
 const rig = rigAt('${rig.folder}');
 const app = new App();
@@ -68,6 +69,8 @@ new HaCluster(stack, 'vault', {
   engine: Engine[engine](version),
   nodes: Number(NODES),
   ...(FOLLOWERS && { followers: { zones: ['dc-2'], count: Number(FOLLOWERS) } }),
+  ...(PEERS && { seal: Seal.peers(JSON.parse(PEERS)) }),
+  ...(STEP && { image: { provision: [{ name: 'prepare', script: Buffer.from(STEP, 'base64').toString() }] } }),
   custody: Custody.lab(),
   deletionProtection: false,
   ${kind === 'qemu' ? 'performanceMultiplier: 10, measure: false, // An emulated processor misses heartbeats, and bears no five logins a second.' : ''}

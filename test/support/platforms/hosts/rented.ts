@@ -18,14 +18,15 @@ import { footprintOf, makeServers, type Server } from './servers.js';
 
 const STACK = (environment: string) => `import { readFileSync } from 'node:fs';
 import { App, LocalBackend, TerraformStack } from 'cdktf';
-import { Custody, Engine, HaCluster, Platform } from 'quorate';
-const { hosts, networks, engine, ...more } = JSON.parse(readFileSync('hosts.json', 'utf8'));
+import { Custody, Engine, HaCluster, Platform, Seal } from 'quorate';
+const { hosts, networks, engine, peers, ...more } = JSON.parse(readFileSync('hosts.json', 'utf8'));
 const app = new App();
 const stack = new TerraformStack(app, '${environment}');
 new LocalBackend(stack, { path: '../../../.quorate/${environment}/terraform.tfstate' });
 new HaCluster(stack, 'vault', {
   engine: Engine.parse(engine),
   platform: Platform.hosts(hosts, networks),
+  ...(peers && { seal: Seal.peers(peers) }),
   custody: Custody.lab(),
   deletionProtection: false,
   ...more,
@@ -116,8 +117,8 @@ Host *
   }
 
   /** Deploys, and expects a healthy cluster with one voter of this release on each server, and no other node. */
-  async deploy(servers: readonly Server[], engine: string): Promise<string> {
-    this.declare(servers, engine);
+  async deploy(servers: readonly Server[], engine: string, more: object = {}): Promise<string> {
+    this.declare(servers, engine, more);
     const { exitCode, text } = await this.quorate('deploy', '--auto-approve');
     expect(exitCode, text).toBe(0);
     await this.healthy(servers, engine);
