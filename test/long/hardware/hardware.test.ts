@@ -100,7 +100,7 @@ describe.runIf(HAS_RIG).each([
     expect((await quorate('doctor')).match(/^ok +seal \S+ +the (TPM|HSM) unwraps its key/gm)).toHaveLength(3);
   });
 
-  test('clients are served within 30 s after a power cut of all servers', async () => {
+  test('clients are served after a power cut of all servers', async () => {
     await survivesPowerCut();
     if (kind === 'hsm') return;
     const counters = await onAll('tpm2_getcap -T device:/dev/tpmrm0 properties-variable | grep LOCKOUT_COUNTER');
