@@ -16,6 +16,7 @@ export { textOf } from './decode-text.js';
 export { type HttpRequest, httpRequest, httpText, httpTunnel } from './http.js';
 export { interruptible } from './interruptible.js';
 export { type FilePart, fromFirstLine, readLogFile } from './log-file.js';
+export { os } from './os/index.js';
 export { pathWithin } from './path-within.js';
 export { processIdentity, readLivePid, writePidFile } from './pid-file.js';
 export { identityOf, isAlive, type ProcessIdentity } from './process-identity.js';

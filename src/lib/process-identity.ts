@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { os } from './os/index.js';
 
 /**
  * Identifies one process beyond doubt. A pid alone can be used again, but not together with the same start time and
@@ -6,9 +6,8 @@ import { readFileSync } from 'node:fs';
  */
 export interface ProcessIdentity {
   readonly pid: number;
-  /** Field 22 of /proc/PID/stat: clock ticks since boot; it survives exec. */
+  /** In a unit of the operating system; it survives exec. */
   readonly startTime: number;
-  /** /proc/sys/kernel/random/boot_id. */
   readonly bootId: string;
 }
 
@@ -23,23 +22,16 @@ export function isAlive(identity: ProcessIdentity): boolean {
   return identity.bootId === bootId() && startTimeOf(identity.pid) === identity.startTime;
 }
 
-function startTimeOf(pid: number): number | null {
-  let stat: string;
-  try {
-    stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-  } catch {
-    return null;
-  }
-  // Field 2, the command's name, may itself contain spaces and parentheses: parse only what follows the last
-  // parenthesis.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  const state = fields[0];
-  return state === 'Z' || state === 'X' ? null : Number(fields[19]);
-}
-
+let ownStartTime: number | null = null;
 let cachedBootId: string | undefined;
 
+function startTimeOf(pid: number): number | null {
+  if (pid !== process.pid) return os.startTimeOf(pid);
+  ownStartTime ??= os.startTimeOf(pid);
+  return ownStartTime;
+}
+
 function bootId(): string {
-  cachedBootId ??= readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
+  cachedBootId ??= os.bootId();
   return cachedBootId;
 }

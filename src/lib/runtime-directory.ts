@@ -1,10 +1,7 @@
 import { lstat, mkdir, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { QuorateError } from '../schema/index.js';
-
-/** Longest path of a unix socket that Linux takes (sun_path is 108 bytes with its terminator). */
-const SOCKET_PATH_LIMIT = 107;
+import { os } from './os/index.js';
 
 /**
  * The private directory for sockets of running processes, `quorate-<uid>` in `$XDG_RUNTIME_DIR` or the temporary
@@ -36,22 +33,22 @@ export async function runtimeDirectory(): Promise<string> {
  */
 export async function socketPath(name: string): Promise<string> {
   const path = join(await runtimeDirectory(), `${name}.sock`);
-  if (Buffer.byteLength(path) <= SOCKET_PATH_LIMIT) return path;
-  throw unusable(path, `a socket's path is at most ${SOCKET_PATH_LIMIT} bytes, received ${Buffer.byteLength(path)}`);
+  if (Buffer.byteLength(path) <= os.socketPathLimit) return path;
+  throw unusable(path, `a socket's path is at most ${os.socketPathLimit} bytes, received ${Buffer.byteLength(path)}`);
 }
 
 /** After `su` and in containers, XDG_RUNTIME_DIR may be missing or another user's; then it is ignored. */
 async function parentDirectory(uid: number): Promise<string> {
   const xdg = process.env['XDG_RUNTIME_DIR'];
-  if (!xdg) return tmpdir();
+  if (!xdg) return os.runtimeParent();
   const found = await stat(xdg).catch(() => null);
-  return found?.isDirectory() && found.uid === uid ? xdg : tmpdir();
+  return found?.isDirectory() && found.uid === uid ? xdg : os.runtimeParent();
 }
 
 function unusable(path: string, why: string): QuorateError {
   return new QuorateError(
     'QRT-RUNTIME-DIR',
     `${path} cannot hold the sockets of this user's machines: ${why}`,
-    'Remove it if it is yours, or set XDG_RUNTIME_DIR (or TMPDIR) to a short path of a directory that only you can write.',
+    'Remove it if it is yours, or set XDG_RUNTIME_DIR to a short path of a directory that only you can write.',
   );
 }

@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { readlinkSync } from 'node:fs';
 import { hostname, userInfo } from 'node:os';
 import * as z from 'zod';
-import { identityOf, isAlive, processIdentity } from '../lib/index.js';
+import { identityOf, isAlive, os, processIdentity } from '../lib/index.js';
 import { APPROVED_BY } from '../schema/index.js';
 
 /** Who is operating, as `user@host`: for lock holders, journals and reports. */
@@ -38,7 +37,7 @@ let self: SharedIdentity | undefined;
 
 /** Identity of this process. */
 export function ownProcess(): SharedIdentity {
-  self ??= { ...processIdentity.parse(identityOf()), pidNamespace: readlinkSync('/proc/self/ns/pid') };
+  self ??= { ...processIdentity.parse(identityOf()), pidNamespace: os.pidNamespace() };
   return self;
 }
 

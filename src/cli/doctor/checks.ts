@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { MIRROR_CURE, obstructingFile } from '../../distribution/index.js';
 import { findBalancer, freeBalancerAddress } from '../../drivers/index.js';
 import { enginePlatform, type ListedEngine, listEngines } from '../../engine/index.js';
-import { runtimeDirectory } from '../../lib/index.js';
+import { identityOf, runtimeDirectory } from '../../lib/index.js';
 import { PORTS, QuorateError, reasonOf } from '../../schema/index.js';
 import { checkAccount } from './account.js';
 import { type Check, type Finding, fail, ok, outputOf, type Surroundings, warn } from './finding.js';
@@ -75,14 +75,12 @@ export const checkGo: Check = async (surroundings) => {
   );
 };
 
-/** Engines and the local platform need Linux, and `flock`, which keeps a process from being started twice. */
-export const checkPlatform: Check = async (surroundings) => {
+/** Checks that engines exist for this host, and that its processes can be identified. */
+export const checkPlatform: Check = async () => {
   try {
     const platform = enginePlatform();
-    const flock = await outputOf('/bin/sh', ['-c', 'command -v flock'], surroundings);
-    return flock === null
-      ? fail('platform', 'flock is not on PATH: nothing can be started without it', 'Install util-linux.')
-      : ok('platform', platform);
+    identityOf();
+    return ok('platform', platform);
   } catch (error) {
     if (error instanceof QuorateError) return fail('platform', error.message, error.cure);
     throw error;

@@ -13,10 +13,10 @@ import {
  */
 export function enginePlatform(system: string = process.platform, architecture: string = process.arch): string {
   const own = ownArchitecture(architecture);
-  if (system === 'linux' && own !== null) return platformOf(own);
+  if ((system === 'linux' || system === 'darwin') && own !== null) return `${system}_${own}`;
   throw new QuorateError(
     'QRT-PLATFORM',
-    `engines run on Linux on amd64 or arm64, this is ${system} on ${architecture}`,
+    `engines run on Linux and macOS, on amd64 or arm64; this is ${system} on ${architecture}`,
     'Use a Linux machine, a virtual machine or a Linux container.',
   );
 }

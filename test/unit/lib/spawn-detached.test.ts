@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFile, stat } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { isAlive, minimalEnvironment, readLivePid, terminate } from '../../../src/lib/index.js';
+import { identityOf, isAlive, minimalEnvironment, readLivePid, terminate } from '../../../src/lib/index.js';
 import { processesOf } from '../../support/drivers/processes-of.js';
 import { startScript, temporaryFolder } from '../../support/lib/helpers.js';
 import { output } from './output.js';
@@ -81,6 +81,22 @@ test('when several callers start it at once, one process runs, and all are told 
     expect([...pids], round).toEqual(processesOf(folder));
     await terminate(join(folder, 'child.pid'), { graceMs: 0 });
   }
+});
+
+test('the claim of a caller that was killed blocks nobody, and no claim stays', async () => {
+  const folder = await temporaryFolder();
+  const { pid, startTime = 0, bootId } = identityOf() ?? {};
+  await writeFile(join(folder, `.child.pid.claim_${pid}_${startTime - 1}_${bootId}_0`), '');
+  await startScript(folder, IDLE);
+  expect((await readdir(folder)).toSorted()).toEqual(['child.pid', 'err.log', 'out.log']);
+});
+
+test('a command whose pid file cannot be written never runs', async () => {
+  const folder = await temporaryFolder();
+  await mkdir(join(folder, 'child.pid'));
+  await expect(startScript(folder, `${IDLE} // ${folder}`)).rejects.toThrow(/EISDIR/);
+  await expect.poll(() => processesOf(folder)).toEqual([]);
+  expect(await readFile(join(folder, 'out.log'), 'utf8')).toBe('');
 });
 
 test('the output file of a command that does not exist says so', async () => {

@@ -33,7 +33,7 @@ async function take(
   { onProgress, signal }: { readonly onProgress?: OnProgress | undefined; readonly signal?: AbortSignal | undefined },
 ): Promise<string> {
   const identity = identityOf();
-  if (identity === null) throw new Error('this process cannot be found in /proc');
+  if (identity === null) throw new Error('a process that runs has an identity');
   let shown: string | null = null;
   for (;;) {
     signal?.throwIfAborted();

@@ -49,9 +49,8 @@ describe('node', () => {
 });
 
 describe('platform', () => {
-  test('needs flock, which keeps a process from being started twice', async () => {
-    expect(await checkPlatform(await computer({ flock: '' }))).toMatchObject({ result: 'ok' });
-    expect(await checkPlatform(await computer({}))).toMatchObject({ result: 'fail', fix: 'Install util-linux.' });
+  test('needs no program on PATH', async () => {
+    expect(await checkPlatform(await computer({}))).toMatchObject({ result: 'ok' });
   });
 });
 
