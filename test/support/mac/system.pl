@@ -1,4 +1,4 @@
-#!/usr/bin/perl
+#!/usr/bin/env -S PERL_BADLANG=0 perl
 # ps, lsof and sysctl of the simulated Mac. They know only options from the manuals of macOS, and print its formats.
 # Linux's own need /proc, and its ps moves start times when the clock is set.
 use strict;
