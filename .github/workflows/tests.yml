@@ -23,6 +23,22 @@ jobs:
       - uses: ./.github/actions/set-up
       - run: .ci/run
 
+  macos:
+    if: github.event_name == 'push'
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
+      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+        with:
+          node-version: 22
+      - run: brew install opentofu
+      - run: npm ci
+      - run: npm run build
+      - run: npx quorate engine fetch openbao@2.6.2 openbao@2.7.2
+      # On macOS these tests use the host itself instead of the simulated Mac.
+      - run: npx vitest run test/e2e/mac.test.ts test/e2e/parts/os.test.ts
+
   shards:
     if: github.event_name != 'push'
     runs-on: ubuntu-24.04

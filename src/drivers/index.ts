@@ -5,6 +5,7 @@ export {
   freeBalancerAddress,
   startBalancer,
   stopBalancer,
+  takenAddressFix,
 } from './balancer/index.js';
 export type { MachineDriver } from './driver.js';
 export { firewallCommands, firewallFix, unreachedFrom } from './hosted/firewall.js';

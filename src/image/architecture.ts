@@ -1,26 +1,21 @@
 import { open } from 'node:fs/promises';
-import {
-  type Architecture,
-  architecture,
-  architectureIn,
-  type ImageInputs,
-  ownArchitecture,
-  QuorateError,
-} from '../schema/index.js';
+import { type Architecture, architecture, type ImageInputs, ownArchitecture, QuorateError } from '../schema/index.js';
 import { program } from './machine/program.js';
 
 /** The architecture of the machines that boot an image of these inputs. */
 export function architectureOf({ engine }: Pick<ImageInputs, 'engine'>): Architecture {
-  return architecture.parse(architectureIn(engine.platform));
+  return architecture.parse(engine.platform.split('_')[1]);
 }
 
 /** How the header of a program names its processor (`e_machine` of ELF), and where. */
 const MACHINES: Readonly<Record<number, string>> = { 3: 'i386', 40: 'arm (32 bits)', 62: 'amd64', 183: 'arm64' };
 const MACHINE_AT = 18;
 const ELF = '\x7fELF';
+/** Binaries of macOS: for one processor, and universal. */
+const MACH_O = ['\xcf\xfa\xed\xfe', '\xca\xfe\xba\xbe'];
 
 /**
- * Refuses a program for another processor, which would only fail once a machine has booted. Scripts pass.
+ * Refuses a program for another processor or for macOS, which would only fail once a machine has booted. Scripts pass.
  *
  * @throws QuorateError `QRT-PLATFORM`
  */
@@ -28,8 +23,9 @@ export async function assertBuiltFor(path: string, expected: Architecture): Prom
   const header = Buffer.alloc(MACHINE_AT + 2);
   const file = await open(path);
   await file.read(header, 0, header.length, 0).finally(() => file.close());
-  if (header.toString('latin1', 0, ELF.length) !== ELF) return;
-  const found = MACHINES[header.readUInt16LE(MACHINE_AT)] ?? 'another processor';
+  const magic = header.toString('latin1', 0, ELF.length);
+  if (magic !== ELF && !MACH_O.includes(magic)) return;
+  const found = magic === ELF ? (MACHINES[header.readUInt16LE(MACHINE_AT)] ?? 'another processor') : 'macOS';
   if (found === expected) return;
   throw new QuorateError(
     'QRT-PLATFORM',

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { notLocked, readProjectLock, releaseName } from '../engine/index.js';
+import { notLocked, platformFor, readProjectLock, releaseName, systemFor } from '../engine/index.js';
 import {
   AGENT_PROGRAM,
   type Architecture,
@@ -12,7 +12,6 @@ import {
   isKmsPlugin,
   type OwnBase,
   type ProvisioningStep,
-  platformOf,
   USUAL_ARCHITECTURE,
   withUnixLineEnds,
 } from '../schema/index.js';
@@ -72,7 +71,7 @@ export function readImageInputs(
   const { files } = assetList.parse(readJson(join(assets, 'assets.json')));
   const { name, version, sha256 } = engine;
   const architecture = engine.architecture ?? USUAL_ARCHITECTURE;
-  const platform = platformOf(architecture);
+  const platform = platformFor(architecture, systemFor(form));
   const artefacts = sha256 ? [{ sha256 }] : lockedArtefacts(assets, engine, platform, projectDir);
   if (artefacts.length === 0) throw notLocked([releaseName(engine)], platform, projectDir);
   const plugins = (custom.plugins ?? []).map((plugin) => [keyOf(plugin), plugin.sha256]);

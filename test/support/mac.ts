@@ -23,7 +23,7 @@ const TMPDIR_LENGTH = 49;
 
 /** Programs of macOS and its command line tools, and then those that an operator or a test installs. */
 const PROGRAMS = [
-  'awk basename bash cat chmod cp cut date dirname echo env false git grep gzip head hostname id kill ln ls mkdir mv',
+  'awk basename bash cat chmod cp cut date dd dirname echo env false git grep gzip head hostname id kill ln ls mkdir mv',
   'perl printf pwd python3 rm scp sed sftp sleep sort ssh ssh-add ssh-agent ssh-keygen ssh-keyscan tail tar tee test',
   'touch tr true uname wc',
   'npm npx socat terraform tofu',
@@ -37,6 +37,9 @@ case $2 in /usr/bin/*) ;; *) mount --bind bin/node "$2" ;; esac
 for hidden in /dev/shm /sys /proc; do mount -t tmpfs -o ro none $hidden; done
 mount -n --bind sbin /usr/sbin; mount -n --bind bin /usr/bin
 exec linux/unshare --user /bin/sh -c 'echo up; read -r _'`;
+
+/** Whether there is a Mac for tests: the simulation needs root. */
+export const HAS_MAC = process.platform === 'darwin' || process.getuid?.() === 0;
 
 /** Start times must be the same for every simulated Mac of this boot. */
 const BOOTED = 1_790_000_000;

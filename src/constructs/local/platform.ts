@@ -1,5 +1,6 @@
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
+import { releaseOfFile, systemFor } from '../../engine/index.js';
 import { machineLimits, ownArchitecture, PORTS, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
 import { Custody } from '../custody.js';
@@ -70,20 +71,20 @@ export interface LocalPlatformProps {
   /**
    * Loopback address of the load balancer.
    * @default an address derived from the environment's name, and from the project's path if another project uses that
-   * one
+   * one; on macOS 127.0.0.1
    */
   readonly balancerAddress?: string;
   /**
-   * Kind of machines. `process`: agent and engine run as processes, on their own loopback addresses. `nspawn`:
-   * systemd-nspawn containers, booted from a baked image. That needs root and some Debian packages, which `quorate
-   * doctor` lists.
+   * Kind of machines. `process`: agent and engine run as processes, on their own loopback addresses, or on macOS
+   * on their own ports of 127.0.0.1. `nspawn`: systemd-nspawn containers, booted from a baked image. That needs Linux,
+   * root and some Debian packages, which `quorate doctor` lists.
    * @default 'process'
    */
   readonly machines?: 'process' | 'nspawn';
   /**
    * Processor architecture of the machines. Another one than this host's needs an emulator, and is for
    * tests only. A change replaces the machines.
-   * @default that of this host if it runs Linux, else 'amd64'
+   * @default that of this host if it can run the machines, else 'amd64'
    */
   readonly architecture?: 'amd64' | 'arm64';
   /**
@@ -112,7 +113,7 @@ export class LocalPlatform implements Platform {
     if (!Number.isInteger(zones) || zones < 1) throw new Error(`A platform has 1 or more zones, received ${zones}`);
     this.zones = zoneNames ?? Array.from({ length: zones }, (_, index) => `zone-${index + 1}`);
     this.imageForm = machines === 'nspawn' ? 'machine' : 'process';
-    const own = process.platform === 'linux' ? ownArchitecture() : null;
+    const own = process.platform === systemFor(this.imageForm) ? ownArchitecture() : null;
     this.architecture = architectureNamed(architecture ?? own ?? USUAL_ARCHITECTURE);
     this.#balancerAddress = balancerAddress;
     this.#limits = limits && limitsFor(limits, this.imageForm);
@@ -130,6 +131,7 @@ export class LocalPlatform implements Platform {
   /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
     const { environment, clusterName, engineVersion } = request;
+    if (systemFor(this.imageForm) === 'darwin') assertRunsOnMac(request);
     const image = pinned(new QuorateImage(scope, 'image', { ...request.image, environment }), 'image');
     const balancer = new QuorateLoadBalancer(scope, 'balancer', {
       environment,
@@ -159,6 +161,15 @@ export class LocalPlatform implements Platform {
       storage: request.snapshots?.storage ?? null,
       dependsOn: [machines.attachments],
     };
+  }
+}
+
+function assertRunsOnMac({ seal, image: { plugins } }: PlacementRequest): void {
+  if ([seal, seal?.former].some((one) => one?.type === 'peers')) {
+    throw new Error('Seal.peers() needs Linux to keep its key in memory: use another seal for a lab on macOS');
+  }
+  if (Array.isArray(plugins) && plugins.some(({ file }) => releaseOfFile(file) !== null)) {
+    throw new Error('Released plugins are locked for Linux: give a lab on macOS their binaries with path and sha256');
   }
 }
 

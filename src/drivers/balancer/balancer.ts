@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import type { BalancerOptions, BalancerRules } from './options.js';
+import { type BalancerOptions, type BalancerRules, targetPort } from './options.js';
 import type { BalancerStatus, TargetList, TargetStatus } from './status.js';
 import { Target } from './target.js';
 
@@ -120,7 +120,7 @@ export class Balancer {
   async #connect(address: string): Promise<Socket | null> {
     const { port, target_ports = [port], connect_timeout_ms } = this.options;
     for (const each of target_ports) {
-      const upstream = await tryConnect(address, each, connect_timeout_ms);
+      const upstream = await tryConnect(targetPort(address, each), connect_timeout_ms);
       if (upstream) return upstream;
     }
     return null;
@@ -155,9 +155,9 @@ export class Balancer {
 }
 
 /** Connects, or returns null when the address refuses or does not accept in time. */
-function tryConnect(host: string, port: number, timeoutMs: number): Promise<Socket | null> {
+function tryConnect(at: { host: string; port: number }, timeoutMs: number): Promise<Socket | null> {
   return new Promise((resolve) => {
-    const socket = connect({ host, port, allowHalfOpen: true, noDelay: true });
+    const socket = connect({ ...at, allowHalfOpen: true, noDelay: true });
     const failed = (): void => {
       socket.destroy();
       resolve(null);

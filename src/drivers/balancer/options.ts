@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { PORTS } from '../../schema/index.js';
+import { listenerOf, PORTS } from '../../schema/index.js';
 
 /** What a stack chooses of its balancer. */
 export const balancerOptions = z.object({
@@ -9,6 +9,12 @@ export const balancerOptions = z.object({
   target_ports: z.array(z.number().int()).optional(),
 });
 export type BalancerOptions = z.infer<typeof balancerOptions>;
+
+/** Where a target has what a node with an address of its own has on this port. */
+export function targetPort(address: string, usual: number): { readonly host: string; readonly port: number } {
+  const { host, port: api } = listenerOf(address, 'api');
+  return { host, port: api + usual - PORTS.api };
+}
 
 /** How a balancer checks and drains its targets: like a cloud's, but faster. Durations are in milliseconds. */
 export const BALANCER_RULES = {

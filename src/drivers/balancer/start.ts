@@ -5,6 +5,7 @@ import {
   inTurn,
   isBindable,
   minimalEnvironment,
+  os,
   promptly,
   readLivePid,
   spawnDetached,
@@ -106,8 +107,14 @@ async function refuseTakenAddress({ address, environment, options: { port } }: B
   throw new QuorateError(
     'QRT-ADDRESS-IN-USE',
     `the load balancer of ${environment} cannot listen on ${address}:${port}: ${isReserved ? `ports below ${FIRST_FREE_PORT} need root on this host, or ` : ''}another program does, or this host does not have that address`,
-    `\`ss -ltnp 'sport = :${port}'\` shows it: perhaps the same environment of another checkout, which \`npm run down\` there removes. Or give the load balancer another address in the stack.`,
+    takenAddressFix(port),
   );
+}
+
+/** What to do when the address of a load balancer is in use. */
+export function takenAddressFix(port: number): string {
+  const other = os.hasLoopbackNetwork ? 'the platform another `balancerAddress`' : 'the cluster another `port`';
+  return `\`${os.listenerCommand(port)}\` shows what uses it: perhaps another lab, which \`npx quorate down\` in its project removes. Or give ${other} in the stack.`;
 }
 
 async function run(record: BalancerRecord, program: string, signal?: AbortSignal): Promise<void> {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nodeAddress } from '../../schema/index.js';
 
 /** `initial` has not been checked yet; `draining` was detached and gets no new connections. */
 export const targetState = z.enum(['initial', 'healthy', 'unhealthy', 'draining']);
@@ -32,7 +33,7 @@ export const balancerStatus = z.object({
 export type BalancerStatus = z.infer<typeof balancerStatus>;
 
 /** `PUT /v1/targets/<id>`. */
-export const attachRequest = z.object({ address: z.ipv4() });
+export const attachRequest = z.object({ address: nodeAddress });
 
 /** The targets as they are stored for a restart. */
 export const targetList = z.array(z.object({ id: z.string(), address: z.string() }));

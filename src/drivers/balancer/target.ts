@@ -3,7 +3,7 @@ import { Agent } from 'node:https';
 import type { Socket } from 'node:net';
 import { httpText } from '../../lib/index.js';
 import { reasonOf } from '../../schema/index.js';
-import type { BalancerRules } from './options.js';
+import { type BalancerRules, targetPort } from './options.js';
 import { Relay } from './relay.js';
 import type { TargetState, TargetStatus } from './status.js';
 
@@ -191,13 +191,12 @@ class HealthCheck {
   }
 
   async #get(signal: AbortSignal): Promise<number> {
-    const { health_port: port, health_path: path } = this.#options;
+    const { health_port, health_path: path } = this.#options;
+    const at = targetPort(this.address, health_port);
     let sent: ClientRequest | undefined;
     const onRequest = (request: ClientRequest) => (sent = request);
     try {
-      return (
-        await httpText({ protocol: 'https:', host: this.address, port, path, agent: this.#agent, signal, onRequest })
-      ).status;
+      return (await httpText({ protocol: 'https:', ...at, path, agent: this.#agent, signal, onRequest })).status;
     } catch (error) {
       // The target may have closed a kept connection since the last check: that says nothing about its health.
       if (sent?.reusedSocket && !signal.aborted) return await this.#get(signal);

@@ -11,6 +11,9 @@ export function lackedForMachines(
   folders: readonly string[] = FOLDERS,
   uid = process.getuid?.(),
 ): { readonly lacks: string; readonly cure: string } | null {
+  if (process.platform !== 'linux') {
+    return { lacks: 'nspawn machines need Linux', cure: 'Machines as processes, the default, also run on macOS.' };
+  }
   const missing = Object.entries(programs).filter(
     ([name]) => !folders.some((folder) => existsSync(join(folder, name))),
   );

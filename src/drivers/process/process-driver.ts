@@ -27,8 +27,8 @@ import { DEFAULT_TIMINGS, type DriverTimings } from './timings.js';
 const inFlight = new InFlight();
 
 /**
- * Machines as processes, each on a loopback address of its own: no root, no installation, Linux only. An agent and its
- * engine run detached. All that the driver knows about them is in `<root>/<environment>/machines/<id>/`.
+ * Machines as processes, each on its own loopback address or block of ports: no root, no installation. An agent and
+ * its engine run detached. All that the driver knows about them is in `<root>/<environment>/machines/<id>/`.
  *
  * @example
  * const driver = new ProcessDriver('.quorate');

@@ -6,11 +6,12 @@ import {
   createFileExclusively,
   identityOf,
   isBindable,
+  os,
   type ProcessIdentity,
   processIdentity,
   runtimeDirectory,
 } from '../../lib/index.js';
-import { PORTS, QuorateError } from '../../schema/index.js';
+import { ipOf, listenerOf, PORTS, type PortName, QuorateError } from '../../schema/index.js';
 import { randomMachineAddress } from '../loopback.js';
 import { type MachineRecord, machineFiles } from '../machine-record.js';
 import { agentRunningIn } from './processes.js';
@@ -40,19 +41,25 @@ export async function reserveAddress(
   { machine, home, taken }: AddressRequest,
   draw: () => string = randomMachineAddress,
 ): Promise<string> {
+  let address = '';
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-    const address = draw();
+    address = draw();
     if (taken.has(address)) continue;
     const file = join(await folder(), address);
     if (!(await createFileExclusively(file, JSON.stringify({ machine, home, creator: identityOf() })))) continue;
-    if (await isBindable(address, Object.values(PORTS))) return address;
+    if (await isBindable(ipOf(address), portsOf(address))) return address;
     await rm(file, { force: true });
   }
+  const ports = portsOf(address);
   throw new QuorateError(
     'QRT-ADDRESS-IN-USE',
-    `none of ${ATTEMPTS} addresses in 127.64.0.0/11 had its ports ${Object.values(PORTS).join(', ')} free`,
-    'Something on this host listens on these ports of every address: `ss -ltnp` shows it. Stop it, then try again.',
+    `none of ${ATTEMPTS} loopback addresses was free; the last was ${ipOf(address)} with the ports ${ports.join(', ')}`,
+    `Something on this host listens on these ports: \`${os.listenerCommand(ports[0] ?? PORTS.api)}\` shows it. Stop it, then try again.`,
   );
+}
+
+function portsOf(address: string): number[] {
+  return Object.keys(PORTS).map((name) => listenerOf(address, name as PortName).port);
 }
 
 /** Releases a machine's address. The reservation is beside its socket, even if the runtime directory has changed. */

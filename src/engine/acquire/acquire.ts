@@ -27,12 +27,12 @@ import type { SourceContext } from './sources/source.js';
  */
 export async function acquireEngine(release: EngineRelease, options: AcquireOptions): Promise<AcquiredEngine> {
   const enginesDir = options.enginesDir ?? knownEnginesDir();
-  const { architecture, projectDir } = options;
-  const entry = resolveEngine(release, options.policy, enginesDir, architecture, projectDir);
+  const { architecture, projectDir, system } = options;
+  const entry = resolveEngine(release, options.policy, enginesDir, architecture, projectDir, system);
   try {
     return await acquireEntry(entry, enginesDir, options);
   } catch (error) {
-    const others = resolveEngine(release, 'lab', enginesDir, architecture, projectDir)
+    const others = resolveEngine(release, 'lab', enginesDir, architecture, projectDir, system)
       .artefacts.map(({ source }) => source)
       .filter((source) => !entry.artefacts.some((accepted) => accepted.source === source));
     if (!(error instanceof QuorateError) || !isUndelivered(error) || others.length === 0) throw error;

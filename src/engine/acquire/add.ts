@@ -1,11 +1,5 @@
 import semver from 'semver';
-import {
-  architecture as architectures,
-  type EngineRelease,
-  minorOf,
-  platformOf,
-  QuorateError,
-} from '../../schema/index.js';
+import { architecture as architectures, type EngineRelease, minorOf, QuorateError } from '../../schema/index.js';
 import { acquireEngine, acquireEntry } from './acquire.js';
 import { asQuorateError, checksumMismatch, isNotFound } from './failures.js';
 import { knownEnginesDir } from './lock/engines-dir.js';
@@ -14,13 +8,15 @@ import { acceptedEntries, type ProjectEntry, readProjectLock, recordInProject } 
 import { findEntry, record } from './lock/resolve.js';
 import { knownReleaseData } from './news/cached.js';
 import type { AcquiredEngine, AcquireOptions } from './options.js';
-import { architectureOr, platformFor } from './platform.js';
+import { architectureOr, engineSystem, platformFor } from './platform.js';
 import { publishedReleases } from './published.js';
 import { releaseName } from './release.js';
 import { openHttp } from './sources/http.js';
 import { archiveName, releaseUrl, signedSums } from './sources/signed-sums.js';
 
 type Options = Omit<AcquireOptions, 'policy'>;
+
+const PLATFORMS = engineSystem.options.flatMap((system) => architectures.options.map((of) => platformFor(of, system)));
 
 /** Result of adding an engine to a lock. */
 export interface AddedEngine {
@@ -31,7 +27,7 @@ export interface AddedEngine {
 }
 
 /**
- * Downloads the vendor's signed release, and then records its checksums for all architectures in the project's lock. A
+ * Downloads the vendor's signed release, and then records its checksums for all platforms in the project's lock. A
  * recorded checksum is never replaced. What the package's lock has is not recorded, because that would change digests.
  *
  * @throws QuorateError `QRT-ENGINE-UNKNOWN` when there is no such release for the architecture; `QRT-ENGINE-OFFLINE`,
@@ -39,7 +35,7 @@ export interface AddedEngine {
  */
 export async function lockEngine(release: EngineRelease, options: Options = {}): Promise<AddedEngine> {
   const { enginesDir = knownEnginesDir(), projectDir } = options;
-  const platform = platformOf(architectureOr(options.architecture));
+  const platform = platformFor(options.architecture, options.system);
   const accepted = acceptedEntries(enginesDir, projectDir);
   const own = findEntry(readProjectLock(projectDir).engines, release, platform);
   const shipped = own === undefined ? findEntry(accepted, release, platform) : undefined;
@@ -69,7 +65,7 @@ export async function lockEngine(release: EngineRelease, options: Options = {}):
  */
 export async function addEngine(release: EngineRelease, options: Options = {}): Promise<AddedEngine> {
   const { enginesDir = knownEnginesDir() } = options;
-  const platform = platformFor(options.architecture);
+  const platform = platformFor(options.architecture, options.system);
   const signed = artefactFor(release, platform, await signedArtefacts(release, enginesDir, options));
   const artefact = unchanged(findEntry(readLock(enginesDir).engines, release, platform), signed);
   const entry: LockEntry = { name: release.name, version: release.version, platform, artefacts: [artefact] };
@@ -86,18 +82,20 @@ export async function addEngine(release: EngineRelease, options: Options = {}): 
  */
 export async function acquireReleased(release: EngineRelease, options: Options = {}): Promise<AcquiredEngine> {
   const { enginesDir = knownEnginesDir() } = options;
-  const platform = platformFor(options.architecture);
-  if (isLockedRelease(release, options)) return await acquireEngine(release, { ...options, policy: 'vendor' });
+  const platform = platformFor(options.architecture, options.system);
+  if (hasVendor(release, platform, options)) return await acquireEngine(release, { ...options, policy: 'vendor' });
   const artefacts = [artefactFor(release, platform, await signedArtefacts(release, enginesDir, options))];
   return await acquireEntry({ ...release, platform, artefacts }, enginesDir, options);
 }
 
 /** Whether the package's lock or the project's has the vendor's own archive of a release. */
 export function isLockedRelease(release: EngineRelease, options: Options): boolean {
+  return hasVendor(release, platformFor(architectureOr(options.architecture), options.system), options);
+}
+
+function hasVendor(release: EngineRelease, platform: string, options: Options): boolean {
   const entries = acceptedEntries(options.enginesDir ?? knownEnginesDir(), options.projectDir);
-  return (
-    findEntry(entries, release, platformOf(architectureOr(options.architecture)))?.artefacts.some(isVendor) ?? false
-  );
+  return findEntry(entries, release, platform)?.artefacts.some(isVendor) ?? false;
 }
 
 /** The archives in the vendor's signed checksums, by platform. */
@@ -112,7 +110,7 @@ async function signedArtefacts(
   try {
     const sums = await signedSums(http, releaseUrl(vendor, release, mirror), release, vendor, enginesDir, signal);
     return new Map(
-      architectures.options.map(platformOf).flatMap((platform) => {
+      PLATFORMS.flatMap((platform) => {
         const file = archiveName(release, platform);
         const sha256 = sums.get(file);
         return sha256 === undefined ? [] : [[platform, { source: 'vendor', file, sha256 }] as const];

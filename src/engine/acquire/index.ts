@@ -8,9 +8,9 @@ export { PROJECT_LOCK, readProjectLock } from './lock/project-lock.js';
 export { notLocked } from './lock/resolve.js';
 export { knownReleaseData, releaseDataFile } from './news/cached.js';
 export { refreshReleaseData } from './news/refresh.js';
-export { acquireOpenTofu, OPENTOFU } from './opentofu.js';
+export { acquireOpenTofu, assertOpenTofuPinned, OPENTOFU } from './opentofu.js';
 export type { AcquireOptions } from './options.js';
-export { architectureOr, enginePlatform, platformFor } from './platform.js';
+export { architectureOr, type EngineSystem, enginePlatform, platformFor, systemFor } from './platform.js';
 export { acquirePlugin, cachePlugin, lockedPlugin, lockPlugin } from './plugins/acquire.js';
 export {
   PLUGIN_RELEASES,

@@ -50,6 +50,7 @@ export async function acquireOpenTofu(options: Options = {}, release = OPENTOFU)
   const folder = join(dirname(engineCacheDir(options.env)), 'opentofu', `${release.version}-${enginePlatform()}`);
   const path = join(folder, PROGRAM);
   if (existsSync(path)) return path;
+  assertOpenTofuPinned(release);
   await mkdir(folder, { recursive: true });
   const draft = await mkdtemp(join(folder, '.draft-'));
   try {
@@ -62,6 +63,16 @@ export async function acquireOpenTofu(options: Options = {}, release = OPENTOFU)
   } finally {
     await rm(draft, { recursive: true, force: true });
   }
+}
+
+/** @throws QuorateError `QRT-TERRAFORM` where no download could be verified, which is on macOS */
+export function assertOpenTofuPinned({ archives, conda }: OpenTofuRelease = OPENTOFU): void {
+  if (enginePlatform() in { ...archives, ...conda }) return;
+  throw new QuorateError(
+    'QRT-TERRAFORM',
+    `neither terraform nor tofu is on PATH, and Quorate has no checksum of OpenTofu for ${enginePlatform()}`,
+    'Install one of them, for example with `brew install opentofu`.',
+  );
 }
 
 const fromVendor: Source = async ({ version, archives }, target, { env = process.env, ...options }) => {

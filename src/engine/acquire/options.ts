@@ -1,5 +1,6 @@
 import type { Architecture } from '../../schema/index.js';
 import type { EnginePolicy } from './lock/resolve.js';
+import type { EngineSystem } from './platform.js';
 import type { OnProgress } from './progress.js';
 
 /** How to acquire engines. */
@@ -8,6 +9,8 @@ export interface AcquireOptions {
   readonly policy: EnginePolicy;
   /** Of the machines that run the engine. @default that of this host */
   readonly architecture?: Architecture | undefined;
+  /** Of those machines, if their architecture is given. @default 'linux' */
+  readonly system?: EngineSystem | undefined;
   /** Directory with lock.json, keys and build recipes. @default that of the package */
   readonly enginesDir?: string;
   /** Directory of the project, whose `quorate.lock.json` adds releases. @default the working directory */

@@ -1,7 +1,8 @@
+import * as z from 'zod';
 import {
   type Architecture,
+  type ImageForm,
   ownArchitecture,
-  platformOf,
   QuorateError,
   USUAL_ARCHITECTURE,
 } from '../../schema/index.js';
@@ -21,9 +22,18 @@ export function enginePlatform(system: string = process.platform, architecture: 
   );
 }
 
-/** Platform of engines for machines of this architecture; without one, that of this host. */
-export function platformFor(architecture: Architecture | undefined): string {
-  return architecture === undefined ? enginePlatform() : platformOf(architecture);
+/** Operating systems that engines run on, as vendors name them. */
+export const engineSystem = z.enum(['linux', 'darwin']);
+export type EngineSystem = z.infer<typeof engineSystem>;
+
+/** The system that runs images of this form: processes run on this host, and everything else on Linux. */
+export function systemFor(form: ImageForm): EngineSystem {
+  return form === 'process' && process.platform === 'darwin' ? 'darwin' : 'linux';
+}
+
+/** Platform of engines for machines of this architecture and system; without an architecture, that of this host. */
+export function platformFor(architecture: Architecture | undefined, system: EngineSystem = 'linux'): string {
+  return architecture === undefined ? enginePlatform() : `${system}_${architecture}`;
 }
 
 /** This architecture; without one, that of this host's processor, whatever its operating system. */

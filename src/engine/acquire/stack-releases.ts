@@ -2,6 +2,7 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { architecture, engineRelease } from '../../schema/index.js';
+import { engineSystem } from './platform.js';
 
 /** Variable with the file to which each cluster appends a line of JSON. */
 export const RELEASES_FILE = 'QUORATE_RELEASES_FILE';
@@ -12,6 +13,7 @@ const stackReleases = z.object({
   /** Whether it is an `Engine.file`. */
   isFile: z.boolean(),
   architecture,
+  system: engineSystem.optional(),
   /** Where the program creates the `Engine`. */
   place: z.object({ file: z.string(), line: z.number() }).nullable(),
   /** Engine and plugins that no lock has, as `name@version`. */

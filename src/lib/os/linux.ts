@@ -9,6 +9,7 @@ export const linux: OperatingSystem = {
   socketPathLimit: 107,
   hasLoopbackNetwork: true,
   runtimeParent: tmpdir,
+  listenerCommand: (port) => `ss -ltnp 'sport = :${port}'`,
   bootId: () => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(),
   pidNamespace: () => readlinkSync('/proc/self/ns/pid'),
 

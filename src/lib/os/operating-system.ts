@@ -6,6 +6,8 @@ export interface OperatingSystem {
   readonly hasLoopbackNetwork: boolean;
   /** Where a user's runtime directory is created without `XDG_RUNTIME_DIR`. */
   runtimeParent(): string;
+  /** The command with which a user sees what listens on a TCP port. */
+  listenerCommand(port: number): string;
   /** A UUID in lower case that changes with every boot. */
   bootId(): string;
   /** Processes of one boot can look up each other's pids only if this is the same for them. */

@@ -14,6 +14,7 @@ export const portable: OperatingSystem = {
   hasLoopbackNetwork: false,
   // TMPDIR of macOS would take half of a socket's path.
   runtimeParent: () => '/tmp',
+  listenerCommand: (port) => `lsof -nP -iTCP:${port} -sTCP:LISTEN`,
   pidNamespace: () => 'host',
 
   bootId() {

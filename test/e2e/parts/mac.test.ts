@@ -7,7 +7,7 @@ import { build } from 'esbuild';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../../support/lib/helpers.js';
-import { SimulatedMac } from '../../support/mac.js';
+import { HAS_MAC, SimulatedMac } from '../../support/mac.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-test-'));
 const LIB = join(folder, 'lib.cjs');
@@ -33,7 +33,7 @@ async function evaluate(body: string): Promise<unknown> {
   return JSON.parse(await run(process.execPath, '--input-type=module', '-e', script));
 }
 
-describe('the simulated Mac', () => {
+describe.skipIf(!HAS_MAC)('the simulated Mac', () => {
   test('has an unprivileged user, and nothing of Linux for scripts', async () => {
     const script = `id -u; find() { for f; do test -e $f && echo $f; done; }; find /proc/* /sys/* /dev/shm/*
 touch /dev/shm/x 2>/dev/null && echo written; command -v flock setsid unshare ip; echo \${#TMPDIR}`;
@@ -58,7 +58,7 @@ touch /dev/shm/x 2>/dev/null && echo written; command -v flock setsid unshare ip
   });
 });
 
-describe('on macOS', () => {
+describe.skipIf(!HAS_MAC)('on macOS', () => {
   test('one of several callers starts a process, which is found and ended', async () => {
     const folder = await temporaryFolder();
     const found = await evaluate(`

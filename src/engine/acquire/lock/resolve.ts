@@ -5,7 +5,7 @@ import {
   ownArchitecture,
   QuorateError,
 } from '../../../schema/index.js';
-import { platformFor } from '../platform.js';
+import { type EngineSystem, platformFor } from '../platform.js';
 import { releaseName } from '../release.js';
 import {
   type Artefact,
@@ -34,8 +34,9 @@ export function resolveEngine(
   enginesDir: string,
   architecture?: Architecture,
   projectDir?: string,
+  system?: EngineSystem,
 ): LockEntry {
-  const platform = platformFor(architecture);
+  const platform = platformFor(architecture, system);
   const entry = findEntry(acceptedEntries(enginesDir, projectDir), release, platform);
   if (entry === undefined) throw notLocked([releaseName(release)], platform, projectDir);
   const released = entry.artefacts.find(({ source }) => source === 'vendor');
@@ -75,8 +76,9 @@ export function notLocked(names: readonly string[], platform: string, projectDir
 }
 
 function commandThatAdds(names: readonly string[], platform: string): string {
-  const architecture = architectureIn(platform);
-  const option = architecture === ownArchitecture() ? '' : ` --architecture ${architecture}`;
+  // The option means Linux machines; without it the command is for this host.
+  const isOwn = platform.startsWith('darwin') || platform === `${process.platform}_${ownArchitecture()}`;
+  const option = isOwn ? '' : ` --architecture ${architectureIn(platform)}`;
   return `npx quorate engine add ${names.join(' ')}${option}`;
 }
 

@@ -12,6 +12,8 @@ import { unpackProgram } from './unpack.js';
 const PLATFORMS: Readonly<Record<string, string>> = {
   linux_amd64: 'manylinux2014_x86_64',
   linux_arm64: 'manylinux2014_aarch64',
+  darwin_amd64: 'macosx_12_0_x86_64',
+  darwin_arm64: 'macosx_12_0_arm64',
 };
 
 /**

@@ -10,8 +10,10 @@ import { pack } from 'tar-stream';
 import { newKey, sha256 } from './release-site.js';
 import { zipOf } from './zip.js';
 
-/** What a release has for each architecture. */
-type Programs = Readonly<Partial<Record<'amd64' | 'arm64', Buffer>>>;
+/** What a release has for each architecture of Linux, and for macOS. */
+type Programs = Readonly<Partial<Record<'amd64' | 'arm64' | 'darwin_arm64', Buffer>>>;
+
+const platformOf = (key: string): string => (key.includes('_') ? key : `linux_${key}`);
 
 /**
  * Both vendors' sites on loopback. The names of the files are written out here from the vendors' release settings, not
@@ -50,7 +52,7 @@ export class Mirror {
     for (const [architecture, program] of Object.entries(programs)) {
       const file = isOld
         ? `bao_${version}_Linux_${architecture === 'amd64' ? 'x86_64' : 'arm64'}.tar.gz`
-        : `openbao_${version}_linux_${architecture}.tar.gz`;
+        : `openbao_${version}_${platformOf(architecture)}.tar.gz`;
       const archive = await tarOf('bao', program);
       this.files.set(`/openbao/v${version}/${file}`, archive);
       sums.push(`${sha256(archive)}  ${file}\n`);
@@ -70,7 +72,7 @@ export class Mirror {
   /** Publishes a release of Vault. */
   async vault(version: string, programs: Programs): Promise<void> {
     const sums = Object.entries(programs).map(([architecture, program]) => {
-      const file = `vault_${version}_linux_${architecture}.zip`;
+      const file = `vault_${version}_${platformOf(architecture)}.zip`;
       const archive = zipOf('vault', program);
       this.files.set(`/vault/${version}/${file}`, archive);
       return `${sha256(archive)}  ${file}\n`;

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { randomMachineAddress } from '../../../../src/drivers/loopback.js';
 import { releaseAddress, reservationsOf, reserveAddress } from '../../../../src/drivers/process/reservation.js';
 import { runtimeDirectory } from '../../../../src/lib/index.js';
+import { hostPortOf, nodeAt } from '../../../../src/schema/index.js';
 import { temporaryFolder } from '../../../support/lib/helpers.js';
 
 async function setUp() {
@@ -31,6 +32,20 @@ async function occupiedAddress(port: number): Promise<string> {
   onTestFinished(() => void squatter.close());
   return address;
 }
+
+test('without a loopback network, a block of ports of 127.0.0.1 is skipped if one of them is in use', async () => {
+  const { request } = await setUp();
+  const squatter = createServer();
+  await new Promise<void>((listening) => squatter.listen(29_991, '127.0.0.1', listening));
+  onTestFinished(() => void squatter.close());
+  expect(await reserveAddress(request, drawing('127.0.0.1:29990', '127.0.0.1:29980'))).toBe('127.0.0.1:29980');
+});
+
+test('every port of such a block leads back to its node', () => {
+  for (const address of Array.from({ length: 5_000 }, () => randomMachineAddress(false))) {
+    expect([nodeAt(hostPortOf(address, 'api')), nodeAt(hostPortOf(address, 'transit'))]).toEqual([address, address]);
+  }
+});
 
 test.each([8200, 8201, 8202])('an address whose port %i is in use is skipped', async (port) => {
   const { request, reserved } = await setUp();

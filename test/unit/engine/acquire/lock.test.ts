@@ -62,11 +62,12 @@ test('a release is written name@version, and anything else is refused', () => {
   }
 });
 
-test('engines run on Linux only, on amd64 and arm64', () => {
+test('engines run on Linux and macOS, on amd64 and arm64', () => {
   expect(enginePlatform('linux', 'x64')).toBe('linux_amd64');
   expect(enginePlatform('linux', 'arm64')).toBe('linux_arm64');
+  expect(enginePlatform('darwin', 'arm64')).toBe('darwin_arm64');
   for (const [system, architecture] of [
-    ['darwin', 'arm64'],
+    ['win32', 'arm64'],
     ['linux', 'ia32'],
   ] as const) {
     expect(() => enginePlatform(system, architecture)).toThrow(expect.objectContaining({ code: 'QRT-PLATFORM' }));

@@ -69,6 +69,22 @@ describe('an engine', () => {
     },
   );
 
+  test.each([
+    ['openbao', 'linux', 'openbao_90.1.3_darwin_arm64.tar.gz'],
+    ['vault', 'darwin', 'vault_90.1.3_darwin_arm64.zip'],
+  ] as const)(
+    '%s that is locked for %s serves labs on macOS, and servers still get Linux',
+    async (name, system, file) => {
+      const [release, darwin_arm64] = [{ name, version: '90.1.3' }, Buffer.from('for macOS')];
+      await mirror[name](release.version, { ...BOTH, darwin_arm64 });
+      const arm = { ...options(), architecture: 'arm64', policy: 'vendor' } as const;
+      await lockEngine(release, { ...arm, system });
+      expect(locked().engines.map(({ artefacts }) => artefacts[0]?.file)).toContain(file);
+      expect(await readFile((await acquireEngine(release, { ...arm, system: 'darwin' })).path)).toEqual(darwin_arm64);
+      expect(await readFile((await acquireEngine(release, arm)).path)).toEqual(BOTH.arm64);
+    },
+  );
+
   test('an old release is the starting point of a rehearsal without any lock', async () => {
     await mirror.openbao('2.4.4', BOTH);
     const { path } = await acquireReleased({ name: 'openbao', version: '2.4.4' }, options());
