@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
+import * as z from 'zod';
 import { MIRROR_CURE, obstructingFile } from '../../distribution/index.js';
-import { findBalancer, freeBalancerAddress } from '../../drivers/index.js';
+import { findBalancer, freeBalancerAddress, takenAddressFix } from '../../drivers/index.js';
 import { enginePlatform, type ListedEngine, listEngines } from '../../engine/index.js';
-import { identityOf, runtimeDirectory } from '../../lib/index.js';
+import { identityOf, isBindable, runtimeDirectory } from '../../lib/index.js';
 import { PORTS, QuorateError, reasonOf } from '../../schema/index.js';
 import { checkAccount } from './account.js';
 import { type Check, type Finding, fail, ok, outputOf, type Surroundings, warn } from './finding.js';
@@ -15,31 +15,34 @@ import { checkStore } from './store.js';
 import { checkSupport } from './support.js';
 import { checkTerraform } from './terraform.js';
 
+const balancerBlock = z.object({ bind_address: z.ipv4().optional(), port: z.number().optional() });
+const withBalancers = z.object({
+  resource: z.object({ quorate_load_balancer: z.record(z.string(), balancerBlock).default({}) }),
+});
+
 /** Checks that the address of the environment's load balancer is free, or used by that load balancer. */
-export const checkBalancer: Check = async ({ project, environment }) => {
+export const checkBalancer: Check = async ({ project, environment, configuration }) => {
   if (environment === null) return ok('load balancer', 'specify an environment to have its address checked');
-  const found = await findBalancer(join(project, '.quorate'), environment);
+  const stack = withBalancers.safeParse(configuration).data;
+  const [declared] = Object.values(stack?.resource.quorate_load_balancer ?? {});
+  if (stack && !declared) return ok('load balancer', `${environment} has none on this host`);
+  const root = join(project, '.quorate');
+  const found = await findBalancer(root, environment);
+  const port = (declared ?? found?.record.options)?.port ?? PORTS.api;
   const address =
-    found?.record.address ?? (await freeBalancerAddress({ root: join(project, '.quorate'), environment }));
-  const port = found?.record.options.port ?? PORTS.api;
+    declared?.bind_address ??
+    found?.record.address ??
+    (await freeBalancerAddress({ root, environment, options: { port } }));
   const url = `https://${address}:${port}`;
-  if (found !== null && found.state !== 'stopped')
-    return ok('load balancer', `${environment} has its load balancer at ${url}`);
-  if (await canListen(address, port)) return ok('load balancer', `${url} is free`);
+  const isOwn = found?.record.address === address && found.record.options.port === port;
+  if (isOwn && found.state !== 'stopped') return ok('load balancer', `${environment} has its load balancer at ${url}`);
+  if (await isBindable(address, [port])) return ok('load balancer', `${url} is free`);
   return fail(
     'load balancer',
-    `${url} is in use, and not by the balancer of ${environment} in this checkout`,
-    `Another checkout may have deployed ${environment}: take it down there, or give Platform.local({ balancerAddress }) a different address.`,
+    `${url} is in use, and not by the balancer of ${environment} in this checkout, or this user cannot listen there`,
+    takenAddressFix(port),
   );
 };
-
-function canListen(host: string, port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(true)));
-  });
-}
 
 /** Checks that an engine is in the cache. If none is, the first deploy downloads one or builds it with Go. */
 const checkEngines: Check = async (surroundings) => {
@@ -129,7 +132,7 @@ const CHECKS: readonly Check[] = [
   checkEngines,
   (surroundings) => checkSupport(surroundings),
   checkBalancer,
-  ({ configuration }) => checkMachines(undefined, configuration),
+  (surroundings) => checkMachines(surroundings),
   checkSandbox,
   checkAccount,
 ];

@@ -1,9 +1,13 @@
 // Checks of what needs Linux namespaces on this host: the sandbox, and nspawn machines.
+import { existsSync } from 'node:fs';
 import * as z from 'zod';
+import { FactsStore } from '../../cluster/index.js';
 import { lackedForMachines } from '../../drivers/index.js';
+import { type Environment, openEnvironment } from '../../environment/index.js';
+import { imageFolder } from '../../image/index.js';
 import { probeSandbox } from '../../operations/drills/probe.js';
-import { QuorateError } from '../../schema/index.js';
-import { type Finding, fail, ok, warn } from './finding.js';
+import { imageForm, QuorateError } from '../../schema/index.js';
+import { type Finding, fail, ok, type Surroundings, warn } from './finding.js';
 
 /** Only warns: a deploy needs the sandbox for no release that Quorate has tested, and for no patch release. */
 export async function checkSandbox(): Promise<Finding> {
@@ -16,21 +20,43 @@ export async function checkSandbox(): Promise<Finding> {
   }
 }
 
+const image = z.object({ form: imageForm, digest: z.string(), on_demand: z.boolean().default(false) });
 const synthesized = z.object({
-  resource: z.object({
-    quorate_image: z.record(z.string(), z.object({ form: z.string().optional(), on_demand: z.boolean().optional() })),
-  }),
+  locals: z.object({ quorate_hosts: z.array(z.object({ address: z.string() })).optional() }).optional(),
+  resource: z.object({ quorate_image: z.record(z.string(), image) }),
 });
 
-/**
- * Checks that nspawn machines can be baked and booted here. Fails if every deploy of this stack needs that.
- *
- * @param configuration of the stack; undefined without one
- */
-export function checkMachines(lacked = lackedForMachines(), configuration?: unknown): Finding {
+/** Checks that nspawn machines can be baked and booted here. Fails if the next deploy of this stack needs that. */
+export async function checkMachines(
+  { project, environment: name, configuration }: Omit<Surroundings, 'env'>,
+  lacked = lackedForMachines(),
+): Promise<Finding> {
   if (!lacked) return ok('machines', 'nspawn machines can be baked and booted');
-  const images = synthesized.safeParse(configuration).data?.resource.quorate_image;
-  const baked = images && Object.values(images).filter(({ form }) => form === 'machine');
-  if (baked?.length === 0) return ok('machines', 'this stack needs no nspawn machine on this host');
-  return (baked?.some(({ on_demand }) => !on_demand) ? fail : warn)('machines', lacked.lacks, lacked.cure);
+  const stack = synthesized.safeParse(configuration).data;
+  if (stack === undefined || name === null) return warn('machines', lacked.lacks, lacked.cure);
+  const baked = Object.values(stack.resource.quorate_image).find(({ form }) => form === 'machine');
+  if (baked === undefined) return ok('machines', 'this stack needs no nspawn machine on this host');
+  if (!baked.on_demand) return fail('machines', lacked.lacks, lacked.cure);
+  const hosts = (stack.locals?.quorate_hosts ?? []).map(({ address }) => address);
+  const why = await whyBaked(openEnvironment(project, name), baked.digest, hosts);
+  const fix =
+    'Deploy it as root on Linux, where `quorate doctor` finds the packages. Servers without `nodeAddresses` need neither.';
+  return why === null
+    ? warn('machines', `a deploy that bakes an image would fail: ${lacked.lacks}`, fix)
+    : fail('machines', `the next deploy bakes an image, because ${why}: ${lacked.lacks}`, fix);
+}
+
+/** Why the next deploy to containers on these hosts bakes their image; null if it does not. */
+async function whyBaked(environment: Environment, digest: string, hosts: readonly string[]): Promise<string | null> {
+  const site = await environment.siteAt({ type: 'hosts' });
+  const machines = await site.machines();
+  if (machines.length === 0) return `${environment.name} has no machines yet`;
+  const current = machines.filter(({ image }) => image === digest);
+  if (current.length === 0) return 'the image has changed';
+  if (existsSync(imageFolder(environment.paths.images, digest))) return null;
+  const { declaredLost } = await new FactsStore(environment.store).read();
+  const states = await Promise.all(current.map(({ id, waits }) => (waits ? 'running' : site.state(id))));
+  const staying = current.filter(({ id }, at) => states[at] !== 'gone' && !declaredLost.includes(id));
+  const empty = hosts.find((address) => staying.every(({ host }) => host !== address));
+  return empty === undefined ? null : `${empty} needs a new machine`;
 }

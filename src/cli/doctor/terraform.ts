@@ -1,7 +1,8 @@
 import * as z from 'zod';
-import { OPENTOFU } from '../../engine/index.js';
+import { assertOpenTofuPinned, OPENTOFU } from '../../engine/index.js';
+import { QuorateError } from '../../schema/index.js';
 import { terraformFor } from '../../terraform/choose-binary.js';
-import { type Check, fail, ok, outputOf, type Surroundings } from './finding.js';
+import { type Check, type Finding, fail, ok, outputOf, type Surroundings } from './finding.js';
 
 /** `replace_triggered_by`, which stacks use, came with 1.2; older versions are not tested. */
 const OLDEST = [1, 2] as const;
@@ -16,12 +17,22 @@ const versionOutput = z.object({ terraform_version: z.string() });
 export const checkTerraform: Check = async (surroundings) => {
   const { project, environment, env } = surroundings;
   const chosen = await terraformFor(project, environment, env);
-  if (chosen === null) return ok('terraform', `Quorate's own OpenTofu ${OPENTOFU.version}, downloaded at first use`);
+  if (chosen === null) return checkOwn();
   const version = await versionOf(chosen, surroundings);
   if (version !== null) return judge(chosen, version);
   const named = env['TERRAFORM_BINARY_NAME'] ? ' (named by TERRAFORM_BINARY_NAME)' : '';
   return fail('terraform', `${chosen}${named} is not on PATH, or does not run`, INSTALL);
 };
+
+function checkOwn(): Finding {
+  try {
+    assertOpenTofuPinned();
+    return ok('terraform', `Quorate's own OpenTofu ${OPENTOFU.version}, downloaded at first use`);
+  } catch (error) {
+    if (error instanceof QuorateError) return fail('terraform', error.message, error.cure);
+    throw error;
+  }
+}
 
 async function versionOf(program: string, surroundings: Surroundings): Promise<string | null> {
   const output = await outputOf(program, ['version', '-json'], surroundings);

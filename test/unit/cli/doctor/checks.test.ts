@@ -153,9 +153,23 @@ test('the address of an environment is free, or another process uses it', async 
   }
 });
 
+test('the load balancer is checked at the address and port of the stack, and not at all without one', async () => {
+  const holder = createServer();
+  await new Promise<void>((listening) => holder.listen({ host: '127.0.0.1', port: 0 }, listening));
+  const { port } = holder.address() as { port: number };
+  const surroundings = { ...(await computer({})), environment: 'lab' };
+  const check = (resource: object) => checkBalancer({ ...surroundings, configuration: { resource } });
+  const taken = await check({ quorate_load_balancer: { balancer: { bind_address: '127.0.0.1', port } } });
+  holder.close();
+  expect(taken).toMatchObject({ result: 'fail', message: expect.stringContaining(`127.0.0.1:${port} is in use`) });
+  expect(await check({})).toMatchObject({ result: 'ok', message: 'lab has none on this host' });
+});
+
 describe('quorate doctor', () => {
+  const WITHOUT_TERRAFORM = { PATH: '/nowhere', TERRAFORM_BINARY_NAME: 'terraform' };
+
   test('exits 1 when something is missing, and prints every check as JSON', async () => {
-    const { exitCode, stdout } = await call(doctorCommand, await emptyProject(), ['--json'], { PATH: '/nowhere' });
+    const { exitCode, stdout } = await call(doctorCommand, await emptyProject(), ['--json'], WITHOUT_TERRAFORM);
     expect(exitCode).toBe(1);
     const { ready, checks } = JSON.parse(stdout);
     expect(ready).toBe(false);
@@ -191,8 +205,8 @@ describe('quorate doctor', () => {
     expect(none).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('the project has no stack staging') });
   });
   test('with --quiet prints only what is missing or wrong', async () => {
-    const { stdout } = await call(doctorCommand, await emptyProject(), ['--quiet'], { PATH: '/nowhere' });
-    expect(stdout).toContain('fail  platform');
+    const { stdout } = await call(doctorCommand, await emptyProject(), ['--quiet'], WITHOUT_TERRAFORM);
+    expect(stdout).toContain('fail  terraform');
     expect(stdout).not.toContain('ok ');
   });
 });

@@ -1,31 +1,63 @@
+import { mkdirSync } from 'node:fs';
 import { TerraformStack, Testing } from 'cdktf';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { checkMachines } from '../../../../src/cli/doctor/namespaces.js';
+import { openEnvironment } from '../../../../src/environment/index.js';
+import { imageFolder } from '../../../../src/image/index.js';
 import { Custody, Engine, Entry, HaCluster, Platform } from '../../../../src/index.js';
+import { Pins } from '../../../../src/platforms/pins.js';
+import { temporaryFolder } from '../../../support/lib/helpers.js';
 
-it('only warns if real machines cannot run here, because they are optional', () => {
-  const lacked = {
-    lacks: 'nspawn machines cannot be created here: nft not found',
-    cure: 'As root: apt-get install nftables',
-  };
-  expect(checkMachines(lacked)).toMatchObject({ result: 'warn', message: lacked.lacks, fix: lacked.cure });
-  expect(checkMachines(null)).toMatchObject({ result: 'ok' });
+const LACKED = { lacks: 'only root can', cure: 'Be root.' };
+
+function stackOn(platform: Platform) {
+  const stack = new TerraformStack(Testing.app(), 'prod');
+  new HaCluster(stack, 'vault', { engine: Engine.openbao('2.7.2'), platform, nodes: 1, custody: Custody.lab() });
+  return JSON.parse(Testing.synth(stack));
+}
+
+it('only warns without a stack, because nspawn machines are optional', async () => {
+  const nothing = { project: await temporaryFolder(), environment: null };
+  expect(await checkMachines(nothing, LACKED)).toMatchObject({
+    result: 'warn',
+    message: LACKED.lacks,
+    fix: 'Be root.',
+  });
+  expect(await checkMachines(nothing, null)).toMatchObject({ result: 'ok' });
 });
 
 it.each([
   ['fail', Platform.local({ machines: 'nspawn' })],
   ['ok', Platform.local()],
   ['ok', Platform.hosts([{ address: '10.0.0.11' }])],
-  [
-    'warn',
-    Platform.hosts([{ address: '10.0.0.11', nodeAddresses: ['10.0.0.21', '10.0.0.22'] }], {
-      entry: Entry.at('10.0.0.10'),
-    }),
-  ],
-])('without root, says %s for a stack, by whether its deploy needs root', (result, platform) => {
-  const stack = new TerraformStack(Testing.app(), 'prod');
-  const engine = Engine.openbao('2.7.2');
-  new HaCluster(stack, 'vault', { engine, platform, nodes: 1, custody: Custody.lab() });
-  const lacked = { lacks: 'only root can', cure: 'Be root.' };
-  expect(checkMachines(lacked, JSON.parse(Testing.synth(stack))).result).toBe(result);
+])('without root, says %s for a stack, by whether its deploy needs root', async (result, platform) => {
+  const surroundings = { project: await temporaryFolder(), environment: 'prod', configuration: stackOn(platform) };
+  expect((await checkMachines(surroundings, LACKED)).result).toBe(result);
+});
+
+describe('for containers on hosts, without root', () => {
+  const HOST = '10.0.0.11';
+  const configuration = stackOn(
+    Platform.hosts([{ address: HOST, nodeAddresses: ['10.0.0.21', '10.0.0.22'] }], { entry: Entry.at('10.0.0.10') }),
+  );
+  const { digest } = configuration.resource.quorate_image.image;
+  // The store alone tells the state of a machine that waits or was wiped: no host is asked.
+  const machine = { image: digest, instance: HOST, phase: 'waiting' } as const;
+
+  it.each([
+    ['fail', 'prod has no machines yet', null, false],
+    ['fail', 'the image has changed', { ...machine, image: `sha256:${'0'.repeat(64)}` }, false],
+    ['fail', `${HOST} needs a new machine`, { ...machine, instance: '10.0.0.12' }, false],
+    ['fail', `${HOST} needs a new machine`, { ...machine, phase: 'wiped' as const }, false],
+    ['warn', 'a deploy that bakes an image would fail', { ...machine, instance: '10.0.0.12' }, true],
+    ['warn', 'a deploy that bakes an image would fail', machine, false],
+  ])('says %s: %s', async (result, message, pin, hasImage) => {
+    const project = await temporaryFolder();
+    const { store, paths } = openEnvironment(project, 'prod');
+    const about = { id: 'a-12345678', slot: 'a', zone: 'a', address: '10.0.0.21', host_key: '', pinned_at: '' };
+    if (pin) await new Pins(store).add({ ...about, ...pin, claimed: true, released: false });
+    if (hasImage) mkdirSync(imageFolder(paths.images, digest), { recursive: true });
+    const found = await checkMachines({ project, environment: 'prod', configuration }, LACKED);
+    expect(found).toMatchObject({ result, message: expect.stringContaining(message) });
+  });
 });
