@@ -5,9 +5,9 @@ const OLDEST_NODE = 20;
 /** Reasons why the project cannot be set up on this computer, each with its cure; empty when there are none. */
 export function obstacles(platform = process.platform, node = process.versions.node) {
   const found = [];
-  if (platform !== 'linux') {
+  if (platform !== 'linux' && platform !== 'darwin') {
     found.push(
-      `QRT-PLATFORM: engines run on Linux, this is ${platform}\nUse a Linux machine, a virtual machine or a Linux container.`,
+      `QRT-PLATFORM: engines run on Linux and macOS, this is ${platform}\nUse a Linux machine, a virtual machine or a Linux container.`,
     );
   }
   if (Number.parseInt(node, 10) < OLDEST_NODE) {

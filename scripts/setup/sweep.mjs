@@ -1,4 +1,5 @@
 // `quorate down` for a checkout in which nothing is installed or built: it only uses the pid files.
+import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -72,6 +73,7 @@ async function whileAlive(identities, ms) {
 
 /** As in `src/lib`: a pid only counts together with the start time and the boot of its process. */
 function isAlive(identity) {
+  if (identity && process.platform !== 'linux') return isAliveOnMac(identity);
   if (!identity || identity.bootId !== readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()) return false;
   try {
     const stat = readFileSync(`/proc/${identity.pid}/stat`, 'utf8');
@@ -80,6 +82,12 @@ function isAlive(identity) {
   } catch {
     return false;
   }
+}
+
+function isAliveOnMac({ pid, startTime }) {
+  const options = { env: { LC_ALL: 'C', TZ: 'UTC0' }, encoding: 'utf8' };
+  const line = spawnSync('/bin/ps', ['-o', 'state=', '-o', 'lstart=', '-p', String(pid)], options).stdout.trim();
+  return !line.startsWith('Z') && Date.parse(`${line.replace(/^\S+\s+/, '')} UTC`) === startTime * 1_000;
 }
 
 function identityIn(file) {

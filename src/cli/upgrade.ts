@@ -1,10 +1,10 @@
 import { Command } from 'commander';
-import { isLockedRelease, PROJECT_LOCK, releaseName } from '../engine/index.js';
+import { type AcquireOptions, isLockedRelease, PROJECT_LOCK, releaseName } from '../engine/index.js';
 import { environmentOf, notDeployed, originalName, projectFolder } from '../environment/index.js';
 import { placeName, processShell, type Shell, wrap } from '../lib/index.js';
 import { readStatus } from '../operations/status/status.js';
 import { type Review, render } from '../review/index.js';
-import { type Architecture, deployCommand, type EngineRelease, QuorateError } from '../schema/index.js';
+import { deployCommand, type EngineRelease, QuorateError } from '../schema/index.js';
 import { hasStacks, synthesise } from '../terraform/synthesis.js';
 import { lockingReleases, lockRelease, nowLocked } from './engine/lock.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
@@ -86,7 +86,7 @@ async function upgradeStack(shell: Shell, environment: string, asked: string | u
   const target = await chooseRelease(shell, { environment, current: stack.engine, asked });
   const current = outcomeOf(environment, stack.engine, target);
   if (current.from === current.to) return current;
-  await lock(shell, target, stack.architecture);
+  await lock(shell, target, { architecture: stack.architecture, system: stack.system });
   const edit = await editStack({ root, stack, stacks, target, synthesize });
   const place = edit.place && placeName(edit.place, root);
   if (edit.obstacle === null) return { ...current, result: 'changed', place };
@@ -113,8 +113,12 @@ function outcomeOf(environment: string, from: EngineRelease, to: EngineRelease):
 }
 
 /** A release that is locked already needs no network. */
-async function lock({ cwd, env, note }: Shell, release: EngineRelease, architecture?: Architecture): Promise<void> {
-  const options = { projectDir: projectFolder(cwd), env, architecture };
+async function lock(
+  { cwd, env, note }: Shell,
+  release: EngineRelease,
+  machines: Pick<AcquireOptions, 'architecture' | 'system'> = {},
+): Promise<void> {
+  const options = { projectDir: projectFolder(cwd), env, ...machines };
   if (isLockedRelease(release, options)) return;
   await lockRelease(releaseName(release), options, note);
   note(nowLocked(releaseName(release)));

@@ -1,5 +1,6 @@
 import { Annotations, TerraformStack } from 'cdktf';
 import { Construct } from 'constructs';
+import { systemFor } from '../engine/index.js';
 import { assetsFolder, readImageInputs } from '../image/index.js';
 import { entrySize, imageDigestOf, PORTS, serverName, tcpPort, USUAL_ARCHITECTURE } from '../schema/index.js';
 import { authMethodsOf } from './auth-method.js';
@@ -66,6 +67,7 @@ export class HaCluster extends Construct {
       engine,
       plugins: props.image?.plugins ?? [],
       architecture: platform.architecture ?? USUAL_ARCHITECTURE,
+      system: systemFor(platform.imageForm),
       isLab,
     });
     const resolved = { ...props, image: { ...props.image, plugins } };

@@ -1,14 +1,16 @@
 import {
+  type EngineSystem,
   lockedPlugin,
   notLocked,
   type PluginRelease,
+  platformFor,
   pluginName,
   releasedFile,
   releaseName,
   reportReleases,
 } from '../engine/index.js';
 import { lockedArtefacts } from '../image/index.js';
-import { type Architecture, platformOf } from '../schema/index.js';
+import type { Architecture } from '../schema/index.js';
 import { type Engine, placeOf } from './engine.js';
 import { type AnyPluginProps, type PluginFileProps, releaseOf } from './plugins.js';
 
@@ -18,6 +20,8 @@ interface Needs {
   readonly engine: Engine;
   readonly plugins: readonly AnyPluginProps[];
   readonly architecture: Architecture;
+  /** @default 'linux' */
+  readonly system?: EngineSystem;
   /** Whether builds that the vendor did not make are accepted. */
   readonly isLab: boolean;
 }
@@ -30,7 +34,7 @@ interface Needs {
  * @internal
  */
 export function resolveReleases(assets: string, needs: Needs): readonly PluginFileProps[] {
-  const { stack, engine, architecture } = needs;
+  const { stack, engine, architecture, system } = needs;
   const unlocked = new Set(isLocked(assets, needs) ? [] : [releaseName(engine)]);
   const plugins = needs.plugins.flatMap((props) => {
     if (props.path !== undefined || props.sha256 !== undefined || props.version === undefined)
@@ -40,15 +44,15 @@ export function resolveReleases(assets: string, needs: Needs): readonly PluginFi
     if (sha256 === undefined) unlocked.add(pluginName(release));
     return sha256 === undefined ? [] : [withFile(props, release, sha256)];
   });
-  const found = { stack, engine: engine.release, isFile: engine.file !== undefined, architecture };
+  const found = { stack, engine: engine.release, isFile: engine.file !== undefined, architecture, system };
   reportReleases({ ...found, place: placeOf(engine), unlocked: [...unlocked] });
-  if (unlocked.size > 0) throw notLocked([...unlocked], platformOf(architecture));
+  if (unlocked.size > 0) throw notLocked([...unlocked], platformFor(architecture, system));
   return plugins;
 }
 
-function isLocked(assets: string, { engine, architecture, isLab }: Needs): boolean {
+function isLocked(assets: string, { engine, architecture, system, isLab }: Needs): boolean {
   if (engine.file) return true;
-  return lockedArtefacts(assets, engine, platformOf(architecture)).some(
+  return lockedArtefacts(assets, engine, platformFor(architecture, system)).some(
     ({ source = 'vendor' }) => isLab || source === 'vendor',
   );
 }

@@ -49,7 +49,7 @@ async function doorOf(
   if (node === undefined) throw new Error('the cluster was deployed without members');
   const site = await environment.site();
   const port = wanted ?? PORTS.api;
-  if (hasPortBlock(node.address))
+  if (hasPortBlock(node.address) && site.dialEngine !== null)
     return { host: ipOf((await servingAddress(site, members)) ?? node.address), port, by: 'server' };
   const direct = { host: node.address, port: PORTS.api, by: 'node' } as const;
   if (name === null || site.dialEngine !== null) return direct;

@@ -1,5 +1,5 @@
 import type { Machine } from '../platforms/index.js';
-import { type EngineRelease, PORTS, type RuntimeConfiguration } from '../schema/index.js';
+import { type EngineRelease, hostPortOf, type RuntimeConfiguration } from '../schema/index.js';
 import { enrol } from './enroll.js';
 import type { Environment } from './environment.js';
 
@@ -34,7 +34,7 @@ export async function prepareSealServer(
   await agent.prepareTransit(keyName);
   return {
     id: machine.id,
-    address: `https://${machine.address}:${PORTS.api}`,
+    address: `https://${hostPortOf(machine.address, 'api')}`,
     key_name: keyName,
     mount_path: MOUNT,
   };

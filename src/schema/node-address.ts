@@ -11,6 +11,9 @@ export const BLOCK_SIZE = 10;
 /** All ports of both blocks. */
 export const BLOCK_PORTS = { first: PORT_BLOCKS[0], last: PORT_BLOCKS[1] + BLOCK_SIZE - 1 } as const;
 
+/** The ports of 127.0.0.1 in which a lab has its blocks, where there is no other loopback address. */
+const LAB = { host: '127.0.0.1', first: 20_000, last: 29_999 } as const;
+
 const WITH_PORT = /^([\d.]+):(\d+)$/;
 
 export type PortName = keyof typeof PORTS;
@@ -48,6 +51,8 @@ export function hostPortOf(address: string, name: PortName): string {
 /** The address of the node that has this listener: a URL or `HOST:PORT`, as engines report them. */
 export function nodeAt(listener: string): string {
   const [, host = '', port] = /^(?:\w+:\/\/)?(.*?)(?::(\d+))?(?:\/.*)?$/s.exec(listener) ?? [];
+  const isLab = host === LAB.host && Number(port) >= LAB.first && Number(port) <= LAB.last;
+  if (isLab) return `${host}:${Number(port) - (Number(port) % BLOCK_SIZE)}`;
   const block = PORT_BLOCKS.find((first) => Number(port) >= first && Number(port) < first + BLOCK_SIZE);
   return block === undefined ? host : `${host}:${block}`;
 }

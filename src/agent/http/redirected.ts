@@ -3,7 +3,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { connect as connectTls, TLSSocket } from 'node:tls';
 import { EngineClient } from '../../engine/index.js';
-import { waitUntil } from '../../lib/index.js';
+import { os, waitUntil } from '../../lib/index.js';
 import { hostPortOf, listenerOf, REDIRECTED_FROM } from '../../schema/index.js';
 import type { Node } from '../node.js';
 
@@ -40,8 +40,10 @@ export function redirectedServer(node: Node, patienceMs = PATIENCE_MS): Server {
     if (place === undefined) return void client.resetAndDestroy();
     if (client.destroyed) return;
     if (place !== address) return handOn(client, node, place);
-    const engine = connect({ ...listenerOf(address, 'api'), localAddress: REDIRECTED_FROM, noDelay: true });
-    engine.write(introduction);
+    // Without a loopback network this is a lab on 127.0.0.1, which is also the address of all its clients.
+    const from = os.hasLoopbackNetwork && { localAddress: REDIRECTED_FROM };
+    const engine = connect({ ...listenerOf(address, 'api'), ...from, noDelay: true });
+    if (from) engine.write(introduction);
     pipeline(client, engine, client, () => engine.destroy());
   });
   server.maxConnections = MOST_CLIENTS;

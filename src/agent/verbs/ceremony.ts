@@ -32,7 +32,8 @@ async function onSocket(node: Node, { method, path, body }: CeremonyRequest): Pr
   const folder = openSync(dirname(socket), constants.O_RDONLY | constants.O_DIRECTORY);
   try {
     const { status, text } = await httpText({
-      socketPath: `/proc/self/fd/${folder}/${basename(socket)}`,
+      // On macOS the agent is a process of a lab, and runs in the machine's directory.
+      socketPath: process.platform === 'linux' ? `/proc/self/fd/${folder}/${basename(socket)}` : CEREMONY_SOCKET,
       method,
       path: `/v1/${path}`,
       headers: { 'x-vault-request': 'true', 'content-type': 'application/json' },

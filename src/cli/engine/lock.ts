@@ -53,7 +53,7 @@ export async function lockingReleases<T>(
       for (const name of stack.unlocked) {
         const where =
           parsePlugin(name) || !stack.place ? `the stack ${stack.stack}` : placeName(stack.place, projectDir);
-        const options = { projectDir, env, architecture: stack.architecture };
+        const options = { projectDir, env, architecture: stack.architecture, system: stack.system };
         const { changed } = await lockRelease(name, options, note).catch((cause: unknown) => {
           if (!(cause instanceof QuorateError)) throw cause;
           throw new QuorateError(cause.code, cause.message, `${cause.cure}\n  in ${where}`, { cause });

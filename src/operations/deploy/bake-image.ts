@@ -6,6 +6,7 @@ import {
   describeProgress,
   engineFile,
   releaseOfFile,
+  systemFor,
 } from '../../engine/index.js';
 import { environmentPaths, placesOf } from '../../environment/index.js';
 import { type AcquiredEngine, architectureOf, assertBuiltFor, readImageInputs } from '../../image/index.js';
@@ -68,7 +69,7 @@ async function acquire(
   architecture: Architecture,
   work: ImageWork,
 ): Promise<AcquiredEngine> {
-  const found = await acquireBinary(engine, architecture, work);
+  const found = await acquireBinary({ form, engine }, architecture, work);
   const checked = await Promise.all(
     (plugins ?? []).map(async (plugin) => {
       const { file, sha256 } = plugin;
@@ -87,13 +88,13 @@ async function acquire(
 }
 
 function acquireBinary(
-  engine: DeclaredImage['engine'],
+  { form, engine }: Pick<DeclaredImage, 'form' | 'engine'>,
   architecture: Architecture,
   work: ImageWork,
 ): Promise<AcquiredEngine> {
   const { policy, file, sha256, ...release } = engine;
   if (policy === 'file') return engineFile({ path: resolve(work.projectDir, file ?? ''), sha256: sha256 ?? '' });
-  return acquireEngine(release, { ...optionsOf(architecture, work), policy });
+  return acquireEngine(release, { ...optionsOf(architecture, work), system: systemFor(form), policy });
 }
 
 function optionsOf(architecture: Architecture, { projectDir, assets, signal, progress }: ImageWork) {
