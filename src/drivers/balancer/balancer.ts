@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import type { BalancerOptions, BalancerRules } from './options.js';
+import { type BalancerOptions, type BalancerRules, targetPort } from './options.js';
 import type { BalancerStatus, TargetList, TargetStatus } from './status.js';
 import { Target } from './target.js';
 
@@ -126,7 +126,7 @@ export class Balancer {
     // A target on loopback sees the client's own address, as it does without the balancer. 127.0.0.1 is the default.
     const from = [client, address].every((one) => one.startsWith('127.')) && client !== '127.0.0.1' ? client : '';
     for (const each of target_ports) {
-      const upstream = await tryConnect(address, each, connect_timeout_ms, from);
+      const upstream = await tryConnect(targetPort(address, each), connect_timeout_ms, from);
       if (upstream) return upstream;
     }
     return null;
@@ -161,9 +161,9 @@ export class Balancer {
 }
 
 /** Connects, or returns null when the address refuses or does not accept in time. */
-function tryConnect(host: string, port: number, timeoutMs: number, from: string): Promise<Socket | null> {
+function tryConnect(at: { host: string; port: number }, timeoutMs: number, from: string): Promise<Socket | null> {
   return new Promise((resolve) => {
-    const socket = connect({ host, port, ...(from && { localAddress: from }), allowHalfOpen: true, noDelay: true });
+    const socket = connect({ ...at, ...(from && { localAddress: from }), allowHalfOpen: true, noDelay: true });
     const failed = (): void => {
       socket.destroy();
       resolve(null);
