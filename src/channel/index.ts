@@ -7,5 +7,7 @@ export { SshSession } from './ssh/session.js';
 export { SystemSsh } from './ssh/system/connection.js';
 export { loginName } from './ssh/system/failure.js';
 export type { LoginOptions } from './ssh/system/master.js';
+export { destinationOf } from './ssh/system/options.js';
+export { ShellSession } from './ssh/system/shell-session.js';
 export type { SshTarget } from './ssh/target.js';
 export { Tunnel, tunnelChannel } from './tunnel.js';

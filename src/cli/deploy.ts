@@ -114,13 +114,17 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
       return await (await accountOf([object.type])).isWhole(object);
     },
     learn: (json) => deleted.assume(json),
+    beforePlan: async (stack) => {
+      if (options.destroy || options.local) return;
+      await (await import('./deploy/shared-store.js')).checkSharedStore(shell, stack);
+    },
   });
   const end = async (result: DeployResult, applied?: Applied) =>
     tell(shell, options.json, {
       name,
       review,
       result,
-      isLab: newCustodyOf(plan)?.type === 'lab' && isOnThisComputer(plan),
+      isLab: isNewLab(plan),
       firstSteps: result === 'applied' && !options.rebuildState ? await firstStepsOf(shell, name, plan) : [],
       applied,
       outputs: applied?.outputs ?? outputsOf(plan),
@@ -155,12 +159,16 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
   }
 }
 
+function isNewLab(plan: StackPlan): boolean {
+  return newCustodyOf(plan)?.type === 'lab' && isOnThisComputer(plan);
+}
+
 /** A deploy that fails leaves no cluster in the state, so the one that creates it there is the first successful one. */
 async function firstStepsOf(shell: Shell, name: string, plan: StackPlan): Promise<readonly string[]> {
   if (newCustodyOf(plan) === undefined) return [];
   const { firstSteps } = await import('./deploy/first-steps.js');
   // The deploy has succeeded, whatever happens here.
-  return await firstSteps(shell, name, plan).catch((error: unknown) => [
+  return await firstSteps(shell, name, plan, isNewLab(plan)).catch((error: unknown) => [
     `\nThe next steps cannot be shown: ${reasonOf(error)}`,
   ]);
 }

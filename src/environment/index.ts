@@ -23,6 +23,14 @@ export {
 } from './planning-access.js';
 export { environmentOf, notDeployed, originalName, projectFolder, stackName, validName } from './project.js';
 export { enrolSealServer, findSealServer, prepareSealServer, sealTokenFor } from './seal-server.js';
+export { openSharedState, sharedStateOf } from './shared-state.js';
 export { fetchSnapshot, withCopies } from './snapshot-copies.js';
-export { assertOwnPlace, ownPrefix, placesOf, writeRenamed, writeStorePlace } from './store-locations.js';
+export {
+  assertOwnPlace,
+  ownPrefix,
+  placesOf,
+  writeRenamed,
+  writeStatePlace,
+  writeStorePlace,
+} from './store-locations.js';
 export { terraformLockHolder } from './terraform-lock.js';

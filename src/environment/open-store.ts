@@ -4,8 +4,16 @@ import { openSigningKeys } from '../cloud-clients/aws/index.js';
 import { storageToken } from '../cloud-clients/azure/index.js';
 import { googleToken } from '../cloud-clients/google/index.js';
 import { FileSigner, KmsSigner, movedError, type Signer, type WorkingStore } from '../custody/index.js';
-import type { StorePlace } from '../schema/index.js';
-import { BucketStore, DiskStore, type EnvironmentStore, SecretsStore, SplitStore } from '../state/index.js';
+import {
+  BucketStore,
+  bucketOf,
+  DiskStore,
+  type EnvironmentStore,
+  isOnServer,
+  SecretsStore,
+  SplitStore,
+  type StoreLocation,
+} from '../state/index.js';
 import { vouchBy } from './external-ca.js';
 import type { EnvironmentPaths } from './paths.js';
 import { assertOwnPlace, placesOf } from './store-locations.js';
@@ -25,16 +33,18 @@ export const MOVED = 'working/moved';
  *   moved out of the directory and the file does not name its new place.
  */
 export function storeOf(projectDir: string, name: string, paths: EnvironmentPaths): EnvironmentStore {
-  const { stores } = placesOf(projectDir);
+  const { stores, states } = placesOf(projectDir);
   assertOwnPlace(stores, name);
+  assertOwnPlace(states, name, 'state');
   const place = stores[name];
   if (place === undefined && existsSync(join(paths.home, MOVED))) throw movedError(paths.home);
   return openStore(place, paths);
 }
 
 /** Opens the store at a place; without a place, in the environment's directory. */
-export function openStore(place: StorePlace | undefined, paths: EnvironmentPaths): EnvironmentStore {
+export function openStore(place: StoreLocation | undefined, paths: EnvironmentPaths): EnvironmentStore {
   if (place === undefined) return new DiskStore(paths.home);
+  if (isOnServer(place)) return new BucketStore(place);
   const { region, kms_key_id: kmsKeyId, secrets_prefix: prefix } = place;
   const bucket = new BucketStore(place, place.service && STORAGE_TOKENS[place.service]);
   return prefix === null ? bucket : new SplitStore(new SecretsStore({ region, kmsKeyId }, prefix), bucket);
@@ -46,7 +56,7 @@ export function openStore(place: StorePlace | undefined, paths: EnvironmentPaths
  */
 export function signerOf(projectDir: string, name: string, working: WorkingStore): Signer {
   const { stores, authorities } = placesOf(projectDir);
-  const [place, above] = [stores[name], authorities[name]];
+  const [place, above] = [bucketOf(stores[name]), authorities[name]];
   const vouch = above && vouchBy(projectDir, name, above);
   if (!place?.signing_keys) return new FileSigner(working, name, Date.now, vouch);
   const { region, signing_keys: names } = place;

@@ -59,7 +59,7 @@ export function notDeployed({ name, paths }: Environment): QuorateError {
   return new QuorateError(
     'QRT-NOT-DEPLOYED',
     `${name} has no cluster here: nothing was deployed from this project, or it was destroyed`,
-    `If somebody else deployed it, get its store from them first (.quorate/${name}). Otherwise deploy it with \`${deployCommand(name)}\`, or run the command in the project's directory.${here}`,
+    `If somebody else deployed it, get its store from them first (.quorate/${name}), or pull the cdktf.json that \`quorate store move\` wrote. Otherwise deploy it with \`${deployCommand(name)}\`, or run the command in the project's directory.${here}`,
   );
 }
 

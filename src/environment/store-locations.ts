@@ -1,17 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { writeFileAtomically } from '../lib/index.js';
-import {
-  authorityPlace,
-  environmentName,
-  QuorateError,
-  reasonOf,
-  type StorePlace,
-  storePlace,
-} from '../schema/index.js';
+import { authorityPlace, environmentName, QuorateError, reasonOf } from '../schema/index.js';
+import { isOnServer, objectsAt, type StoreLocation, storeLocation } from '../state/index.js';
 
 const PROJECT_FILE = 'cdktf.json';
 /** Some editors write it at the beginning of a file, where JSON does not allow it. */
@@ -29,7 +22,9 @@ const project = z.looseObject({
     .looseObject({
       quorate: z
         .strictObject({
-          stores: z.record(z.string(), storePlace).default({}),
+          stores: z.record(z.string(), storeLocation).default({}),
+          /** Terraform states that Quorate serves in place of a local backend. */
+          states: z.record(z.string(), storeLocation).default({}),
           authorities: z.record(z.string(), authorityPlace).default({}),
           /** By the id of a stack: the name that its environment was created with. */
           renamed: z.record(environmentName, environmentName).default({}),
@@ -41,7 +36,7 @@ const project = z.looseObject({
 
 type Places = NonNullable<NonNullable<z.infer<typeof project>['context']>['quorate']>;
 
-const NOTHING: Places = { stores: {}, authorities: {}, renamed: {} };
+const NOTHING: Places = { stores: {}, states: {}, authorities: {}, renamed: {} };
 
 /**
  * The places of the stores and CAs of a project's environments, from `context.quorate` of its `cdktf.json`.
@@ -62,15 +57,17 @@ export function placesOf(projectDir: string): Places {
  *
  * @throws QuorateError `QRT-STORE-PLACE` naming both
  */
-export function assertOwnPlace(stores: Places['stores'], name: string): void {
+export function assertOwnPlace(stores: Places['stores'], name: string, what: 'store' | 'state' = 'store'): void {
   const own = stores[name];
   if (own === undefined) return;
   const [other] = Object.entries(stores).find(([each, place]) => each !== name && isSamePlace(place, own)) ?? [];
   if (other === undefined) return;
   throw new QuorateError(
     'QRT-STORE-PLACE',
-    `${name} and ${other} have the same store location in ${PROJECT_FILE}: they would share lock and keys`,
-    `Nothing was changed. Give the one that was not deployed yet its own \`prefix\` and \`secrets_prefix\`, for example "${ownPrefix(name)}".`,
+    `${name} and ${other} have the same ${what} location in ${PROJECT_FILE}: they would share lock and ${what === 'store' ? 'keys' : 'resources'}`,
+    isOnServer(own)
+      ? 'Nothing was changed. Give each environment its own directory.'
+      : `Nothing was changed. Give the one that was not deployed yet its own \`prefix\` and \`secrets_prefix\`, for example "${ownPrefix(name)}".`,
   );
 }
 
@@ -79,16 +76,20 @@ export function ownPrefix(name: string): string {
   return `quorate/${name}/`;
 }
 
-function isSamePlace(one: StorePlace, other: StorePlace): boolean {
-  const objects = ({ endpoint, bucket, prefix }: StorePlace) => ({ endpoint, bucket, prefix });
-  const secrets = ({ region, secrets_prefix: prefix }: StorePlace) => ({ region, prefix });
-  if (isDeepStrictEqual(objects(one), objects(other))) return true;
-  return one.secrets_prefix !== null && isDeepStrictEqual(secrets(one), secrets(other));
+function isSamePlace(one: StoreLocation, other: StoreLocation): boolean {
+  if (objectsAt(one) === objectsAt(other)) return true;
+  if (isOnServer(one) || isOnServer(other) || one.secrets_prefix === null) return false;
+  return one.region === other.region && one.secrets_prefix === other.secrets_prefix;
 }
 
 /** Writes the place of an environment's store to `cdktf.json`. */
-export async function writeStorePlace(projectDir: string, name: string, place: StorePlace): Promise<void> {
+export async function writeStorePlace(projectDir: string, name: string, place: StoreLocation): Promise<void> {
   await change(projectDir, ({ stores }) => ({ stores: { ...(stores as Members), [name]: withoutDefaults(place) } }));
+}
+
+/** Writes the location of an environment's Terraform state to `cdktf.json`. */
+export async function writeStatePlace(projectDir: string, name: string, place: StoreLocation): Promise<void> {
+  await change(projectDir, ({ states }) => ({ states: { ...(states as Members), [name]: withoutDefaults(place) } }));
 }
 
 /** Writes to `cdktf.json` which stacks operate an environment that was created under another name. */
@@ -115,7 +116,7 @@ async function change(projectDir: string, changed: (quorate: Members) => Members
 
 type Members = Readonly<Record<string, unknown>>;
 
-function withoutDefaults(place: StorePlace): Members {
+function withoutDefaults(place: StoreLocation): Members {
   return Object.fromEntries(Object.entries(place).filter(([, value]) => value !== null && value !== ''));
 }
 

@@ -7,6 +7,7 @@ import { SftpBucket } from './sftp/bucket.js';
 export type { Bucket, Credentials } from './bucket.js';
 export { bucketExists } from './s3/bucket-exists.js';
 export { downloadUrl, uploadFile } from './s3/transfer.js';
+export { SshDirectory } from './ssh/directory.js';
 
 const SERVICES = { azure: BlobContainer, google: GoogleBucket };
 

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import { type Bucket, type Credentials, openBucket } from '../object-storage/index.js';
-import { QuorateError, reasonOf, type StorePlace } from '../schema/index.js';
+import { QuorateError, reasonOf } from '../schema/index.js';
 import {
   assertStoreKey,
   assertStorePrefix,
@@ -11,6 +11,7 @@ import {
   StoreConflict,
   type StoredValue,
 } from './environment-store.js';
+import { directoryAt, isOnServer, type StoreLocation } from './location.js';
 import { isStoreKey, STORE_ROOTS } from './store-keys.js';
 
 /**
@@ -21,21 +22,21 @@ const ATTEMPTS = 1;
 const REPEATS = 1;
 
 /**
- * The environment store in a bucket that encrypts it, so that operators on several computers can share it. Conditional
- * writes are the storage's own: one of two competing writers gets a conflict.
+ * The environment store in a bucket or in a directory on a server, so that operators on several computers can share it.
+ * Conditional writes are the storage's own: one of two competing writers gets a conflict.
  *
  * @example
  * const store = new BucketStore({ bucket: 'acme-quorate', region: 'eu-west-1', prefix: 'prod/', … });
  */
 export class BucketStore implements EnvironmentStore {
   readonly location: string;
-  private readonly bucket: Bucket;
+  private readonly bucket: Omit<Bucket, 'upload'>;
   private readonly root: string;
 
   /** @param token needed where the place has a `service` */
-  constructor(place: StorePlace, token?: Credentials) {
-    this.bucket = openBucket(place, ATTEMPTS, token);
-    this.root = place.prefix;
+  constructor(place: StoreLocation, token?: Credentials) {
+    this.bucket = isOnServer(place) ? directoryAt(place) : openBucket(place, ATTEMPTS, token);
+    this.root = isOnServer(place) ? '' : place.prefix;
     this.location = `${this.bucket.url}${this.root}`;
   }
 
@@ -143,7 +144,9 @@ export class BucketStore implements EnvironmentStore {
     return new QuorateError(
       'QRT-STORE',
       `cannot ${action} ${this.location}${key}: ${reasonOf(error)}`,
-      'Check that the bucket can be reached, and that the credentials may list, read, write and delete there; then run the command again.',
+      error instanceof QuorateError && error.code === 'QRT-STORE'
+        ? error.cure
+        : 'Check that the bucket can be reached, and that the credentials may list, read, write and delete there; then run the command again.',
       { cause: error },
     );
   }

@@ -34,8 +34,11 @@ async function legible(store: EnvironmentStore, keys: readonly string[]): Promis
   return (await Promise.all(read)).flat().map(({ entry }) => entry);
 }
 
-/** The entries of every operation on record, oldest operation first. */
-export async function readHistory(store: EnvironmentStore): Promise<readonly (readonly JournalEntry[])[]> {
+/** The entries of the operations on record, oldest operation first. @param last how many of the newest. @default all */
+export async function readHistory(
+  store: EnvironmentStore,
+  last = Number.POSITIVE_INFINITY,
+): Promise<readonly (readonly JournalEntry[])[]> {
   const kept = (await store.list(FOLDER)).map((key) => async () => {
     const value = await store.get(key);
     return value ? decodeJson(past, value.body, key).entries : [];
@@ -43,7 +46,7 @@ export async function readHistory(store: EnvironmentStore): Promise<readonly (re
   const present = (await listOperations(store)).map(
     (keys) => async () => (await readEntries(store, keys)).map(({ entry }) => entry),
   );
-  const reads = [...kept, ...present];
+  const reads = [...kept, ...present].slice(-last);
   const operations: (readonly JournalEntry[])[] = [];
   for (let next = 0; next < reads.length; next += AT_ONCE) {
     operations.push(...(await Promise.all(reads.slice(next, next + AT_ONCE).map((read) => read()))));

@@ -1,5 +1,6 @@
 export { approval, newOperationId, who } from './actor.js';
 export { BucketStore } from './bucket-store.js';
+export { assertConditionalWrites } from './conditional-writes.js';
 export { DiskStore } from './disk-store.js';
 export {
   decodeJson,
@@ -13,6 +14,7 @@ export {
   type StoredValue,
 } from './environment-store.js';
 export { pruneJournal, readHistory } from './history.js';
+export { assertStateSize, serveState } from './http-backend.js';
 export { ensureIdentity, type Identity, missingStore, outdatedStore, readIdentity } from './identity.js';
 export { interruptedSteps } from './interrupted-steps.js';
 export type { JournalEntry } from './journal.js';
@@ -27,8 +29,20 @@ export {
   WHOLE,
 } from './journal.js';
 export { handOverLease, LeaseWatch } from './lease.js';
+export {
+  type BucketLocation,
+  bucketOf,
+  directoryAt,
+  hostOf,
+  isOnServer,
+  objectsAt,
+  type SshLocation,
+  type StoreLocation,
+  storeLocation,
+} from './location.js';
 export { type HeldLock, MultiStoreLock } from './multi-store-lock.js';
 export { currentHolder, OperationLock } from './operation-lock.js';
 export { SecretsStore } from './secrets-store.js';
 export { SplitStore } from './split-store.js';
 export { isSecret, isStoreKey, OPEN_KEYS, SECRET_KEYS, SECRET_NAMES } from './store-keys.js';
+export { SharedState } from './terraform-state.js';

@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import * as z from 'zod';
+import { sharedStateOf } from '../../environment/index.js';
 import type { Shell } from '../../lib/index.js';
-
+import { DiskStore } from '../../state/index.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
 import { deployed } from '../day-two.js';
 import { holdingOf, rootTokenRecipe } from '../keys/recipes.js';
@@ -16,6 +17,7 @@ export async function firstSteps(
   { cwd, env }: Pick<Shell, 'cwd' | 'env'>,
   name: string,
   plan: Pick<StackPlan, 'folder' | 'configurationFile'>,
+  isLab: boolean,
 ): Promise<readonly string[]> {
   const { environment, spec } = await deployed(cwd, name);
   const holding = spec.custody.type === 'lab' ? undefined : await holdingOf(env, environment, spec);
@@ -23,9 +25,12 @@ export async function firstSteps(
   const token = holding
     ? [...rootTokenRecipe(name, holding), 'It is a root token: set up your own logins with it, then revoke it.']
     : [`\`export VAULT_TOKEN=$(npx quorate login ${name})\``];
+  const stateFile = stateFileOf(plan);
+  const state = stateFile ?? sharedStateOf(environment.name, environment.paths)?.location ?? "in the stack's backend";
+  const isLocal = environment.store instanceof DiskStore;
   const backups = [
     `store        ${shown(environment.store.location)} (secret: it holds the deploy credentials)`,
-    `state        ${shown(stateOf(plan))}`,
+    `state        ${shown(state)}`,
     ...(holding?.keyFile ? [`private key  ${holding.keyFile} (keep it apart from the rest)`] : []),
     ...(holding ? [`key shares   \`npx quorate keys export ${name} --to shares\`, for their holders`] : []),
     `snapshots    \`npx quorate snapshot take ${name}\`, \`npx quorate snapshot pull ${name} latest --to snapshots\``,
@@ -35,13 +40,21 @@ export async function firstSteps(
     ...token.map((line) => `  ${line}`),
     '\nBack up (node_modules/quorate/docs/guides/restore.md):',
     ...backups.map((line) => `  ${line}`),
+    ...(isLab || !(isLocal || stateFile) ? [] : sharing(name, isLocal ? 'store' : 'Terraform state')),
   ];
 }
 
-/** The file of a local state, else its backend. */
-function stateOf({ folder, configurationFile }: Pick<StackPlan, 'folder' | 'configurationFile'>): string {
+function sharing(name: string, what: string): readonly string[] {
+  return [
+    `\nThe ${what} of ${name} exists only on this computer. Share it (node_modules/quorate/docs/guides/team.md):`,
+    `  npx quorate store move ${name} --ssh HOST:/PATH    # or --bucket BUCKET --state-bucket BUCKET`,
+  ];
+}
+
+/** The file of a local state. */
+function stateFileOf({ folder, configurationFile }: Pick<StackPlan, 'folder' | 'configurationFile'>) {
   const text = configurationFile.endsWith('.json') ? readFileSync(configurationFile, 'utf8') : '{}';
   const backends = configuration.safeParse(JSON.parse(text)).data?.terraform.backend;
   const file = backends?.['local']?.path;
-  return file === undefined ? "in the stack's backend" : resolve(folder, file);
+  return file === undefined ? undefined : resolve(folder, file);
 }

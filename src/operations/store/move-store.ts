@@ -13,19 +13,25 @@ import {
   terraformLockHolder,
   writeStorePlace,
 } from '../../environment/index.js';
-import { QuorateError, type StorePlace, storePlace } from '../../schema/index.js';
+import { QuorateError } from '../../schema/index.js';
 import {
+  assertConditionalWrites,
+  bucketOf,
   decodeJson,
   type EnvironmentStore,
   encodeJson,
   handOverLease,
+  isOnServer,
   isSecret,
   isStoreKey,
   Journal,
   listDocuments,
   newOperationId,
   OperationLock,
+  objectsAt,
   readIdentity,
+  type StoreLocation,
+  storeLocation,
   WHOLE,
 } from '../../state/index.js';
 
@@ -37,15 +43,15 @@ const AUTHORITIES = ['working/authorities', 'working/distant-authorities'];
 /** Number of documents that are written or deleted at the same time. */
 const AT_ONCE = 12;
 
-const moved = z.object({ schema: z.literal(1), to: storePlace });
-const moving = z.object({ schema: z.literal(1), from: storePlace.nullable() });
+const moved = z.object({ schema: z.literal(1), to: storeLocation });
+const moving = z.object({ schema: z.literal(1), from: storeLocation.nullable() });
 
 /** The order to move a store. */
 export interface StoreMove {
   readonly projectDir: string;
   readonly name: string;
   /** Undefined: continue an interrupted move. */
-  readonly to: StorePlace | undefined;
+  readonly to: StoreLocation | undefined;
   readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
 }
@@ -100,15 +106,16 @@ export async function moveStore({ projectDir, name, to, signal, progress }: Stor
 interface Copying extends Pick<StoreMove, 'name' | 'signal' | 'progress'> {
   readonly paths: EnvironmentPaths;
   readonly from: EnvironmentStore;
-  readonly here: StorePlace | undefined;
+  readonly here: StoreLocation | undefined;
   readonly target: EnvironmentStore;
-  readonly place: StorePlace;
+  readonly place: StoreLocation;
 }
 
 async function copyAll({ paths, name, from, here, target, place, signal, progress }: Copying): Promise<void> {
   const terraform = await terraformLockHolder(paths);
   if (terraform !== null) throw atWork(name, terraform);
   await new WorkingStore(target).check({ erases: true });
+  await assertConditionalWrites(target);
   const stays = (key: string) => isSamePlace(here, place, key);
   const present = (await target.list('')).filter((key) => !stays(key));
   const [other] = present.filter((key) => key !== MOVING && !isProbe(key));
@@ -171,26 +178,31 @@ async function bury(store: EnvironmentStore): Promise<void> {
 }
 
 /** Keeps the signing keys where they are: nodes trust the CAs that they were enrolled with. */
-function keptSigner(name: string, here: StorePlace | undefined, to: StorePlace): StorePlace {
-  const place = { ...to, signing_keys: here?.signing_keys ?? to.signing_keys };
+function keptSigner(name: string, here: StoreLocation | undefined, to: StoreLocation): StoreLocation {
+  const { signing_keys: keys = null, region } = bucketOf(here) ?? {};
+  const place = isOnServer(to) ? to : { ...to, signing_keys: keys ?? to.signing_keys };
   if (here === undefined || isDeepStrictEqual(here, place)) return place;
-  const isOtherRegion = here.signing_keys !== null && here.region !== to.region;
+  const isOtherRegion = keys !== null && region !== bucketOf(to)?.region;
   if (!isOtherRegion && !isSamePlace(here, place, MOVED)) return place;
   throw new QuorateError(
     'QRT-STORE-PLACE',
     isOtherRegion
-      ? `the CAs of ${name} have KMS keys in ${here.region}, and its store would be in ${to.region}`
+      ? `the CAs of ${name} have KMS keys in ${region}, and its store would be ${isOnServer(to) ? `on ${to.ssh}` : `in ${to.region}`}`
       : `the keys of ${name} would stay in the same location, which the move marks as abandoned`,
-    'Nothing was moved. Specify a location in the same region, with another `--secrets-prefix`.',
+    isOnServer(here)
+      ? 'Nothing was moved. To change only the login, edit its entry in cdktf.json.'
+      : 'Nothing was moved. Specify a location in the same region, with another `--secrets-prefix`.',
   );
 }
 
 /** Whether a document stays where it is: a move may keep the bucket and only move the secrets. */
-function isSamePlace(before: StorePlace | undefined, after: StorePlace, key: string): boolean {
+function isSamePlace(before: StoreLocation | undefined, after: StoreLocation, key: string): boolean {
   return before !== undefined && isDeepStrictEqual(physical(before, key), physical(after, key));
 }
 
-function physical({ bucket, prefix, region, endpoint, secrets_prefix: secrets }: StorePlace, key: string) {
+function physical(place: StoreLocation, key: string) {
+  if (isOnServer(place)) return objectsAt(place);
+  const { bucket, prefix, region, endpoint, secrets_prefix: secrets } = place;
   return secrets !== null && isSecret(key) ? { region, secrets } : { region, endpoint, bucket, prefix };
 }
 
@@ -209,7 +221,7 @@ function nowhere(name: string): QuorateError {
   return new QuorateError(
     'QRT-STORE-PLACE',
     `no destination is given for the store of ${name}`,
-    `Specify an existing bucket: quorate store move ${name} --bucket BUCKET --region REGION. The default is the bucket of the stack's Terraform state, if that is in S3 and the stack was synthesized.`,
+    `Specify an existing bucket: quorate store move ${name} --bucket BUCKET --region REGION, or a directory on a server: --ssh HOST:/PATH. The default is the bucket of the stack's Terraform state, if that is in S3 and the stack was synthesized.`,
   );
 }
 
@@ -217,11 +229,12 @@ function taken(name: string, location: string, key: string): QuorateError {
   return new QuorateError(
     'QRT-STORE-TAKEN',
     `there is something in ${location} already, for example ${key}; expected an empty location for the store of ${name}`,
-    'Nothing was moved. Specify another `--prefix` and `--secrets-prefix`; if another checkout has moved this store there, pull its cdktf.json.',
+    'Nothing was moved. Specify another directory, or another `--prefix` and `--secrets-prefix`; if another checkout has moved this store there, pull its cdktf.json.',
   );
 }
 
-function atWork(name: string, pid: number): QuorateError {
+/** The error for a move while Terraform has locked the local state. */
+export function atWork(name: string, pid: number): QuorateError {
   return new QuorateError(
     'QRT-LOCKED',
     `Terraform is working on ${name} (process ${pid})`,

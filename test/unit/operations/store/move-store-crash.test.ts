@@ -115,7 +115,7 @@ test.each([
     expect(isNamed && (await authoritiesOf(old)) !== undefined, `after ${effects} effects`).toBe(false);
 
     await move();
-    const there = opened(placesOf(projectDir).stores[NAME], home);
+    const there = opened(bucketOf(placesOf(projectDir).stores[NAME]), home);
     expect((await authoritiesOf(there))?.client).toEqual(client);
     for (const key of DOCUMENTS)
       expect(Buffer.from((await there.get(key))?.body ?? []).toString()).toBe(JSON.stringify(key));

@@ -1,0 +1,23 @@
+import { originalName, placesOf, projectFolder } from '../../environment/index.js';
+import type { Shell } from '../../lib/index.js';
+import { separationProblem } from '../../operations/store/separation.js';
+import { readStack } from '../../operations/store/stack.js';
+import { isOnServer } from '../../state/index.js';
+import type { SynthesisedStack } from '../../terraform/synthesis.js';
+
+/**
+ * Checks that the stack has not come to use the location of its store for a node or for snapshots. Earlier releases
+ * allowed that of a bucket, so it is only a warning there.
+ *
+ * @throws QuorateError `QRT-STORE-EXPOSED`, `QRT-KEYS-BESIDE-STATE`
+ */
+export async function checkSharedStore({ cwd, note }: Shell, stack: SynthesisedStack): Promise<void> {
+  const projectDir = projectFolder(cwd);
+  const name = originalName(projectDir, stack.name);
+  const { stores, states } = placesOf(projectDir);
+  const [store, state] = [stores[name], states[name]];
+  if (store === undefined) return;
+  const problem = await separationProblem({ name, projectDir, store, state }, readStack(stack).uses);
+  if (problem && (isOnServer(store) || state !== undefined)) throw problem;
+  if (problem) note(`Warning: ${problem}`);
+}

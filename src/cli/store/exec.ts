@@ -1,0 +1,40 @@
+import { Command } from 'commander';
+import { environmentPaths, originalName, projectFolder, sharedStateOf, validName } from '../../environment/index.js';
+import type { Shell } from '../../lib/index.js';
+import { serveState } from '../../state/index.js';
+import { run } from '../exec.js';
+import { ending, printError, withExitCodes } from '../exit.js';
+
+/** As `env` has it. */
+const FAILED = 125;
+
+/** `quorate store exec ENV -- COMMAND`: serves the shared Terraform state for as long as a program runs. */
+export function storeExecCommand(shell: Shell): Command {
+  const command = new Command('exec')
+    .description(
+      "run terraform, tofu or cdktf on a state that `store move` has moved; Quorate's own commands do that by themselves",
+    )
+    .summary('run Terraform or cdktf on the shared state')
+    .argument('<environment>', 'environment, for example prod')
+    .argument('<command...>', 'after --')
+    .action((name: string, words: string[]) => ending(shell, FAILED, () => exec(shell, name, words)));
+  return withExitCodes(command, {
+    0: 'or any other: the exit code of the command',
+    [FAILED]: 'the state cannot be served',
+    127: 'the command cannot be run',
+  });
+}
+
+async function exec(shell: Shell, given: string, [program = '', ...args]: readonly string[]): Promise<number> {
+  const projectDir = projectFolder(shell.cwd);
+  const name = originalName(projectDir, validName(given));
+  const state = sharedStateOf(name, environmentPaths(projectDir, name), shell.note);
+  if (!state) return await run(shell, program, args, shell.env);
+  // On a terminal, `ssh` can ask for a passphrase only before the command has it.
+  if (shell.interactive) await state.read();
+  const backend = await serveState(state);
+  const code = await run(shell, program, args, { ...shell.env, ...backend.variables });
+  const failure = await backend.close();
+  if (failure !== undefined) printError(failure, shell.note);
+  return code;
+}

@@ -1,0 +1,53 @@
+import { Command, InvalidArgumentError } from 'commander';
+import { environmentOf } from '../../environment/index.js';
+import type { Shell } from '../../lib/index.js';
+import { visible } from '../../schema/index.js';
+import { currentHolder, type JournalEntry, readHistory, WHOLE } from '../../state/index.js';
+import { EXIT, ending, withExitCodes } from '../exit.js';
+
+/** `quorate store log ENV`: who did what, from the journal. */
+export function storeLogCommand(shell: Shell): Command {
+  const command = new Command('log')
+    .description('list the operations in the journal: when, who, what, and the result')
+    .argument('<environment>', 'environment, for example prod')
+    .option('--last <count>', 'number of operations, counted from the newest', count, 20)
+    .option('--json', 'print them as JSON', false)
+    .action((name: string, { last, json }: { last: number; json: boolean }) =>
+      ending(shell, EXIT.failed, async () => {
+        const { store } = environmentOf(shell.cwd, name);
+        const running = (await currentHolder(store))?.operation;
+        const operations = (await readHistory(store, last)).flatMap((entries) => operationOf(entries, running));
+        if (json) shell.print(JSON.stringify({ operations }, null, 2));
+        else if (operations.length === 0) shell.note(`${name}: no operation was recorded yet`);
+        else shell.print(table(operations));
+        return EXIT.done;
+      }),
+    );
+  return withExitCodes(command, { 0: 'listed', 1: 'the store cannot be read' });
+}
+
+function count(text: string): number {
+  if (/^[1-9]\d*$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('Expected a number of 1 or more.');
+}
+
+function operationOf(entries: readonly JournalEntry[], running: string | undefined) {
+  const [first] = entries;
+  if (!first) return [];
+  const { operation, kind, who, when, approved = null } = first;
+  const end = entries.findLast(({ step }) => step === WHOLE)?.state;
+  const result = end === 'done' || end === 'failed' ? end : operation === running ? 'running' : 'interrupted';
+  return [{ operation, kind, who, when, approved, result }];
+}
+
+function table(operations: ReturnType<typeof operationOf>): string {
+  const rows = operations.map(({ when, who, kind, result, approved }) => [
+    visible(when.replace(/\.\d+Z$/, 'Z')),
+    who,
+    kind,
+    approved === null ? result : `${result}, approved: ${approved}`,
+  ]);
+  const width = (column: number) => Math.max(...rows.map((row) => row[column]?.length ?? 0));
+  const widths = [0, 1, 2].map(width);
+  return rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ')).join('\n');
+}

@@ -1,0 +1,60 @@
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import path from 'node:path';
+import {
+  Aspects,
+  HttpBackend,
+  type HttpBackendConfig,
+  type ISynthesisSession,
+  LocalBackend,
+  TerraformBackend,
+  TerraformLocal,
+  type TerraformStack,
+} from 'cdktf';
+import { Construct } from 'constructs';
+import * as z from 'zod';
+import { pinned } from './pinned.js';
+import { originalName } from './renamed.js';
+
+/** cdktf's hook for constructs that write files during synthesis; `cdktn` has the same. */
+const CUSTOM_SYNTHESIS = Symbol.for('cdktf/customSynthesis');
+
+const context = z.object({ states: z.record(z.string(), z.unknown()) });
+const backendRecord = z.object({ backend: z.object({ type: z.string() }) });
+
+/**
+ * Replaces the local backend of a stack whose state `quorate store move` has moved. Its `http` backend has no address:
+ * `quorate store exec` serves the state to each run of Terraform, and recognizes the stack by `quorate_shared_state`.
+ */
+export function useSharedState(scope: Construct, stack: TerraformStack): void {
+  const name = originalName(stack);
+  const states = context.safeParse(stack.node.tryGetContext('quorate')).data?.states ?? {};
+  if (!Object.hasOwn(states, name)) return;
+  pinned(new TerraformLocal(scope, 'shared-state-of', name), 'quorate_shared_state');
+  Aspects.of(stack).add({
+    visit: (node) => {
+      if (node !== stack) return;
+      for (const backend of stack.node.findAll().filter(TerraformBackend.isBackend)) {
+        if (!(backend instanceof LocalBackend)) {
+          throw new Error(
+            `${name} has both a remote backend and an entry in context.quorate.states of cdktf.json. Remove one of them`,
+          );
+        }
+        backend.node.scope?.node.tryRemoveChild(backend.node.id);
+      }
+      new HttpBackend(stack, { username: 'quorate' } as HttpBackendConfig);
+    },
+  });
+  Object.defineProperty(new Construct(scope, 'shared-state'), CUSTOM_SYNTHESIS, {
+    value: {
+      onSynthesize: ({ manifest, outdir }: ISynthesisSession) =>
+        forgetLocalBackend(path.join(outdir, manifest.forStack(stack).workingDirectory)),
+    },
+  });
+}
+
+/** Otherwise Terraform would offer to copy this checkout's old state over the shared one. */
+function forgetLocalBackend(folder: string): void {
+  const file = path.join(folder, '.terraform', 'terraform.tfstate');
+  if (!existsSync(file)) return;
+  if (backendRecord.safeParse(JSON.parse(readFileSync(file, 'utf8'))).data?.backend.type === 'local') rmSync(file);
+}

@@ -1,0 +1,99 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { posix } from 'node:path';
+import { readSpec } from '../../cluster/index.js';
+import { environmentPaths, MOVED, openStore, placesOf, terraformLockHolder } from '../../environment/index.js';
+import { shellWord } from '../../lib/index.js';
+import { assertConditionalWrites, directoryAt, isOnServer, objectsAt, type StoreLocation } from '../../state/index.js';
+import { checkStateMove, moveState, type StateMove } from './move-state.js';
+import { atWork, moveStore, type StoreMove, type StoreMoved } from './move-store.js';
+import { separationProblem } from './separation.js';
+import type { Stack } from './stack.js';
+
+/** The order to move an environment's store and its Terraform state. */
+interface Sharing extends StoreMove {
+  /** Undefined: the state stays where it is. So does one in a remote backend. */
+  readonly stateTo: StoreLocation | undefined;
+  /** Undefined in a project without stacks. */
+  readonly stack: Stack | undefined;
+}
+
+export interface Shared extends StoreMoved {
+  /** Null when the state was not to be moved. */
+  readonly state: StoreMoved | null;
+  /** What colleagues are still missing. */
+  readonly notes: readonly string[];
+}
+
+/**
+ * Moves the store, then the Terraform state. Both destinations are checked before anything moves.
+ *
+ * @throws QuorateError `QRT-STORE-EXPOSED`, `QRT-KEYS-BESIDE-STATE`, and those of {@link moveStore} and {@link moveState}
+ */
+export async function shareEnvironment(sharing: Sharing): Promise<Shared> {
+  const { projectDir, name, to, stack, progress } = sharing;
+  const paths = environmentPaths(projectDir, name);
+  const { stores, states } = placesOf(projectDir);
+  const here = openStore(stores[name], paths);
+  const stateTo = stack === undefined || stack.state === 'remote' ? undefined : sharing.stateTo;
+  const store = to ?? stores[name];
+  const notes: string[] = [];
+  // A move that has marked the old store is finished, whatever the stack says now.
+  if (store !== undefined && !(await here.get(MOVED))) {
+    progress(`checking ${openStore(store, paths).location}`);
+    const at = { name, projectDir, store, state: stateTo ?? states[name] };
+    const problem = await separationProblem(at, stack?.uses ?? { hosts: [], copies: undefined });
+    if (problem) throw problem;
+  }
+  for (const [location, present] of [
+    [to, stores[name]],
+    [stateTo, states[name]],
+  ]) {
+    // A directory that is in use and missing is not created again: it would look like an empty store.
+    if (!isOnServer(location) || (present && objectsAt(present) === objectsAt(location))) continue;
+    const directory = directoryAt(location);
+    const users = await directory.create().finally(() => directory.close());
+    if (users === 'account' && location === to)
+      notes.push(onlyOneAccount(location.ssh, posix.dirname(location.directory)));
+  }
+  const stateMove = stateTo && (await checkedStateMove(sharing, stateTo, (await readSpec(here)) !== undefined));
+  const moved = await moveStore(sharing);
+  sharing.signal.throwIfAborted();
+  const state = stateMove ? await moveState(stateMove) : null;
+  return { ...moved, state, notes: [...notes, ...leftHere(sharing, state !== null)] };
+}
+
+async function checkedStateMove(sharing: Sharing, to: StoreLocation, isDeployed: boolean): Promise<StateMove> {
+  const { projectDir, name, stack, progress } = sharing;
+  const paths = environmentPaths(projectDir, name);
+  const file = typeof stack?.state === 'object' ? stack.state.file : undefined;
+  const terraform = await terraformLockHolder(paths);
+  if (terraform !== null) throw atWork(name, terraform);
+  const move = { projectDir, name, to, file, isDeployed, progress };
+  await assertConditionalWrites(openStore(to, paths));
+  await checkStateMove(move);
+  return move;
+}
+
+function onlyOneAccount(server: string, directory: string): string {
+  const path = shellWord(directory);
+  return `Only your account on ${server} can use the store. For colleagues with their own accounts, run there: chgrp -R GROUP ${path} && chmod -R g+rwX ${path} && find ${path} -type d -exec chmod g+s {} +`;
+}
+
+function leftHere({ projectDir, name, stack, stateTo }: Sharing, hasMoved: boolean): readonly string[] {
+  const { home } = environmentPaths(projectDir, name);
+  const others = (existsSync(home) ? readdirSync(home) : []).filter((file) =>
+    /^(?!terraform\.|unsent-).+\.tfstate$/.test(file),
+  );
+  const notes = others.map(
+    (file) =>
+      `.quorate/${name}/${file}, the state of another stack, stays on this computer. Give that stack a remote backend.`,
+  );
+  if (hasMoved || stack?.state === 'shared') return notes;
+  if (typeof stack?.state === 'object') {
+    return [
+      ...notes,
+      `The Terraform state of ${name} exists only on this computer. To share it, use --ssh or --state-bucket.`,
+    ];
+  }
+  return stateTo ? [...notes, "The Terraform state stays in its configuration's backend."] : notes;
+}
