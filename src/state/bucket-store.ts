@@ -141,14 +141,16 @@ export class BucketStore implements EnvironmentStore {
   }
 
   private failed(action: string, key: string, error: unknown): QuorateError {
-    return new QuorateError(
-      'QRT-STORE',
-      `cannot ${action} ${this.location}${key}: ${reasonOf(error)}`,
-      error instanceof QuorateError && error.code === 'QRT-STORE'
-        ? error.cure
-        : 'Check that the bucket can be reached, and that the credentials may list, read, write and delete there; then run the command again.',
-      { cause: error },
-    );
+    const message = `cannot ${action} ${this.location}${key}: ${reasonOf(error)}`;
+    return new QuorateError('QRT-STORE', message, this.fixOf(error), { cause: error });
+  }
+
+  private fixOf(error: unknown): string {
+    if (error instanceof QuorateError && error.code === 'QRT-STORE') return error.cure;
+    if (this.bucket.refusalOf(error) === 'unsupported') {
+      return 'The storage has to support conditional writes. If it cannot encrypt objects, give `quorate store move` the option --no-server-side-encryption.';
+    }
+    return 'Check that the bucket can be reached, and that the credentials may list, read, write and delete there; then run the command again.';
   }
 }
 

@@ -3,8 +3,10 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ENGINE } from '../support/labs/engine.js';
+import type { Lab } from '../support/labs/lab.js';
+import { MOUNT } from '../support/labs/lab-access.js';
 import { SERVERS } from '../support/labs/platform.js';
-import { nodeOn, RentedServers } from '../support/platforms/hosts/rented.js';
+import { nodeOn, quorateIn, RentedServers, TEAM_DIRECTORY } from '../support/platforms/hosts/rented.js';
 import { footprintOf, type Server } from '../support/platforms/hosts/servers.js';
 import { HAS_QEMU } from '../support/qemu/virtual-machine.js';
 import { HAS_RIG } from '../support/stock/rig.js';
@@ -23,6 +25,9 @@ describe.runIf(isPossible)('three servers with one address each, behind a jump h
   let two: Server;
   let three: Server;
   let spare: Server;
+  let colleague: Lab;
+  const journal = async (lab: Lab): Promise<{ kind: string; who: string; result: string }[]> =>
+    JSON.parse((await lab.quorate(['store', 'log', lab.environment, '--json'])).stdout).operations;
   const run = (server: Server, script: string) => rented.rig.run(server.name, script);
 
   beforeAll(async () => {
@@ -44,7 +49,7 @@ describe.runIf(isPossible)('three servers with one address each, behind a jump h
   });
 
   test('a deploy needs only SSH, and the next one has nothing to do, even without the image', async () => {
-    await rented.deploy([one, two, three], OLD);
+    expect(await rented.deploy([one, two, three], OLD)).toMatch(/only on this computer.*\n.*quorate store move/);
     const images = join(rented.lab.folder, '.quorate', 'images');
     rmSync(images, { recursive: true });
     expect(JSON.parse((await rented.quorate('deploy', '--auto-approve', '--json')).stdout).result).toBe('nothing');
@@ -108,11 +113,60 @@ describe.runIf(isPossible)('three servers with one address each, behind a jump h
     expect(await run(one, `port=8215; ${ask('')}`)).toBe('200');
   });
 
-  test('an upgrade on the same servers loses no write of a client that keeps its port', async () => {
-    const text = await rented.counting(one, () => rented.deploy([one, two, three], NEW));
+  test('one command shares store and state on a server outside the cluster; a clone and a login are all that a colleague needs', async () => {
+    await rented.detachClient();
+    const onMember = await rented.quorate('store move', '--ssh', `${two.address}:/home/admin`);
+    expect(onMember.text).toMatch(/QRT-STORE-EXPOSED: .* runs its node/);
+    expect(await run(two, 'ls /home/admin')).toBe('');
+    expect((await rented.quorate('store move', '--ssh', `jump:${TEAM_DIRECTORY}`)).exitCode).toBe(0);
+    rmSync(rented.lab.store, { recursive: true });
+    const keys = `grep -rl 'PRIVATE KEY' ${TEAM_DIRECTORY} | cut -d/ -f4 | sort -u; find ${TEAM_DIRECTORY} -perm /o=rwx`;
+    expect(await run(rented.jump, keys)).toBe('store');
+
+    colleague = await rented.hire([one, two, three]);
+    const { stdout } = await quorateIn(colleague, 'deploy', '--auto-approve', '--json');
+    expect(JSON.parse(stdout).result).toBe('nothing');
+    const terraform = ['terraform', `-chdir=cdktf.out/stacks/${colleague.environment}`, 'state', 'list'];
+    expect((await quorateIn(colleague, 'store exec', '--', ...terraform)).stdout).toContain('quorate_cluster.cluster');
+  });
+
+  test("the colleague's upgrade on the same servers locks the first operator out, and loses no write of a client that keeps its port", async () => {
+    const collide = async () => {
+      const polling = { timeout: timeout / 2, interval: 3_000 };
+      await expect
+        .poll(async () => (await journal(rented.lab)).at(-1), polling)
+        .toMatchObject({ kind: 'deploy', result: 'running' });
+      const refused = [await rented.quorate('step-down'), await rented.quorate('deploy', '--auto-approve')];
+      for (const { exitCode, text } of refused) {
+        expect(text).toMatch(/QRT-LOCKED: ssh:\/\/jump\S+ is locked by operator@/);
+        expect(exitCode).toBe(1);
+      }
+    };
+    const text = await rented.counting(one, async () => {
+      const upgrade = rented.deploy([one, two, three], NEW, colleague);
+      await Promise.all([upgrade, collide()]).finally(() => upgrade);
+      return await upgrade;
+    });
     expect(text).toContain('for a moment no host may fail');
     expect(text).not.toContain('bin/node');
     expect(nodeOn(await rented.lab.status(), one).address).toBe(`${one.address}:8220`);
+  });
+
+  test('the colleague restores a snapshot, and the journal says who did what', async () => {
+    const secrets = async () => (await rented.access.admin(one.address)).kv2(MOUNT);
+    await (await secrets()).put('team', { value: 'kept' });
+    expect((await quorateIn(colleague, 'snapshot take')).exitCode).toBe(0);
+    await (await secrets()).put('team', { value: 'a mistake' });
+    expect((await quorateIn(colleague, 'restore', '--snapshot', 'latest')).exitCode).toBe(0);
+    await rented.healthy([one, two, three], NEW);
+    await expect
+      .poll(async () => JSON.stringify(await (await secrets()).get('team')), { timeout: 30_000 })
+      .toContain('kept');
+
+    const done = (await journal(rented.lab)).filter(({ result }) => result === 'done');
+    const told = [...new Set(done.map(({ who, kind }) => `${who.split('@')[0]} ${kind}`))];
+    const expected = ['nobody deploy', 'nobody store-move', 'operator deploy', 'operator restore'];
+    expect(told.filter((one) => / (deploy|store-move|restore)$/.test(one))).toEqual(expected);
   });
 
   test('a server that is off is one problem, and another server takes its place', async () => {
@@ -126,7 +180,7 @@ describe.runIf(isPossible)('three servers with one address each, behind a jump h
         .poll(codes, { timeout: timeout / 10 })
         .toEqual([expect.stringMatching(`^QRT-HOST-UNREACHABLE .*${lost} --lost`)]);
       expect((await rented.quorate('remove', lost, '--lost')).exitCode).toBe(0);
-      rmSync(join(rented.lab.folder, '.quorate', 'images'), { recursive: true });
+      rmSync(join(rented.lab.folder, '.quorate', 'images'), { recursive: true, force: true });
       expect(await rented.deploy([one, spare, three], NEW)).toContain(`its data is still on ${two.address}`);
     });
     const after = await rented.lab.status();

@@ -1,9 +1,10 @@
 import { once } from 'node:events';
-import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Server as Listener } from 'node:net';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { expect } from 'vitest';
+import { newSshKeyPair } from '../../../../src/channel/index.js';
 import { nodeProgram } from '../../../../src/image/index.js';
 import { cacheDirectory } from '../../../../src/lib/index.js';
 import type { StatusReport } from '../../../../src/schema/index.js';
@@ -11,6 +12,7 @@ import { CountingClient, whileCounting } from '../../labs/counting-client.js';
 import { Lab } from '../../labs/lab.js';
 import { LabAccess } from '../../labs/lab-access.js';
 import { PAUSE_MS } from '../../labs/own-machines.js';
+import { SimulatedMac } from '../../mac.js';
 import type { Kind } from '../../stock/hypervisor.js';
 import { type Rig, startRig } from '../../stock/rig.js';
 import type { Image } from '../../stock/systems.js';
@@ -43,13 +45,27 @@ const WITHOUT_ROOT_AND_ROUTE = [
 /** An emulated processor misses heartbeats, and cannot take five logins a second. */
 const SPEED = { nspawn: { performanceMultiplier: 5 }, qemu: { performanceMultiplier: 10, measure: false } };
 
+/** The directory on the jump host that the operators' group shares. */
+export const TEAM_DIRECTORY = '/srv/quorate';
+
+/** As the guide to working in a team has it. */
+const TEAM = `groupadd operators
+usermod --append --groups operators admin
+useradd --create-home --password '*' --groups operators colleague
+install -d -m 2770 -g operators ${TEAM_DIRECTORY}`;
+
+/** The files of the project that change and are in its repository. */
+const COMMITTED = ['cdktf.json', 'hosts.json'];
+
 /**
  * Stock servers with one address each, and an operator without root who reaches nothing but a jump host's SSH server.
  * The test's own process is the cluster's client.
  */
 export class RentedServers {
   readonly footprints = new Map<Server, string>();
-  readonly access: LabAccess;
+  access: LabAccess;
+  readonly #checkouts: Lab[];
+  #mac: SimulatedMac | undefined;
 
   private constructor(
     private readonly kind: Kind,
@@ -59,6 +75,7 @@ export class RentedServers {
     private readonly line: Listener,
   ) {
     this.access = new LabAccess(lab);
+    this.#checkouts = [lab];
   }
 
   /** @param images of the first servers. @returns it, and these servers */
@@ -68,6 +85,7 @@ export class RentedServers {
     const rig = await startRig({ kind });
     const servers = await makeServers(rig, [...names, 'jump'], images);
     const jump = servers.pop() as Server;
+    await rig.run(jump.name, TEAM);
     const socket = join(rig.folder, 'jump.sock');
     const line = createServer((ssh) => void pipeline(ssh, connect(22, jump.address), ssh, () => undefined));
     await once(line.listen(socket), 'listening');
@@ -102,23 +120,57 @@ Host *
     this.footprints.set(server, await footprintOf(this.rig, server));
   }
 
+  /** Runs a command as the first operator. */
   quorate(command: string, ...more: string[]) {
-    const onLine = (line: string) => process.stdout.write(`${line}\n`);
-    return this.lab.quorate([command, this.lab.environment, ...more], { onLine });
+    return quorateIn(this.lab, command, ...more);
   }
 
-  /** @param engine `NAME@VERSION` */
+  /** Gives the test's client its own copy of the credentials, so that the store can leave the project. */
+  async detachClient(): Promise<void> {
+    await this.access.close();
+    const client = this.#clone();
+    cpSync(this.lab.store, client.store, { recursive: true });
+    this.access = new LabAccess(client);
+  }
+
+  /**
+   * A second operator on the simulated Mac, with a clone of the repository, their own SSH key, and their own account on
+   * the jump host.
+   */
+  async hire(servers: readonly Server[]): Promise<Lab> {
+    const colleague = this.#clone();
+    this.#mac = await SimulatedMac.start();
+    colleague.wrapper = this.#mac.wrapper;
+    const { privateKey, publicKey } = await newSshKeyPair('colleague');
+    const admit = (user: string) =>
+      `install -d -o ${user} -m 700 /home/${user}/.ssh; echo '${publicKey}' >> /home/${user}/.ssh/authorized_keys`;
+    await this.rig.run(this.jump.name, admit('colleague'));
+    for (const { name } of servers) await this.rig.run(name, admit('admin'));
+    const file = ({ home }: Lab, name: string) => join(home, '.ssh', name);
+    mkdirSync(file(colleague, ''));
+    writeFileSync(file(colleague, 'id_ed25519'), privateKey, { mode: 0o600 });
+    copyFileSync(file(this.lab, 'known_hosts'), file(colleague, 'known_hosts'));
+    const config = readFileSync(file(this.lab, 'config'), 'utf8').replace(
+      /^ *(IdentityFile|UserKnownHostsFile) .*\n/gm,
+      '',
+    );
+    writeFileSync(file(colleague, 'config'), `Host jump\n  User colleague\n${config}`);
+    for (const name of COMMITTED) copyFileSync(join(this.lab.folder, name), join(colleague.folder, name));
+    return colleague;
+  }
+
+  /** Changes the stack in every checkout. @param engine `NAME@VERSION` */
   declare(servers: readonly Server[], engine: string, more: object = {}): void {
     const clients = [`${this.rig.operator}/32`];
     const hosts = servers.map(({ address }) => ({ address }));
     const settings = { hosts, networks: { clients, operators: clients }, engine, ...SPEED[this.kind], ...more };
-    writeFileSync(join(this.lab.folder, 'hosts.json'), JSON.stringify(settings));
+    for (const { folder } of this.#checkouts) writeFileSync(join(folder, 'hosts.json'), JSON.stringify(settings));
   }
 
   /** Deploys, and expects a healthy cluster with one voter of this release on each server, and no other node. */
-  async deploy(servers: readonly Server[], engine: string): Promise<string> {
+  async deploy(servers: readonly Server[], engine: string, by = this.lab): Promise<string> {
     this.declare(servers, engine);
-    const { exitCode, text } = await this.quorate('deploy', '--auto-approve');
+    const { exitCode, text } = await quorateIn(by, 'deploy', '--auto-approve');
     expect(exitCode, text).toBe(0);
     await this.healthy(servers, engine);
     for (const { name } of servers) expect(await this.rig.run(name, 'ls /var/lib/quorate-services | wc -l')).toBe('1');
@@ -141,9 +193,16 @@ Host *
   async stop(): Promise<void> {
     await this.access.close();
     await this.rig.stop();
+    await this.#mac?.stop();
     this.line.close();
     // Its servers are gone, whether or not the cluster was destroyed.
-    rmSync(dirname(this.lab.folder), { recursive: true });
+    for (const { folder } of this.#checkouts) rmSync(dirname(folder), { recursive: true });
+  }
+
+  #clone(): Lab {
+    const clone = Lab.create({ label: 'clone', environment: this.lab.environment, main: STACK, variables: { CI: '' } });
+    this.#checkouts.push(clone);
+    return clone;
   }
 
   #trust({ address, hostKey }: Server): void {
@@ -158,6 +217,12 @@ Host *
     );
     await this.noteFootprint(server);
   }
+}
+
+/** Runs a command for the environment in an operator's checkout, and shows its output. */
+export function quorateIn(lab: Lab, command: string, ...more: string[]) {
+  const onLine = (line: string) => process.stdout.write(`${line}\n`);
+  return lab.quorate([...command.split(' '), lab.environment, ...more], { onLine });
 }
 
 export function nodeOn({ nodes }: StatusReport, { address }: Server): StatusReport['nodes'][number] {

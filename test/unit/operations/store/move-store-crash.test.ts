@@ -6,6 +6,7 @@ import { placesOf } from '../../../../src/environment/index.js';
 import { moveStore } from '../../../../src/operations/store/move-store.js';
 import { type StorePlace, storePlace } from '../../../../src/schema/index.js';
 import {
+  bucketOf,
   DiskStore,
   type EnvironmentStore,
   encodeJson,

@@ -1,0 +1,182 @@
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { CreateBucketCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3';
+import { execa } from 'execa';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { storeCommand } from '../../../../src/cli/store.js';
+import { openEnvironment, placesOf } from '../../../../src/environment/index.js';
+import { withAws } from '../../../support/aws/aws-server.js';
+import { type Handler, Trouble } from '../../../support/aws/trouble.js';
+import { HAS_ROOT_SSHD, Workstation } from '../../../support/channel/workstation.js';
+import { call } from '../../../support/cli/called.js';
+import { projectWith } from '../../../support/cli/project.js';
+import { serverDirectory, storeServer } from '../../../support/state/store-server.js';
+import { until } from '../../../support/until.js';
+
+const QUORATE = fileURLToPath(new URL('../../../../dist/quorate/main.mjs', import.meta.url));
+const LOCAL = { terraform: { backend: { local: { path: '../../../.quorate/prod/terraform.tfstate' } } } };
+const env = { CHECKPOINT_DISABLE: '1' };
+
+/** A project whose store has CAs, and whose local state has one resource. */
+async function deployed(configuration: object = {}) {
+  const folder = await projectWith({ ...LOCAL, ...configuration });
+  await openEnvironment(folder, 'prod').signer.prepare();
+  const instances = [{ schema_version: 0, attributes: { id: 'first' } }];
+  const provider = 'provider["terraform.io/builtin/terraform"]';
+  const resources = [{ mode: 'managed', type: 'terraform_data', name: 'first', provider, instances }];
+  const state = { version: 4, terraform_version: '1.6.0', serial: 3, lineage: 'ours', outputs: {}, resources };
+  writeFileSync(join(folder, '.quorate/prod/terraform.tfstate'), JSON.stringify(state));
+  return { folder, move: (...args: string[]) => call(storeCommand, folder, ['move', 'prod', ...args]) };
+}
+
+/** A clone with a module that waits in its apply until the file `go` exists. */
+async function cloneOf(project: string) {
+  const folder = await projectWith({}, JSON.parse(readFileSync(join(project, 'cdktf.json'), 'utf8')).context);
+  const module = `terraform {
+  backend "http" {}
+}
+resource "terraform_data" "first" {}
+resource "terraform_data" "second" {
+  provisioner "local-exec" { command = "touch waiting; for i in $(seq 1200); do [ -e go ] || sleep 0.1; done" }
+}`;
+  writeFileSync(join(folder, 'main.tf'), module);
+  const program = process.env['TERRAFORM_BINARY_NAME'] ?? 'terraform';
+  const terraform = (...args: string[]) =>
+    execa(process.execPath, [QUORATE, 'store', 'exec', 'prod', '--', program, ...args], {
+      ...{ cwd: folder, env, all: true, reject: false },
+    });
+  expect(await terraform('init')).toMatchObject({ exitCode: 0 });
+  const waits = () => until('the apply waits', async () => existsSync(join(folder, 'waiting')) || { not: '' }, 100_000);
+  return { folder, terraform, waits, go: () => writeFileSync(join(folder, 'go'), '') };
+}
+
+describe.runIf(HAS_ROOT_SSHD)('store and state on a server', () => {
+  async function server() {
+    const station = await Workstation.create();
+    return { station, sshd: await storeServer(station, 'ops'), directory: await serverDirectory() };
+  }
+
+  test('two clones share the state and its lock; what a lost connection kept from being saved is sent later', async () => {
+    const [{ station, directory, sshd }, { folder, move }] = [await server(), await deployed()];
+    expect(await move('--ssh', `ops:${directory}`)).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringMatching(/Only your account/),
+    });
+    expect(readdirSync(join(folder, '.quorate/prod'))).toContain('terraform.tfstate.moved');
+    const [first, second] = [await cloneOf(folder), await cloneOf(folder)];
+
+    expect(await first.terraform('plan', '-out=plan')).toMatchObject({
+      exitCode: 0,
+      all: expect.stringMatching(/1 to add/),
+    });
+    const apply = first.terraform('apply', 'plan');
+    await first.waits();
+    const locked = await second.terraform('plan');
+    expect(locked.all).toMatch(/QRT-LOCKED: .* is locked by .*operation terraform-apply/);
+    expect(locked.exitCode).toBe(1);
+
+    await sshd.stop();
+    first.go();
+    expect((await apply).all).toContain('QRT-STATE-UNSENT');
+    await station.write('.ssh/config');
+    await storeServer(station, 'ops');
+    expect((await first.terraform('plan', '-detailed-exitcode')).all).toMatch(/sent the Terraform state.*No changes/s);
+    expect((await second.terraform('state', 'list')).stdout).toBe('terraform_data.first\nterraform_data.second');
+    expect(readFileSync(join(first.folder, '.terraform/terraform.tfstate'), 'utf8')).toContain('"password": null');
+  }, 300_000);
+
+  test("is refused on the cluster's host and where its snapshots go, under any name", async () => {
+    const { station, directory } = await server();
+    const config = readFileSync(join(station.home, '.ssh/config'), 'utf8');
+    await station.write('.ssh/config', config, 'Host vault-1', 'HostName ops');
+    const copyTo = (storage: object) => ({ resource: { quorate_cluster: { cluster: { snapshots: { storage } } } } });
+    for (const [configuration, reason] of [
+      [{ locals: { quorate_hosts: [{ address: 'vault-1' }] } }, 'ops is its host vault-1'],
+      [copyTo({ sftp: { host: 'OPS', host_key: 'ssh-ed25519 another' } }), 'ops receives the copies'],
+      [copyTo({ bucket: 'copies', endpoint: 'https://ops:9000' }), 'ops receives the copies'],
+    ] as const) {
+      const { folder, move } = await deployed(configuration);
+      expect((await move('--ssh', `ops:${directory}`)).stderr).toMatch(new RegExp(`QRT-STORE-EXPOSED.*${reason}`));
+      expect([placesOf(folder).stores, readdirSync(directory)]).toEqual([{}, []]);
+    }
+  });
+
+  test('moves nothing to a missing directory or onto another state, and moves on to another server', async () => {
+    const [{ directory }, { folder, move }] = [await server(), await deployed()];
+    expect((await move('--ssh', `ops:${directory}/typo`)).stderr).toContain('install -d -m 2770');
+    mkdirSync(join(directory, 'state'));
+    writeFileSync(join(directory, 'state/terraform.tfstate'), '{"lineage":"theirs","serial":1}');
+    expect((await move('--ssh', `ops:${directory}`)).stderr).toContain('QRT-STORE-TAKEN');
+    expect(placesOf(folder)).toMatchObject({ stores: expect.not.objectContaining({ prod: expect.anything() }) });
+
+    const [second, third] = [await serverDirectory(), await serverDirectory()];
+    const authorities = await openEnvironment(folder, 'prod').signer.authorities();
+    for (const next of [second, third]) expect(await move('--ssh', `ops:${next}`)).toMatchObject({ exitCode: 0 });
+    expect((await move('--ssh', `ops:${third}`)).stdout).toMatch(/store of prod is already.*\n.*state is already/);
+    expect(await openEnvironment(folder, 'prod').signer.authorities()).toEqual(authorities);
+    expect(readFileSync(join(third, 'state/terraform.tfstate'), 'utf8')).toContain('"ours"');
+    expect(readdirSync(join(second, 'state'))).toEqual(expect.not.arrayContaining(['terraform.tfstate']));
+    expect(readFileSync(join(second, 'store/working/authorities'), 'utf8')).not.toContain('PRIVATE KEY');
+  });
+});
+
+describe('store and state in S3-compatible storage', () => {
+  const aws = withAws();
+  const region = 'us-east-1';
+  let count = 0;
+
+  async function storage(handler?: Handler) {
+    const client = new S3Client({ region, endpoint: aws.url, forcePathStyle: true });
+    const proxy = new Trouble(aws.url, handler);
+    onTestFinished(() => proxy.close().finally(() => client.destroy()));
+    count += 1;
+    const [keys, state] = [`keys-${count}`, `state-${count}`];
+    for (const Bucket of [keys, state]) await client.send(new CreateBucketCommand({ Bucket }));
+    const list = async (Bucket: string) =>
+      (await client.send(new ListObjectsV2Command({ Bucket }))).Contents?.map(({ Key }) => Key) ?? [];
+    return { keys, state, list, at: ['--endpoint', await proxy.listen(), '--region', region, '--bucket', keys] };
+  }
+
+  test('are in two buckets, also where the storage cannot encrypt', async () => {
+    const unsupported = { status: 501, headers: {}, body: '<Error><Code>NotImplemented</Code></Error>' };
+    const { keys, state, list, at } = await storage(async (question, pass) =>
+      question.headers['x-amz-server-side-encryption'] ? unsupported : await pass(question),
+    );
+    const { folder, move } = await deployed();
+    expect((await move(...at, '--state-bucket', keys)).stderr).toContain('QRT-KEYS-BESIDE-STATE');
+    expect((await move(...at, '--state-bucket', state)).stderr).toContain('--no-server-side-encryption');
+    expect(await move(...at, '--state-bucket', state, '--no-server-side-encryption')).toMatchObject({ exitCode: 0 });
+    expect(await list(state)).toEqual(['quorate-state/prod/lock', 'quorate-state/prod/terraform.tfstate']);
+    const clone = await cloneOf(folder);
+    clone.go();
+    expect(await clone.terraform('apply', '-auto-approve')).toMatchObject({
+      exitCode: 0,
+      all: expect.stringMatching(/1 added/),
+    });
+    expect(await list(state)).toContain('quorate-state/prod/terraform.tfstate.backup');
+  }, 300_000);
+
+  test('a store that moves alone says that the state stays, which can follow later', async () => {
+    const [{ state, at }, { folder, move }] = [await storage(), await deployed()];
+    expect((await move(...at)).stderr).toContain('exists only on this computer');
+    expect((await move('--state-bucket', state)).stdout).toMatch(/already in.*\nits Terraform state is in/);
+    expect(placesOf(folder).states['prod']).toMatchObject({ bucket: state, endpoint: at[1] });
+  });
+
+  test.each(['if-none-match', 'if-match'])('storage that ignores %s is refused', async (ignored) => {
+    const { keys, list, at } = await storage(({ headers: { [ignored]: _, ...headers }, ...question }, pass) =>
+      pass({ ...question, headers }),
+    );
+    const { stderr } = await (await deployed()).move(...at);
+    expect(stderr).toMatch(new RegExp(`QRT-STORE-CONDITIONS.*ignores ${ignored}`, 'i'));
+    expect(await list(keys)).toEqual([]);
+  });
+
+  test('the bucket of the snapshot copies is refused', async () => {
+    const { keys, at } = await storage();
+    const snapshots = { storage: { bucket: keys, endpoint: at[1] } };
+    const { move } = await deployed({ resource: { quorate_cluster: { cluster: { snapshots } } } });
+    expect((await move(...at)).stderr).toContain('QRT-STORE-EXPOSED');
+  });
+});
