@@ -12,6 +12,7 @@ import {
   isOnServer,
   SecretsStore,
   SplitStore,
+  type SshLocation,
   type StoreLocation,
 } from '../state/index.js';
 import { vouchBy } from './external-ca.js';
@@ -44,10 +45,20 @@ export function storeOf(projectDir: string, name: string, paths: EnvironmentPath
 /** Opens the store at a place; without a place, in the environment's directory. */
 export function openStore(place: StoreLocation | undefined, paths: EnvironmentPaths): EnvironmentStore {
   if (place === undefined) return new DiskStore(paths.home);
-  if (isOnServer(place)) return new BucketStore(place);
+  if (isOnServer(place)) return onServer(place);
   const { region, kms_key_id: kmsKeyId, secrets_prefix: prefix } = place;
   const bucket = new BucketStore(place, place.service && STORAGE_TOKENS[place.service]);
   return prefix === null ? bucket : new SplitStore(new SecretsStore({ region, kmsKeyId }, prefix), bucket);
+}
+
+const onServers = new Map<string, EnvironmentStore>();
+
+/** Each keeps an SSH session open, and a long-running command opens its environment again and again. */
+function onServer(place: SshLocation): EnvironmentStore {
+  const key = JSON.stringify(place);
+  const store = onServers.get(key) ?? new BucketStore(place);
+  onServers.set(key, store);
+  return store;
 }
 
 /**

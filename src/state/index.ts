@@ -33,7 +33,6 @@ export {
   type BucketLocation,
   bucketOf,
   directoryAt,
-  hostOf,
   isOnServer,
   objectsAt,
   type SshLocation,

@@ -45,7 +45,7 @@ export function bucketOf(location: StoreLocation | undefined): BucketLocation | 
 }
 
 /** The login to the server of a location. */
-export function hostOf({ ssh: address, user, port, host_key }: SshLocation): z.infer<typeof host> {
+function hostOf({ ssh: address, user, port, host_key }: SshLocation): z.infer<typeof host> {
   return { address, user, port, host_key, identity_file: null };
 }
 
