@@ -46,7 +46,7 @@ export async function readHistory(
   const present = (await listOperations(store)).map(
     (keys) => async () => (await readEntries(store, keys)).map(({ entry }) => entry),
   );
-  const reads = [...kept, ...present].slice(-last);
+  const reads = [...kept, ...present.toReversed()].slice(-last);
   const operations: (readonly JournalEntry[])[] = [];
   for (let next = 0; next < reads.length; next += AT_ONCE) {
     operations.push(...(await Promise.all(reads.slice(next, next + AT_ONCE).map((read) => read()))));

@@ -17,8 +17,14 @@ interface Version {
 
 const BUCKET = 'acme';
 
+/** Whether the condition of a write holds. */
+function holds({ headers }: IncomingMessage, present: Version | undefined): boolean {
+  const etag = present?.body ? `"${present.id}"` : undefined;
+  return headers['if-none-match'] ? etag === undefined : (headers['if-match'] ?? etag) === etag;
+}
+
 /**
- * The calls of S3 that stores use, on one versioned bucket, without pages and conditions. The emulator has the rest,
+ * The calls of S3 that stores use, on one versioned bucket, without pages. The emulator has the rest,
  * and takes a minute to install.
  */
 export class VersionedBucket {
@@ -78,6 +84,8 @@ export class VersionedBucket {
     } else if (request.method === 'GET') {
       if (present?.body) response.writeHead(200, { etag: `"${present.id}"` }).end(present.body);
       else response.writeHead(404).end('<Error><Code>NoSuchKey</Code></Error>');
+    } else if (request.method === 'PUT' && !holds(request, present)) {
+      response.writeHead(412).end('<Error><Code>PreconditionFailed</Code></Error>');
     } else if (request.method === 'PUT') {
       const id = randomUUID();
       this.#versions.unshift({ key, id, body });
