@@ -37,7 +37,7 @@ const ARROWS = {
     'distribution',
   ],
   sandbox: ['environment', 'cluster', 'custody', 'image', 'engine', 'snapshots', 'cloud-clients'],
-  terraform: ['review', 'environment', 'platforms', 'cluster', 'engine', 'distribution'],
+  terraform: ['review', 'environment', 'platforms', 'cluster', 'image', 'engine', 'distribution'],
   review: ['platforms/resources'],
   environment: [
     'platforms',

@@ -8,6 +8,7 @@ import {
   type Environment,
   environmentOf,
   projectFolder,
+  sharedStateOf,
   terraformLockHolder,
 } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
@@ -38,7 +39,9 @@ export function downCommand(shell: Shell = processShell): Command {
           await refuseDuringOperation(environment);
         }
         await takeDown(environment, force);
-        const left = removeState(projectFolder(shell.cwd), environment.name);
+        const left = sharedStateOf(environment.name, environment.paths)
+          ? null
+          : removeState(projectFolder(shell.cwd), environment.name);
         if (left !== null) shell.note(left);
         shell.note(what === '' ? `${name}: there is nothing here` : `${name} is gone: ${what}`);
         return EXIT.done;
@@ -49,7 +52,7 @@ export function downCommand(shell: Shell = processShell): Command {
 
 /** Refuses while an operation runs: a running deploy would go on creating machines after the removal. */
 async function refuseDuringOperation({ name, store, paths }: Environment): Promise<void> {
-  const holder = await currentHolder(store);
+  const holder = (await currentHolder(store)) ?? (await sharedStateOf(name, paths)?.holder());
   if (holder) {
     throw atWork(
       name,

@@ -58,7 +58,13 @@ async function exec(shell: Shell, name: string, [program = '', ...args]: readonl
   }
 }
 
-async function run(shell: Shell, file: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
+/** Runs a program on the terminal, and returns its exit code. */
+export async function run(
+  shell: Shell,
+  file: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Promise<number> {
   const child = spawn(file, args, { cwd: shell.cwd, env, stdio: 'inherit' });
   // A terminal sends Ctrl-C to the command as well, and Terraform takes a second one as the order to stop at once.
   const ignore = () => undefined;

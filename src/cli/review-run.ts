@@ -33,7 +33,13 @@ export async function reviewStack(
 ): Promise<{ plan: StackPlan; review: Review }> {
   planning.note(`planning ${name} …`);
   const { planStack } = await import('../terraform/stack-plan.js');
-  const plan = await planStack(name, { ...planning, beforePlan: (stack) => logInToHosts(stack, planning.cwd) });
+  const plan = await planStack(name, {
+    ...planning,
+    beforePlan: async (stack) => {
+      await planning.beforePlan?.(stack);
+      await logInToHosts(stack, planning.cwd);
+    },
+  });
   if (plan.complaint !== null) planning.note(plan.complaint);
   try {
     const source = { ...plan, environment: name };

@@ -22,6 +22,7 @@ import { environmentOf, isRehearsal, RehearsalPlatform, RehearsalState } from '.
 import { resolveReleases } from './releases.js';
 import { keepRenamedState, originalName } from './renamed.js';
 import { assertSealPossible } from './seal-rules.js';
+import { useSharedState } from './shared-state.js';
 
 const NO_REPLICATION =
   "Replication needs Vault Enterprise, which Quorate does not run. Instead ship snapshots (Snapshots.every('1h').copyTo(…)), " +
@@ -52,6 +53,7 @@ export class HaCluster extends Construct {
     const stack = TerraformStack.of(this);
     const environment = environmentOf(stack, rehearsal);
     if (!rehearsal) keepRenamedState(stack);
+    if (!rehearsal) useSharedState(this, stack);
     new RehearsalState(this, 'state', rehearsal);
     const { engine, snapshots } = props;
     const platform: Platform = rehearsal ? new RehearsalPlatform(props.platform) : props.platform;

@@ -106,7 +106,9 @@ export async function applyPlan(
     const own = { [PROGRESS_FILE]: file, ...(approved !== undefined && { [APPROVED_BY]: approved }) };
     const env = { ...own, ...(await provider.variablesToApply()) };
     const onStart = (pid: number) => provider.handOver(pid, own);
-    const { succeeded, interrupted } = await runTerraform(args, { folder, env, onStart, onLine, onInterrupt });
+    const run = await runTerraform(args, { folder, env, onStart, onLine, onInterrupt });
+    const { succeeded, interrupted, stateError } = run;
+    if (stateError) for (const list of [problems, errors]) list.push(`Error: ${stateError}`);
     // Interrupted work closes its journal and gives up the lock.
     await provider.end();
     const seconds = (performance.now() - started) / 1000;

@@ -6,6 +6,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { execa } from 'execa';
 import * as z from 'zod';
 import { maskShapes, QuorateError } from '../schema/index.js';
+import { stateErrorIn, stateWrapper } from './shared-state.js';
 
 /** Name or path of the binary, as cdktf reads it: Terraform or OpenTofu. */
 export function terraformBinary(): string {
@@ -18,6 +19,8 @@ interface TerraformRun {
   readonly interrupted: boolean;
   /** Its whole output: standard output and standard error, in order. */
   readonly output: string;
+  /** Why a shared state could not be locked, read or saved. */
+  readonly stateError: string | null;
 }
 
 interface TerraformOptions {
@@ -46,7 +49,9 @@ export async function runTerraform(args: readonly string[], options: TerraformOp
   const output = openSync(file, 'a', 0o600);
   let interrupted = false;
   try {
-    const child = spawn(terraformBinary(), args, {
+    const wrapper = stateWrapper(options.folder);
+    const [program = '', ...words] = [...wrapper, terraformBinary(), ...args];
+    const child = spawn(program, words, {
       cwd: options.folder,
       env: { ...process.env, TF_IN_AUTOMATION: '1', ...options.env },
       stdio: ['ignore', output, output],
@@ -54,7 +59,7 @@ export async function runTerraform(args: readonly string[], options: TerraformOp
     });
     if (child.pid !== undefined) options.onStart?.(child.pid);
     const interrupt = () => {
-      if (!interrupted) child.kill('SIGINT');
+      if (!interrupted) child.kill(wrapper.length > 0 ? 'SIGTERM' : 'SIGINT');
       interrupted = true;
       options.onInterrupt?.();
     };
@@ -66,7 +71,9 @@ export async function runTerraform(args: readonly string[], options: TerraformOp
         child.once('exit', resolve);
       });
       tail?.close();
-      return { succeeded: code === 0, interrupted, output: readFileSync(file, 'utf8') };
+      const printed = readFileSync(file, 'utf8');
+      const stateError = wrapper.length > 0 && code !== 0 ? stateErrorIn(printed) : null;
+      return { succeeded: code === 0, interrupted, output: printed, stateError };
     } finally {
       process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
       tail?.close();

@@ -149,6 +149,7 @@ async function planFolder(
       await initialize(stack);
       planned = await runTerraform(args, { folder, env });
     }
+    if (planned.stateError) throw planningFailed(`planning ${stack.name} failed`, planned.stateError);
     const halfMade = planned.succeeded || destroy ? [] : await taintedIn(stack, planned.output);
     if (isWhole && (await keepWhole(stack, halfMade, isWhole))) {
       note?.(
@@ -199,7 +200,7 @@ async function initialize({ name, folder }: SynthesisedStack): Promise<void> {
   if (!run.succeeded && !run.interrupted && /\binit -upgrade\b/.test(run.output)) {
     run = await runTerraform([...args, '-upgrade'], { folder });
   }
-  if (!run.succeeded) throw planningFailed(`initializing ${name} in ${folder} failed`, run.output);
+  if (!run.succeeded) throw planningFailed(`initializing ${name} in ${folder} failed`, run.stateError ?? run.output);
 }
 
 function skipsRefresh(env: NodeJS.ProcessEnv): boolean {

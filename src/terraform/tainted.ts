@@ -3,6 +3,7 @@ import { execa } from 'execa';
 import * as z from 'zod';
 import type { StoredObject } from '../platforms/index.js';
 import { runTerraform, terraformBinary } from './run.js';
+import { stateWrapper } from './shared-state.js';
 import type { SynthesisedStack } from './synthesis.js';
 
 const state = z.object({
@@ -49,7 +50,8 @@ export function forbiddenIn(output: string): readonly string[] {
 export async function taintedIn(stack: SynthesisedStack, output: string): Promise<readonly HalfMade[]> {
   const forbidden = forbiddenIn(output);
   if (forbidden.length === 0) return [];
-  const pulled = await execa(terraformBinary(), ['state', 'pull'], {
+  const [program, ...words] = [...stateWrapper(stack.folder), terraformBinary(), 'state', 'pull'];
+  const pulled = await execa(program, words, {
     cwd: stack.folder,
     reject: false,
     stdin: 'ignore',

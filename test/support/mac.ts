@@ -35,6 +35,7 @@ ip link set lo up; ip address del 127.0.0.1/8 dev lo; ip address add 127.0.0.1/3
 mount --rbind /proc proc; mount --bind /usr/bin linux; mount --bind "$2" node
 case $2 in /usr/bin/*) ;; *) mount --bind bin/node "$2" ;; esac
 for hidden in /dev/shm /sys /proc; do mount -t tmpfs -o ro none $hidden; done
+mount -n --bind passwd /etc/passwd
 mount -n --bind sbin /usr/sbin; mount -n --bind bin /usr/bin
 exec linux/unshare --user /bin/sh -c 'echo up; read -r _'`;
 
@@ -104,6 +105,8 @@ function install(folder: string): void {
   for (const name of ['bin', 'sbin', 'linux', 'proc', 'private']) mkdirSync(join(folder, name));
   symlinkSync('private', join(folder, 'var'));
   writeFileSync(join(folder, 'node'), '');
+  // ssh does not run for a user without an entry.
+  writeFileSync(join(folder, 'passwd'), `operator:x:${UID}:${GID}::/Users/operator:/bin/sh\n`);
   const offer = (name: string, as = name) => {
     if (!existsSync(`/usr/bin/${name}`)) return;
     const real = realpathSync(`/usr/bin/${name}`);

@@ -17,6 +17,7 @@ import {
   QuorateError,
   USUAL_ARCHITECTURE,
 } from '../../schema/index.js';
+import { bucketOf } from '../../state/index.js';
 
 /** What the caller provides for baking an image. */
 export interface ImageWork {
@@ -57,7 +58,7 @@ export async function bakeImage(declared: DeclaredImage, work: ImageWork): Promi
     ...work,
     images: environmentPaths(work.projectDir, '').images,
     inputs,
-    store: environment === null ? undefined : placesOf(work.projectDir).stores[environment],
+    store: environment === null ? undefined : bucketOf(placesOf(work.projectDir).stores[environment]),
     acquire: () => acquire(declared, architectureOf(inputs), work),
     progress: (line) => work.progress(`image: ${line}`),
   });

@@ -6,7 +6,7 @@ import { SealedStore } from '../../custody/index.js';
 import { type Environment, placesOf } from '../../environment/index.js';
 import { isRemote } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
-import { DiskStore, isDenied } from '../../state/index.js';
+import { bucketOf, DiskStore, isDenied } from '../../state/index.js';
 
 /** What Terraform records of the backend when a directory is initialised. */
 const initialised = z.looseObject({
@@ -56,7 +56,7 @@ export function storeProblem(
       `Run \`quorate store move ${name}\` on a permanent host to get a shared store, and commit cdktf.json.`,
     );
   }
-  const place = placesOf(join(paths.root, '..')).stores[name];
+  const place = bucketOf(placesOf(join(paths.root, '..')).stores[name]);
   if (!place || place.secrets_prefix !== null || place.bucket !== backend.bucket) return null;
   return new QuorateError(
     'QRT-KEYS-BESIDE-STATE',

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { type ClusterSpec, membersOf } from '../../cluster/index.js';
-import type { Environment } from '../../environment/index.js';
+import { type Environment, sharedStateOf } from '../../environment/index.js';
 import { isRemote } from '../../platforms/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { DiskStore } from '../../state/index.js';
@@ -17,7 +17,7 @@ export async function assertNoCloud(environment: Environment): Promise<void> {
   if (!(await isRemote(environment))) return;
   const { name } = environment;
   const machines = await machinesOf(environment);
-  const left = machines.length > 0 ? machines : await resourcesIn(join(environment.paths.home, 'terraform.tfstate'));
+  const left = machines.length > 0 ? machines : await resourcesIn(environment);
   if (left.length === 0) return;
   throw new QuorateError(
     'QRT-ELSEWHERE',
@@ -65,8 +65,12 @@ async function machinesOf({ name, site }: Environment): Promise<readonly string[
 const state = z.object({ resources: z.array(z.object({ mode: z.string(), type: z.string(), name: z.string() })) });
 
 /** Resources of other providers that this Terraform state manages: without it nobody would find them again. */
-async function resourcesIn(file: string): Promise<readonly string[]> {
-  const text = await readFile(file, 'utf8').catch(() => '');
+async function resourcesIn({ name, paths }: Environment): Promise<readonly string[]> {
+  const shared = sharedStateOf(name, paths);
+  const file = shared?.location ?? join(paths.home, 'terraform.tfstate');
+  const text = shared
+    ? Buffer.from((await shared.read()) ?? []).toString()
+    : await readFile(file, 'utf8').catch(() => '');
   if (text.trim() === '') return [];
   try {
     return state

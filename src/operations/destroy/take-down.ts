@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { FactsStore, joiningProblem, problemError, readSpec } from '../../cluster/index.js';
 import { stopBalancer } from '../../drivers/index.js';
-import { assertOwnStore, type Environment, forgetRefusal } from '../../environment/index.js';
+import { assertOwnStore, type Environment, forgetRefusal, sharedStateOf } from '../../environment/index.js';
 import { drillSockets } from '../../sandbox/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { DiskStore } from '../../state/index.js';
@@ -30,6 +30,7 @@ export async function takeDown(environment: Environment, force: boolean): Promis
   }
   await stopBalancer(paths.root, name);
   await driver.sweep(name);
+  await sharedStateOf(name, paths)?.remove();
   // A store on disk is deleted with the directory below.
   if (!(store instanceof DiskStore)) await store.erase('');
   for (const folder of [await drillSockets(environment), paths.home])

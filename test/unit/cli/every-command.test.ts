@@ -110,6 +110,8 @@ const APART: Readonly<Record<string, string>> = {
   'provider install': 'is about this computer',
   'provider export': 'writes files on this computer',
   'store move': 'moves lock and journal with the store: test/long/aws-clients/move-store.test.ts',
+  'store log': 'prints the journal: test/unit/cli/store.test.ts',
+  'store exec': 'runs a command of the user, which prints what it likes',
   down: 'takes the store away, and with it the journal',
 };
 
