@@ -111,7 +111,9 @@ export async function applyPlan(
       provider.handOver(pid, own);
       if (plan.paths) forget = recordApply(plan.paths, pid);
     };
-    const { succeeded, interrupted } = await runTerraform(args, { folder, env, onStart, onLine, onInterrupt });
+    const run = await runTerraform(args, { folder, env, onStart, onLine, onInterrupt });
+    const { succeeded, interrupted, stateError } = run;
+    if (stateError) for (const list of [problems, errors]) list.push(`Error: ${stateError}`);
     // Interrupted work closes its journal and gives up the lock.
     await provider.end();
     const seconds = (performance.now() - started) / 1000;

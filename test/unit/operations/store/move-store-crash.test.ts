@@ -6,6 +6,7 @@ import { placesOf } from '../../../../src/environment/index.js';
 import { moveStore } from '../../../../src/operations/store/move-store.js';
 import { type StorePlace, storePlace } from '../../../../src/schema/index.js';
 import {
+  bucketOf,
   DiskStore,
   type EnvironmentStore,
   encodeJson,
@@ -115,7 +116,7 @@ test.each([
     expect(isNamed && (await authoritiesOf(old)) !== undefined, `after ${effects} effects`).toBe(false);
 
     await move();
-    const there = opened(placesOf(projectDir).stores[NAME], home);
+    const there = opened(bucketOf(placesOf(projectDir).stores[NAME]), home);
     expect((await authoritiesOf(there))?.client).toEqual(client);
     for (const key of DOCUMENTS)
       expect(Buffer.from((await there.get(key))?.body ?? []).toString()).toBe(JSON.stringify(key));
