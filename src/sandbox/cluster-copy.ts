@@ -21,6 +21,7 @@ import {
   hasCode,
   listenerOf,
   QuorateError,
+  type SealConfiguration,
   SHARED_MEMORY,
   type SnapshotManifest,
 } from '../schema/index.js';
@@ -32,6 +33,7 @@ import {
   sealEndpoints,
   settingsOf,
 } from './cluster-seal.js';
+import type { Enclosure } from './enclosure.js';
 import { assertLinux, Isolation, removeAll, type SandboxPaths } from './isolation.js';
 import { stopLeftoverNetwork } from './network/network.js';
 import type { IsolationReport } from './network/protocol.js';
@@ -47,15 +49,25 @@ export interface CopyOrder {
   readonly shares: readonly string[];
   /** @default that of the stack's image */
   readonly engine?: EngineBinary;
+  /** Where it runs; the copy closes its enclosure. @default on the local host */
+  readonly place?: CopyPlace;
+}
+
+/** An open enclosure, and how an engine in it uses the cluster's seal. */
+export interface CopyPlace {
+  readonly enclosure: Enclosure;
+  readonly settings: (engine: EngineBinary, state?: CopySeal) => SandboxSettings;
+  /** The error for an empty engine that does not serve, if its access to the seal key is the likely cause. */
+  readonly denied: (cause: NotServing) => QuorateError | null;
 }
 
 /** A snapshot of an environment's cluster, restored in the sandbox. Operators log in to it as they do to the cluster. */
 export class ClusterCopy {
   private constructor(
     private readonly environment: Environment,
-    private readonly sandbox: Sandbox,
+    private readonly sandbox: Sandbox<Enclosure>,
     private engine: EngineBinary,
-    private readonly settings: (engine: EngineBinary, state?: CopySeal) => SandboxSettings,
+    private readonly settings: CopyPlace['settings'],
   ) {}
 
   /**
@@ -72,21 +84,22 @@ export class ClusterCopy {
   ): Promise<ClusterCopy> {
     const { access, spec, signal, progress } = work;
     const { seal } = runtimeConfigurationOf(spec);
-    assertLinux();
-    assertUsable(seal);
+    if (!order.place) {
+      assertLinux();
+      assertUsable(seal);
+    }
     await ensureLocal(access, manifest);
     // The archive is verified while the engine starts, which is mostly waiting.
     const verified = environment.snapshots.verify(manifest);
     verified.catch(() => undefined);
     const engine = order.engine ?? (await engineBinary(environment, spec));
     const members = (await (await environment.site()).machines()).filter(({ role }) => role === 'member');
-    const paths = await emptyPaths(environment);
-    let isolation: Isolation | undefined;
+    const {
+      enclosure: isolation,
+      settings,
+      denied,
+    } = order.place ?? (await openLocally(environment, seal, manifest, engine));
     try {
-      const given = await sealAccess(environment, seal, manifest, paths.keys);
-      const settings = ({ plugins }: EngineBinary, state?: CopySeal) => settingsOf(seal, given, plugins, state);
-      for (const path of [paths.folder, paths.sockets]) await mkdir(path, { recursive: true, mode: 0o700 });
-      isolation = await Isolation.open(paths, [...sealEndpoints(seal), ...(given.servers ?? [])], settings(engine));
       await isolation.forbid(
         members
           .flatMap(({ address }) => [listenerOf(address, 'cluster'), listenerOf(address, 'api')])
@@ -96,7 +109,7 @@ export class ClusterCopy {
       progress(`isolated: only ${interfaces.join(', ')}, ${refused} addresses of the cluster unreachable`);
       const sandbox = await Sandbox.in(isolation, signal);
       const root = await sandbox.initialize(engine, settings(engine)).catch((error: unknown) => {
-        throw (error instanceof NotServing && deniedToOperator(seal, error)) || error;
+        throw (error instanceof NotServing && denied(error)) || error;
       });
       await verified;
       onInitialized();
@@ -107,7 +120,7 @@ export class ClusterCopy {
       if (force || !(await sandbox.serves())) await copy.restartWith(engine, shares);
       return copy;
     } catch (error) {
-      await (isolation?.close() ?? removeAll(paths.leftovers));
+      await isolation.close();
       throw error;
     }
   }
@@ -175,6 +188,25 @@ export class ClusterCopy {
   async close(): Promise<void> {
     await this.sandbox.engine.close();
     await this.sandbox.isolation.close();
+  }
+}
+
+async function openLocally(
+  environment: Environment,
+  seal: SealConfiguration,
+  manifest: SnapshotManifest,
+  engine: EngineBinary,
+): Promise<CopyPlace> {
+  const paths = await emptyPaths(environment);
+  try {
+    const given = await sealAccess(environment, seal, manifest, paths.keys);
+    const settings: CopyPlace['settings'] = ({ plugins }, state) => settingsOf(seal, given, plugins, state);
+    for (const path of [paths.folder, paths.sockets]) await mkdir(path, { recursive: true, mode: 0o700 });
+    const enclosure = await Isolation.open(paths, [...sealEndpoints(seal), ...(given.servers ?? [])], settings(engine));
+    return { enclosure, settings, denied: (cause) => deniedToOperator(seal, cause) };
+  } catch (error) {
+    await removeAll(paths.leftovers);
+    throw error;
   }
 }
 

@@ -26,10 +26,12 @@ import {
   isOwnTransit,
   QuorateError,
   type SealConfiguration,
+  type SealKey,
   type SnapshotManifest,
 } from '../schema/index.js';
 import { generationsIn } from '../snapshots/index.js';
-import { KEYS, PLUGINS } from './isolation.js';
+import { KEYS } from './enclosure.js';
+import { PLUGINS } from './isolation.js';
 import { endpointIn, keyServicesOf } from './key-services.js';
 import type { Opening } from './network/network.js';
 import type { Endpoint } from './network/protocol.js';
@@ -49,6 +51,7 @@ export interface SealAccess extends Pick<SandboxSettings, 'keys' | 'variables'> 
 
 /** A token of the operator is valid for at least ten minutes when it is handed out. */
 const TOKEN_MS = 9 * 60_000;
+const NONE = { token: undefined, keys: [] };
 const OWN_SERVER = { address: '127.0.0.1', port: CREDENTIALS_PORT };
 
 /** What the operator needs to use the key of a seal that has no stored credentials. */
@@ -97,24 +100,63 @@ export async function sealAccess(
   manifest: SnapshotManifest,
   inMemory: string,
 ): Promise<SealAccess> {
-  const { working, signer } = environment;
-  const none = { token: undefined, keys: [] };
-  if (seal.type === 'peers') return await peerKeys(environment, manifest, inMemory);
-  if (seal.type === 'static') return { secrets: { ...none, keys: await staticSealKeys(working, seal.key_id) } };
-  if (isOwnTransit(seal)) {
-    const serverCa = bundle((await signer.authorities()).server);
-    return { secrets: { ...none, token: await sealTokenFor(environment, 'drill') }, serverCa };
-  }
-  if (seal.type === 'awskms') {
-    return { secrets: { ...none, credentials: await readFile(seal.credentials_file ?? '', 'utf8') } };
-  }
   if (usesOperator(seal)) {
     const identity = operatorIdentity(seal);
     const servers = [{ ...OWN_SERVER, server: identityServer(identity, () => undefined) }];
-    return { secrets: none, variables: identity.variables, servers };
+    return { secrets: NONE, variables: identity.variables, servers };
+  }
+  if (seal.type !== 'peers') return await storedAccess(environment, seal);
+  const { secrets, keys, token } = await peerKeys(environment, manifest, OWN_SERVER);
+  if (token !== undefined) return { secrets, servers: [{ ...OWN_SERVER, server: transitServer(token, () => keys) }] };
+  // Fails if somebody else has put a directory there.
+  await mkdir(inMemory, { mode: 0o700 });
+  for (const key of keys) await writeFile(join(inMemory, key.id), key.key, { mode: 0o600 });
+  return { secrets, keys: inMemory };
+}
+
+/** What a machine needs for the seal. */
+interface MachineSealAccess extends Pick<SealAccess, 'secrets' | 'serverCa'> {
+  /** Whether the copy uses the cloud identity of the machine's engine. */
+  readonly identity: boolean;
+  /** The keys of a peer seal, by their paths in the sandbox. @default none */
+  readonly files?: ReadonlyMap<string, string>;
+  /** Or the same keys for a transit server in the sandbox. @default none */
+  readonly transit?: { readonly token: string; readonly keys: SealKey[] };
+}
+
+/**
+ * The same for a sandbox on a machine of the cluster, which gets only what a node gets.
+ *
+ * @param transitAt where that sandbox serves the keys of a peer seal
+ * @throws QuorateError `QRT-FENCE`
+ */
+export async function machineSealAccess(
+  environment: Environment,
+  seal: SealConfiguration,
+  manifest: SnapshotManifest,
+  transitAt: Endpoint,
+): Promise<MachineSealAccess> {
+  if (usesOperator(seal) || (seal.type === 'awskms' && !seal.credentials_file))
+    return { secrets: NONE, identity: true };
+  assertUsable(seal);
+  if (seal.type !== 'peers') return { ...(await storedAccess(environment, seal)), identity: false };
+  const { secrets, keys, token } = await peerKeys(environment, manifest, transitAt);
+  if (token !== undefined) return { secrets, identity: false, transit: { token, keys } };
+  return { secrets, identity: false, files: new Map(keys.map(({ id, key }) => [join(KEYS, id), key])) };
+}
+
+async function storedAccess(environment: Environment, seal: SealConfiguration): Promise<SealAccess> {
+  const { working, signer } = environment;
+  if (seal.type === 'static') return { secrets: { ...NONE, keys: await staticSealKeys(working, seal.key_id) } };
+  if (isOwnTransit(seal)) {
+    const serverCa = bundle((await signer.authorities()).server);
+    return { secrets: { ...NONE, token: await sealTokenFor(environment, 'drill') }, serverCa };
+  }
+  if (seal.type === 'awskms') {
+    return { secrets: { ...NONE, credentials: await readFile(seal.credentials_file ?? '', 'utf8') } };
   }
   const id = credentialsIdOf({ seal });
-  return { secrets: { ...none, credentials: id && (await sealCredentials(working, id)) } };
+  return { secrets: { ...NONE, credentials: id && (await sealCredentials(working, id)) } };
 }
 
 /** The operator's own login takes the place of the machines' identity. On Azure it is only used for Key Vault. */
@@ -128,42 +170,41 @@ function operatorIdentity(seal: SealConfiguration): EngineIdentity {
   });
 }
 
-/** Provides the keys of this snapshot and no others, as an agent would: in files, or through a transit server. */
-async function peerKeys(
-  { store, working, snapshots }: Environment,
-  { id }: SnapshotManifest,
-  folder: string,
-): Promise<SealAccess> {
+/**
+ * Derives the keys of this snapshot and no others; the master key stays in this process. The engine gets them as from an
+ * agent: in files, or with `token` through a transit server.
+ */
+async function peerKeys({ store, working, snapshots }: Environment, { id }: SnapshotManifest, transitAt: Endpoint) {
   const { fingerprint, stanza: type } = await readPeerSeal(store);
   const master = await masterKey(working, fingerprint);
   const { storage, sums } = await generationsIn(snapshots.archiveOf(id), fingerprint);
   const keys = [...new Set([storage, sums])].map((generation) => master.keyOf(generation));
-  const none = { token: undefined, keys: [] };
   if (type === 'static') {
-    // Fails if somebody else has put a directory there.
-    await mkdir(folder, { mode: 0o700 });
-    for (const key of keys) await writeFile(join(folder, key.id), key.key, { mode: 0o600 });
     const files = keys.map((key) => ({ id: key.id, file: join(KEYS, key.id) }));
-    return { secrets: { ...none, peers: { type, keys: files } }, keys: folder };
+    return { secrets: { ...NONE, peers: { type, keys: files } }, keys, token: undefined };
   }
   const token = randomBytes(32).toString('hex');
-  const address = `http://${OWN_SERVER.address}:${OWN_SERVER.port}`;
-  const servers = [{ ...OWN_SERVER, server: transitServer(token, () => keys) }];
-  return { secrets: { ...none, peers: { type, address, token } }, servers };
+  const address = `http://${transitAt.address}:${transitAt.port}`;
+  return { secrets: { ...NONE, peers: { type, address, token } }, keys, token };
 }
 
-/** @param plugins with absolute paths on the local host, all in one directory */
+/**
+ * @param plugins with absolute paths, all in one directory
+ * @param pluginsAt where the engine sees that directory
+ */
 export function settingsOf(
   seal: SealConfiguration,
   { secrets, serverCa = '', keys, variables }: SealAccess,
   plugins: readonly ImagePlugin[],
   state: CopySeal = 'original',
+  pluginsAt: string = PLUGINS,
 ): SandboxSettings {
   const paths = { serverCa: '/copy/server-ca.pem', sealCa: '/copy/seal-ca.pem' };
   const credentials = { text: secrets.credentials, file: '/copy/credentials' };
-  const inside = seal.type === 'awskms' ? { ...seal, credentials_file: credentials.file } : seal;
+  const inside =
+    seal.type === 'awskms' && seal.credentials_file ? { ...seal, credentials_file: credentials.file } : seal;
   const stanza = state === 'left' ? '' : sealStanza(inside, { ...secrets, ...paths, credentials }, state === 'leaving');
-  const mounted = plugins.map((plugin) => ({ ...plugin, file: join(PLUGINS, basename(plugin.file)) }));
+  const mounted = plugins.map((plugin) => ({ ...plugin, file: join(pluginsAt, basename(plugin.file)) }));
   return {
     seal: state === 'original' ? seal.type : 'shamir',
     hcl: `${pluginStanzas(mounted)}\n${stanza}`,

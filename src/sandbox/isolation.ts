@@ -1,23 +1,19 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { lstat, mkdir, mkdtemp, open, readdir, realpath, rm, statfs } from 'node:fs/promises';
+import { lstat, mkdir, mkdtemp, readdir, readFile, realpath, rm, statfs, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { assetsFolder } from '../image/index.js';
 import { endOfOutput, readLivePid, runtimeDirectory, waitUntil, writePidFile } from '../lib/index.js';
-import { PORTS, QuorateError } from '../schema/index.js';
+import { QuorateError } from '../schema/index.js';
+import { DATA, ENGINE, type Enclosure, GRACE_MS, KEYS, LogReader, type Shared } from './enclosure.js';
 import { type IsolatedNetwork, type Opening, openNetwork } from './network/network.js';
 import { ENDED, type Endpoint, type IsolationReport } from './network/protocol.js';
 import { sandboxRemedy } from './network/remedy.js';
 
-/** Where the engine listens in the sandbox. A transit server on the local host is unlikely to have this address. */
-export const ENGINE: Endpoint = { address: '127.255.0.1', port: PORTS.api };
-/** Where the engine sees its plugins, and the keys of a peer seal. */
+/** Where the engine sees its plugins. */
 export const PLUGINS = '/plugins';
-export const KEYS = '/keys';
 
 const PREFIX = 'quorate-rehearse-';
-/** An active engine stops within seconds. */
-const GRACE_MS = 30_000;
 /** A younger directory without a live owner may belong to a run that is just starting. */
 const ABANDONED_MS = 10_000;
 
@@ -52,27 +48,17 @@ export interface SandboxPaths {
   readonly leftovers: readonly string[];
 }
 
-/** What a binary gets from the local host. */
-export interface Shared {
-  /** Directory that it sees as {@link PLUGINS}. */
-  readonly plugins: string | null;
-  /** Directory that it sees as {@link KEYS}. @default none */
-  readonly keys?: string | undefined;
-  /** Environment variables. They must not be secret. @default none */
-  readonly variables?: Readonly<Record<string, string>> | undefined;
-}
-
-/** Namespaces in which a binary sees only one directory, and reaches only the seal's key service. */
-export class Isolation {
+/** Namespaces of the local host, in which a binary sees only one directory, and reaches only the seal's key service. */
+export class Isolation implements Enclosure {
   #proof: IsolationReport;
-  /** Where the output of the current binary begins in the log. */
-  #since = 0;
+  readonly #log: LogReader;
 
   private constructor(
     readonly paths: SandboxPaths,
     private readonly fence: IsolatedNetwork,
   ) {
     this.#proof = fence.proof;
+    this.#log = new LogReader(join(paths.folder, 'engine.log'));
   }
 
   /** Creates the namespaces and tests them. @throws QuorateError `QRT-FENCE` when the local host cannot have them */
@@ -129,26 +115,33 @@ export class Isolation {
     );
   }
 
-  /** Asks the running binary to stop, and waits for that. */
   async stop(): Promise<void> {
     await this.fence.run({ command: [], graceMs: GRACE_MS, forbidden: [] });
   }
 
-  /** Starts a binary after {@link stop}. */
-  async start(program: string, shared: Shared, args: readonly string[]): Promise<void> {
-    const { folder } = this.paths;
-    this.#since = (await lstat(join(folder, 'engine.log'))).size;
-    await rm(join(folder, 'engine.pid'), { force: true });
-    await this.fence.run({ command: jailed(folder, program, shared, args), graceMs: 0, forbidden: [] });
+  async clearData(): Promise<void> {
+    await rm(join(this.root, DATA), { recursive: true, force: true });
+    await mkdir(join(this.root, DATA), { recursive: true });
   }
 
-  /** What the current binary has printed since the last call. */
-  async output(): Promise<string> {
-    const log = await open(join(this.paths.folder, 'engine.log'));
-    const bytes = Buffer.concat(await log.createReadStream({ start: this.#since }).toArray());
-    const lines = bytes.subarray(0, bytes.lastIndexOf('\n') + 1);
-    this.#since += lines.length;
-    return lines.toString('utf8');
+  async write(path: string, content: Buffer | string): Promise<void> {
+    await writeFile(join(this.root, path), content, { mode: 0o600 });
+  }
+
+  async start(program: string, shared: Shared, args: readonly string[]): Promise<void> {
+    const { folder } = this.paths;
+    // The engine trusts the same CAs as other Go programs of this user.
+    const cas = await readFile(process.env['SSL_CERT_FILE'] ?? '').catch(() => null);
+    if (cas) await this.write('/copy/cas.pem', cas);
+    const variables = { ...shared.variables, ...(cas && { SSL_CERT_FILE: '/copy/cas.pem' }) };
+    await this.#log.skip();
+    await rm(join(folder, 'engine.pid'), { force: true });
+    const command = jailed(folder, program, { ...shared, variables }, args);
+    await this.fence.run({ command, graceMs: 0, forbidden: [] });
+  }
+
+  output(): Promise<string> {
+    return this.#log.read();
   }
 
   /** Bytes of memory that the current binary uses, without mapped files such as its data; 0 when it has exited. */
@@ -161,7 +154,6 @@ export class Isolation {
     }
   }
 
-  /** Stops all processes and deletes all files. */
   async close(): Promise<void> {
     await this.fence.close();
     await removeAll(this.paths.leftovers);
@@ -189,6 +181,11 @@ function impossible(why: string): QuorateError {
 
 export async function removeAll(paths: readonly string[]): Promise<void> {
   for (const path of paths) await rm(path, { recursive: true, force: true, maxRetries: 5 });
+}
+
+/** Creates an empty sandbox and removes it. @throws QuorateError `QRT-FENCE` with the remedy, where there can be none */
+export async function probeSandbox(): Promise<void> {
+  await (await Isolation.open(await temporaryPaths(), [], { plugins: null })).close();
 }
 
 /** Creates the directories for a sandbox outside any project. */

@@ -1,5 +1,3 @@
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { selfSigned } from '../custody/index.js';
 import {
   decodeRootToken,
@@ -12,7 +10,8 @@ import {
 } from '../engine/index.js';
 import { endOfOutput, waitUntil } from '../lib/index.js';
 import { type EngineRelease, PORTS, QuorateError, reasonOf } from '../schema/index.js';
-import { ENGINE, type Isolation, type Shared } from './isolation.js';
+import { DATA, ENGINE, type Enclosure, type Shared } from './enclosure.js';
+import type { Isolation } from './isolation.js';
 import { ENDED } from './network/protocol.js';
 
 /** How long an engine may take to restore, unseal or migrate. Storage with millions of leases takes many minutes. */
@@ -30,7 +29,7 @@ const EXPECTED = /expiration:|rollback:/;
 const AUDIT_FAILED = /\[ERROR\].*audit|handleAuditNonLogical/i;
 const KEPT_ERRORS = 50;
 
-/** The binary of a release, on the local host. */
+/** The binary of a release, on the host of the sandbox. */
 export interface Program {
   readonly release: EngineRelease;
   readonly path: string;
@@ -59,7 +58,7 @@ export class NotServing extends QuorateError {
 }
 
 /** A single isolated engine, whose binary can be exchanged. Drills, rehearsals and upgrade trials all run in it. */
-export class Sandbox {
+export class Sandbox<Place extends Enclosure = Isolation> {
   /** Errors that the current engine has logged. */
   private readonly errors: string[] = [];
   #auditFailed = false;
@@ -67,14 +66,14 @@ export class Sandbox {
   #engine: EngineClient;
 
   private constructor(
-    readonly isolation: Isolation,
+    readonly isolation: Place,
     private readonly tls: { readonly certificate: string; readonly key: string },
     private readonly signal: AbortSignal,
   ) {
     this.#engine = this.client();
   }
 
-  static async in(isolation: Isolation, signal: AbortSignal): Promise<Sandbox> {
+  static async in<Place extends Enclosure>(isolation: Place, signal: AbortSignal): Promise<Sandbox<Place>> {
     return new Sandbox(isolation, await selfSigned('Quorate sandbox', ENGINE.address, CERTIFICATE_MS), signal);
   }
 
@@ -96,10 +95,8 @@ export class Sandbox {
    * @throws NotServing
    */
   async initialize(program: Program, settings: SandboxSettings): Promise<EngineClient> {
-    const data = join(this.isolation.root, 'copy/data');
     await this.isolation.stop();
-    await rm(data, { recursive: true, force: true });
-    await mkdir(data, { recursive: true });
+    await this.isolation.clearData();
     await this.#start(program, settings);
     await this.#until(() => true, GIVEN_UP);
     const kind = settings.seal === 'shamir' ? 'unseal' : 'recovery';
@@ -182,16 +179,12 @@ export class Sandbox {
     this.#engine = this.client();
     this.errors.length = 0;
     this.#lastWords = '';
-    // The engine trusts the same CAs as other Go programs of this user.
-    const cas = await readFile(process.env['SSL_CERT_FILE'] ?? '').catch(() => null);
     const files = new Map(settings.files)
       .set('/copy/tls.crt', this.tls.certificate)
       .set('/copy/tls.key', this.tls.key)
       .set('/copy/copy.hcl', configuration(release, settings.hcl));
-    if (cas) files.set('/copy/cas.pem', cas);
-    for (const [name, content] of files) await writeFile(join(this.isolation.root, name), content, { mode: 0o600 });
-    const variables = { ...settings.variables, ...(cas && { SSL_CERT_FILE: '/copy/cas.pem' }) };
-    await this.isolation.start(path, { ...settings, variables }, ['server', '-config=/copy/copy.hcl']);
+    for (const [name, content] of files) await this.isolation.write(name, content);
+    await this.isolation.start(path, settings, ['server', '-config=/copy/copy.hcl']);
   }
 
   async #unseal(shares: readonly string[], migrate: boolean): Promise<void> {
@@ -257,7 +250,7 @@ cluster_addr = "https://${ENGINE.address}:${PORTS.cluster}"
 disable_mlock = true
 ${ceremoniesByReload ? 'enable_unauthenticated_access = ["generate-root"]' : ''}
 storage "raft" {
-  path = "/copy/data"
+  path = "${DATA}"
   node_id = "sandbox"
   performance_multiplier = 1
 }

@@ -1,90 +1,171 @@
 import { dirname } from 'node:path';
 import {
   type ClusterSpec,
+  ensureLocal,
   membersOf,
   runtimeConfigurationOf,
   type StepContext,
   type VersionTrial,
 } from '../cluster/index.js';
 import { isLockedRelease } from '../engine/index.js';
-import { type Environment, engineBinary } from '../environment/index.js';
+import { type EngineBinary, type Environment, engineBinary } from '../environment/index.js';
 import {
   engineRelease,
+  hasCode,
   minorOf,
   pluginLabel,
   QuorateError,
+  reasonOf,
   rehearseCommand,
   type SnapshotManifest,
 } from '../schema/index.js';
 import { Baseline } from './baseline.js';
 import type { Check, CheckKind } from './checks.js';
-import { ClusterCopy, sharesForCopy } from './cluster-copy.js';
-import { assertUsable } from './cluster-seal.js';
+import { ClusterCopy, type CopyPlace, sharesForCopy } from './cluster-copy.js';
+import { assertUsable, sealEndpoints } from './cluster-seal.js';
+import { probeSandbox } from './isolation.js';
+import { type CurrentImage, newMachines, nullIfUnavailable, openOnMachine } from './machine/place.js';
+import { NotServing } from './sandbox.js';
 
 /** Checks that have to pass with any release, so that they need no baseline. */
 const ABSOLUTE: readonly CheckKind[] = ['mount', 'policy', 'login', 'database'];
 
+type Work = Parameters<VersionTrial>[1];
+
+/** The engines of a trial, and where it runs. */
+interface Setting {
+  readonly next: EngineBinary;
+  readonly current: EngineBinary | null;
+  readonly place?: CopyPlace;
+}
+
+/** Restores the copy in a setting and checks it. @param onInitialized called once an empty engine has used the seal */
+type Attempt = (setting: Setting, onInitialized?: () => void) => Promise<void>;
+
 /**
  * The trial that a deploy runs before an unknown release joins: the checks of `quorate rehearse`, first with the current
- * engine and then with that of the stack's image. Without the current binary, only the new engine is checked.
+ * engine and then with that of the stack's image. Without the current binary, only the new engine is checked. It runs
+ * on the local host if it can, and else on one of the new machines.
  */
 export function versionTrial(environment: Environment): VersionTrial {
   return async (manifest, work) => {
-    const { spec, signal, progress } = work;
-    const release = `${spec.engine.name} ${spec.engine.version}`;
-    const open = async () => {
-      const shares = await sharesForCopy(work, manifest);
-      assertUsable(runtimeConfigurationOf(spec).seal);
-      const next = await engineBinary(environment, spec);
-      const current = await currentEngine(environment, work, manifest);
-      const copy = await ClusterCopy.restore(work, environment, { manifest, shares, engine: current ?? next });
-      return { shares, next, current, copy };
-    };
-    const opened = await open().catch((cause: unknown) => {
-      if (!(cause instanceof QuorateError && NO_COPY.includes(cause.code))) throw cause;
-      if (needsCopy(environment, spec, work.from)) throw notTried(release, spec, cause);
-      progress(
-        `${release} was not tried on a copy (${cause.message}); the new nodes are still verified before they vote`,
-      );
-    });
-    if (!opened) return;
-    const { shares, next, current, copy } = opened;
-    const untried = next.isFromImage ? [] : (spec.image_plugins ?? []);
-    if (untried.length > 0)
-      progress(`not tried, as only the machines have them: ${untried.map(pluginLabel).join(', ')}`);
+    const { spec, progress } = work;
+    let wasRestored = false;
     try {
-      const baseline = await copy.asAdmin((engine) => Baseline.record(engine, [], signal));
-      if (current) await copy.restartWith(next, shares);
-      const failures = current
-        ? [...(await copy.asAdmin((engine) => baseline.regressions(engine)))]
-        : [...baseline.failing].filter(([{ kind }]) => ABSOLUTE.includes(kind));
-      const mounts = failures.flatMap(([{ kind, subject }]) => (kind === 'mount' ? subject : []));
-      const broken = failures.filter(([{ kind, subject, plugin }]) => {
-        // Everything in a mount that does not respond fails for the same reason.
-        if (kind !== 'mount' && mounts.some((mount) => subject.startsWith(mount))) return false;
-        return !work.core.includes(subject) && !untried.some(({ name }) => name === plugin);
-      });
-      if (broken.length > 0) throw unserved(release, broken.map(described));
-      progress(`${release} is active on the copy, serves every mount, and lets clients log in`);
-    } finally {
-      await copy.close();
+      const shares = await sharesForCopy(work, manifest);
+      const attempt: Attempt = async (setting, onInitialized) => {
+        const { next, current, place } = setting;
+        const order = { manifest, shares, engine: current ?? next, ...(place && { place }) };
+        const copy = await ClusterCopy.restore(work, environment, order, onInitialized);
+        wasRestored = true;
+        await check(copy, setting, shares, work).finally(() => copy.close());
+      };
+      const image = await currentImage(work, manifest);
+      const obstacle = await tryLocally(environment, work, image, attempt);
+      if (obstacle) await tryOnMachine(environment, work, { manifest, image, obstacle }, attempt);
+    } catch (cause) {
+      if (wasRestored || !hasCode(cause, ...NO_COPY)) throw cause;
+      if (needsCopy(environment, spec, work.from)) throw notTried(releaseOf(spec), spec, cause);
+      progress(
+        `${releaseOf(spec)} was not tried on a copy (${cause.message}); the new nodes are still verified before they vote`,
+      );
     }
   };
 }
 
-/** The engine that took the snapshot; null if it is not available on the local host. */
-async function currentEngine(environment: Environment, { access, spec }: StepContext, { engine }: SnapshotManifest) {
+/** @returns why the local host cannot run the trial; null when it has passed */
+async function tryLocally(environment: Environment, { spec }: Work, image: CurrentImage | null, attempt: Attempt) {
+  const { seal } = runtimeConfigurationOf(spec);
+  let hasUsedSeal = false;
+  try {
+    assertUsable(seal);
+    // First, so that no engine is downloaded in vain.
+    await probeSandbox();
+    const next = await engineBinary(environment, spec);
+    const current = image && (await engineBinary(environment, spec, image).catch(nullIfUnavailable));
+    await attempt({ next, current }, () => {
+      hasUsedSeal = true;
+    });
+    return null;
+  } catch (error) {
+    if (hasUsedSeal) throw error;
+    // Often only the machines have a route to the key service.
+    const lacksRoute = error instanceof NotServing && sealEndpoints(seal).length > 0;
+    if (lacksRoute || hasCode(error, ...NO_COPY)) return error as QuorateError;
+    throw error;
+  }
+}
+
+/** Runs the trial on the first new machine that can isolate a copy. A machine that should and cannot holds the deploy. */
+async function tryOnMachine(
+  environment: Environment,
+  work: Work,
+  { obstacle, ...copy }: { manifest: SnapshotManifest; image: CurrentImage | null; obstacle: QuorateError },
+  attempt: Attempt,
+): Promise<void> {
+  const failures: unknown[] = [];
+  await ensureLocal(work.access, copy.manifest);
+  for (const machine of await newMachines(work)) {
+    const announce = () =>
+      work.progress(`the trial runs on ${machine}, because it cannot run here (${obstacle.message})`);
+    const place = await openOnMachine(work, environment, { machine, ...copy }, announce).catch((error: unknown) => {
+      work.signal.throwIfAborted();
+      if (!hasCode(error, 'QRT-FENCE')) work.progress(reasonOf(error));
+      failures.push(error);
+    });
+    if (!place && hasCode(failures[0], 'QRT-FENCE')) break;
+    if (!place) continue;
+    try {
+      return await attempt({ ...place, place });
+    } catch (error) {
+      throw place.enclosure.failure ?? error;
+    } finally {
+      await place.enclosure.close();
+    }
+  }
+  const [first = obstacle] = failures;
+  if (first === obstacle || !hasCode(first, 'QRT-FENCE')) throw first;
+  if (first.message === obstacle.message) throw obstacle;
+  throw new QuorateError(obstacle.code, `${obstacle.message}; and ${first.message}`, obstacle.cure, { cause: first });
+}
+
+/** @throws QuorateError `QRT-VERSION-TRIAL` */
+async function check(copy: ClusterCopy, { next, current }: Setting, shares: readonly string[], work: Work) {
+  const { spec, signal, progress } = work;
+  const release = releaseOf(spec);
+  const untried = next.isFromImage ? [] : (spec.image_plugins ?? []);
+  if (untried.length > 0) progress(`not tried, as only the machines have them: ${untried.map(pluginLabel).join(', ')}`);
+  if (!current) progress(`the current engine is not available, so only ${release} is checked`);
+  const baseline = await copy.asAdmin((engine) => Baseline.record(engine, [], signal));
+  if (current) await copy.restartWith(next, shares);
+  const failures = current
+    ? [...(await copy.asAdmin((engine) => baseline.regressions(engine)))]
+    : [...baseline.failing].filter(([{ kind }]) => ABSOLUTE.includes(kind));
+  const mounts = failures.flatMap(([{ kind, subject }]) => (kind === 'mount' ? subject : []));
+  const broken = failures.filter(([{ kind, subject, plugin }]) => {
+    // Everything in a mount that does not respond fails for the same reason.
+    if (kind !== 'mount' && mounts.some((mount) => subject.startsWith(mount))) return false;
+    return !work.core.includes(subject) && !untried.some(({ name }) => name === plugin);
+  });
+  if (broken.length > 0) throw unserved(release, broken.map(described));
+  progress(`${release} is active on the copy, serves every mount, and lets clients log in`);
+}
+
+/** The engine that took the snapshot, and the image of the old machines; null for an engine that Quorate cannot run. */
+async function currentImage({ access, spec }: StepContext, { engine }: SnapshotManifest): Promise<CurrentImage | null> {
   const release = engineRelease.safeParse(engine).data;
   if (release === undefined) return null;
   const wanted = membersOf(spec).map(({ image }) => image);
   const old = (await access.platform.machines()).find(({ image }) => !wanted.includes(image));
-  return await engineBinary(environment, spec, { digest: old?.image ?? '', release }).catch((error: unknown) =>
-    error instanceof QuorateError ? null : Promise.reject(error),
-  );
+  return { digest: old?.image ?? '', release };
+}
+
+function releaseOf({ engine }: ClusterSpec): string {
+  return `${engine.name} ${engine.version}`;
 }
 
 /** No sandbox, no way to unseal a copy, or no binary of the engine for this host. */
-const NO_COPY = ['QRT-FENCE', 'QRT-SHARE-NEEDED', 'QRT-PLATFORM', 'QRT-ENGINE-UNKNOWN'];
+const NO_COPY = ['QRT-FENCE', 'QRT-SHARE-NEEDED', 'QRT-PLATFORM', 'QRT-ENGINE-UNKNOWN'] as const;
 
 /**
  * Whether a person has to allow the version where no copy is possible. A patch release must not wait for that, and a

@@ -18,6 +18,7 @@ import {
   successorsRequest,
   transitKeyRequest,
   transitTokenRequest,
+  trialRequest,
   unsealRequest,
 } from '../../schema/index.js';
 import { builtInPlugins } from '../engine/plugins.js';
@@ -36,6 +37,7 @@ import { join } from '../verbs/join.js';
 import { leave, open, recover, restart, wipe } from '../verbs/lifecycle.js';
 import { logsVerb } from '../verbs/logs.js';
 import { status } from '../verbs/status.js';
+import { startTrial, stopTrial } from '../verbs/trial.js';
 import { unseal } from '../verbs/unseal.js';
 import type { Route } from './router.js';
 
@@ -102,7 +104,18 @@ function memberVerbs(node: Node, change: Change): Route[] {
     },
     { method: 'GET', path: '/v1/plugins', answer: () => builtInPlugins(node.binary, node.home.root) },
     { method: 'PUT', path: '/v1/peer-keys', answer: change((body) => takeKeys(node, peerKeys.parse(body))) },
-    { method: 'POST', path: '/v1/join', answer: change((body) => join(node, joinRequest.parse(body))) },
+    { method: 'POST', path: '/v1/trial', answer: change((body) => startTrial(node, trialRequest.parse(body))) },
+    { method: 'DELETE', path: '/v1/trial', answer: change(() => stopTrial(node)) },
+    {
+      method: 'POST',
+      path: '/v1/join',
+      answer: change(async (body) => {
+        const request = joinRequest.parse(body);
+        // Whatever became of the deploy that started a trial, no member has a copy of the cluster.
+        await stopTrial(node);
+        await join(node, request);
+      }),
+    },
     { method: 'POST', path: '/v1/open', answer: change(() => open(node)) },
     { method: 'POST', path: '/v1/ceremony', answer: change((body) => ceremony(node, ceremonyRequest.parse(body))) },
     { method: 'POST', path: '/v1/unseal', answer: change((body) => unseal(node, unsealRequest.parse(body))) },

@@ -1,0 +1,159 @@
+// Prepares a new machine of the cluster for a trial that cannot run on the local host.
+import { stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { membersOf, runtimeConfigurationOf, type StepContext } from '../../cluster/index.js';
+import { acquireEngine } from '../../engine/index.js';
+import type { EngineBinary, Environment } from '../../environment/index.js';
+import { imageFolder, readManifest } from '../../image/index.js';
+import {
+  type Architecture,
+  type EngineRelease,
+  needsSealPlugin,
+  QuorateError,
+  type SnapshotManifest,
+} from '../../schema/index.js';
+import type { CopyPlace } from '../cluster-copy.js';
+import { machineSealAccess, sealEndpoints, settingsOf } from '../cluster-seal.js';
+import { SPACE_FACTOR } from '../enclosure.js';
+import type { NotServing } from '../sandbox.js';
+import { type Opened, RESERVE_BYTES, TRANSIT } from './protocol.js';
+import { noSpace, TrialUnit } from './unit.js';
+
+/** Where the unit keeps the current engine, if it has to be sent. */
+const SENT = '/copy/current';
+
+/** The image and release of the nodes that are being replaced. */
+export interface CurrentImage {
+  readonly digest: string;
+  readonly release: EngineRelease;
+}
+
+/** An isolated unit with the engines for a trial. */
+export interface MachinePlace extends CopyPlace {
+  readonly enclosure: TrialUnit;
+  readonly next: EngineBinary;
+  /** Null if neither the machine nor the local host has it. */
+  readonly current: EngineBinary | null;
+}
+
+/** The stack's machines that are not off and have not joined. One that shares the leader's server comes last. */
+export async function newMachines({ access, spec }: StepContext): Promise<readonly string[]> {
+  const wanted = membersOf(spec).map(({ machine_id }) => machine_id);
+  const machines = (await access.platform.machines()).filter(({ state }) => state !== 'gone' && state !== 'stopped');
+  const seen = await Promise.all(
+    machines.map(async (machine) => {
+      const status = await access.platform
+        .agent(machine.id)
+        .then((agent) => agent.status())
+        .catch(() => null);
+      return { ...machine, status };
+    }),
+  );
+  const busy = seen.find(({ status }) => status?.engine.is_leader)?.host;
+  const isBusy = ({ host }: (typeof seen)[number]) => Number(host !== undefined && host === busy);
+  // One that does not answer stays in the list: it is a reason to hold the deploy, not to skip the trial.
+  return seen
+    .filter(({ id, status }) => wanted.includes(id) && status?.listener !== 'public')
+    .sort((a, b) => isBusy(a) - isBusy(b) || a.slot.localeCompare(b.slot))
+    .map(({ id }) => id);
+}
+
+/**
+ * Starts the trial's unit on a machine, and verifies its isolation. The caller has to close the enclosure.
+ *
+ * @throws QuorateError `QRT-FENCE` when no such machine can run a copy of this cluster; `QRT-TRIAL-MACHINE` or
+ * `QRT-DISK-FULL` when this one should and cannot
+ */
+export async function openOnMachine(
+  work: StepContext,
+  environment: Environment,
+  { machine, manifest, image }: { machine: string; manifest: SnapshotManifest; image: CurrentImage | null },
+  onIsolated: () => void,
+): Promise<MachinePlace> {
+  const configuration = runtimeConfigurationOf(work.spec);
+  const { seal } = configuration;
+  const { identity, transit, files = [], ...given } = await machineSealAccess(environment, seal, manifest, TRANSIT);
+  const agent = await work.access.platform.agent(machine);
+  const request = { configuration, key_services: [...sealEndpoints(seal)], identity };
+  const { openings, variables } = await agent.startTrial(request, work.signal);
+  const line = await agent.dialTrial('control').catch(async (error: unknown) => {
+    await agent.stopTrial().catch(() => undefined);
+    throw error;
+  });
+  const unit = new TrialUnit(machine, agent, line, work.signal);
+  try {
+    const found = await unit.open({ openings, ...(transit && { transit }) });
+    onIsolated();
+    const neighbour = found.neighbours.find(({ release }) => isSame(release, image?.release));
+    const local = neighbour || !image ? null : await binaryFor(work, environment, image, found.architecture);
+    await assertFree(machine, found, manifest, local);
+    if (local) work.progress(`copy ${local.release.name} ${local.release.version} to ${machine}`);
+    const current = neighbour ? { ...neighbour, isFromImage: true } : local && (await sent(unit, local));
+    for (const [path, content] of files) await unit.write(path, content);
+    return {
+      enclosure: unit,
+      settings: ({ plugins }, state) =>
+        settingsOf(seal, { ...given, variables }, plugins, state, dirname(plugins[0]?.file ?? '')),
+      denied: (cause) => (identity ? withoutKey(machine, cause) : null),
+      next: { ...found.own, isFromImage: true },
+      current,
+    };
+  } catch (error) {
+    await unit.close();
+    throw error;
+  }
+}
+
+function withoutKey(machine: string, cause: NotServing): QuorateError {
+  const message = `the copy cannot use the seal key with the identity of ${machine}: ${cause.reason}`;
+  return new QuorateError('QRT-FENCE', message, 'The cluster was not changed.', { cause });
+}
+
+function isSame(one: EngineRelease, other: EngineRelease | undefined): boolean {
+  return one.name === other?.name && one.version === other.version;
+}
+
+/** The current engine for the machine's system, as files of the local host; null if it is not available. */
+async function binaryFor(
+  { spec, signal }: StepContext,
+  { paths }: Environment,
+  { digest, release }: CurrentImage,
+  architecture: Architecture,
+): Promise<EngineBinary | null> {
+  const folder = imageFolder(paths.images, digest);
+  const manifest = readManifest(folder);
+  if (manifest?.form === 'stock' && isSame(manifest.engine, release)) {
+    const plugins = (manifest.plugins ?? []).map((plugin) => ({ ...plugin, file: join(folder, plugin.file) }));
+    return { release, path: join(folder, manifest.engine.file), plugins, isFromImage: true };
+  }
+  if (needsSealPlugin(release, spec.seal.type)) return null;
+  const policy = spec.custody.type === 'lab' ? 'lab' : 'vendor';
+  return await acquireEngine(release, { policy, architecture, projectDir: dirname(paths.root), signal }).then(
+    ({ path }) => ({ release, path, plugins: [], isFromImage: false }),
+    nullIfUnavailable,
+  );
+}
+
+/** For `catch`: a trial continues without the current engine. */
+export function nullIfUnavailable(error: unknown): null {
+  if (error instanceof QuorateError) return null;
+  throw error;
+}
+
+function filesOf({ path, plugins }: EngineBinary): readonly string[] {
+  return [path, ...new Set(plugins.map(({ file }) => file))];
+}
+
+async function assertFree(machine: string, found: Opened, manifest: SnapshotManifest, local: EngineBinary | null) {
+  const sizes = await Promise.all((local ? filesOf(local) : []).map(async (file) => (await stat(file)).size));
+  const needed = sizes.reduce((sum, size) => sum + size, SPACE_FACTOR * manifest.size + RESERVE_BYTES);
+  if (found.freeBytes >= needed) return;
+  throw noSpace(machine, `it needs ${Math.ceil(needed / 1e6)} MB, and has ${Math.floor(found.freeBytes / 1e6)} MB`);
+}
+
+async function sent(unit: TrialUnit, local: EngineBinary): Promise<EngineBinary> {
+  const there = (file: string) => `${SENT}/${file === local.path ? 'engine' : 'plugins'}/${basename(file)}`;
+  for (const file of filesOf(local)) await unit.send(file, there(file));
+  const plugins = local.plugins.map((plugin) => ({ ...plugin, file: there(plugin.file) }));
+  return { ...local, path: there(local.path), plugins };
+}
