@@ -105,11 +105,12 @@ export async function openNetwork(spec: NetworkSpec): Promise<IsolatedNetwork> {
     for (const server of servers) server.close();
   };
   const said = text(child.stderr);
+  // Before anything is awaited: a reader that is created after the output has ended waits forever.
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
   try {
     await once(child, 'spawn');
     // If it has ended by now, what it said tells why.
     if (child.pid !== undefined) await writePidFile(pidFileIn(sockets), child.pid).catch(() => undefined);
-    const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
     const next = async (): Promise<IsolationReport> => {
       const line = await lines.next();
       if (line.done) throw new Error((await said).trim() || 'it exited without output');

@@ -1,0 +1,31 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import { openNetwork } from '../../../../src/sandbox/network/network.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+
+// As on a busy computer, `unshare` has exited before its pid file is written.
+vi.mock('../../../../src/lib/index.js', async () => {
+  const { isAlive, identityOf } = await import('../../../../src/lib/process-identity.js');
+  const { setTimeout: delay } = await import('node:timers/promises');
+  return {
+    async writePidFile(_: string, pid: number) {
+      const identity = identityOf(pid);
+      do await delay(100);
+      while (identity && isAlive(identity));
+      await delay(100);
+    },
+  };
+});
+
+test('a denied namespace is reported, however soon `unshare` exits', async () => {
+  const folder = await temporaryFolder();
+  writeFileSync(join(folder, 'unshare'), '#!/bin/sh\necho not permitted >&2\nexit 1\n', { mode: 0o755 });
+  vi.stubEnv('PATH', folder);
+  const places = { program: 'fence.mjs', sockets: folder, home: folder, log: join(folder, 'log'), leftovers: [] };
+  const order = { command: ['true'], seal: [], engine: { address: '127.0.0.1', port: 8200 }, forbidden: [] };
+  await expect(openNetwork({ ...places, ...order })).rejects.toMatchObject({
+    code: 'QRT-FENCE',
+    message: 'the copy cannot get an isolated network: not permitted',
+  });
+}, 20_000);
