@@ -1,10 +1,14 @@
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { createServer, type Server as Listener } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { selfSigned } from '../../../../src/custody/index.js';
 import { TRANSIT_KEY, transitServer } from '../../../../src/engine/transit-server.js';
+import { hexSha256 } from '../../../../src/lib/index.js';
 import { sealEndpoints, settingsOf } from '../../../../src/sandbox/cluster-seal.js';
 import { SILENCE_MS } from '../../../../src/sandbox/machine/protocol.js';
 import { TrialUnit } from '../../../../src/sandbox/machine/unit.js';
@@ -128,6 +132,17 @@ for (const image of EVERYTHING ? WITH_CLOUD_INIT : (['debian-12'] as const)) {
       const engine = await sandbox.initialize(found.own, settingsOf(seal, { secrets }, []));
       expect(await engine.sealStatus()).toMatchObject({ type: 'transit', sealed: false });
       await engine.close();
+    });
+
+    test('runs a binary that is sent in several pieces', async () => {
+      const [file, content] = [
+        join(rig.folder, 'sent'),
+        `#!/bin/sh\nexec sha256sum $0\n${randomBytes(5e6).toString('hex')}`,
+      ];
+      writeFileSync(file, content);
+      const { unit } = await started();
+      await unit.send(file, '/copy/current/engine');
+      expect(await inside(unit, '/copy/current/engine')).toBe(`${hexSha256(content)}  /copy/current/engine`);
     });
 
     test.each([

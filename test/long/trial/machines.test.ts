@@ -1,0 +1,35 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { OwnMachines } from '../../support/labs/own-machines.js';
+import { WITHOUT_SANDBOX } from '../../support/sandbox/without-sandbox.js';
+import { HAS_RIG } from '../../support/stock/rig.js';
+
+const timeout = 1_800_000;
+const OPENBAO = { ENGINE: 'openbao@2.7.2' };
+
+describe.runIf(HAS_RIG)(
+  'a migration to OpenBao on whole machines, by an operator without a sandbox',
+  { timeout },
+  () => {
+    let own: OwnMachines;
+
+    beforeAll(async () => {
+      own = await OwnMachines.start({ kind: 'nspawn', variables: { ENGINE: 'vault@1.21.1', NODES: '1' } });
+      own.lab.wrapper = WITHOUT_SANDBOX;
+      await own.deploy();
+    }, timeout);
+    afterAll(() => own?.end(), timeout);
+
+    test('sends the current engine to the new machine, tries both there, and wipes it', async () => {
+      await own.access.prepareMount(own.entry);
+      const text = await own.deploy(OPENBAO);
+      const [node] = (await own.healthy()).nodes;
+      expect(node?.version).toBe('2.7.2');
+      expect(text).toContain(`the trial runs on ${node?.id}, because it cannot run here`);
+      expect(text).toContain(`copy vault 1.21.1 to ${node?.id}`);
+      expect(text).toContain('openbao 2.7.2 is active on the copy');
+      const left =
+        "pgrep -f 'agent/tria[l].cjs|cop[y].hcl'; find /var/lib/quorate-trial /run/quorate/trial 2>/dev/null; true";
+      expect(await own.rig.run(own.nameOf(node?.id), left)).toBe('');
+    });
+  },
+);

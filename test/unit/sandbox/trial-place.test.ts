@@ -1,0 +1,84 @@
+import { beforeEach, expect, test, vi } from 'vitest';
+import { NotServing } from '../../../src/sandbox/sandbox.js';
+import { versionTrial } from '../../../src/sandbox/version-trial.js';
+import { QuorateError } from '../../../src/schema/index.js';
+
+/** What fails where: `probe`, `seal` and `checks` on the local host, and a machine by its id. */
+const world = vi.hoisted(() => ({ fails: {} as Record<string, Error>, machines: ['a', 'b'], ranOn: [] as string[] }));
+const reach = vi.hoisted(() => async (what: string) => {
+  if (world.fails[what]) throw world.fails[what];
+});
+
+vi.mock('../../../src/cluster/index.js', () => ({
+  ensureLocal: async () => undefined,
+  runtimeConfigurationOf: (spec: unknown) => spec,
+}));
+vi.mock('../../../src/environment/index.js', () => ({ engineBinary: async () => ({ isFromImage: true }) }));
+vi.mock('../../../src/sandbox/isolation.js', () => ({ probeSandbox: () => reach('probe'), PLUGINS: '' }));
+vi.mock('../../../src/sandbox/baseline.js', () => ({}));
+vi.mock('../../../src/sandbox/machine/place.js', () => ({
+  newMachines: async () => world.machines,
+  openOnMachine: async (_: unknown, __: unknown, { machine }: { machine: string }) => {
+    await reach(machine);
+    return { machine, enclosure: { close: async () => undefined }, next: { isFromImage: true }, current: null };
+  },
+}));
+vi.mock('../../../src/sandbox/cluster-copy.js', () => ({
+  sharesForCopy: async () => [],
+  ClusterCopy: {
+    async restore(_: unknown, __: unknown, { place }: { place?: { machine: string } }, onInitialized?: () => void) {
+      if (!place) await reach('seal');
+      onInitialized?.();
+      world.ranOn.push(place?.machine ?? 'here');
+      return { asAdmin: () => reach('checks').then(() => ({ failing: [] })), close: async () => undefined };
+    },
+  },
+}));
+
+const error = (code: `QRT-${string}`, message: string = code) => new QuorateError(code, message, '');
+
+beforeEach(() => void Object.assign(world, { machines: ['a', 'b'], ranOn: [] }));
+
+/** Tries a patch release, which is the only one that may proceed without a copy. Returns the progress. */
+async function tried(fails: typeof world.fails): Promise<string> {
+  world.fails = fails;
+  const lines: string[] = [];
+  const seal = { type: 'transit', address: 'https://seal.invalid' };
+  const spec = { environment: 'prod', engine: { name: 'openbao', version: '90.1.1' }, seal };
+  const work = { spec, from: '90.1.0', signal: new AbortController().signal, progress: lines.push.bind(lines) };
+  await versionTrial({ paths: {} } as never)({} as never, work as never);
+  return lines.join('\n');
+}
+
+test.each([
+  ['here when it can', {}, 'here'],
+  ['on a machine without a local sandbox', { probe: error('QRT-FENCE') }, 'a'],
+  ['on a machine without a route to the seal', { seal: new NotServing('no route') }, 'a'],
+  ['on the next machine when one is not isolated', { probe: error('QRT-FENCE'), a: error('QRT-TRIAL-MACHINE') }, 'b'],
+])('the trial runs %s', async (_, fails, place) => {
+  expect(await tried(fails)).toContain('is active on the copy');
+  expect(world.ranOn).toEqual([place]);
+});
+
+test.each(['QRT-TRIAL-MACHINE', 'QRT-DISK-FULL'] as const)(
+  '%s on every machine holds a patch release',
+  async (code) => {
+    await expect(tried({ probe: error('QRT-FENCE'), a: error(code), b: error(code) })).rejects.toMatchObject({ code });
+  },
+);
+
+test('where machines run no trial either, the notice has both reasons', async () => {
+  const fails = { probe: error('QRT-FENCE', 'no namespaces'), a: error('QRT-FENCE', 'a is a plain process') };
+  expect(await tried(fails)).toContain('was not tried on a copy (no namespaces; and a is a plain process)');
+  expect(world.ranOn).toEqual([]);
+});
+
+test('an unreachable seal stays an error where no machine can take over', async () => {
+  const fails = { seal: new NotServing('no route'), a: error('QRT-FENCE') };
+  await expect(tried(fails)).rejects.toMatchObject({ code: 'QRT-DRILL' });
+});
+
+test('a copy that fails during the checks is neither repeated elsewhere nor skipped', async () => {
+  await expect(tried({ checks: error('QRT-FENCE') })).rejects.toMatchObject({ code: 'QRT-FENCE' });
+  expect(world.ranOn).toEqual(['here']);
+});
