@@ -7,7 +7,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { gunzipSync } from 'node:zlib';
-import { transitServer } from '../../engine/index.js';
+import { AUDIT_DEVICE, transitServer } from '../../engine/index.js';
 import { imageManifest, ownArchitecture, reasonOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { DATA, ENGINE, LogReader } from '../enclosure.js';
 import { assertOnlyLoopback, IsolatedRunner, relay } from '../network/inside.js';
@@ -81,7 +81,8 @@ class Session {
     } catch (error) {
       await this.#fail('isolation', error);
     }
-    await mkdir(TEMPORARY);
+    // The engine would create its audit log's directory with the file's mode, and could not enter it.
+    for (const folder of [TEMPORARY, join(HOME, dirname(AUDIT_DEVICE.file))]) await mkdir(folder);
     await writeFile(LOG, '');
     if (transit)
       await once(transitServer(transit.token, () => transit.keys).listen(TRANSIT.port, TRANSIT.address), 'listening');

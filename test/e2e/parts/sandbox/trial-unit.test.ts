@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { selfSigned } from '../../../../src/custody/index.js';
+import { AUDIT_DEVICE } from '../../../../src/engine/index.js';
 import { TRANSIT_KEY, transitServer } from '../../../../src/engine/transit-server.js';
 import { hexSha256 } from '../../../../src/lib/index.js';
 import { sealEndpoints, settingsOf } from '../../../../src/sandbox/cluster-seal.js';
@@ -131,6 +132,7 @@ for (const image of EVERYTHING ? WITH_CLOUD_INIT : (['debian-12'] as const)) {
       const secrets = { token: undefined, keys: [], credentials: 'token' };
       const engine = await sandbox.initialize(found.own, settingsOf(seal, { secrets }, []));
       expect(await engine.sealStatus()).toMatchObject({ type: 'transit', sealed: false });
+      expect(await inside(unit, `touch ${AUDIT_DEVICE.file} && echo writable`)).toBe('writable');
       await engine.close();
     });
 
