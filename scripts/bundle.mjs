@@ -34,6 +34,7 @@ const SCRIPTS = { provider: 'src/provider/main.ts' };
 const AGENT = {
   agent: 'src/agent/main.ts',
   'disk-guard': 'src/agent/disk/main.ts',
+  trial: 'src/sandbox/machine/main.ts',
   tunnel: 'src/agent/tunnel/main.ts',
 };
 /** In parts, because each command loads only what it needs. */

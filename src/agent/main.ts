@@ -45,6 +45,7 @@ import { keepCopying } from './snapshots/keep-copying.js';
 import { keepTaking } from './snapshots/keep-taking.js';
 import { AgentMemory, inForce, signatureOf } from './state.js';
 import { boot } from './verbs/lifecycle.js';
+import { removeLeftoverTrial, trialSocket } from './verbs/trial.js';
 import { NodeFaults } from './watch/faults.js';
 import { keepWatching } from './watch/keep-watching.js';
 import { haltIfSuperseded, keepWatchingSites } from './watch/sites.js';
@@ -120,6 +121,7 @@ async function main({ home, layout }: Station): Promise<void> {
   else {
     const disk = new DiskWatch(node, dirname(fileURLToPath(import.meta.url)));
     disk.keep();
+    removeLeftoverTrial(node);
     keepKeys(node, ports);
     keepWatching(node, disk);
     keepWatchingSites(node);
@@ -146,7 +148,7 @@ async function serve(node: Node, ports: PeerPorts, ownSocket?: string) {
     await dispatch(routes, request, response);
     if (enrolmentChanged(request.method ?? '', request.url ?? '')) showCertificate();
   });
-  relayToEngine(api, node.identity.address);
+  relayToEngine(api, node.identity.address, (target) => trialSocket(node, target));
   redirectedServer(node);
   const socket = ownSocket ?? (await socketPath(node.identity.machine_id));
   rmSync(socket, { force: true });

@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream';
 import * as z from 'zod';
 import {
   type AgentStatus,
@@ -27,7 +28,12 @@ import {
   snapshotList,
   snapshotManifest,
   snapshotPiece,
+  type TrialReply,
+  type TrialRequest,
+  type TrialSocket,
   transitTokenReply,
+  trialRelay,
+  trialReply,
   type UnsealRequest,
 } from '../schema/index.js';
 import { type AgentChannel, type AgentReply, type AgentRequest, DEFAULT_TIMEOUT_MS } from './channel.js';
@@ -241,6 +247,23 @@ export class AgentClient {
    */
   async restoreSnapshot(body: RestoreRequest, signal: AbortSignal): Promise<void> {
     await this.call({ method: 'POST', path: '/v1/snapshots/restore', body, timeoutMs: TRANSFER_TIMEOUT_MS, signal });
+  }
+
+  /** Starts the unit for an upgrade trial on a node that has not joined. @throws QuorateError `QRT-FENCE`, `QRT-TRIAL-MACHINE` */
+  async startTrial(body: TrialRequest, signal: AbortSignal): Promise<TrialReply> {
+    const timeoutMs = RESTART_TIMEOUT_MS * this.slowness;
+    return trialReply.parse(await this.call({ method: 'POST', path: '/v1/trial', body, timeoutMs, signal }));
+  }
+
+  /** Connects to a socket of that unit. */
+  async dialTrial(socket: TrialSocket): Promise<Duplex> {
+    if (this.channel.relay) return await this.channel.relay(trialRelay(socket));
+    throw new QuorateError('QRT-FENCE', 'the machines of this platform run no trial', 'The cluster was not changed.');
+  }
+
+  /** Stops that unit, and deletes its files. */
+  async stopTrial(): Promise<void> {
+    await this.call({ method: 'DELETE', path: '/v1/trial', timeoutMs: RESTART_TIMEOUT_MS });
   }
 
   /** Stops the engine and wipes its data, so that the node can join again. */

@@ -24,6 +24,8 @@ export interface AgentReply {
  */
 export interface AgentChannel {
   request(request: AgentRequest): Promise<AgentReply>;
+  /** A connection that the agent relays to this target of a CONNECT request. Only on channels over SSH. */
+  relay?(target: string): Promise<Duplex>;
 }
 
 /** No complete answer from the agent. Unknown is not down: the machine may be fine (law 9). */

@@ -10,8 +10,8 @@ const ANSWER_MS = 5_000;
  * @param stream to the agent's socket; it cannot be used for anything else afterwards
  * @throws QuorateError `QRT-NO-RELAY` when the agent is from an earlier version, which does not relay
  */
-export function throughAgent(stream: Duplex, machine: string): Promise<Duplex> {
-  const asked = { createConnection: () => stream, path: ENGINE_RELAY, signal: AbortSignal.timeout(ANSWER_MS) };
+export function throughAgent(stream: Duplex, machine: string, path = ENGINE_RELAY): Promise<Duplex> {
+  const asked = { createConnection: () => stream, path, signal: AbortSignal.timeout(ANSWER_MS) };
   return httpTunnel(asked, () => new Error(`the engine of ${machine} accepts no connections`)).catch(
     (error: unknown) => {
       stream.destroy();

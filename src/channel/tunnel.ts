@@ -6,6 +6,7 @@ import type { Client } from 'ssh2';
 import { endOfOutput } from '../lib/index.js';
 import { reasonOf, TUNNEL_GREETING } from '../schema/index.js';
 import { type AgentChannel, AgentUnreachable, deadlineOf, exchange } from './channel.js';
+import { throughAgent } from './relay.js';
 import { within } from './ssh/within.js';
 
 /** sudo and Node.js start in a moment, and in many seconds on an emulated processor. */
@@ -141,6 +142,10 @@ function greetingOf(child: ChildProcessWithoutNullStreams): Promise<void> {
 /** The agent behind a socket of a server. @param tunnel asked for every request */
 export function tunnelChannel(tunnel: () => Promise<Tunnel>, socketPath: string): AgentChannel {
   return {
+    relay: async (target) => {
+      const stream = await (await tunnel()).connect(socketPath, AbortSignal.timeout(START_MS));
+      return await throughAgent(stream, socketPath, target);
+    },
     request: async (request) => {
       const signal = deadlineOf(request);
       let stream: Duplex | undefined;

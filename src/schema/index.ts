@@ -38,5 +38,6 @@ export type { CommandStep } from './steps/commands.js';
 export type { AutopilotSettings, Step, StepType, WaitReason } from './steps/convergence.js';
 export { isOfType, isStep, type StepRecord, stepOf, stepRecord } from './steps/record.js';
 export { type AnyStep, describeForeseen, describeStep } from './steps/words.js';
+export * from './trial.js';
 export * from './virtual-ip.js';
 export * from './visible.js';

@@ -33,7 +33,10 @@ export class SshPool {
 
   /** The agent behind a socket of this machine. The connection is opened by the first exchange. */
   channel(target: SshTarget, socketPath: string): AgentChannel {
-    return { request: (request) => this.#request(target, socketPath, request) };
+    return {
+      request: (request) => this.#request(target, socketPath, request),
+      relay: (to) => this.engine(target, socketPath, to),
+    };
   }
 
   /**
@@ -41,14 +44,14 @@ export class SshPool {
    *
    * @throws QuorateError `QRT-NO-RELAY` when the agent is from an earlier version
    */
-  async engine(target: SshTarget, socketPath: string): Promise<Duplex> {
+  async engine(target: SshTarget, socketPath: string, to?: string): Promise<Duplex> {
     const shared = await this.#shared(target);
     shared.users += 1;
     const done = () => this.#done(target, shared);
     try {
       const session = await shared.session;
       session.setIdle(false);
-      const stream = await throughAgent(await session.forward(socketPath), target.host);
+      const stream = await throughAgent(await session.forward(socketPath), target.host, to);
       stream.once('close', done);
       return stream;
     } catch (error) {

@@ -14,11 +14,15 @@ import {
   MACHINE_LAYOUT,
   MACHINE_PROGRAM,
   MACHINE_USERS,
+  type MachineLayout,
   METADATA_ADDRESS,
   PORTS,
   type PortName,
   REDIRECTED_FROM,
+  SERVICES_HOME,
   servicesLayout,
+  TRIAL_PROGRAM,
+  trialSockets,
 } from '../../schema/index.js';
 
 /** A file that a bake puts into a machine. */
@@ -44,6 +48,8 @@ const PLACES: Places = {
   'quorate-verbs.socket': [`${UNITS}/quorate-verbs.socket`],
   'quorate-verbs@.service': [`${UNITS}/quorate-verbs@.service`],
   verbs: [`${MACHINE_PROGRAM}/verbs`, 0o755],
+  'quorate-trial.service': [`${UNITS}/quorate-trial.service`],
+  trial: [`${MACHINE_PROGRAM}/trial`],
   'sshd.conf': ['/etc/ssh/sshd_config.d/quorate.conf'],
   'nftables.conf': ['/etc/nftables.conf'],
   'tmpfiles.conf': ['/etc/tmpfiles.d/quorate.conf'],
@@ -58,7 +64,13 @@ function unitsOf(name: string) {
     agent: `${name}-agent.service`,
     engine: `${name}-engine.service`,
     verbs: `${name}-verbs.socket`,
+    trial: `${name}-trial.service`,
   };
+}
+
+/** Where the upgrade trial has its script and its files. Only root may write to the parent of either. */
+function trialOf(layout: MachineLayout, script: string, folder: string) {
+  return { program: TRIAL_PROGRAM, sockets: trialSockets(layout), neighbours: SERVICES_HOME, script, folder };
 }
 
 /** The units and settings of a machine, rendered from the templates among the assets. */
@@ -70,6 +82,7 @@ export async function installedFiles(assets: string, engineFile: string): Promis
     users: MACHINE_USERS,
     as: { agent: '', engine: '' },
     agent: agentOf('machine'),
+    trial: trialOf(MACHINE_LAYOUT, `${MACHINE_PROGRAM}/trial`, '/var/lib/quorate-trial'),
     ports: { ...PORTS, credentials: CREDENTIALS_PORT, ssh: SSH_PORT },
     metadata: METADATA_ADDRESS,
     engine: engineFile,
@@ -102,12 +115,15 @@ export async function serviceFiles(image: string, order: ServicesOrder): Promise
     'quorate-verbs.socket': [`${UNITS}/${units.verbs}`],
     'quorate-verbs@.service': [`${UNITS}/${name}-verbs@.service`],
     verbs: [`${layout.root}/verbs`],
+    'quorate-trial.service': [`${UNITS}/${units.trial}`],
+    trial: [`${layout.root}/trial`],
   };
   return await rendered(image, places, {
     ...layout,
     ...{ services: true, environment, id, name, units, users: order.users, engine: order.engineFile },
     agent: agentOf(`services ${environment}-${id}`),
     as: { agent: asUser(order.users.agent), engine: asUser(order.users.engine) },
+    trial: trialOf(layout, `${layout.root}/trial`, `${layout.root}/trial-files`),
     ip: ipOf(address),
     ports: { ...ports, first: portOf('api'), last: portOf('api') + BLOCK_SIZE - 1 },
     endpoint: { port: services.port, to: portOf(services.named ? 'named' : 'api'), probe: PORTS.probe },

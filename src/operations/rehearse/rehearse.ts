@@ -6,7 +6,7 @@ import {
   publishedChangelog,
   releaseName,
 } from '../../engine/index.js';
-import { Isolation, type Program, Sandbox, temporaryPaths } from '../../sandbox/index.js';
+import { Isolation, type Program, Sandbox, SPACE_FACTOR, temporaryPaths } from '../../sandbox/index.js';
 import { type EngineName, type EngineRelease, QuorateError, reasonOf } from '../../schema/index.js';
 import { refusal } from './input-files.js';
 import { changelogNotes, type Features, knownNotes, type Note, spansOf } from './notes.js';
@@ -27,9 +27,6 @@ export interface RehearsalOrder extends RunOrder {
   readonly changelog: string | undefined;
   readonly env: NodeJS.ProcessEnv;
 }
-
-/** While it restores, an engine has the snapshot unpacked and as a database, whose pages are half full. */
-const SPACE_FACTOR = 4;
 
 /**
  * Opens a snapshot in an isolated copy with the release that wrote it, then upgrades that copy. What works with the first

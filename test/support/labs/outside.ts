@@ -9,9 +9,9 @@ export class Outside {
     request.resume().once('end', () => response.writeHead(request.method === 'PUT' ? 201 : 204).end());
   });
 
-  async listen(): Promise<string> {
-    await new Promise<void>((done) => this.#server.listen(0, '127.0.0.1', done));
-    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+  async listen(address = '127.0.0.1'): Promise<string> {
+    await new Promise<void>((done) => this.#server.listen(0, address, done));
+    return `http://${address}:${(this.#server.address() as AddressInfo).port}`;
   }
 
   revoked(): readonly string[] {
