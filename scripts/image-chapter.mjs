@@ -17,6 +17,7 @@ const PURPOSES = [
   [/\/bin\/node$/, 'Node, which runs the agent'],
   [/\/engine\/[^/]+$/, 'the engine'],
   [/agent\.cjs$/, 'the node agent'],
+  [/trial(\.cjs|\.sh)?$/, 'the upgrade trial on an isolated copy, before the node joins'],
   [/agent\/[^/]+\.cjs$/, 'a library that the agent loads when it needs it'],
   [/verbs$/, 'all that the agent may have done as root'],
   [/\/ready$/, 'the health check of keepalived, where the cluster has a virtual IP address'],

@@ -16,7 +16,7 @@ export async function checkSandbox(): Promise<Finding> {
     return ok('sandbox', 'snapshots can be restored into an isolated copy');
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
-    return warn('sandbox', `drills, rehearsals and upgrade trials cannot run here: ${error.message}`, error.cure);
+    return warn('sandbox', `drills and rehearsals cannot run here, and upgrade trials run on a new machine: ${error.message}`, error.cure);
   }
 }
 

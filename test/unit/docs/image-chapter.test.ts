@@ -29,6 +29,7 @@ describe('the page on the image', () => {
       'agent/metrics.cjs',
       'agent/sftp.cjs',
       'agent/storage.cjs',
+      'agent/trial.cjs',
     ];
     const programs = ['bin/node', manifest.engine.file, ...agent, 'templates/engine.hcl.hbs', 'manifest.json'];
     const expected = [...rendered, ...programs.map((file) => `${MACHINE_PROGRAM}/${file}`)];
