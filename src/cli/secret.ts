@@ -1,17 +1,45 @@
 import { Command } from 'commander';
 import { processShell, type Shell } from '../lib/index.js';
+import {
+  diffSecrets,
+  noAccess,
+  restoreSecrets,
+  type SecretDiff,
+  type SecretRestore,
+  type Sides,
+} from '../operations/secrets/compare.js';
+import { withForeignSnapshot } from '../operations/secrets/foreign.js';
 import { secretRescueJob } from '../operations/secrets/rescue.js';
-import { type SecretDiff, type SecretRestore, secretDiffJob, secretRestoreJob } from '../operations/secrets/restore.js';
+import { secretDiffJob, secretRestoreJob } from '../operations/secrets/restore.js';
 import { dayTwoOptions, runDayTwo } from './day-two.js';
+import { EXIT, ending } from './exit.js';
+import { connector, type OpeningOptions, opening, openingOptions, snapshotPlace, tokenOf } from './foreign-snapshot.js';
+import { ownInput, type ShareInput } from './unseal/read-share.js';
 
-interface Options {
+interface Options extends OpeningOptions {
   readonly snapshot: string;
   readonly plan: boolean;
   readonly json: boolean;
 }
 
-/** `quorate secret diff|restore|rescue ENV PATH` */
-export function secretCommand(shell: Shell = processShell): Command {
+/** `quorate secret diff|restore|rescue ENV PATH`. In the first two, ENV may be the URL of any cluster. */
+export function secretCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
+  const foreign = <R extends object>(
+    url: string,
+    options: Options,
+    use: (sides: Sides) => Promise<R>,
+    render: (result: R) => string,
+  ) =>
+    ending(shell, EXIT.failed, async () => {
+      const cluster = (await connector(shell, options, 'QRT-SECRET-ACCESS'))(url);
+      if (!tokenOf(shell)) throw noAccess('VAULT_TOKEN is empty');
+      const place = snapshotPlace(shell, options.snapshot);
+      const result = await opening({ shell, input, options, needsShares: true }, (given) =>
+        withForeignSnapshot({ ...given, place, cluster }, use),
+      ).finally(() => cluster.close());
+      shell.print(options.json ? JSON.stringify(result, null, 2) : render(result));
+      return EXIT.done;
+    });
   const order = (path: string, { snapshot }: Options) => ({
     path,
     snapshot,
@@ -21,21 +49,25 @@ export function secretCommand(shell: Shell = processShell): Command {
     'diff',
     'show which secrets at a path differ from a snapshot, and in which fields; no values',
   ).action((name: string, path: string, options: Options) =>
-    runDayTwo(shell, name, options, {
-      kind: 'secret-diff',
-      prepare: (environment) => secretDiffJob(environment, order(path, options)),
-      render: renderDiff,
-    }),
+    isUrl(name)
+      ? foreign(name, options, (sides) => diffSecrets(sides, path), renderDiff)
+      : runDayTwo(shell, name, options, {
+          kind: 'secret-diff',
+          prepare: (environment) => secretDiffJob(environment, order(path, options)),
+          render: renderDiff,
+        }),
   );
   const restore = sub('restore', 'restore one secret, or all below a path, from a snapshot; nothing else is touched')
     .option('--overwrite', 'also restore secrets that exist with different content', false)
     .action((name: string, path: string, options: Options & { readonly overwrite: boolean }) =>
-      runDayTwo(shell, name, options, {
-        kind: 'secret-restore',
-        prepare: (environment) =>
-          secretRestoreJob(environment, { ...order(path, options), overwrite: options.overwrite }),
-        render: renderRestore,
-      }),
+      isUrl(name)
+        ? foreign(name, options, (sides) => restoreSecrets(sides, path, options.overwrite), renderRestore)
+        : runDayTwo(shell, name, options, {
+            kind: 'secret-restore',
+            prepare: (environment) =>
+              secretRestoreJob(environment, { ...order(path, options), overwrite: options.overwrite }),
+            render: renderRestore,
+          }),
     );
   const rescue = dayTwoOptions(
     new Command('rescue')
@@ -54,17 +86,28 @@ export function secretCommand(shell: Shell = processShell): Command {
   return new Command('secret').addCommand(diff).addCommand(restore).addCommand(rescue);
 }
 
-function tokenOf({ env }: Shell): string | undefined {
-  return env['VAULT_TOKEN'] || env['BAO_TOKEN'] || undefined;
-}
+const isUrl = (name: string): boolean => name.includes('://');
 
 function sub(name: string, description: string): Command {
   const command = new Command(name)
     .description(description)
-    .argument('<environment>', 'environment, for example lab')
+    .argument('<environment>', 'environment, for example lab; or the URL of any cluster, which needs no project')
     .argument('<path>', 'the path that clients use, for example secret/app/db; secret/app/ is everything below it')
-    .option('--snapshot <id>', 'id of the snapshot', 'latest');
-  return dayTwoOptions(command);
+    .option('--snapshot <id>', 'id of the snapshot; with a URL, a file, directory or bucket', 'latest')
+    .hook('preAction', () => {
+      const misuse = misuseOf(command.args[0] ?? '', command.opts<Options>());
+      if (misuse) command.error(`error: ${misuse}`);
+    });
+  return dayTwoOptions(openingOptions(command, 'with a URL'));
+}
+
+function misuseOf(name: string, { snapshot, plan, config, credentials, shares, program, caFile, allowHttp }: Options) {
+  if (!isUrl(name)) {
+    const isForeign = (config ?? credentials ?? shares ?? program ?? caFile ?? allowHttp) !== undefined;
+    return isForeign && 'an environment knows its seal, binaries and CA; these options need the URL of a cluster';
+  }
+  if (snapshot === 'latest') return "with a URL, specify a file, directory or bucket with '--snapshot'";
+  return plan && "with a URL there is no '--plan'; `quorate secret diff` shows what a restore would change";
 }
 
 const SIGNS = { missing: '-', changed: '~', added: '+', same: ' ' } as const;

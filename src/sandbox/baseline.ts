@@ -1,57 +1,127 @@
 import type { EngineClient } from '../engine/index.js';
-import { type Check, type Inventory, inventoryOf, reasonForReport, type Trial } from './checks.js';
+import { inventoryOf } from './checks.js';
+import { type Check, type CheckKind, Failure, reasonForReport, type Scope, type Trial } from './probes/check.js';
+import type { Inventory } from './probes/survey.js';
 
 const AT_ONCE = 4;
 
+/** The scope of a deploy's upgrade trial: no secret leaves the sandbox, and a large cluster does not delay the deploy. */
+export const TRIAL: Scope = { readsSecrets: false, budgetMs: 60_000, most: 100 };
+
+/** Checks that run whatever the budget. */
+const REQUIRED: readonly CheckKind[] = ['mount', 'policy', 'login', 'database', 'identity', 'audit'];
+
 /** What works in a copy with the current release. A check that fails later, and not here, is a regression. */
 export class Baseline {
+  readonly #trials = new Map<Check, Trial>();
+  readonly #failing = new Map<Check, string>();
+  /** What to do about a regression, where its check knows. `CLI` stands for `vault` or `bao`. */
+  readonly remedies = new Map<Check, string>();
+
   private constructor(
     readonly inventory: Inventory,
-    private readonly trials: ReadonlyMap<Check, Trial>,
-    /** Checks that fail with the current release, with their reasons. */
-    readonly failing: ReadonlyMap<Check, string>,
     private readonly signal: AbortSignal,
   ) {}
 
-  /** Prepares and runs all checks. @param engine with a token that may do everything */
-  static async record(engine: EngineClient, more: readonly Check[], signal: AbortSignal): Promise<Baseline> {
-    // The cluster's rate limits would reject our many requests.
-    const quotas = await engine.list('sys/quotas/rate-limit').catch(() => []);
-    for (const quota of quotas) await engine.remove(`sys/quotas/rate-limit/${quota}`).catch(() => undefined);
-    const inventory = await inventoryOf(engine);
-    const checks = [...inventory.checks, ...more];
-    const trials = new Map<Check, Trial>();
-    const failing = await failuresOf(checks, signal, async (check) => {
+  /**
+   * Prepares and runs all checks.
+   *
+   * @param engine with a token that may do everything
+   * @param more further checks, or a function that derives them from what the copy has
+   */
+  static async record(
+    engine: EngineClient,
+    more: readonly Check[] | ((inventory: Inventory) => Promise<readonly Check[]>),
+    signal: AbortSignal,
+    scope: Scope = TRIAL,
+  ): Promise<Baseline> {
+    const ends = performance.now() + scope.budgetMs;
+    await liftRateLimits(engine);
+    const inventory = await inventoryOf(engine, scope);
+    inventory.checks.push(...(typeof more === 'function' ? await more(inventory) : more));
+    const baseline = new Baseline(inventory, signal);
+    const [trials, failing] = [baseline.#trials, baseline.#failing];
+    const prepare = async (check: Check) => {
+      const { kind, subject } = check;
+      if (!REQUIRED.includes(kind) && performance.now() > ends) {
+        return void inventory.skipped.push({ kind, subject, reason: 'the time for checks was used up' });
+      }
       const trial = await check.prepare(engine);
-      await trial(engine);
-      trials.set(check, trial);
-    });
-    return new Baseline(inventory, inOrderOf(checks, trials), failing, signal);
+      if (trial) trials.set(check, trial);
+    };
+    // Other checks change objects while they prepare, and writing an object back may affect them in turn. So objects
+    // are recorded second, and only what still works after that counts.
+    const [uses, objects] = phasesOf(inventory.checks);
+    for (const checks of [inTurnsByKind(uses), objects]) await baseline.#each(checks, failing, prepare);
+    await baseline.#each(uses, failing, async (check) => await trials.get(check)?.(engine));
+    for (const check of failing.keys()) trials.delete(check);
+    return baseline;
   }
 
   get passing(): readonly Check[] {
-    return [...this.trials.keys()];
+    return this.inventory.checks.filter((check) => this.#trials.has(check));
   }
 
-  /** Repeats the passing checks with another release. @returns those that fail, with their reasons */
-  regressions(engine: EngineClient): Promise<ReadonlyMap<Check, string>> {
-    return failuresOf(this.passing, this.signal, async (check) => await this.trials.get(check)?.(engine));
+  /** Checks that fail with the current release, with their reasons. */
+  get failing(): ReadonlyMap<Check, string> {
+    return this.#inOrder(this.#failing);
   }
-}
 
-async function failuresOf(checks: readonly Check[], signal: AbortSignal, attempt: (check: Check) => Promise<unknown>) {
-  const failures = new Map<Check, string>();
-  const waiting = checks.values();
-  const work = async () => {
-    for (const check of waiting) {
-      signal.throwIfAborted();
-      await attempt(check).catch((error: unknown) => failures.set(check, reasonForReport(error)));
+  /**
+   * Repeats the passing checks with another release.
+   *
+   * @param withAdvisory whether to include checks whose failure is only a difference
+   * @returns those that fail, with their reasons
+   */
+  async regressions(engine: EngineClient, withAdvisory = false): Promise<ReadonlyMap<Check, string>> {
+    const failures = new Map<Check, string>();
+    for (const checks of phasesOf(this.passing.filter(({ isAdvisory }) => withAdvisory || !isAdvisory))) {
+      await this.#each(checks, failures, async (check) => await this.#trials.get(check)?.(engine));
     }
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
-  return inOrderOf(checks, failures);
+    return this.#inOrder(failures);
+  }
+
+  async #each(checks: readonly Check[], failures: Map<Check, string>, attempt: (check: Check) => Promise<unknown>) {
+    const waiting = checks.values();
+    const work = async () => {
+      for (const check of waiting) {
+        this.signal.throwIfAborted();
+        await attempt(check).catch((error: unknown) => {
+          failures.set(check, reasonForReport(error));
+          if (error instanceof Failure) this.remedies.set(check, error.remedy);
+        });
+      }
+    };
+    await Promise.all(Array.from({ length: AT_ONCE }, work));
+  }
+
+  #inOrder(found: ReadonlyMap<Check, string>): ReadonlyMap<Check, string> {
+    return new Map(
+      this.inventory.checks.flatMap((check) => (found.has(check) ? [[check, found.get(check) ?? '']] : [])),
+    );
+  }
 }
 
-function inOrderOf<T>(checks: readonly Check[], found: ReadonlyMap<Check, T>): ReadonlyMap<Check, T> {
-  return new Map(checks.flatMap((check) => (found.has(check) ? [[check, found.get(check) as T] as const] : [])));
+function phasesOf(checks: readonly Check[]): readonly [uses: Check[], objects: Check[]] {
+  return [checks.filter(({ kind }) => kind !== 'object'), checks.filter(({ kind }) => kind === 'object')];
+}
+
+/** One check of each kind in turn, so that a budget cuts every kind short instead of leaving some out. */
+function inTurnsByKind(checks: readonly Check[]): Check[] {
+  const counts = new Map<CheckKind, number>();
+  const turns = checks.map((check) => {
+    counts.set(check.kind, (counts.get(check.kind) ?? 0) + 1);
+    return { check, turn: counts.get(check.kind) ?? 0 };
+  });
+  return turns.toSorted((a, b) => a.turn - b.turn).map(({ check }) => check);
+}
+
+/** The cluster's rate limits would reject our many requests. They stay, to be compared, with a rate that nobody reaches. */
+async function liftRateLimits(engine: EngineClient): Promise<void> {
+  for (const name of await engine.list('sys/quotas/rate-limit').catch(() => [])) {
+    const path = `sys/quotas/rate-limit/${name}`;
+    // Engines refill a quota of a much higher rate too slowly (measured with Vault 1.19.0).
+    const lift = async () => await engine.write(path, { ...(await engine.read(path)), rate: 10_000, interval: 1 });
+    await lift().catch(() => engine.remove(path).catch(() => undefined));
+  }
 }

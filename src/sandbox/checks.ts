@@ -1,265 +1,117 @@
-import { randomUUID, X509Certificate } from 'node:crypto';
-import * as z from 'zod';
 import { coreMounts } from '../cluster/index.js';
-import { type EngineClient, EngineError, isExecutableMode, type Mount, TRIAL_LOGINS } from '../engine/index.js';
-import { endOfOutput, hexSha256 } from '../lib/index.js';
-import { reasonOf } from '../schema/index.js';
+import { type EngineClient, enginePath, type Mount } from '../engine/index.js';
+import { probeIdentities } from './probes/access.js';
+import { Api } from './probes/api.js';
+import { probeAudit } from './probes/audit.js';
+import { probePki, probeSsh } from './probes/certificates.js';
+import { must, type Scope } from './probes/check.js';
+import { probeIdentityTokens, probeTotp, probeTransit } from './probes/keys.js';
+import { probeLogins } from './probes/logins.js';
+import { probeObject, probeObjects, probePublic } from './probes/objects.js';
+import { probePolicies } from './probes/policies.js';
+import { probeSecrets } from './probes/secrets.js';
+import { type Inventory, Survey } from './probes/survey.js';
 
-export type CheckKind =
-  | 'mount'
-  | 'policy'
-  | 'login'
-  | 'secret'
-  | 'ciphertext'
-  | 'certificate'
-  | 'database'
-  | 'identity'
-  | 'audit';
+export type { Check, CheckKind } from './probes/check.js';
 
-/** Something that works with the current release, and has to work with every later one. */
-export interface Check {
-  readonly kind: CheckKind;
-  /** Path or name, after that of its namespace. */
-  readonly subject: string;
-  /** The plugin that it needs. @default none in particular */
-  readonly plugin?: string;
-  /**
-   * Makes what it needs in the copy under the current release, and returns the trial for all releases. Both throw when
-   * it does not work. No trial asks for a dynamic credential.
-   */
-  prepare(engine: EngineClient): Trial | Promise<Trial>;
-}
-export type Trial = (engine: EngineClient) => Promise<unknown>;
+/** By type of secrets engine: how its roles, keys or secrets are used. Other types need a server outside the sandbox. */
+const USES: Readonly<Record<string, (survey: Survey, path: string, mount: Mount) => void | Promise<void>>> = {
+  kv: probeSecrets,
+  generic: probeSecrets,
+  transit: probeTransit,
+  totp: probeTotp,
+  pki: probePki,
+  ssh: probeSsh,
+};
 
-/** What a cluster has. */
-export interface Inventory {
-  readonly checks: Check[];
-  /** The paths that use a feature, by the name that changelogs give it: `auth/ldap`, `secrets/pki`, `database/mysql`. */
-  readonly features: Map<string, string[]>;
-  /** Lists that could not be read, so that nothing in them is tried. */
-  readonly unseen: { readonly subject: string; readonly reason: string }[];
-}
-
-/** Name of roles and users that exist only in the copy. */
-const NAME = 'quorate-rehearsal';
-/** Of one transit engine. */
-const MOST_KEYS = 100;
-
-/** The reason of a failure, fit for a report. */
-export function reasonForReport(error: unknown): string {
-  return endOfOutput(reasonOf(error), 3);
-}
-
-/** Takes stock of a copy that runs the current release, with all its namespaces. */
-export async function inventoryOf(engine: EngineClient): Promise<Inventory> {
-  const inventory: Inventory = { checks: [], features: new Map(), unseen: [] };
+/** Takes stock of a copy that runs the current release, with all its namespaces. It only reads. */
+export async function inventoryOf(engine: EngineClient, scope: Scope): Promise<Inventory> {
+  const inventory: Inventory = {
+    checks: [],
+    features: new Map(),
+    unseen: [],
+    skipped: [],
+    samples: [],
+    namespaces: new Map(),
+  };
   const namespaces = [''];
   for (const namespace of namespaces) {
-    const inside = engine.inNamespace(namespace);
-    await new Stocktaking(inventory, inside, namespace).take();
-    // Editions without namespaces refuse the question.
-    const below = await inside.list('sys/namespaces').catch(() => []);
+    const survey = new Survey(inventory, engine.inNamespace(namespace), namespace, scope);
+    inventory.namespaces.set(namespace, survey);
+    await probeNamespace(survey);
+    // Editions without namespaces reject the request.
+    const below = await survey.engine.list('sys/namespaces').catch(() => []);
     namespaces.push(...below.map((name) => `${namespace}${name}`));
   }
   if (namespaces.length > 1) inventory.features.set('namespaces', namespaces.slice(1));
   return inventory;
 }
 
-/** Adds what one namespace has to an inventory. */
-class Stocktaking {
-  constructor(
-    private readonly inventory: Inventory,
-    private readonly engine: EngineClient,
-    private readonly namespace: string,
-  ) {}
-
-  async take(): Promise<void> {
-    const { engine } = this;
-    const core = await coreMounts(engine).catch((): string[] => []);
-    for (const [path, mount] of Object.entries(await this.#seen('sys/mounts', engine.mounts.list(), {}))) {
-      if (!core.includes(path)) await this.#secrets(path, mount);
-    }
-    for (const [path, { type }] of Object.entries(await this.#seen('sys/auth', engine.auth.list(), {}))) {
-      if (!type.endsWith('token')) this.#auth(path, type);
-    }
-    for (const name of await this.#seen('sys/policies/acl', engine.policies.list(), [])) {
-      if (name !== 'root') await this.#policy(name);
-    }
-    for (const kind of ['entity', 'group']) {
-      this.#add('identity', `identity/${kind}`, (first) => keeps(first, (next) => next.list(`identity/${kind}/id`)));
-    }
-    if (this.namespace !== '') return;
-    for (const [path, { type, options }] of Object.entries(await engine.audit.list().catch(() => ({})))) {
-      this.#uses(`audit/${type}`, path);
-      if (isExecutableMode(options['mode'] ?? '')) this.#uses('audit/executable', path);
-    }
+async function probeNamespace(survey: Survey): Promise<void> {
+  const { engine } = survey;
+  survey.api = await survey.seen('sys/internal/specs/openapi', Api.of(engine), Api.NONE);
+  const core = await coreMounts(engine).catch((): string[] => []);
+  for (const [path, mount] of Object.entries(await survey.seen('sys/mounts', engine.mounts.list(), {}))) {
+    if (core.includes(path) || !(await probeMount(survey, 'secrets', path, mount))) continue;
+    await (USES[mount.type] ?? skipRoles)(survey, path, mount);
+    if (mount.type === 'database') await probeConnections(survey, path);
   }
+  for (const [path, mount] of Object.entries(await survey.seen('sys/auth', engine.auth.list(), {}))) {
+    if (mount.type.endsWith('token')) await probeObjects(survey, `auth/${path}`);
+    else if (!(await probeMount(survey, 'auth', path, mount))) continue;
+    await probeLogins(survey, `auth/${path}`, mount);
+  }
+  await probePolicies(survey);
+  await probeIdentities(survey);
+  await probeIdentityTokens(survey);
+  probePublic(survey, 'identity/');
+  for (const mount of ['identity/', 'sys/']) await probeObjects(survey, mount);
+  if (survey.namespace === '') await probeAudit(survey);
+}
 
-  async #secrets(path: string, { type, options }: Mount): Promise<void> {
-    this.#uses(`secrets/${type}`, path);
-    this.#add('mount', path, () => (engine) => answers(engine.mounts, path, type), type);
-    if (!(await this.engine.mounts.answers(path).catch(() => false))) return;
-    if (type === 'kv' || type === 'generic') {
-      const isVersioned = options?.['version'] === '2';
-      const secret = await this.#optional(
-        'secret',
-        path,
-        firstSecret(this.engine, isVersioned ? `${path}metadata/` : path),
-      );
-      if (secret) this.#add('secret', path, (engine) => sameSecret(engine, path, secret, isVersioned));
-    } else if (type === 'transit') {
-      const keys = (await this.#optional('ciphertext', path, this.engine.list(`${path}keys`))) ?? [];
-      for (const key of keys.slice(0, MOST_KEYS))
-        this.#add('ciphertext', `${path}keys/${key}`, (engine) => opens(engine, path, key));
-    } else if (type === 'pki') {
-      this.#add('certificate', path, (engine) => issues(engine, path));
-    } else if (type === 'database') {
-      for (const name of await this.#seen(`${path}config`, this.engine.list(`${path}config`), [])) {
-        const config = await this.#seen(`${path}config/${name}`, this.engine.read(`${path}config/${name}`), null);
-        if (config === null) continue;
-        const plugin = String(config['plugin_name']);
-        this.#uses(`database/${plugin.replace(/-.*/, '')}`, `${path}config/${name}`);
-        this.#add('database', `${path}config/${name}`, () => (engine) => catalogued(engine, plugin), plugin);
-      }
+/** What is checked of every mount, whatever its plugin. @returns whether it answers */
+async function probeMount(survey: Survey, kind: 'secrets' | 'auth', at: string, mount: Mount): Promise<boolean> {
+  const { type, running_sha256: isExternal } = mount;
+  const [path, table] = kind === 'auth' ? [`auth/${at}`, 'sys/auth'] : [at, 'sys/mounts'];
+  const endpoint = survey.api.below(path).find(({ template }) => !template.includes('{'))?.template;
+  // The help of one endpoint is enough, and costs much less than that of a whole mount.
+  const answers = async (engine: EngineClient) =>
+    (endpoint &&
+      (await engine.answer({ method: 'GET', path: enginePath(endpoint), query: { help: '1' } })).status === 200) ||
+    (await (kind === 'auth' ? engine.auth : engine.mounts).answers(at));
+  survey.uses(`${kind}/${type}`, path);
+  const trial = async (engine: EngineClient) =>
+    must(await answers(engine), `it does not answer: the engine has no plugin ${type}, or cannot start it`);
+  survey.add('mount', path, () => trial, { plugin: type });
+  if (survey.api.below(path).length === 0 && !(await answers(survey.engine).catch(() => false))) return false;
+  probeObject(survey, `${table}/${at}tune`, survey.api.routes.get(`${table}/{path}/tune`));
+  probePublic(survey, path);
+  // Nothing is known of what a third party's plugin returns.
+  if (survey.scope.readsSecrets || !isExternal) await probeObjects(survey, path);
+  return true;
+}
+
+async function skipRoles(survey: Survey, mount: string): Promise<void> {
+  for (const { template, operations } of survey.api.below(mount)) {
+    if (!operations.has('list') || !/^(static-)?roles?(ets)?$/.test(template.slice(mount.length))) continue;
+    for (const name of await survey.names('role', template)) {
+      survey.skip('role', `${template}/${name}`, 'its credentials come from a server outside the sandbox');
     }
   }
+}
 
-  #auth(path: string, type: string): void {
-    this.#uses(`auth/${type}`, `auth/${path}`);
-    this.#add('mount', `auth/${path}`, () => (engine) => answers(engine.auth, path, type), type);
-    const enrol = TRIAL_LOGINS[type];
-    if (enrol === undefined) return;
-    this.#add('login', `auth/${path}`, async (first) => {
-      const [login, body] = await enrol(first, `auth/${path}`, NAME);
-      return async (engine) => must((await engine.write(login, body)).auth, 'the login gives no token');
-    });
+async function probeConnections(survey: Survey, mount: string): Promise<void> {
+  const { engine } = survey;
+  for (const name of await survey.seen(`${mount}config`, engine.list(`${mount}config`), [])) {
+    const path = `${mount}config/${name}`;
+    const config = await survey.seen(path, engine.read(path), null);
+    if (config === null) continue;
+    const plugin = String(config['plugin_name']);
+    survey.uses(`database/${plugin.replace(/-.*/, '')}`, path);
+    const trial = async (next: EngineClient) => {
+      const names = await next.inNamespace('').list('sys/plugins/catalog/database');
+      must(names.includes(plugin), `the engine has no plugin ${plugin}`);
+    };
+    survey.add('database', path, () => trial, { plugin });
   }
-
-  async #policy(name: string): Promise<void> {
-    const text = await this.engine.policies.get(name).catch((error: unknown) => {
-      // A policy that the current release refuses is left to its check.
-      return error instanceof EngineError && error.status === 403
-        ? this.#seen(`policy ${name}`, Promise.reject(error), null)
-        : '';
-    });
-    if (text === null) return;
-    if (/(allowed|denied)_parameters/.test(text) && !name.startsWith('default')) this.#uses('policy/parameters', name);
-    // The engine parses a policy when it is first read.
-    this.#add('policy', name, () => async (engine) => must((await engine.policies.get(name)) !== null, 'it is gone'));
-  }
-
-  #add(kind: CheckKind, subject: string, prepare: Check['prepare'], plugin?: string): void {
-    const { namespace } = this;
-    this.inventory.checks.push({
-      kind,
-      subject: `${namespace}${subject}`,
-      ...(plugin !== undefined && { plugin }),
-      prepare: async (first) => {
-        const trial = await prepare(first.inNamespace(namespace));
-        return (engine) => trial(engine.inNamespace(namespace));
-      },
-    });
-  }
-
-  #uses(feature: string, path: string): void {
-    const { features } = this.inventory;
-    features.set(feature, [...(features.get(feature) ?? []), `${this.namespace}${path}`]);
-  }
-
-  /** Reads what the verdict depends on. */
-  #seen<T>(subject: string, look: Promise<T>, otherwise: T): Promise<T> {
-    return look.catch((error: unknown) => {
-      this.inventory.unseen.push({ subject: `${this.namespace}${subject}`, reason: reasonForReport(error) });
-      return otherwise;
-    });
-  }
-
-  /** Reads what only adds checks. A refusal becomes a check that cannot be tried. */
-  #optional<T>(kind: CheckKind, subject: string, look: Promise<T>): Promise<T | undefined> {
-    return look.catch((error: unknown) => void this.#add(kind, subject, () => Promise.reject(error)));
-  }
-}
-
-function must(holds: unknown, otherwise: string): void {
-  if (!holds) throw new Error(otherwise);
-}
-
-async function answers(mounts: EngineClient['mounts'], path: string, type: string): Promise<void> {
-  must(await mounts.answers(path), `it does not answer: the engine has no plugin ${type}, or cannot start it`);
-}
-
-/** The path of the first secret below a directory; undefined if there is none. */
-async function firstSecret(engine: EngineClient, folder: string): Promise<string | undefined> {
-  const names = await engine.list(folder);
-  const name = names.find((one) => !one.endsWith('/')) ?? names[0];
-  if (!name?.endsWith('/')) return name;
-  const below = await firstSecret(engine, `${folder}${name}`);
-  return below && `${name}${below}`;
-}
-
-/** Only a digest is kept, and errors do not name the secret. */
-async function sameSecret(first: EngineClient, mount: string, name: string, isVersioned: boolean): Promise<Trial> {
-  const digest = async (engine: EngineClient) => {
-    const found = await engine.read(`${mount}${isVersioned ? 'data/' : ''}${name}`).catch((error: unknown) => {
-      throw error instanceof EngineError
-        ? new Error(`a secret cannot be read: the engine answers ${error.status}`)
-        : error;
-    });
-    const data = (isVersioned ? found?.['data'] : found) ?? null;
-    return hexSha256(JSON.stringify(data));
-  };
-  const before = await digest(first);
-  return async (engine) => must((await digest(engine)) === before, 'a secret is gone, or has another value');
-}
-
-async function keeps(first: EngineClient, list: (engine: EngineClient) => Promise<readonly string[]>): Promise<Trial> {
-  const before = await list(first);
-  return async (engine) => {
-    const now = new Set(await list(engine));
-    const gone = before.filter((id) => !now.has(id));
-    must(gone.length === 0, `${gone.length} of ${before.length} are gone, such as ${gone[0]}`);
-  };
-}
-
-/** What the current release has encrypted, signed or authenticated with a key, later ones have to open or verify. */
-async function opens(first: EngineClient, mount: string, key: string): Promise<Trial> {
-  const { supports_encryption, supports_signing, derived } = (await first.read(`${mount}keys/${key}`)) ?? {};
-  const plaintext = Buffer.from(randomUUID()).toString('base64');
-  const context = derived ? { context: plaintext } : {};
-  const ask = async (engine: EngineClient, verb: string, body: object) =>
-    (await engine.write(`${mount}${verb}/${key}`, { ...body, ...context })).data ?? {};
-  if (supports_encryption) {
-    const { ciphertext } = await ask(first, 'encrypt', { plaintext });
-    return async (engine) =>
-      must((await ask(engine, 'decrypt', { ciphertext }))['plaintext'] === plaintext, 'it decrypts to another text');
-  }
-  const { signature, hmac } = await ask(first, supports_signing ? 'sign' : 'hmac', { input: plaintext });
-  return async (engine) =>
-    must(
-      (await ask(engine, 'verify', { input: plaintext, signature, hmac }))['valid'],
-      'its signature is not valid any more',
-    );
-}
-
-const issued = z.object({ certificate: z.string(), issuing_ca: z.string() });
-
-/** The certificate is real, so it has a name that cannot exist and lives for a minute. Its key is dropped. */
-async function issues(first: EngineClient, mount: string): Promise<Trial> {
-  const name = 'rehearsal.invalid';
-  const role = { allowed_domains: name, allow_bare_domains: true, key_type: 'ec', key_bits: 256, no_store: true };
-  await first.write(`${mount}roles/${NAME}`, role);
-  return async (engine) => {
-    const { certificate, issuing_ca } = issued.parse(
-      (await engine.write(`${mount}issue/${NAME}`, { common_name: name, ttl: '1m' })).data,
-    );
-    must(
-      new X509Certificate(certificate).verify(new X509Certificate(issuing_ca).publicKey),
-      'the CA did not sign what was issued',
-    );
-  };
-}
-
-async function catalogued(engine: EngineClient, plugin: string): Promise<void> {
-  const names = await engine.inNamespace('').list('sys/plugins/catalog/database');
-  must(names.includes(plugin), `the engine has no plugin ${plugin}`);
 }

@@ -10,7 +10,7 @@ import { type InitReply, type InitRequest, init, initialized, type ShareKind } f
 import { Kv2Api } from './kv.js';
 import { type HaNode, haStatus, type Leader, leader, stepDown, writeThrough } from './leader.js';
 import { listKeys } from './listing.js';
-import { type LogicalAnswer, RawApi, read, write } from './logical.js';
+import { call, type LogicalAnswer, RawApi, read, write } from './logical.js';
 import { MountsApi } from './mounts.js';
 import type { CallOptions, EngineClientOptions } from './options.js';
 import { enginePath } from './path.js';
@@ -163,6 +163,11 @@ export class EngineClient {
   /** Sends any request and returns the engine's own answer, refusals included. */
   answer(request: EngineRequest, options?: CallOptions): Promise<EngineAnswer> {
     return this.transport.answer(request, options);
+  }
+
+  /** Sends any request and returns the fields of its answer. */
+  call(request: EngineRequest, options?: CallOptions): Promise<LogicalAnswer> {
+    return call(this.transport, request, options);
   }
 
   /** The `data` at any path; null if there is nothing. */

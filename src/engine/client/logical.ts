@@ -3,12 +3,16 @@ import { jsonOf } from './answer.js';
 import { listKeys, orNull } from './listing.js';
 import type { CallOptions } from './options.js';
 import { enginePath } from './path.js';
-import type { Transport } from './transport.js';
+import type { EngineRequest, Transport } from './transport.js';
 
 const anyRecord = z.record(z.string(), z.unknown());
 
 /** The fields of an answer that callers use, unparsed. */
-const logicalBody = z.object({ data: anyRecord.nullish(), auth: anyRecord.nullish() });
+const logicalBody = z.object({
+  data: anyRecord.nullish(),
+  auth: anyRecord.nullish(),
+  warnings: z.array(z.string()).nullish(),
+});
 export type LogicalAnswer = z.infer<typeof logicalBody>;
 
 /** The `data` at a path; null if there is nothing. */
@@ -28,7 +32,16 @@ export async function write(
   body: Readonly<Record<string, unknown>>,
   options?: CallOptions,
 ): Promise<LogicalAnswer> {
-  const text = await transport.text({ method: 'PUT', path: enginePath(path), body }, options);
+  return await call(transport, { method: 'PUT', path: enginePath(path), body }, options);
+}
+
+/** Sends any request. Returns an empty object if the engine answers without a JSON body. */
+export async function call(
+  transport: Transport,
+  request: EngineRequest,
+  options?: CallOptions,
+): Promise<LogicalAnswer> {
+  const text = await transport.text(request, options);
   const parsed = logicalBody.safeParse(jsonOf(text));
   return parsed.success ? parsed.data : {};
 }

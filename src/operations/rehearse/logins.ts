@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import * as z from 'zod';
 import { type EngineClient, EngineError, type EngineTls } from '../../engine/index.js';
-import type { Check } from '../../sandbox/index.js';
+import { assertSame, type Check, grantOf, type Inventory, strings } from '../../sandbox/index.js';
 import { MASKED } from '../../schema/index.js';
 import { givenText, refusal } from './input-files.js';
 
@@ -43,14 +43,22 @@ export async function readLogins(file: string): Promise<readonly NamedLogin[]> {
   );
 }
 
-/** The login has to give the same policies with every release. @param connect opens a client without a token */
-export function loginCheck({ path, body, tls }: NamedLogin, connect: (tls: EngineTls) => EngineClient): Check {
-  const policies = async (): Promise<string> => {
+/**
+ * The login has to succeed with every release, and its token has to keep its policies and its access.
+ *
+ * @param connect opens a client without a token
+ */
+export function loginCheck(
+  { path, body, tls }: NamedLogin,
+  { namespaces }: Inventory,
+  connect: (tls: EngineTls) => EngineClient,
+): Check {
+  const logIn = async () => {
     const client = connect(tls);
     try {
       const { auth } = await client.write(path, body);
       if (!auth) throw new Error('the login gives no token');
-      return JSON.stringify([auth['policies'] ?? []].flat().toSorted());
+      return auth;
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
       // The client masks only long values, and a password may be short.
@@ -67,11 +75,24 @@ export function loginCheck({ path, body, tls }: NamedLogin, connect: (tls: Engin
       await client.close();
     }
   };
-  let before: string | undefined;
-  const trial = async () => {
-    const now = await policies();
-    before ??= now;
-    if (now !== before) throw new Error(`its token has the policies ${now}, and had ${before}`);
+  const prepare = async () => {
+    let auth = await logIn();
+    const before = grantOf({ auth });
+    const namespace = path.slice(0, path.search(/(?<=^|\/)auth\//));
+    const identities = auth['client_token'] ? namespaces.get(namespace)?.identities : undefined;
+    const person = auth['entity_id']
+      ? await identities?.person(String(auth['entity_id'])).catch(() => undefined)
+      : undefined;
+    const holder = { policies: strings(auth['policies']), person };
+    // A token of the user's that may not ask for capabilities still tries the login.
+    const access = await identities
+      ?.keepsAccess(holder, async (engine) => engine.withToken(String(auth['client_token'])))
+      .catch(() => undefined);
+    return async (engine: EngineClient) => {
+      auth = await logIn();
+      assertSame(before, grantOf({ auth }));
+      await access?.(engine.inNamespace(namespace));
+    };
   };
-  return { kind: 'login', subject: path, prepare: () => trial };
+  return { kind: 'login', subject: path, prepare };
 }

@@ -1,35 +1,33 @@
 import { join } from 'node:path';
-import {
-  describeProgress,
-  type EngineClient,
-  newestPublished,
-  publishedChangelog,
-  releaseName,
-} from '../../engine/index.js';
-import { Isolation, type Program, Sandbox, temporaryPaths } from '../../sandbox/index.js';
+import { type EngineClient, newestPublished, publishedChangelog, releaseName } from '../../engine/index.js';
+import { Isolation, type Program, temporaryPaths } from '../../sandbox/index.js';
 import { type EngineName, type EngineRelease, QuorateError, reasonOf } from '../../schema/index.js';
-import { refusal } from './input-files.js';
+import { assertSameSeal, ForeignCopy } from './foreign-copy.js';
+import { newestSnapshot } from './newest-snapshot.js';
 import { changelogNotes, type Features, knownNotes, type Note, spansOf } from './notes.js';
-import { foreseenBreaks, isolationLine, type RehearsalReport, stepsOf, type Untried, verdictOf } from './report.js';
-import { programOf, routeOf, unrecordedRelease } from './route.js';
-import { endpointOf } from './server-settings.js';
+import {
+  coverageOf,
+  foreseenBreaks,
+  type RehearsalReport,
+  snapshotFacts,
+  stepsOf,
+  type Untried,
+  verdictOf,
+} from './report.js';
+import { routeOf, unrecordedRelease } from './route.js';
 import { type ForeignSnapshot, inspectSnapshot, takeSnapshot } from './snapshot.js';
 import { type RunOrder, UpgradeRun } from './upgrade-run.js';
 
 /** What to rehearse. */
 export interface RehearsalOrder extends RunOrder {
+  /** `file` may also be a directory or a bucket, whose newest snapshot is taken. */
   readonly source: { readonly file: string } | { readonly from: string; connect(address: string): EngineClient };
   /** A release, or the newest one of an engine; without a name, of the engine that the cluster runs. */
   readonly to: EngineRelease | { readonly newest: EngineName | null };
   readonly via: readonly EngineRelease[];
-  readonly programs: readonly Program[];
   /** The target's changelog as Markdown. @default the vendor's is fetched */
   readonly changelog: string | undefined;
-  readonly env: NodeJS.ProcessEnv;
 }
-
-/** While it restores, an engine has the snapshot unpacked and as a database, whose pages are half full. */
-const SPACE_FACTOR = 4;
 
 /**
  * Opens a snapshot in an isolated copy with the release that wrote it, then upgrades that copy. What works with the first
@@ -38,35 +36,32 @@ const SPACE_FACTOR = 4;
  * @throws QuorateError when the rehearsal cannot be made. What breaks is no error, but in the report.
  */
 export async function rehearse(order: RehearsalOrder): Promise<RehearsalReport> {
-  const { settings, progress, signal, env } = order;
+  const { settings, source } = order;
   const isolation = await Isolation.open(await temporaryPaths(), settings.endpoints, settings);
+  let copy: ForeignCopy | undefined;
   try {
     const snapshot = await snapshotOf(order, isolation);
     const from = snapshot.release ?? unrecordedRelease(order.programs);
     const route = routeOf(from, await targetOf(order, from), order.via);
-    await isolation.assertFree(SPACE_FACTOR * snapshot.bytes);
-    const original = [...snapshot.members, ...('from' in order.source ? [order.source.from] : [])];
-    await isolation.forbid(original.map(endpointOf));
-    const fence = { ...isolation.proof, reaches: settings.endpoints.map(({ address, port }) => `${address}:${port}`) };
-    progress(isolationLine(fence));
+    copy = await ForeignCopy.in(isolation, snapshot, order, 'from' in source ? [source.from] : []);
     const programs: Program[] = [];
-    for (const release of route) {
-      const onProgress = (event: Parameters<typeof describeProgress>[0]) =>
-        progress(`${releaseName(release)}: ${describeProgress(event)}`);
-      programs.push(await programOf(release, order.programs, { env, signal, onProgress }));
-    }
-    const run = new UpgradeRun(order, await Sandbox.in(isolation, signal), snapshot);
-    const { features } = await run.along(programs);
+    for (const release of route) programs.push(await copy.program(release));
+    const run = new UpgradeRun(order, copy);
+    const { baseline, replay } = await run.along(programs);
+    const { features } = baseline.inventory;
     features.set(`seal/${settings.seal}`, [`seal ${settings.seal}`]);
     const changelog = await changelogFor(order, route, features, run.untried);
-    const { index, bytes, entries, seal, members } = snapshot;
     const foreseen = route
       .slice(1)
-      .flatMap((to, at) => foreseenBreaks(route[at] ?? to, to, settings.traits, members.length));
+      .flatMap((to, at) => foreseenBreaks(route[at] ?? to, to, settings.traits, snapshot.members.length));
+    // What is known of a setting says more than the error of the parser.
+    const measured = run.breaks.filter(
+      ({ kind, reason }) => kind !== 'configuration' || !foreseen.some(({ subject }) => reason.includes(subject)),
+    );
     const found = {
-      snapshot: { index, bytes, entries, nodes: members.length, seal },
+      snapshot: snapshotFacts(snapshot),
       runs: run.runs,
-      breaks: [...foreseen, ...run.breaks],
+      breaks: [...foreseen, ...measured].toSorted((a, b) => (b.requests ?? 0) - (a.requests ?? 0)),
     };
     return {
       schema: 1,
@@ -74,24 +69,26 @@ export async function rehearse(order: RehearsalOrder): Promise<RehearsalReport> 
       verdict: verdictOf(found.breaks, run.untried),
       from: releaseName(from),
       to: releaseName(route.at(-1) ?? from),
+      cluster: run.cluster,
       ...found,
-      fence,
-      tried: run.tried,
+      differences: run.differences,
+      fence: copy.fence,
+      ...coverageOf(baseline, run.untried),
+      ...(replay && { replay: replay.summary }),
       untried: run.untried,
       notes: spansOf(route).flatMap((span) => knownNotes(span, features)),
       changelog,
       steps: stepsOf(route, found),
     };
   } finally {
+    await copy?.close();
     await isolation.close();
   }
 }
 
-async function snapshotOf(
-  { source, settings, progress, signal }: RehearsalOrder,
-  { paths: { folder } }: Isolation,
-): Promise<ForeignSnapshot> {
-  const file = 'file' in source ? source.file : join(folder, 'taken.snap');
+async function snapshotOf(order: RehearsalOrder, { paths: { folder } }: Isolation): Promise<ForeignSnapshot> {
+  const { source, settings, progress, signal } = order;
+  const file = 'file' in source ? (await newestSnapshot(source.file, folder, order)).file : join(folder, 'taken.snap');
   let running: string | undefined;
   if ('from' in source) {
     progress(`taking a snapshot of ${source.from}`);
@@ -99,15 +96,7 @@ async function snapshotOf(
   }
   progress('reading the snapshot');
   const snapshot = await inspectSnapshot(file, signal);
-  const { type } = snapshot.seal;
-  if (type !== settings.seal) {
-    throw refusal(
-      `the snapshot is sealed by ${type}, and ${settings.traits ? `the configuration has ${settings.seal}` : 'no configuration was given'}`,
-      type === 'shamir'
-        ? 'Give the configuration of the servers that the snapshot is from, or none.'
-        : `Specify a file with the servers' \`seal "${type}"\` stanza: --config FILE. Recovery shares do not unseal; only the seal's key opens this snapshot.`,
-    );
-  }
+  assertSameSeal(snapshot, settings);
   return running ? { ...snapshot, release: { name: snapshot.release?.name ?? 'vault', version: running } } : snapshot;
 }
 

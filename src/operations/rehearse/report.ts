@@ -1,13 +1,24 @@
 import semver from 'semver';
 import { judgePair } from '../../cluster/index.js';
 import { engineCapabilities, releaseName } from '../../engine/index.js';
-import type { Check, CheckKind } from '../../sandbox/index.js';
-import { type EngineRelease, needsSealPlugin, seconds } from '../../schema/index.js';
+import type { Baseline, CheckKind } from '../../sandbox/index.js';
+import { type EngineRelease, seconds } from '../../schema/index.js';
 import type { Note } from './notes.js';
 import type { ServerSettings } from './server-settings.js';
+import type { ForeignSnapshot } from './snapshot.js';
+
+/** How much of a cluster was tried. */
+export interface Coverage {
+  /** How many checks of each kind passed with the current release. */
+  readonly tried: Readonly<Partial<Record<CheckKind, number>>>;
+  /** Roles and keys. Those that were not tried are listed by name. */
+  readonly coverage: { readonly tried: number; readonly total: number };
+  /** Sentences on what was too large to be tried in full. */
+  readonly samples: readonly string[];
+}
 
 /** What a rehearsal found. It holds paths and names, and no secret. `docs/guides/rehearse.md` describes it. */
-export interface RehearsalReport {
+export interface RehearsalReport extends Coverage {
   readonly schema: 1;
   /** ISO 8601. */
   readonly when: string;
@@ -16,7 +27,11 @@ export interface RehearsalReport {
   /** For example `vault@1.19.0`. */
   readonly from: string;
   readonly to: string;
+  /** As the restored copy reports them. */
+  readonly cluster: { readonly name: string; readonly id: string };
   readonly snapshot: {
+    /** ISO 8601. */
+    readonly taken: string;
     readonly index: number;
     readonly bytes: number;
     readonly entries: number;
@@ -31,9 +46,25 @@ export interface RehearsalReport {
   };
   /** The current release first. Those after one that does not serve are missing. */
   readonly runs: readonly Run[];
-  /** How many checks of each kind passed with the current release. */
-  readonly tried: Readonly<Partial<Record<CheckKind, number>>>;
+  /** Those that an audit log shows come first, by their number of requests. */
   readonly breaks: readonly Break[];
+  /** What a later release does differently, without evidence that a client depends on it. */
+  readonly differences: readonly Break[];
+  /** With audit logs: their successful requests, and why some were not checked. */
+  readonly replay?: {
+    readonly requests: number;
+    readonly checked: number;
+    /** Distinct combinations of policies and entity. */
+    readonly identities: number;
+    /** The snapshot has no such endpoint. */
+    readonly unrouted: number;
+    /** Beyond the limits for distinct paths and identities. */
+    readonly unsampled: number;
+    /** The current release denies them in the copy. */
+    readonly denied: number;
+    /** Lines, not requests. */
+    readonly unreadable: number;
+  };
   readonly untried: readonly Untried[];
   /** Changes that a copy cannot show. */
   readonly notes: readonly Note[];
@@ -57,15 +88,21 @@ export interface Run {
 export interface Break {
   /** The first release with which it fails. */
   readonly release: string;
-  readonly kind: CheckKind | 'start' | 'configuration' | 'rollout';
+  readonly kind: CheckKind | 'start' | 'configuration' | 'rollout' | 'log';
   readonly subject: string;
   readonly reason: string;
   readonly cure: string;
+  /** From an audit log: how many requests it affects, and the display names of their tokens, the busiest first. */
+  readonly requests?: number;
+  readonly clients?: readonly string[];
 }
+
+/** A break or difference of the release that is being tried. */
+export type Finding = Omit<Break, 'release'>;
 
 /** Something that the rehearsal says nothing about. */
 export interface Untried {
-  readonly kind: CheckKind | 'list' | 'changelog' | 'version';
+  readonly kind: CheckKind | 'list' | 'changelog' | 'version' | 'configuration';
   readonly subject: string;
   readonly reason: string;
 }
@@ -75,27 +112,44 @@ export function verdictOf(breaks: readonly Break[], untried: readonly Untried[])
   return untried.some(({ kind }) => kind === 'list' || kind === 'mount') ? 'unknown' : 'works';
 }
 
-/** What to do about a check that fails with a release. */
-export function cureOf({ kind, subject, plugin }: Check, reason: string, { name }: EngineRelease): string {
-  if (kind === 'policy') {
-    const how = /already set|duplicate|redefined/i.test(reason)
-      ? 'Keep the last of the two attributes, which is the one that counts today'
-      : 'Correct it';
-    return `${how}, and write the policy again before the upgrade. Otherwise every token with ${subject} is refused.`;
-  }
-  if (plugin === undefined) return 'Stay with the release before this one until its vendor explains this.';
-  const source = name === 'openbao' ? ', if openbao/openbao-plugins has it' : '';
-  return `Install ${plugin} as an external plugin on every server${source}, and rehearse with that configuration. Or remove ${subject} before the upgrade, if nobody needs it.`;
+/** Kinds of checks that stand for one role or key each. */
+const COUNTED: readonly string[] = ['role', 'ciphertext', 'key'];
+
+/** What a baseline says nothing about. @param release the current one */
+export function untriedIn({ inventory, failing }: Baseline, release: string): Untried[] {
+  return [
+    ...inventory.unseen.map((list) => ({ kind: 'list' as const, ...list })),
+    ...[...failing].map(([{ kind, subject }, why]) => ({
+      kind,
+      subject,
+      reason: `it fails with ${release} in the copy: ${why}`,
+    })),
+    ...inventory.skipped,
+  ];
 }
 
-/** What to do about a release that does not come to lead. */
-export function cureOfStart(release: EngineRelease, seal: string, reason: string): string {
-  if (needsSealPlugin(release, seal) && /seal|kms/i.test(reason)) {
-    return `This release has the seal ${seal} only as a plugin. Add \`plugin_directory\` and a \`plugin "kms" "${seal}"\` stanza to the configuration, and rehearse with it.`;
-  }
-  if (/audit/i.test(reason))
-    return 'Enable an audit device that this release accepts, and disable the one that it names, before the upgrade.';
-  return 'Remove what the error mentions before the upgrade, or pass a release in between with --via.';
+/** How much a baseline covers. */
+export function coverageOf({ passing, inventory }: Baseline, untried: readonly Untried[]): Coverage {
+  const tried: Partial<Record<CheckKind, number>> = {};
+  for (const { kind } of passing) tried[kind] = (tried[kind] ?? 0) + 1;
+  const count = (items: readonly { readonly kind: string }[]) =>
+    items.filter(({ kind }) => COUNTED.includes(kind)).length;
+  return {
+    tried,
+    coverage: { tried: count(passing), total: count(passing) + count(untried) },
+    samples: inventory.samples,
+  };
+}
+
+export function snapshotFacts({
+  index,
+  bytes,
+  entries,
+  members,
+  seal,
+  taken,
+}: ForeignSnapshot): RehearsalReport['snapshot'] {
+  return { index, bytes, entries, nodes: members.length, seal, taken };
 }
 
 /** What breaks in a move although one node with our configuration does not show it. */

@@ -1,4 +1,5 @@
-import { dirname, resolve } from 'node:path';
+import { readdir } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
 import { type HclItem, hclString, parseHcl, repeatedAttributes } from '../../engine/index.js';
 import { textOf } from '../../lib/index.js';
 import { type Endpoint, endpointIn, keyServicesOf, PLUGINS, type SandboxSettings } from '../../sandbox/index.js';
@@ -9,6 +10,12 @@ import { givenFile, givenText, refusal } from './input-files.js';
 export interface ServerSettings extends SandboxSettings {
   /** The addresses of the seal's key service. */
   readonly endpoints: readonly Endpoint[];
+  /** Lines for its listener: the limits that the servers set on the JSON of requests. */
+  readonly listener: string;
+  /** The files as they are, for the releases' own parsers; none unless they configure a whole server. */
+  readonly sources: readonly { readonly name: string; readonly text: string }[];
+  /** The paths and addresses in them that exist only on the servers. */
+  readonly places: { readonly storage: readonly string[]; readonly listeners: readonly string[] };
   /** What newer releases check in a configuration; null if none was given. */
   readonly traits: { readonly setTwice: string | null; readonly lacksMlock: boolean } | null;
 }
@@ -46,7 +53,7 @@ const PATHS = [
 ];
 
 /**
- * Reads a server's configuration, in HCL or JSON, and the files that its seal names. Paths count from its directory.
+ * Reads a server's configuration, a file or a directory of files in HCL or JSON, and the files that its seal names. Paths count from its directory.
  *
  * @param credentials file with what the seal needs to use its key; it replaces what the stanza says
  * @throws QuorateError `QRT-REHEARSE`
@@ -56,10 +63,20 @@ export async function serverSettings(
   credentials: string | undefined,
   env: Variables,
 ): Promise<ServerSettings> {
-  const text = file === undefined ? '' : await givenText(file, 'the configuration');
-  const items = itemsIn(text, file ?? '');
+  const names = file === undefined ? null : await readdir(file).catch(() => null);
+  const paths =
+    names
+      ?.filter((name) => /\.(hcl|json)$/.test(name))
+      .sort()
+      .map((name) => join(file ?? '', name)) ?? (file === undefined ? [] : [file]);
+  if (names && paths.length === 0)
+    throw refusal(`${file} has no .hcl or .json file`, 'Specify what the servers get as -config.');
+  const sources = await Promise.all(
+    paths.map(async (path) => ({ path, text: await givenText(path, 'the configuration') })),
+  );
+  const items = sources.flatMap(({ path, text }) => itemsIn(text, path));
   const top = attributesOf(items);
-  const from = (path: string) => resolve(dirname(file ?? '.'), path);
+  const from = (path: string) => resolve(dirname(paths[0] ?? '.'), path);
   const files = new Map<string, Buffer>();
   const inCopy = async (name: string, value: string): Promise<string> => {
     if (value.startsWith('env://')) return env[value.slice(6)] ?? unset(name, value.slice(6));
@@ -79,18 +96,30 @@ export async function serverSettings(
     ...(seal ? [`seal ${hclString(seal.type)} {`, ...(await lines(seal.attributes)), '}'] : []),
     ...(await lines({ ...(license_path && { license_path }), ...(plugins && { plugin_directory: PLUGINS }) })),
     ...items.filter(({ keys: [name] }) => name === 'plugin' || name === 'plugin_auto_register').map(written),
+    // A socket device would find no collector, and then the engine rejects every request.
+    ...items
+      .filter(({ keys: [name, type] }) => name === 'audit' && (type === 'file' || type === 'syslog'))
+      .map(written),
+    // For the largest secrets, whose paths are hashed in storage.
+    'raw_storage_endpoint = true',
   ].join('\n');
   const isRaft = items.some(({ keys }) => keys.join() === 'storage,raft');
+  const [storages, listeners] = [blocksOf(items, 'storage', 'backend'), blocksOf(items, 'listener')];
+  const limits = Object.entries(listeners[0] ?? {}).filter(([name]) => /^max_(request_)?json_/.test(name));
+  const [setTwice = null] = sources.flatMap(({ text }) => repeatedAttributes(text));
   return {
+    listener: limits.map(([name, value]) => `${name} = ${hclString(value)}`).join('\n'),
+    sources: storages.length > 0 ? sources.map(({ path, text }) => ({ name: basename(path), text })) : [],
+    places: {
+      storage: storages.flatMap(({ path }) => path ?? []),
+      listeners: listeners.flatMap(({ address, cluster_address }) => [address ?? [], cluster_address ?? []].flat()),
+    },
     seal: seal?.type ?? 'shamir',
     endpoints: seal?.endpoints ?? [],
     hcl,
     files,
     plugins: plugins ? from(plugins) : null,
-    traits:
-      file === undefined
-        ? null
-        : { setTwice: repeatedAttributes(text)[0] ?? null, lacksMlock: isRaft && !('disable_mlock' in top) },
+    traits: file === undefined ? null : { setTwice, lacksMlock: isRaft && !('disable_mlock' in top) },
   };
 }
 
@@ -152,6 +181,12 @@ export function endpointOf(url: string): Endpoint {
   throw refusal('an address of the seal is not a URL', 'Write it like https://vault.example.com:8200.');
 }
 
+function blocksOf(items: readonly HclItem[], ...names: readonly string[]): Attributes[] {
+  return items.flatMap(({ keys: [name = ''], value }) =>
+    names.includes(name) && typeof value === 'object' && 'items' in value ? [attributesOf(value.items)] : [],
+  );
+}
+
 function attributesOf(items: readonly HclItem[]): Attributes {
   return Object.fromEntries(
     items.flatMap(({ keys: [name = ''], value }) => (typeof value === 'string' ? [[name, value]] : [])),
@@ -179,7 +214,7 @@ function itemsIn(text: string, file: string): readonly HclItem[] {
 }
 
 /** Number of labels of the blocks that are read here. In JSON each label is one more level of objects. */
-const LABELS: Readonly<Record<string, number>> = { seal: 1, storage: 1, plugin: 2 };
+const LABELS: Readonly<Record<string, number>> = { seal: 1, storage: 1, backend: 1, listener: 1, plugin: 2, audit: 2 };
 
 function itemsOfJson(object: object, keys: readonly string[] = []): HclItem[] {
   return Object.entries(object).flatMap(([name, value]: [string, unknown]) => {

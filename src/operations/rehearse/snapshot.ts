@@ -18,6 +18,8 @@ export interface ForeignSnapshot {
   readonly file: string;
   /** How often the tar archive is gzipped: once as engines write it. */
   readonly layers: number;
+  /** ISO 8601: when the engine wrote the archive. */
+  readonly taken: string;
   readonly index: number;
   /** Size of the storage, unpacked. */
   readonly bytes: number;
@@ -28,6 +30,10 @@ export interface ForeignSnapshot {
   readonly release: EngineRelease | null;
   /** Cluster addresses of the members, as `host:port`. */
   readonly members: readonly string[];
+  /** Storage keys of the largest entries of each secrets engine, by the UUID of its mount. */
+  readonly largest: ReadonlyMap<string, readonly string[]>;
+  /** What every cluster has stored, and this snapshot does not. */
+  readonly missing: readonly string[];
 }
 
 const metaDocument = z.object({ Configuration: z.object({ Servers: z.array(z.object({ Address: z.string() })) }) });
@@ -37,13 +43,21 @@ const NOT_RAFT =
 
 /** Reads a snapshot to its end. @throws QuorateError `QRT-REHEARSE` for another kind of file, `QRT-SNAPSHOT-BROKEN` */
 export async function inspectSnapshot(file: string, signal: AbortSignal): Promise<ForeignSnapshot> {
-  const layers = await layersOf(file).catch((cause: unknown) => {
+  const { layers, taken } = await headerOf(file).catch((cause: unknown) => {
     throw refusal(`${file} is not a snapshot of Raft storage: ${reasonOf(cause)}`, NOT_RAFT, cause);
   });
   const names: string[] = [];
   let entries = 0;
-  const seen = (key: string) => {
+  const missing = new Map(Object.entries(ESSENTIAL));
+  const sizes = new Map<string, (readonly [key: string, bytes: number])[]>();
+  const seen = (key: string, size = 0) => {
     entries += 1;
+    const [, uuid] = /(?:^|\/)logical\/([^/]+)\//.exec(key) ?? [];
+    const kept = sizes.get(uuid ?? '') ?? [];
+    if (uuid && size > (kept[LARGEST_ENTRIES - 1]?.[1] ?? 0)) {
+      sizes.set(uuid, [...kept, [key, size] as const].sort(([, a], [, b]) => b - a).slice(0, LARGEST_ENTRIES));
+    }
+    for (const [what, pattern] of missing) if (pattern.test(key)) missing.delete(what);
     if (TELLING.test(key)) names.push(key);
   };
   const { facts, meta, bytes } = await readArchive(unpacking(file, layers, signal), seen).catch((error: unknown) => {
@@ -53,10 +67,20 @@ export async function inspectSnapshot(file: string, signal: AbortSignal): Promis
       'Take it again, from the active node. A snapshot of Consul has no SHA256SUMS.sealed: copy that storage to Raft first, with `vault operator migrate`.';
     throw new QuorateError(error.code, error.message, cure, { cause: error });
   });
-  if (facts.seal === null) throw refusal(`${file} has no configuration of a seal`, NOT_RAFT);
+  const { index, seal } = facts;
+  if (seal === null) throw refusal(`${file} has no configuration of a seal`, NOT_RAFT);
   const members = metaDocument.safeParse(meta).data?.Configuration.Servers.map(({ Address }) => Address) ?? [];
-  return { file, layers, index: facts.index, bytes, entries, seal: facts.seal, release: releaseIn(names), members };
+  const largest = new Map([...sizes].map(([uuid, kept]) => [uuid, kept.map(([key]) => key)]));
+  const release = releaseIn(names);
+  return { file, layers, taken, index, bytes, entries, seal, release, members, largest, missing: [...missing.keys()] };
 }
+
+const LARGEST_ENTRIES = 20;
+const ESSENTIAL = {
+  'the keyring': /^core\/keyring$/,
+  'the table of mounts': /^core\/mounts(\/|$)/,
+  'the table of auth methods': /^core\/auth(\/|$)/,
+};
 
 /** Names of entries that tell the release. Values are encrypted, but names are not. */
 const TELLING = /^core\/(versions\/|root-key$|mounts\/)|^sys\/policy\/default-ceiling$/;
@@ -74,18 +98,34 @@ export function releaseIn(names: readonly string[]): EngineRelease | null {
   return { name: isOpenBao && !version.startsWith('1.') ? 'openbao' : 'vault', version };
 }
 
-/** Backup tools gzip what the engine has gzipped already, or unpack it. */
-async function layersOf(file: string): Promise<number> {
+/** How much of a file {@link headerIn} needs. */
+export const HEADER_BYTES = 8192;
+
+async function headerOf(file: string) {
   if (!(await stat(file)).isFile()) throw new Error('it is a directory or a pipe');
   const handle = await open(file);
-  const { buffer, bytesRead } = await handle.read(Buffer.alloc(8192)).finally(() => handle.close());
-  let head: Buffer = buffer.subarray(0, bytesRead);
+  const { buffer, bytesRead } = await handle.read(Buffer.alloc(HEADER_BYTES)).finally(() => handle.close());
+  return headerIn(buffer.subarray(0, bytesRead));
+}
+
+/**
+ * What the beginning of a file tells. Backup tools gzip what the engine has gzipped already, or unpack it. The engine
+ * dates the files in the archive, so the time survives copying.
+ *
+ * @throws Error for another kind of file
+ */
+export function headerIn(beginning: Buffer): Pick<ForeignSnapshot, 'layers' | 'taken'> {
+  let head = beginning;
   for (let layers = 0; layers <= 2; layers += 1) {
-    if (head.toString('latin1', 257, 262) === 'ustar') return layers;
+    if (head.toString('latin1', 257, 262) === 'ustar') {
+      if (!/^(meta\.json|state\.bin|SHA256SUMS)/.test(head.toString('latin1', 0, 16)))
+        throw new Error('it is an archive of other files');
+      return { layers, taken: new Date(Number.parseInt(head.toString('latin1', 136, 148), 8) * 1000).toISOString() };
+    }
     if (head[0] !== 0x1f || head[1] !== 0x8b) break;
-    head = gunzipSync(head.subarray(0, 8192), { finishFlush: constants.Z_SYNC_FLUSH });
+    head = gunzipSync(head.subarray(0, HEADER_BYTES), { finishFlush: constants.Z_SYNC_FLUSH });
   }
-  throw new Error(bytesRead === 0 ? 'it is empty' : 'it is not a tar archive, gzipped or plain');
+  throw new Error(beginning.length === 0 ? 'it is empty' : 'it is not a tar archive, gzipped or plain');
 }
 
 function unpacking(file: string, layers: number, signal: AbortSignal) {

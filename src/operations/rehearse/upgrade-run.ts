@@ -1,191 +1,221 @@
-import { type EngineClient, EngineError, EngineUnreachable, releaseName } from '../../engine/index.js';
-import type { Program } from '../../sandbox/index.js';
+import { join } from 'node:path';
+import { EngineError, EngineUnreachable, releaseName } from '../../engine/index.js';
 import {
   Baseline,
   type Check,
+  fields,
   type Inventory,
   NotServing,
+  type Program,
   reasonForReport,
-  type Sandbox,
-  SERVING_MS,
+  some,
 } from '../../sandbox/index.js';
-import { hasCode, type QuorateError, seconds } from '../../schema/index.js';
-import { refusal } from './input-files.js';
+import { type EngineRelease, hasCode, seconds } from '../../schema/index.js';
+import { verifyConfiguration } from './configuration-check.js';
+import { cureOf, cureOfStart, withCli } from './cures.js';
+import { apisOf, goneEndpoints, limitChecks } from './endpoints.js';
+import type { ForeignCopy, OpeningOrder } from './foreign-copy.js';
+import { LoggedErrors } from './logged-errors.js';
 import { loginCheck, type NamedLogin } from './logins.js';
-import { type Break, cureOf, cureOfStart, type Run, type Untried } from './report.js';
-import type { ServerSettings } from './server-settings.js';
-import { archiveOf, type ForeignSnapshot } from './snapshot.js';
+import { Replay } from './replay.js';
+import { type Break, type Finding, type RehearsalReport, type Run, type Untried, untriedIn } from './report.js';
 
 /** What the user provides for a run. */
-export interface RunOrder {
-  readonly settings: ServerSettings;
+export interface RunOrder extends OpeningOrder {
   readonly logins: readonly NamedLogin[];
-  /** With an auto-seal: a token of the cluster, to use in the copy instead of recovery shares. */
-  readonly token: string | undefined;
-  /** Asks for the unseal shares or recovery shares. */
-  shares(seal: ForeignSnapshot['seal']): Promise<readonly string[]>;
-  progress(line: string): void;
-  readonly signal: AbortSignal;
+  /** Files whose requests are replayed. */
+  readonly auditLogs: readonly string[];
+}
+
+/** What is known of the copy under the current release. */
+interface Control {
+  readonly program: Program;
+  readonly baseline: Baseline;
+  readonly replay: Replay | undefined;
+  /** External plugins in the catalog, as `TYPE NAME`. */
+  readonly plugins: readonly string[];
 }
 
 /** One copy on its way through the releases, and what it meets. */
 export class UpgradeRun {
   readonly runs: Run[] = [];
   readonly breaks: Break[] = [];
+  readonly differences: Break[] = [];
   readonly untried: Untried[] = [];
-  readonly tried: Partial<Record<Check['kind'], number>> = {};
-  #shares: readonly string[] = [];
-  #token = '';
-  /** Milliseconds since the epoch. */
-  #tokenEnds = Number.POSITIVE_INFINITY;
+  cluster: RehearsalReport['cluster'] = { name: '', id: '' };
+  readonly #log: LoggedErrors;
   #memory = 0;
 
   constructor(
     private readonly order: RunOrder,
-    private readonly copy: Sandbox,
-    private readonly snapshot: ForeignSnapshot,
-  ) {}
+    private readonly copy: ForeignCopy,
+  ) {
+    this.#log = new LoggedErrors(join(copy.sandbox.isolation.paths.folder, 'engine.log'));
+  }
 
-  async along([present, ...later]: readonly Program[]): Promise<Inventory> {
+  async along([present, ...later]: readonly Program[]): Promise<Control> {
     if (present === undefined) throw new Error('a route begins with the current release');
     const watch = setInterval(() => {
-      this.#memory = Math.max(this.#memory, this.copy.isolation.memory());
+      this.#memory = Math.max(this.#memory, this.copy.sandbox.isolation.memory());
     }, 100);
     try {
-      const baseline = await this.#control(present);
-      for (const program of later) if (!(await this.#upgrade(program, baseline))) break;
-      // Everything fails with a token that has ended, which is no fault of a release.
-      if (Date.now() < this.#tokenEnds) return baseline.inventory;
-      throw refusal(
-        'the token in VAULT_TOKEN expired during the rehearsal',
-        'Use one with a longer TTL, or recovery shares.',
-      );
+      const control = await this.#control(present);
+      for (const program of later) if (!(await this.#upgrade(program, control))) break;
+      this.copy.assertTokenLasted();
+      return control;
     } finally {
       clearInterval(watch);
-      await this.copy.engine.close();
     }
   }
 
-  get #engine(): EngineClient {
-    return this.copy.engine.withToken(this.#token);
-  }
-
-  async #control(program: Program): Promise<Baseline> {
-    const { order, snapshot, untried } = this;
+  async #control(program: Program): Promise<Control> {
+    const { order, copy, untried } = this;
     const name = releaseName(program.release);
-    if (snapshot.release === null) {
-      untried.push({
-        kind: 'version',
-        subject: name,
-        reason:
-          'it stands in for the current release: Vault before 1.9 does not record its version. Give yours with --program FILE',
-      });
+    if (copy.snapshot.release === null) {
+      const reason =
+        'it stands in for the current release: Vault before 1.9 does not record its version. Give yours with --program FILE';
+      untried.push({ kind: 'version', subject: name, reason });
     }
-    if (snapshot.seal.type === 'shamir' || !order.token) this.#shares = await order.shares(snapshot.seal);
-    const took = await this.#openSomehow(program).catch((cause: unknown) => {
-      throw cause instanceof NotServing ? notOpened(name, snapshot.seal.type, cause) : cause;
-    });
-    const logins = order.logins.map((login) => loginCheck(login, (tls) => this.copy.client(tls)));
-    const baseline = await Baseline.record(this.#engine, logins, order.signal);
-    const { inventory, passing, failing } = baseline;
-    order.progress(`${name} is active after ${seconds(took)}; ${passing.length + failing.size} checks`);
-    untried.push(...inventory.unseen.map((list) => ({ kind: 'list' as const, ...list })));
-    for (const [{ kind, subject }, why] of failing) {
-      untried.push({ kind, subject, reason: `it fails with ${name} in the copy: ${why}` });
-    }
-    for (const { kind } of passing) this.tried[kind] = (this.tried[kind] ?? 0) + 1;
-    this.#record(program, took, passing.length, 0);
-    return baseline;
-  }
-
-  /** An engine that cannot audit refuses every request, also the one that would disable the device. */
-  async #openSomehow(program: Program): Promise<number> {
-    try {
-      return await this.#open(program, true);
-    } catch (error) {
-      if (!(await this.copy.auditFailed())) throw error;
-      const reason = 'none of them works in the sandbox, so the copy ran without them';
-      this.untried.push({ kind: 'audit', subject: 'sys/audit', reason });
-      this.order.progress('no audit device works in the sandbox: starting again without them');
-      return await this.#open(program, false);
-    }
-  }
-
-  /** Restores the snapshot, opens it, and gets a token. @returns milliseconds of the restart */
-  async #open(program: Program, audit: boolean): Promise<number> {
-    const { copy, order, snapshot } = this;
-    order.progress(
-      `restoring ${Math.ceil(snapshot.bytes / 1e6)} MB into ${releaseName(program.release)}, the current release`,
-    );
-    const { raft } = await copy.initialize(program, order.settings);
-    const limits = { signal: order.signal, deadlineMs: SERVING_MS };
-    await copy.restore(() => raft.snapshotRestore(archiveOf(snapshot, audit, order.signal), { force: true }, limits));
-    const took = await this.#restart(program);
-    this.#token = this.#shares.length > 0 ? await copy.rootToken(this.#shares) : (order.token ?? '');
-    const { ttl } = await this.#engine.token.lookupSelf().catch((cause: unknown) => {
-      throw refusal(
-        `the copy refuses the token: ${reasonForReport(cause)}`,
-        'A token in VAULT_TOKEN has to be older than the snapshot, valid now, and not bound to addresses. Or give recovery shares, from which the copy generates its own root token: unset VAULT_TOKEN, or add --shares FILE.',
-        cause,
-      );
-    });
-    if (ttl > 0) this.#tokenEnds = Date.now() + (ttl - 1) * 1000;
-    return took;
-  }
-
-  async #restart(program: Program): Promise<number> {
-    await this.copy.isolation.stop();
+    await copy.askForShares();
+    const took = await copy.open(program);
     this.#memory = 0;
-    return await this.copy.restart(program, this.order.settings, this.#shares);
+    this.cluster = await copy.cluster();
+    order.progress(`${name} is active after ${seconds(took)}; recording how it behaves`);
+    const more = async (inventory: Inventory) => [
+      ...order.logins.map((login) => loginCheck(login, inventory, (tls) => copy.sandbox.client(tls))),
+      ...limitChecks(inventory),
+    ];
+    const ownLogins = new Map(order.logins.map(({ path, body }) => [path.toLowerCase(), body]));
+    const baseline = await Baseline.record(copy.engine, more, order.signal, { ...copy.scope, ownLogins });
+    untried.push(...copy.untried, ...untriedIn(baseline, name));
+    if (order.auditLogs.length > 0) order.progress('reading the audit log');
+    const replay =
+      order.auditLogs.length > 0 ? await Replay.record(order.auditLogs, baseline.inventory, order.signal) : undefined;
+    const catalog = [(await copy.engine.read('sys/plugins/catalog').catch(() => null))?.['detailed'] ?? []]
+      .flat()
+      .map(fields);
+    const plugins = catalog
+      .filter(({ builtin }) => !builtin)
+      .map(({ type, name, version }) => `${version ? `-version=${version} ` : ''}${type} ${name}`);
+    await this.#log.fresh([]);
+    this.#record(program, took, baseline.passing.length, 0);
+    return { program, baseline, replay, plugins };
   }
 
   /** @returns whether the release serves */
-  async #upgrade(program: Program, baseline: Baseline): Promise<boolean> {
+  async #upgrade(program: Program, control: Control): Promise<boolean> {
+    const { copy, order } = this;
     const { release } = program;
     const name = releaseName(release);
-    const checks = baseline.passing.length;
-    this.order.progress(`upgrading the copy to ${name}`);
+    const checks = control.baseline.passing.length;
+    order.progress(`upgrading the copy to ${name}`);
+    await copy.sandbox.isolation.stop();
+    await this.#configure(program, control.program);
+    await this.#log.skip();
+    this.#memory = 0;
     let took: number;
     try {
-      took = await this.#restart(program);
-      await this.#engine.token.lookupSelf();
+      took = await copy.restart(program);
+      await copy.engine.token.lookupSelf();
     } catch (error) {
-      this.order.signal.throwIfAborted();
+      order.signal.throwIfAborted();
       if (!isOfEngine(error)) throw error;
       const reason = error instanceof NotServing ? error.reason : reasonForReport(error);
-      this.breaks.push({
-        release: name,
-        kind: 'start',
-        subject: name,
-        reason,
-        cure: cureOfStart(release, this.snapshot.seal.type, reason),
-      });
+      const cure = cureOfStart(release, copy.snapshot.seal.type, reason, control.plugins);
+      this.#note(this.breaks, release, [{ kind: 'start', subject: name, reason, cure }]);
       this.#record(program, null, 0, checks);
       return false;
     }
-    this.order.progress(`${name} is active after ${seconds(took)}; ${checks} checks`);
-    const failures = await baseline.regressions(this.#engine);
-    for (const [check, reason] of failures) {
-      const { kind, subject } = check;
-      // What is in a mount that does not answer fails for the same reason.
-      const isTold = this.breaks.some(
-        (one) =>
-          (one.kind === kind && one.subject === subject) || (one.kind === 'mount' && subject.startsWith(one.subject)),
-      );
-      if (!isTold) this.breaks.push({ release: name, kind, subject, reason, cure: cureOf(check, reason, release) });
-    }
-    this.#record(program, took, checks - failures.size, failures.size);
+    order.progress(`${name} is active after ${seconds(took)}; ${checks} checks`);
+    const failed = await this.#compare(release, control);
+    this.#record(program, took, checks - failed, failed);
     return true;
   }
 
+  /** Gives the servers' configuration to a release. Only if that fails is the current release asked as well. */
+  async #configure(program: Program, current: Program): Promise<void> {
+    const { settings, signal } = this.order;
+    if (settings.sources.length === 0) return;
+    const verify = (one: Program, more?: string) =>
+      verifyConfiguration(this.copy.sandbox.isolation, one, settings, signal, more);
+    const subject = some(settings.sources.map(({ name }) => name));
+    const { error, ignored } = await verify(program);
+    const cure = `Remove it from ${subject}, or find its replacement in the release's documentation.`;
+    const unknown = ignored.map(
+      (name) => ({ kind: 'configuration', subject: name, reason: 'the setting is ignored', cure }) as const,
+    );
+    this.#note(this.differences, program.release, unknown);
+    if (error === null) return;
+    // Locking memory needs a privilege that the sandbox may not have.
+    const before = (await verify(current, settings.traits?.lacksMlock ? 'disable_mlock = true' : '')).error;
+    const isUnparsed = (text: string) => /error loading configuration/i.test(text);
+    if (before === null || (isUnparsed(error) && !isUnparsed(before))) {
+      const change = `Change what the error mentions in ${subject} on every server, and run \`quorate rehearse --config\` with it again.`;
+      this.#note(this.breaks, program.release, [
+        { kind: 'configuration', subject, reason: `the server does not start: ${error}`, cure: change },
+      ]);
+    } else if (!this.untried.some(({ kind }) => kind === 'configuration')) {
+      const reason = `it was only parsed, because ${releaseName(current.release)} does not start with it in the sandbox either: ${before}`;
+      this.untried.push({ kind: 'configuration', subject, reason });
+    }
+  }
+
+  /** Asks a release all that the current one was asked. @returns how many checks fail */
+  async #compare(release: EngineRelease, { baseline, replay }: Control): Promise<number> {
+    const { engine } = this.copy;
+    const { inventory, remedies } = baseline;
+    const apis = await apisOf(engine, inventory);
+    for (const namespace of inventory.namespaces.keys()) {
+      const reason = `${releaseName(release)} does not return it, so its endpoints were not compared`;
+      if (!apis.has(namespace))
+        this.untried.push({ kind: 'list', subject: `${namespace}sys/internal/specs/openapi`, reason });
+    }
+    this.#note(this.breaks, release, (await replay?.losses(engine, apis)) ?? []);
+    const failures = [...(await baseline.regressions(engine, true))];
+    const subjects = (wanted: Check['kind']) =>
+      failures.flatMap(([{ kind, subject }]) => (kind === wanted ? subject : []));
+    const [mounts, policies, connections] = [subjects('mount'), subjects('policy'), subjects('database')];
+    for (const [check, reason] of failures) {
+      const { kind, subject, isAdvisory } = check;
+      // What needs a mount, a policy or a plugin that fails has the same cause.
+      const isExplained =
+        (kind !== 'mount' &&
+          mounts.some((mount) => subject.replace(/sys\/mounts\/|sys\/(?=auth\/)/, '').startsWith(mount))) ||
+        check.policies?.some((name) => policies.includes(name)) ||
+        (kind === 'object' && connections.includes(subject));
+      const cure = remedies.get(check) ?? cureOf(check, reason, release);
+      if (!isExplained)
+        this.#note(isAdvisory ? this.differences : this.breaks, release, [{ kind, subject, reason, cure }]);
+    }
+    const gone = await goneEndpoints(inventory, apis, mounts);
+    this.#note(this.breaks, release, gone.breaks);
+    this.#note(this.differences, release, gone.differences);
+    const errors = await this.#log.fresh(
+      [...inventory.namespaces.values()].flatMap(({ identities }) => identities.stores),
+    );
+    const cure = "Look the message up in the release's changelog. The current release does not log it.";
+    this.#note(
+      this.differences,
+      release,
+      errors.map((subject) => ({ kind: 'log', subject, reason: 'it is new', cure })),
+    );
+    return failures.filter(([{ isAdvisory }]) => !isAdvisory).length;
+  }
+
+  /** Adds what no earlier release has shown. */
+  #note(list: Break[], release: EngineRelease, findings: readonly Finding[]): void {
+    const name = releaseName(release);
+    const from = this.copy.snapshot.release ?? release;
+    for (const found of findings) {
+      if (list.some((one) => one.release !== name && one.kind === found.kind && one.subject === found.subject))
+        continue;
+      list.push({ release: name, ...found, cure: withCli(found.cure, from) });
+    }
+  }
+
   #record({ release }: Program, restart_ms: number | null, passed: number, failed: number): void {
-    this.runs.push({
-      release: releaseName(release),
-      restart_ms,
-      memory_bytes: Math.max(this.#memory, this.copy.isolation.memory()),
-      passed,
-      failed,
-    });
+    const memory_bytes = Math.max(this.#memory, this.copy.sandbox.isolation.memory());
+    this.runs.push({ release: releaseName(release), restart_ms, memory_bytes, passed, failed });
   }
 }
 
@@ -193,14 +223,4 @@ export class UpgradeRun {
 function isOfEngine(error: unknown): boolean {
   if (hasCode(error, 'QRT-WRONG-SHARE')) return true;
   return [NotServing, EngineError, EngineUnreachable].some((kind) => error instanceof kind);
-}
-
-function notOpened(release: string, seal: string, cause: NotServing): QuorateError {
-  const key =
-    "Check that the seal's stanza and credentials specify the key of this cluster, and that this host reaches it. ";
-  return refusal(
-    `${release}, the current release, does not serve the copy:\n${cause.reason}`,
-    `${seal === 'shamir' ? '' : key}If the servers run another build, such as Enterprise, give it with --program FILE.`,
-    cause,
-  );
 }

@@ -5,8 +5,9 @@ import type { EngineClient, KvMetadata, Mount } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import type { Preparation } from '../job/job.js';
+import { refused } from './compare.js';
 import { onceReady } from './mounted.js';
-import { clientOf, refused } from './restore.js';
+import { clientOf } from './restore.js';
 import { copyVersions, pathsAt, placeOf } from './stored.js';
 
 /** What was brought to where every node can read it. */

@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { type EngineClient, parseRelease } from '../../../src/engine/index.js';
+import { Connections } from '../../../src/engine/client/connections.js';
+import { EngineClient, type EngineWire, parseRelease } from '../../../src/engine/index.js';
 import type { RehearsalReport } from '../../../src/operations/rehearse/report.js';
 import { recordCommand } from '../../runner/commands.js';
 import { Authority } from '../engine/authority.js';
@@ -16,6 +17,9 @@ import { testEngine } from '../engine/test-engine.js';
 import { until } from '../until.js';
 
 const QUORATE = fileURLToPath(new URL('../../../bin/quorate.mjs', import.meta.url));
+
+/** The directory with Consul, which `npm run test:long` installs. */
+export const CONSUL = process.env['QUORATE_TEST_CONSUL'];
 
 /** A server that somebody set up by hand: 2 of 3 shares unseal it, or recover it if `hcl` has a seal. */
 export class Original {
@@ -51,6 +55,17 @@ export class Original {
 
   get root(): EngineClient {
     return this.server.client.withToken(this.token);
+  }
+
+  /** A client without a token that shows each response to `see`. */
+  observed(see: (text: string) => void): EngineClient {
+    const wire = new Connections(this.server.address, { ca: readFileSync(this.caFile, 'utf8') });
+    const send: EngineWire['send'] = async (request) => {
+      const answer = await wire.send(request);
+      see(answer.text);
+      return answer;
+    };
+    return EngineClient.over({ send, close: () => wire.close() }, this.server.address);
   }
 
   get caFile(): string {
@@ -118,16 +133,20 @@ export class Laptop {
     return readFileSync(this.path(name), 'utf8');
   }
 
-  rehearse(args: readonly string[], { input = '', env = {} }: { input?: string; env?: Record<string, string> } = {}) {
+  rehearse(args: readonly string[], options?: Parameters<Laptop['quorate']>[1]) {
+    return this.quorate(['rehearse', ...args], options);
+  }
+
+  quorate(args: readonly string[], { input = '', env = {} }: { input?: string; env?: Record<string, string> } = {}) {
     const QUORATE_ENGINE_MIRROR = `http://127.0.0.1:${(this.#mirror.address() as AddressInfo).port}`;
-    const running = execa(process.execPath, [QUORATE, 'rehearse', ...args], {
+    const running = execa(process.execPath, [QUORATE, ...args], {
       cwd: this.home,
       env: { TMPDIR: this.temporary, XDG_RUNTIME_DIR: '', VAULT_TOKEN: '', QUORATE_ENGINE_MIRROR, ...env },
       input,
       reject: false,
       all: true,
     });
-    void running.then(({ exitCode }) => recordCommand([QUORATE, 'rehearse', ...args], exitCode));
+    void running.then(({ exitCode }) => recordCommand([QUORATE, ...args], exitCode));
     return running;
   }
 

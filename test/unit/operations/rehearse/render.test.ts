@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { rehearsalMarkdown, rehearsalPage } from '../../../../src/operations/rehearse/render.js';
+import { asMarkdown, asPage } from '../../../../src/operations/rehearse/document.js';
+import { rehearsalDocument } from '../../../../src/operations/rehearse/render.js';
 import type { RehearsalReport } from '../../../../src/operations/rehearse/report.js';
 
 const MARKUP = '<img src=x> [link](https://example.com)';
@@ -9,7 +10,18 @@ const report: RehearsalReport = {
   verdict: 'breaks',
   from: 'vault@1.19.0',
   to: 'vault@1.21.4',
-  snapshot: { index: 1, bytes: 1, entries: 1, nodes: 3, seal: { type: 'shamir', shares: 5, threshold: 3 } },
+  cluster: { name: MARKUP, id: 'one' },
+  coverage: { tried: 2, total: 3 },
+  samples: [],
+  differences: [],
+  snapshot: {
+    taken: '2026-12-24T00:00:00.000Z',
+    index: 1,
+    bytes: 1,
+    entries: 1,
+    nodes: 3,
+    seal: { type: 'shamir', shares: 5, threshold: 3 },
+  },
   fence: { interfaces: ['lo'], reaches: [], refused: 3 },
   runs: [],
   tried: {},
@@ -21,7 +33,14 @@ const report: RehearsalReport = {
 };
 
 test('names of a cluster and texts of a changelog bring no markup into a report', () => {
-  expect(rehearsalPage(report).match(/&#60;img/g)).toHaveLength(3);
-  expect(rehearsalPage(report)).not.toContain('<img');
-  expect(rehearsalMarkdown(report).match(/\\<img src=x\\> \\\[link\\\]/g)).toHaveLength(3);
+  expect(asPage(rehearsalDocument(report)).match(/&#60;img/g)).toHaveLength(4);
+  expect(asPage(rehearsalDocument(report))).not.toContain('<img');
+  expect(asMarkdown(rehearsalDocument(report)).match(/\\<img src=x\\> \\\[link\\\]/g)).toHaveLength(4);
+});
+
+test('a green verdict begins with what could not be tried, and says how much it covers', () => {
+  const untried = [{ kind: 'role', subject: 'database/roles/app', reason: 'it needs a server' }] as const;
+  expect(rehearsalDocument({ ...report, verdict: 'works', breaks: [], untried }).headline).toBe(
+    '1 thing in use could not be tried. Otherwise the upgrade from vault@1.19.0 to vault@1.21.4 works; 2 of 3 roles and keys tried',
+  );
 });

@@ -1,0 +1,138 @@
+import { createReadStream, createWriteStream } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { STORAGE_TOKENS } from '../../environment/index.js';
+import { type Bucket, openBucket } from '../../object-storage/index.js';
+import { cloudBucketAt, QuorateError, reasonOf } from '../../schema/index.js';
+import type { OpeningOrder } from './foreign-copy.js';
+import { refusal } from './input-files.js';
+import { HEADER_BYTES, headerIn } from './snapshot.js';
+
+/** How many files are opened to find the newest snapshot. */
+const MOST_FILES = 2_000;
+const AT_ONCE = 8;
+const ATTEMPTS = 3;
+
+/** The snapshot that was chosen. */
+export interface ChosenSnapshot {
+  /** On the local host. */
+  readonly file: string;
+  /** Its path or URL, for reports. */
+  readonly name: string;
+}
+
+type Order = Pick<OpeningOrder, 'env' | 'progress' | 'signal'>;
+
+export const isBucket = (place: string): boolean => /^[a-z0-9]+:\/\//.test(place);
+
+/**
+ * A file itself, or the newest snapshot below a directory or a prefix of a bucket. The time in each archive decides,
+ * because copying changes the dates of files, and names need not sort by time.
+ *
+ * @param downloads directory for a snapshot from a bucket
+ * @throws QuorateError `QRT-SNAPSHOT-UNKNOWN` when there is none, `QRT-REHEARSE` when the place cannot be read
+ */
+export async function newestSnapshot(place: string, downloads: string, order: Order): Promise<ChosenSnapshot> {
+  if (!isBucket(place)) {
+    if (!(await stat(place).catch(() => null))?.isDirectory()) return { file: place, name: place };
+    const paths = (await readdir(place, { recursive: true })).map((name) => join(place, name));
+    const areFiles = await Promise.all(paths.map(async (path) => (await stat(path).catch(() => null))?.isFile()));
+    const files = paths.filter((_, at) => areFiles[at]);
+    const file = await newestOf(place, files, async (path) => createReadStream(path), order).catch(unreadable(place));
+    return { file, name: file };
+  }
+  const { bucket, prefix } = bucketAt(place, order.env);
+  try {
+    const read = async (key: string) => (await bucket.get(key)).body;
+    const keys = (await bucket.list(prefix)).filter((key) => !key.endsWith('/'));
+    const key = keys.includes(prefix) ? prefix : await newestOf(place, keys, read, order);
+    const file = join(downloads, 'downloaded.snap');
+    order.progress(`downloading ${bucket.url}${key}`);
+    await pipeline(await read(key), createWriteStream(file, { mode: 0o600 }), { signal: order.signal });
+    return { file, name: `${bucket.url}${key}` };
+  } catch (error) {
+    order.signal.throwIfAborted();
+    return unreadable(place)(error);
+  } finally {
+    await bucket.close();
+  }
+}
+
+function unreadable(place: string) {
+  return (cause: unknown): never => {
+    if (cause instanceof QuorateError) throw cause;
+    const cure =
+      'Check the location, and that this user may list and read it. For S3, set AWS_REGION, and AWS_ENDPOINT_URL for a server other than Amazon.';
+    throw refusal(`${place} cannot be read: ${reasonOf(cause)}`, cure, cause);
+  };
+}
+
+function bucketAt(url: string, env: NodeJS.ProcessEnv): { bucket: Bucket; prefix: string } {
+  const [, root = '', prefix = ''] = /^((?:s3|gs):\/\/[^/]+|https:\/\/[^/]+\/[^/]+)\/?(.*)$/.exec(url) ?? [];
+  const cloud = cloudBucketAt(root);
+  if (cloud)
+    return {
+      bucket: openBucket({ ...cloud, credentials_file: null }, ATTEMPTS, STORAGE_TOKENS[cloud.service]),
+      prefix,
+    };
+  if (!root.startsWith('s3://')) {
+    throw refusal(
+      '--snapshot got a URL that is not that of a bucket',
+      'Write s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or https://ACCOUNT.blob.core.windows.net/CONTAINER/PREFIX.',
+    );
+  }
+  const region = env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || 'us-east-1';
+  const endpoint = env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'] || null;
+  return {
+    bucket: openBucket({ bucket: root.slice('s3://'.length), region, endpoint, credentials_file: null }, ATTEMPTS),
+    prefix,
+  };
+}
+
+async function newestOf(
+  place: string,
+  names: readonly string[],
+  read: (name: string) => Promise<Readable>,
+  order: Order,
+) {
+  if (names.length > MOST_FILES) {
+    throw refusal(
+      `${place} has ${names.length} files, and at most ${MOST_FILES} are searched`,
+      'Specify a longer prefix or a subdirectory, such as that of this month.',
+    );
+  }
+  order.progress(`looking for the newest snapshot among ${names.length} ${names.length === 1 ? 'file' : 'files'}`);
+  const found: (readonly [taken: string, name: string])[] = [];
+  const waiting = names.values();
+  const work = async () => {
+    for (const name of waiting) {
+      order.signal.throwIfAborted();
+      const taken = await takenOf(await read(name));
+      if (taken !== undefined) found.push([taken, name]);
+    }
+  };
+  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  const [, newest] = found.sort().at(-1) ?? [];
+  if (newest !== undefined) return newest;
+  throw new QuorateError(
+    'QRT-SNAPSHOT-UNKNOWN',
+    `there is no snapshot in ${place}: ${names.length === 0 ? 'it is empty' : `none of its ${names.length} files is one`}`,
+    'Check the location, and the job that writes the snapshots. Decrypt files that it has encrypted.',
+  );
+}
+
+/** Reads only the beginning. @returns undefined for another kind of file */
+async function takenOf(stream: Readable): Promise<string | undefined> {
+  let head = Buffer.alloc(0);
+  for await (const chunk of stream) {
+    head = Buffer.concat([head, chunk as Buffer]);
+    if (head.length >= HEADER_BYTES) break;
+  }
+  try {
+    return headerIn(head).taken;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,235 @@
+import { type EngineClient, EngineError } from '../../engine/index.js';
+import { hasCode, QuorateError } from '../../schema/index.js';
+import { enableAgain, isRefusal, lostIn, type Mounted, mountedAt, treesOf, writeInPart } from './mounted.js';
+import {
+  ChangedMeanwhile,
+  differenceOf,
+  isTree,
+  mayWrite,
+  type Place,
+  pathsAt,
+  placeOf,
+  type SecretDifference,
+  type Stored,
+  storedAt,
+  writeBack,
+} from './stored.js';
+
+/** How paths of the cluster differ from a snapshot. */
+export interface SecretDiff {
+  readonly snapshot: string;
+  /** ISO 8601. */
+  readonly taken: string;
+  readonly secrets: readonly SecretDifference[];
+}
+
+/** What was restored. */
+export interface SecretRestore extends SecretDiff {
+  readonly restored: readonly string[];
+  /** Path of the engine or auth method that was disabled and is there again; null if it was there. */
+  readonly enabled: string | null;
+  /** What the engine did not take, with its reason. */
+  readonly refused: readonly { readonly path: string; readonly reason: string }[];
+  /** What no snapshot gives back of what was restored, in a few words; null for nothing. */
+  readonly lost: string | null;
+}
+
+/** A restored snapshot and the running cluster. */
+export interface Sides extends Pick<SecretDiff, 'snapshot' | 'taken'> {
+  readonly restored: EngineClient;
+  /** With the operator's own token. */
+  readonly cluster: EngineClient;
+  /** Whether the cluster has this engine or auth method. */
+  isMounted(mounted: Mounted): Promise<boolean>;
+}
+
+/** Compares a secret, or everything below a path. Only this process sees the values. */
+export async function diffSecrets(sides: Sides, path: string): Promise<SecretDiff> {
+  return shown(await diffOf(sides, path, 'compare'));
+}
+
+/** Writes back what is missing. @param overwrite also restore secrets that exist with other content */
+export async function restoreSecrets(sides: Sides, path: string, overwrite: boolean): Promise<SecretRestore> {
+  const diff = await diffOf(sides, path, 'restore');
+  const place = placeOf(await sides.restored.mounts.list(), path);
+  return await writeAll(sides, place, diff, { asked: path, overwrite }).catch(refused(path));
+}
+
+async function diffOf(sides: Sides, path: string, verb: 'compare' | 'restore'): Promise<ComparedDiff> {
+  const { restored, cluster, snapshot, taken } = sides;
+  const mounted = await mountedAt(restored, path);
+  const isGone = mounted !== undefined && !(await sides.isMounted(mounted));
+  if (isGone && verb === 'restore') await enableAgain(cluster, mounted).catch(refused(path));
+  const now = isGone && verb === 'compare' ? null : cluster;
+  const trees = mounted ? treesOf(mounted, path) : [path];
+  const places = await placesIn(restored, trees);
+  const secrets = await comparedAll(restored, now, places, isGone || trees[0] !== path).catch(refused(path));
+  return { snapshot, taken, secrets, mounted, isGone };
+}
+
+async function writeAll(
+  { restored: copy, cluster }: Sides,
+  place: Place,
+  diff: ComparedDiff,
+  { asked, overwrite }: { readonly asked: string; readonly overwrite: boolean },
+): Promise<SecretRestore> {
+  const changed = diff.secrets.filter(({ state }) => state === 'changed');
+  if (changed.length > 0 && !overwrite) throw existing(changed);
+  const wanted = diff.secrets.filter(({ state }) => state === 'missing' || state === 'changed');
+  const paths = wanted.map(({ path }) => path.slice(place.mount.length));
+  if (!(await mayWrite(cluster, place, paths))) throw noAccess(`the token may not write everything at ${asked}`);
+  const { mounted, isGone } = diff;
+  let isPartly = isGone;
+  const refusals = await inTurns(wanted, async ({ path, state, now }) => {
+    try {
+      if (mounted && state === 'missing' && (await writeInPart(copy, cluster, mounted, path))) {
+        isPartly = true;
+        return [];
+      }
+      await writeBack(copy, cluster, place, path.slice(place.mount.length), now).catch(changedMeanwhile(path));
+      return [];
+    } catch (error) {
+      if (isRefusal(error)) return [{ path, reason: error.message }];
+      throw error;
+    }
+  });
+  const refused = refusals.flat();
+  return {
+    ...shown(diff),
+    restored: wanted.map(({ path }) => path).filter((path) => !refused.some((one) => one.path === path)),
+    enabled: mounted && isGone ? mounted.path : null,
+    refused,
+    lost: (mounted && isPartly && lostIn(mounted)) || null,
+  };
+}
+
+interface ComparedDiff extends SecretDiff {
+  readonly secrets: readonly Compared[];
+  /** The engine or method of the snapshot that the path is in. */
+  readonly mounted: Mounted | undefined;
+  /** Whether it was disabled since. */
+  readonly isGone: boolean;
+}
+
+/** Without what only this process may see. */
+function shown({ secrets, snapshot, taken }: ComparedDiff): SecretDiff {
+  return { snapshot, taken, secrets: secrets.map(({ path, state, keys }) => ({ path, state, keys })) };
+}
+
+const NOTHING: Stored = { data: null, version: null };
+
+/** A difference, with what the cluster had then. */
+interface Compared extends SecretDifference {
+  readonly now: Stored;
+}
+
+async function placesIn(
+  restored: EngineClient,
+  paths: readonly string[],
+): Promise<readonly (readonly [string, Place])[]> {
+  const mounts = await restored.mounts.list();
+  return paths.map((path) => [path, placeOf(mounts, path)]);
+}
+
+/** @param mayLack whether there may be nothing at these paths */
+async function comparedAll(
+  restored: EngineClient,
+  cluster: EngineClient | null,
+  places: readonly (readonly [string, Place])[],
+  mayLack: boolean,
+): Promise<readonly Compared[]> {
+  const found = places.map(async ([asked, place]) => {
+    try {
+      return await compared(restored, cluster, place, asked);
+    } catch (error) {
+      if (mayLack && hasCode(error, 'QRT-SECRET-UNKNOWN')) return [];
+      throw error;
+    }
+  });
+  return (await Promise.all(found)).flat();
+}
+
+/** @param cluster null when the engine is not there */
+async function compared(
+  restored: EngineClient,
+  cluster: EngineClient | null,
+  place: Place,
+  asked: string,
+): Promise<readonly Compared[]> {
+  // The name of a mount without a slash is not a secret, and must not restore the whole mount.
+  if (isTree(place) && !asked.endsWith('/')) throw unknown(asked, true);
+  const [before, now] = await Promise.all([pathsAt(restored, place), cluster ? pathsAt(cluster, place) : []]);
+  const differences = await inTurns([...new Set([...before, ...now])].toSorted(), async (path) => {
+    const [{ data: old }, now] = await Promise.all([
+      storedAt(restored, place, path),
+      cluster ? storedAt(cluster, place, path) : NOTHING,
+    ]);
+    if (old === null && now.data === null) return [];
+    return [{ ...differenceOf(`${place.mount}${path}`, old, now.data), now }];
+  });
+  const found = differences.flat();
+  if (found.length > 0) return found;
+  throw unknown(
+    asked,
+    !isTree(place) && (await pathsAt(restored, { ...place, inside: `${place.inside}/` })).length > 0,
+  );
+}
+
+function unknown(asked: string, isFolder: boolean): QuorateError {
+  return new QuorateError(
+    'QRT-SECRET-UNKNOWN',
+    isFolder ? `${asked} is a directory` : `there is nothing at ${asked}, neither in the snapshot nor in the cluster`,
+    isFolder ? `Write ${asked}/ for everything below it.` : 'Choose an older snapshot, or check the path.',
+  );
+}
+
+/** Turns the engine's refusal into an error that names the path. */
+export function refused(path: string) {
+  return (error: unknown): never => {
+    if (!(error instanceof EngineError) || error.status !== 403) throw error;
+    throw noAccess(`the token may not read everything at ${path}`, error);
+  };
+}
+
+export function noAccess(message: string, cause?: Error): QuorateError {
+  return new QuorateError(
+    'QRT-SECRET-ACCESS',
+    `${message}; nothing was changed`,
+    'Set VAULT_TOKEN to a token that may read and write these paths in the cluster.',
+    { cause },
+  );
+}
+
+function changedMeanwhile(path: string) {
+  return (error: unknown): never => {
+    if (!(error instanceof ChangedMeanwhile)) throw error;
+    throw new QuorateError(
+      'QRT-SECRET-EXISTS',
+      `somebody changed ${path} after it was compared with the snapshot; it was left as it is`,
+      'Run `quorate secret diff` again, then the restore: it continues with what is still missing.',
+    );
+  };
+}
+
+const MOST_NAMED = 5;
+
+function existing(changed: readonly SecretDifference[]): QuorateError {
+  const names = changed.slice(0, MOST_NAMED).map(({ path }) => path);
+  const more = changed.length > MOST_NAMED ? ` and ${changed.length - MOST_NAMED} more` : '';
+  return new QuorateError(
+    'QRT-SECRET-EXISTS',
+    `${names.join(', ')}${more} exist with other content than in the snapshot; nothing was changed`,
+    '`quorate secret diff` lists the fields that differ. Add --overwrite to restore these as well.',
+  );
+}
+
+const AT_ONCE = 16;
+
+/** Runs `work` for every item, a few at a time; the results are in the order of the items. */
+async function inTurns<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+  const results: R[] = [];
+  for (let at = 0; at < items.length; at += AT_ONCE) {
+    results.push(...(await Promise.all(items.slice(at, at + AT_ONCE).map(work))));
+  }
+  return results;
+}

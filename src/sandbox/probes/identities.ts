@@ -1,0 +1,184 @@
+import { type EngineClient, EngineError, enginePath, TRIAL_LOGINS } from '../../engine/index.js';
+import { assertSame, type Facts, NAME, strings, type Trial, withNewSwitches, withoutPath } from './check.js';
+import { aliasesOf, expanded, isTemplate, type Person, pathMatching, patternsOf } from './templates.js';
+
+/** OpenBao rejects a request with more than 1,000 strings. */
+const PATHS_AT_ONCE = 400;
+
+/** Whom a token is for. */
+export interface Holder {
+  /** Those of the token itself. The entity and its groups add their own. */
+  readonly policies: readonly string[];
+  readonly person?: Person | undefined;
+}
+
+/** Creates tokens for the entities and policies of one namespace in a copy, and asks what these tokens may do. */
+export class Identities {
+  /** The entities that are tried. */
+  readonly people: Person[] = [];
+  /** The policies of the roles of each auth method, by its accessor and the role's name. */
+  readonly roles = new Map<string, Map<string, readonly string[]>>();
+  /** The policies that users have written. */
+  readonly policies: string[] = [];
+  /** Paths of the key-value mounts. Reading there has no side effect. */
+  readonly stores: string[] = [];
+  readonly #reads = new Map<string, Promise<Facts | null>>();
+  readonly #aliases = new Map<string, Promise<string>>();
+  #issuer: Promise<string> | undefined;
+
+  /** @param first the current release, which alone is asked for entities and policies */
+  constructor(private readonly first: EngineClient) {}
+
+  /** What the current release returns for a path; it is asked once. */
+  read(path: string): Promise<Facts | null> {
+    const found = this.#reads.get(path) ?? this.first.read(path);
+    this.#reads.set(path, found);
+    return found;
+  }
+
+  async person(id: string): Promise<Person | undefined> {
+    const entity = await this.first.read(`identity/entity/id/${id}`);
+    if (entity === null) return undefined;
+    const groups = await Promise.all(strings(entity['group_ids']).map((one) => this.read(`identity/group/id/${one}`)));
+    return { entity, groups: groups.filter((group) => group !== null) };
+  }
+
+  /** An entity with the policies of the roles that it has logged in with, as far as its aliases tell. */
+  async holderOf(person: Person): Promise<Holder> {
+    const policies = new Set(['default']);
+    for (const alias of aliasesOf(person.entity)) {
+      const roles = this.roles.get(String(alias['mount_accessor'])) ?? new Map<string, readonly string[]>();
+      const clues = [alias['name'], ...Object.values(alias['metadata'] ?? {})].map(String);
+      const named = clues.flatMap((clue) => roles.get(clue) ?? []);
+      for (const name of named) policies.add(name);
+      if (named.length > 0) continue;
+      // Any role is possible. Only policies that refer to this alias can work differently for this entity.
+      for (const name of new Set([...roles.values()].flat())) {
+        if ((await this.patterns(name)).some((one) => one.includes(String(alias['mount_accessor']))))
+          policies.add(name);
+      }
+    }
+    return { policies: [...policies], person };
+  }
+
+  async patterns(policy: string): Promise<string[]> {
+    const found = await this.read(`sys/policies/acl/${policy}`).catch(() => null);
+    return patternsOf(String(found?.['policy'] ?? ''));
+  }
+
+  /** Returns a client with a new service token, which only the copy accepts. Call it first with the current release. */
+  async clientOf(engine: EngineClient, { policies, person }: Holder): Promise<EngineClient> {
+    this.#issuer ??= this.#newIssuer();
+    const { auth } = await engine.withToken(await this.#issuer).write(`auth/token/create/${NAME}`, {
+      // Without any policy, a token inherits those of its creator.
+      policies: [...policies.filter((name) => name !== 'root'), `${NAME}-none`],
+      no_default_policy: !policies.includes('default'),
+      ttl: '10m',
+      ...(person && { entity_alias: await this.#aliasOf(person) }),
+    });
+    return engine.withToken(String(auth?.['client_token']));
+  }
+
+  /** The capabilities of a token on each path, sorted. */
+  async capabilities(engine: EngineClient, client: EngineClient, paths: readonly string[]): Promise<string[][]> {
+    const found: string[][] = [];
+    for (let at = 0; at < paths.length; at += PATHS_AT_ONCE) {
+      const asked = paths.slice(at, at + PATHS_AT_ONCE);
+      const { data } = await engine
+        .write('sys/capabilities', { token: client.tokenInUse, paths: asked })
+        .catch((error: unknown) => Promise.reject(new Error(`its requests fail with ${withoutPath(error, ...asked)}`)));
+      found.push(...asked.map((path) => strings(data?.[path]).toSorted()));
+    }
+    return found;
+  }
+
+  /**
+   * The trial that a token keeps its capabilities on the paths of its policies, and that one real request with it has
+   * the same result. Failures name the patterns, never the paths that they expand to.
+   *
+   * @param clientIn gets the token from a release
+   */
+  async keepsAccess(
+    holder: Holder,
+    clientIn = (engine: EngineClient) => this.clientOf(engine, holder),
+  ): Promise<Trial> {
+    const paths = new Map<string, string>();
+    const templated = new Map<string, Facts>();
+    for (const name of policiesOf(holder)) {
+      // The default policy has a check of its own.
+      const patterns = name === 'default' && holder.policies.length > 1 ? [] : await this.patterns(name);
+      const object = `sys/policies/acl/${name}`;
+      if (patterns.some(isTemplate)) templated.set(object, (await this.read(object)) ?? {});
+      for (const pattern of patterns) {
+        const path = expanded(pattern, holder.person);
+        if (path === undefined) continue;
+        paths.set(`\`${pattern}\` of policy ${name}`, pathMatching(path));
+        if (path.endsWith('/*'))
+          paths.set(`the directory of \`${pattern}\` of policy ${name}`, pathMatching(path.slice(0, -1)));
+      }
+    }
+    const stored = [...paths.values()].find((path) => this.stores.some((mount) => path.startsWith(mount)));
+    const ask = async (engine: EngineClient): Promise<Facts> => {
+      const client = await clientIn(engine);
+      const granted = await this.capabilities(engine, client, [...paths.values()]);
+      return {
+        'a request': await outcomeOf(client, stored),
+        ...Object.fromEntries([...paths.keys()].map((name, at) => [name, granted[at]?.join(' ')])),
+      };
+    };
+    const before = await ask(this.first);
+    return (engine) =>
+      ask(engine)
+        .then((now) => assertSame(before, now))
+        .catch((error: unknown) => withNewSwitches(error, engine, templated));
+  }
+
+  /** Sets up the token role. @returns a token that may use it: batch tokens cannot create others */
+  async #newIssuer(): Promise<string> {
+    const { first } = this;
+    const role = { allowed_entity_aliases: '*', allowed_policies_glob: '*', orphan: true, token_type: 'service' };
+    await first.write(`auth/token/roles/${NAME}`, role);
+    const own = await first.inNamespace('').read('auth/token/lookup-self');
+    if (own?.['type'] !== 'batch') return first.tokenInUse ?? '';
+    await first.policies.put(NAME, 'path "auth/token/create/*" { capabilities = ["update", "sudo"] }');
+    await first.auth.enable(NAME, { type: 'approle', config: { default_lease_ttl: '24h', max_lease_ttl: '24h' } });
+    const [path = '', body = {}] = (await TRIAL_LOGINS['approle']?.(first, `auth/${NAME}/`, NAME)) ?? [];
+    await first.write(`auth/${NAME}/role/${NAME}`, { token_policies: NAME });
+    return String((await first.write(path, body)).auth?.['client_token']);
+  }
+
+  /** A token belongs to an entity through an alias of the token auth method. */
+  #aliasOf({ entity }: Person): Promise<string> {
+    const id = String(entity['id']);
+    const create = async () => {
+      const accessor = Object((await this.read('sys/auth'))?.['token/']).accessor as unknown;
+      const own = aliasesOf(entity).find((alias) => alias['mount_accessor'] === accessor);
+      if (own) return String(own['name']);
+      const name = `${NAME}-${id.toLowerCase()}`;
+      await this.first.write('identity/entity-alias', { name, canonical_id: id, mount_accessor: accessor });
+      return name;
+    };
+    const alias = this.#aliases.get(id) ?? create();
+    this.#aliases.set(id, alias);
+    return alias;
+  }
+}
+
+/** All policies that apply to a token. */
+export function policiesOf({ policies, person }: Holder): string[] {
+  const inherited = person ? [person.entity, ...person.groups].flatMap((one) => strings(one['policies'])) : [];
+  return [...new Set([...policies, ...inherited])];
+}
+
+/** Reads a path of a key-value mount, wrapped so that no secret is returned; without one, the token itself. */
+async function outcomeOf(client: EngineClient, stored: string | undefined): Promise<string> {
+  const path = stored === undefined || /(^|\/)\.{0,2}\//.test(stored) ? 'auth/token/lookup-self' : stored;
+  try {
+    await client.call({ method: 'GET', path: enginePath(path), wrapFor: '60s' });
+    return 'accepted';
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw new Error('a request gets no response');
+    // Nothing has to exist at the path, and it need not be readable.
+    return [404, 405].includes(error.status) ? 'accepted' : `rejected with ${error.status}`;
+  }
+}
