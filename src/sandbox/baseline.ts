@@ -70,12 +70,15 @@ export class Baseline {
   /**
    * Repeats the passing checks with another release.
    *
-   * @param withAdvisory whether to include checks whose failure is only a difference
+   * @param isWanted which of them. @default all whose failure is a break
    * @returns those that fail, with their reasons
    */
-  async regressions(engine: EngineClient, withAdvisory = false): Promise<ReadonlyMap<Check, string>> {
+  async regressions(
+    engine: EngineClient,
+    isWanted = (check: Check) => !check.isAdvisory,
+  ): Promise<ReadonlyMap<Check, string>> {
     const failures = new Map<Check, string>();
-    for (const checks of phasesOf(this.passing.filter(({ isAdvisory }) => withAdvisory || !isAdvisory))) {
+    for (const checks of phasesOf(this.passing.filter(isWanted))) {
       await this.#each(checks, failures, async (check) => await this.#trials.get(check)?.(engine));
     }
     return this.#inOrder(failures);

@@ -5,11 +5,13 @@ import { endOfOutput } from '../../lib/index.js';
 
 /** Whatever needs another server fails in the sandbox with every release, whenever it is due. */
 const EXPECTED =
-  /^(expiration|rollback|storage\.raft)\b|context canceled|network is unreachable|connection refused|dial (tcp|udp|unix)|i\/o timeout/;
+  /^(expiration|rollback|storage\.raft)\b|context canceled|network is unreachable|connection refused|dial (tcp|udp|unix)|i\/o timeout|Unix syslog delivery error/;
 const MOST_ERRORS = 1_000;
 
 /** Finds the errors in an engine's log that earlier releases did not log. */
 export class LoggedErrors {
+  /** Whether the last {@link fresh} read that the engine could not connect to syslog. It waits only milliseconds. */
+  missedSyslog = false;
   readonly #known = new Set<string>();
   #since = 0;
 
@@ -29,8 +31,10 @@ export class LoggedErrors {
     const start = this.#since;
     await this.skip();
     const found: string[] = [];
+    this.missedSyslog = false;
     for await (const line of createInterface(createReadStream(this.file, { start }))) {
       const [, error] = /^\S+ \[ERROR\] +(.*)/.exec(line) ?? [];
+      if (error?.includes('Unix syslog delivery error')) this.missedSyslog = true;
       if (error === undefined || EXPECTED.test(error) || this.#known.size >= MOST_ERRORS) continue;
       const kind = error.replace(/[0-9a-f-]{8,}|\d+/g, '#').replace(/ (?!path=)\w+=.*/, '');
       if (!this.#known.has(kind)) found.push(withoutSecretPaths(error, stores));

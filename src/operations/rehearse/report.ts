@@ -119,11 +119,14 @@ const COUNTED: readonly string[] = ['role', 'ciphertext', 'key'];
 export function untriedIn({ inventory, failing }: Baseline, release: string): Untried[] {
   return [
     ...inventory.unseen.map((list) => ({ kind: 'list' as const, ...list })),
-    ...[...failing].map(([{ kind, subject }, why]) => ({
-      kind,
-      subject,
-      reason: `it fails with ${release} in the copy: ${why}`,
-    })),
+    // A request that the current release rejects as too large is one that no client sends.
+    ...[...failing]
+      .filter(([{ kind }]) => kind !== 'limit')
+      .map(([{ kind, subject }, why]) => ({
+        kind,
+        subject,
+        reason: `it fails with ${release} in the copy: ${why}`,
+      })),
     ...inventory.skipped,
   ];
 }

@@ -11,7 +11,7 @@ import {
   some,
 } from '../../sandbox/index.js';
 import { type EngineRelease, hasCode, seconds } from '../../schema/index.js';
-import { verifyConfiguration } from './configuration-check.js';
+import { type Verification, verifyConfiguration } from './configuration-check.js';
 import { cureOf, cureOfStart, withCli } from './cures.js';
 import { apisOf, goneEndpoints, limitChecks } from './endpoints.js';
 import type { ForeignCopy, OpeningOrder } from './foreign-copy.js';
@@ -45,6 +45,8 @@ export class UpgradeRun {
   cluster: RehearsalReport['cluster'] = { name: '', id: '' };
   readonly #log: LoggedErrors;
   #memory = 0;
+  /** What the current release does with the servers' configuration. */
+  #configured: Verification | undefined;
 
   constructor(
     private readonly order: RunOrder,
@@ -57,10 +59,10 @@ export class UpgradeRun {
     if (present === undefined) throw new Error('a route begins with the current release');
     const watch = setInterval(() => {
       this.#memory = Math.max(this.#memory, this.copy.sandbox.isolation.memory());
-    }, 100);
+    }, 500);
     try {
       const control = await this.#control(present);
-      for (const program of later) if (!(await this.#upgrade(program, control))) break;
+      for (const program of later) if (!(await this.#upgrade(program, control, program === later.at(-1)))) break;
       this.copy.assertTokenLasted();
       return control;
     } finally {
@@ -103,7 +105,7 @@ export class UpgradeRun {
   }
 
   /** @returns whether the release serves */
-  async #upgrade(program: Program, control: Control): Promise<boolean> {
+  async #upgrade(program: Program, control: Control, isLast: boolean): Promise<boolean> {
     const { copy, order } = this;
     const { release } = program;
     const name = releaseName(release);
@@ -127,12 +129,12 @@ export class UpgradeRun {
       return false;
     }
     order.progress(`${name} is active after ${seconds(took)}; ${checks} checks`);
-    const failed = await this.#compare(release, control);
+    const failed = await this.#compare(release, control, isLast);
     this.#record(program, took, checks - failed, failed);
     return true;
   }
 
-  /** Gives the servers' configuration to a release. Only if that fails is the current release asked as well. */
+  /** Gives the servers' configuration to a release. Only if it objects is the current release asked as well. */
   async #configure(program: Program, current: Program): Promise<void> {
     const { settings, signal } = this.order;
     if (settings.sources.length === 0) return;
@@ -140,14 +142,19 @@ export class UpgradeRun {
       verifyConfiguration(this.copy.sandbox.isolation, one, settings, signal, more);
     const subject = some(settings.sources.map(({ name }) => name));
     const { error, ignored } = await verify(program);
+    if (error === null && ignored.length === 0) return;
+    // Locking memory needs a privilege that the sandbox may not have.
+    const more = settings.traits?.lacksMlock ? 'disable_mlock = true' : '';
+    // A start takes a second, and what another engine ignores is worth knowing in any case.
+    if (error !== null || program.release.name === current.release.name)
+      this.#configured ??= await verify(current, more);
+    const { error: before = null, ignored: ignoredBefore = [] } = this.#configured ?? {};
     const cure = `Remove it from ${subject}, or find its replacement in the release's documentation.`;
-    const unknown = ignored.map(
-      (name) => ({ kind: 'configuration', subject: name, reason: 'the setting is ignored', cure }) as const,
-    );
+    const unknown = ignored
+      .filter((name) => !ignoredBefore.includes(name))
+      .map((name) => ({ kind: 'configuration', subject: name, reason: 'the setting is ignored', cure }) as const);
     this.#note(this.differences, program.release, unknown);
     if (error === null) return;
-    // Locking memory needs a privilege that the sandbox may not have.
-    const before = (await verify(current, settings.traits?.lacksMlock ? 'disable_mlock = true' : '')).error;
     const isUnparsed = (text: string) => /error loading configuration/i.test(text);
     if (before === null || (isUnparsed(error) && !isUnparsed(before))) {
       const change = `Change what the error mentions in ${subject} on every server, and run \`quorate rehearse --config\` with it again.`;
@@ -161,9 +168,13 @@ export class UpgradeRun {
   }
 
   /** Asks a release all that the current one was asked. @returns how many checks fail */
-  async #compare(release: EngineRelease, { baseline, replay }: Control): Promise<number> {
+  async #compare(release: EngineRelease, { baseline, replay }: Control, isLast: boolean): Promise<number> {
     const { engine } = this.copy;
     const { inventory, remedies } = baseline;
+    const silent = await baseline.regressions(engine, ({ kind }) => kind === 'audit');
+    // Each device formats and hashes every request, which takes longer than most requests. No later release needs them.
+    const devices = isLast ? await engine.audit.list().catch(() => ({})) : {};
+    for (const path of Object.keys(devices)) await engine.audit.disable(path).catch(() => undefined);
     const apis = await apisOf(engine, inventory);
     for (const namespace of inventory.namespaces.keys()) {
       const reason = `${releaseName(release)} does not return it, so its endpoints were not compared`;
@@ -171,12 +182,23 @@ export class UpgradeRun {
         this.untried.push({ kind: 'list', subject: `${namespace}sys/internal/specs/openapi`, reason });
     }
     this.#note(this.breaks, release, (await replay?.losses(engine, apis)) ?? []);
-    const failures = [...(await baseline.regressions(engine, true))];
+    const failures = [...(await baseline.regressions(engine, ({ kind }) => kind !== 'audit')), ...silent];
+    const errors = await this.#log.fresh(
+      [...inventory.namespaces.values()].flatMap(({ identities }) => identities.stores),
+    );
     const subjects = (wanted: Check['kind']) =>
       failures.flatMap(([{ kind, subject }]) => (kind === wanted ? subject : []));
     const [mounts, policies, connections] = [subjects('mount'), subjects('policy'), subjects('database')];
     for (const [check, reason] of failures) {
       const { kind, subject, isAdvisory } = check;
+      if (kind === 'audit' && this.#log.missedSyslog && inventory.features.get('audit/syslog')?.includes(subject)) {
+        this.untried.push({
+          kind,
+          subject,
+          reason: `${releaseName(release)} could not connect to the sandbox's syslog`,
+        });
+        continue;
+      }
       // What needs a mount, a policy or a plugin that fails has the same cause.
       const isExplained =
         (kind !== 'mount' &&
@@ -190,9 +212,6 @@ export class UpgradeRun {
     const gone = await goneEndpoints(inventory, apis, mounts);
     this.#note(this.breaks, release, gone.breaks);
     this.#note(this.differences, release, gone.differences);
-    const errors = await this.#log.fresh(
-      [...inventory.namespaces.values()].flatMap(({ identities }) => identities.stores),
-    );
     const cure = "Look the message up in the release's changelog. The current release does not log it.";
     this.#note(
       this.differences,
