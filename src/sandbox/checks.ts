@@ -73,7 +73,9 @@ async function probeNamespace(survey: Survey): Promise<void> {
 async function probeMount(survey: Survey, kind: 'secrets' | 'auth', at: string, mount: Mount): Promise<boolean> {
   const { type, running_sha256: isExternal } = mount;
   const [path, table] = kind === 'auth' ? [`auth/${at}`, 'sys/auth'] : [at, 'sys/mounts'];
-  const endpoint = survey.api.below(path).find(({ template }) => !template.includes('{'))?.template;
+  const endpoint = survey.api
+    .below(path)
+    .find(({ template, isPublic }) => !isPublic && !template.includes('{'))?.template;
   // The help of one endpoint is enough, and costs much less than that of a whole mount.
   const answers = async (engine: EngineClient) =>
     (endpoint &&

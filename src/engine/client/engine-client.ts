@@ -71,8 +71,8 @@ export class EngineClient {
   }
 
   /** Returns a client that reaches the engine through a relay. Errors show `address` as the engine's address. */
-  static over(wire: EngineWire, address: string): EngineClient {
-    return new EngineClient(Transport.over(wire, address));
+  static over(wire: EngineWire, address: string, deadlineMs?: number): EngineClient {
+    return new EngineClient(Transport.over(wire, address, deadlineMs));
   }
 
   get address(): string {

@@ -51,8 +51,8 @@ export class Transport {
   }
 
   /** Sends requests through a relay instead of the engine's port, without a token. Streams are not supported. */
-  static over(wire: EngineWire, address: string): Transport {
-    return new Transport(address, wire, () => undefined, 10_000, {});
+  static over(wire: EngineWire, address: string, deadlineMs = 10_000): Transport {
+    return new Transport(address, wire, () => undefined, deadlineMs, {});
   }
 
   /** Uses the same connections with another token. */

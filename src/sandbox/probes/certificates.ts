@@ -186,6 +186,7 @@ async function issues(survey: Survey, first: EngineClient, issuing: Issuing): Pr
   };
   await attempt('', undefined, async (engine) => engine);
   if (templates.length > 0) {
+    refusal = undefined;
     const values = (person: Person) => templates.map((text) => expanded(text, person));
     const people = identities.people.filter((person) => templates.some((text) => expanded(text, person) !== undefined));
     const policy = `${NAME}-${role.replace(/\W/g, '-').toLowerCase()}`;
@@ -198,8 +199,7 @@ async function issues(survey: Survey, first: EngineClient, issuing: Issuing): Pr
       await attempt(who, person, (engine) => identities.clientOf(engine, { policies: [policy], person }));
     }
   }
-  if (trials.size === 0)
-    throw templates.length > 0 ? new Error('no entity that may use it has values for its templates') : refusal;
+  if (trials.size === 0) throw refusal ?? new Error('no entity that may use it has values for its templates');
   return async (engine) => {
     for (const [who, trial] of trials) {
       await trial(engine).catch((error: unknown) =>

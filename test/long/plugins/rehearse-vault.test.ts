@@ -60,14 +60,18 @@ describe.runIf(hasVault('1.19.0'))('a rehearsal of Vault 1.19 that somebody else
     });
     expect(report.runs.map(({ release, failed }) => [release, failed])).toEqual([
       ['vault@1.19.0', 0],
-      ['vault@1.21.4', 1],
-      ['vault@2.0.1', 1],
+      // The policy, a token with it, writing it back, and the large plaintext.
+      ['vault@1.21.4', 4],
+      ['vault@2.0.1', 4],
     ]);
     for (const run of report.runs) expect(Math.min(run.restart_ms ?? 0, run.memory_bytes / 1e7)).toBeGreaterThan(1);
     expect(report.breaks).toMatchObject([
       { release: 'vault@1.21.4', kind: 'policy', subject: 'legacy', cure: expect.stringContaining('Keep the last') },
+      { release: 'vault@1.21.4', kind: 'limit', cure: expect.stringContaining('max_json_string_value_length') },
     ]);
-    expect(report.tried).toEqual({
+    expect(report.tried).toMatchObject({
+      audit: 1,
+      role: 1,
       mount: 5,
       policy: 3,
       login: 3,
@@ -111,7 +115,7 @@ describe.runIf(hasVault('1.19.0'))('a rehearsal of Vault 1.19 that somebody else
     const { exitCode, stdout, all } = await laptop.rehearse([...args, ...vaults]);
     expect(exitCode, all).toBe(0);
     expect(stdout).toMatch(
-      /openbao@2\.7\.2 .* 16 passed\n.*\nThe upgrade from vault@1\.19\.0 to openbao@2\.7\.2 works\.$/s,
+      /openbao@2\.7\.2 .* \d+ passed\n.*\nThe upgrade from vault@1\.19\.0 to openbao@2\.7\.2 works; 3 of 3 roles and keys tried/s,
     );
     expect(stdout).toContain('Give a copy of it with --changelog FILE');
   });

@@ -57,7 +57,7 @@ export class Original {
     return this.server.client.withToken(this.token);
   }
 
-  /** A client without a token that shows each response to `see`. */
+  /** A client like the sandbox's, without a token, that shows each response to `see`. */
   observed(see: (text: string) => void): EngineClient {
     const wire = new Connections(this.server.address, { ca: readFileSync(this.caFile, 'utf8') });
     const send: EngineWire['send'] = async (request) => {
@@ -65,7 +65,7 @@ export class Original {
       see(answer.text);
       return answer;
     };
-    return EngineClient.over({ send, close: () => wire.close() }, this.server.address);
+    return EngineClient.over({ send, close: () => wire.close() }, this.server.address, 120_000);
   }
 
   get caFile(): string {
