@@ -46,7 +46,7 @@ export interface BackupReport extends Coverage {
 
 type Draft = { -readonly [Field in keyof BackupReport]: BackupReport[Field] };
 
-const NO_ENGINE = ['QRT-ENGINE-OFFLINE', 'QRT-ENGINE-UNKNOWN', 'QRT-PLATFORM'] as const;
+const NO_ENGINE = ['QRT-ENGINE-OFFLINE', 'QRT-ENGINE-NOT-FOUND', 'QRT-ENGINE-UNKNOWN', 'QRT-PLATFORM'] as const;
 const TAKE_ANOTHER = 'Take another snapshot from the active node, and check that one. Do not rely on this one.';
 /** Kinds of checks whose internal server error means that stored data cannot be read. */
 const STORED: readonly string[] = ['secret', 'ciphertext', 'policy', 'identity', 'certificate'];

@@ -66,10 +66,15 @@ export class Identities {
     return patternsOf(String(found?.['policy'] ?? ''));
   }
 
+  /** Returns a client that may create tokens. Call it first with the current release. */
+  async issuerIn(engine: EngineClient): Promise<EngineClient> {
+    this.#issuer ??= this.#newIssuer();
+    return engine.withToken(await this.#issuer);
+  }
+
   /** Returns a client with a new service token, which only the copy accepts. Call it first with the current release. */
   async clientOf(engine: EngineClient, { policies, person }: Holder): Promise<EngineClient> {
-    this.#issuer ??= this.#newIssuer();
-    const { auth } = await engine.withToken(await this.#issuer).write(`auth/token/create/${NAME}`, {
+    const { auth } = await (await this.issuerIn(engine)).write(`auth/token/create/${NAME}`, {
       // Without any policy, a token inherits those of its creator.
       policies: [...policies.filter((name) => name !== 'root'), `${NAME}-none`],
       no_default_policy: !policies.includes('default'),

@@ -27,7 +27,12 @@ const LOGINS: Readonly<Record<string, (role: Role) => string | ((first: EngineCl
     ({ survey, name, settings }) =>
     async () => {
       const isOpen = strings(settings['allowed_policies']).length === 0;
-      return (engine) => survey.secret(engine, `auth/token/create/${name}`, isOpen ? { policies: ['default'] } : {});
+      return async (engine) =>
+        survey.secret(
+          await survey.identities.issuerIn(engine),
+          `auth/token/create/${name}`,
+          isOpen ? { policies: ['default'] } : {},
+        );
     },
 };
 
