@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { execa, type ResultPromise } from 'execa';
+import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Authority } from '../../support/engine/authority.js';
 import { RunningEngine } from '../../support/engine/running-engine.js';
@@ -17,7 +17,7 @@ const STORAGE = `storage "consul" {\n  address = "${HOST}:8500"\n  path = "vault
 
 describe.runIf(CONSUL)('a Vault on Consul storage, moved by the commands of the guide', () => {
   let laptop: Laptop;
-  let consul: ResultPromise;
+  let consul: PromiseLike<unknown> & { kill(): boolean };
   let old: RunningEngine;
   let keys: InitReply;
   let lab: Lab | undefined;
