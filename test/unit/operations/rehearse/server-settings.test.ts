@@ -39,6 +39,9 @@ test.each([
 ])('a configuration, %s, gives the copy its seal and plugins and nothing else', async (_, bytes) => {
   file('ca.pem', 'the authority');
   expect(await serverSettings(file('vault.hcl', bytes), undefined, { SEAL_TOKEN: 'word' })).toEqual({
+    listener: '',
+    sources: [{ name: 'vault.hcl', text: SERVER }],
+    places: { storage: ['/var/lib/vault'], listeners: [] },
     seal: 'transit',
     endpoints: [{ address: 'seal.example.com', port: 8200 }],
     files: new Map([['/copy/tls_ca_cert', Buffer.from('the authority')]]),
@@ -54,7 +57,8 @@ plugin_directory = "/plugins"
 plugin "auth" "ldap" {
 command = "ldap"
 args = ["-a"]
-}`,
+}
+raw_storage_endpoint = true`,
   });
 });
 
