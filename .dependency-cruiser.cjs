@@ -33,6 +33,7 @@ const ARROWS = {
     'image',
     'engine',
     'snapshots',
+    'object-storage',
     'channel',
     'distribution',
   ],
@@ -78,6 +79,7 @@ const OPERATIONS = {
   failover: ['recover', 'restore'],
   heal: ['members'],
   recover: ['keys'],
+  secrets: ['rehearse'],
   status: ['drills'],
   support: ['logs', 'status'],
 };

@@ -68,7 +68,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
     ],
     lab: ['guided exercises on a lab', async (shell) => (await import('./lab.js')).labCommand(shell)],
     rehearse: [
-      'try an upgrade on an isolated copy of any Vault or OpenBao',
+      'try an upgrade on an isolated copy of any Vault or OpenBao, or verify its backup',
       async (shell) => (await import('./rehearse.js')).rehearseUpgradeCommand(shell),
     ],
     adopt: [

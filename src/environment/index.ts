@@ -9,7 +9,7 @@ export { assertOwnStore, foreignStore } from './foreign-store.js';
 export { imagesInUse, noteImage } from './images-used.js';
 export { endRefusal, forgetRefusal, lastRefusal, noteRefusal } from './last-refusal.js';
 export { updateMonitoring, writeMonitoring } from './monitoring.js';
-export { MOVED, openStore } from './open-store.js';
+export { MOVED, openStore, STORAGE_TOKENS } from './open-store.js';
 export { CURRENT, knownOperatorKey, operatorKey, sshKeyPair } from './operator-key.js';
 export { assertCurrentStore } from './outdated-store.js';
 export { type EnvironmentPaths, environmentPaths } from './paths.js';

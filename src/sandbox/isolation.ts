@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { lstat, mkdir, mkdtemp, open, readdir, realpath, rm, statfs } from 'node:fs/promises';
+import { chmod, lstat, mkdir, mkdtemp, open, readdir, realpath, rm, statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { assetsFolder } from '../image/index.js';
@@ -188,7 +188,18 @@ function impossible(why: string): QuorateError {
 }
 
 export async function removeAll(paths: readonly string[]): Promise<void> {
-  for (const path of paths) await rm(path, { recursive: true, force: true, maxRetries: 5 });
+  for (const path of paths) {
+    const remove = () => rm(path, { recursive: true, force: true, maxRetries: 5 });
+    await remove().catch(() => makeSearchable(path).then(remove));
+  }
+}
+
+/** A file audit device creates its directories with the mode of its file, and then only root can empty them. */
+async function makeSearchable(directory: string): Promise<void> {
+  await chmod(directory, 0o700).catch(() => undefined);
+  for (const entry of await readdir(directory, { withFileTypes: true }).catch(() => [])) {
+    if (entry.isDirectory()) await makeSearchable(join(directory, entry.name));
+  }
 }
 
 /** Creates the directories for a sandbox outside any project. */

@@ -42,6 +42,8 @@ export interface SandboxSettings extends Shared {
   readonly seal: string;
   /** Lines for its configuration. They contain secrets. */
   readonly hcl: string;
+  /** Lines for its listener. @default none */
+  readonly listener?: string;
   /** Files that these lines specify, by their path in the sandbox, below `/copy`. */
   readonly files: ReadonlyMap<string, Buffer | string>;
 }
@@ -187,7 +189,7 @@ export class Sandbox {
     const files = new Map(settings.files)
       .set('/copy/tls.crt', this.tls.certificate)
       .set('/copy/tls.key', this.tls.key)
-      .set('/copy/copy.hcl', configuration(release, settings.hcl));
+      .set('/copy/copy.hcl', configuration(release, settings));
     if (cas) files.set('/copy/cas.pem', cas);
     for (const [name, content] of files) await writeFile(join(this.isolation.root, name), content, { mode: 0o600 });
     const variables = { ...settings.variables, ...(cas && { SSL_CERT_FILE: '/copy/cas.pem' }) };
@@ -250,7 +252,7 @@ function wrongShares(): QuorateError {
 }
 
 /** A single node without limits on uploads, on which shares alone generate a root token. */
-function configuration(release: EngineRelease, settings: string): string {
+function configuration(release: EngineRelease, { hcl, listener = '' }: SandboxSettings): string {
   const { ceremoniesByListener, ceremoniesByReload } = engineCapabilities(release);
   return `api_addr = "https://${ENGINE.address}:${ENGINE.port}"
 cluster_addr = "https://${ENGINE.address}:${PORTS.cluster}"
@@ -269,7 +271,8 @@ listener "tcp" {
   max_request_duration = "6h"
   max_request_size = ${2 ** 40}
   ${ceremoniesByListener ? 'disable_unauthed_generate_root_endpoints = false' : ''}
+  ${listener}
 }
-${settings}
+${hcl}
 `;
 }

@@ -12,6 +12,7 @@ import { NEWEST } from '../support/labs/newest.js';
 import { hasPython } from '../support/labs/python.js';
 import { PROMETHEUS, PROMTOOL } from '../support/monitoring/prometheus.js';
 import { HAS_QEMU } from '../support/qemu/virtual-machine.js';
+import { CONSUL } from '../support/rehearse/laptop.js';
 import { browserPath } from '../support/review/browser.js';
 import { HAS_RIG } from '../support/stock/rig.js';
 import { HAS_DISKS, HAS_FIREWALL } from '../support/troubles/host.js';
@@ -43,6 +44,7 @@ const LONG = [
   [HAS_FIREWALL && HAS_DISKS, 'firewalls and frozen disks', 'as root: apt-get install nftables e2fsprogs'],
   [HAS_VAULT_PROVIDER, 'the provider vault', 'install micromamba'],
   [HAS_POSTGRES, 'database credentials', 'apt-get install postgresql'],
+  [CONSUL !== undefined, 'Consul storage', BY_SET_UP],
   [HAS_SLAPD, 'LDAP', 'apt-get install slapd'],
 ] as const;
 

@@ -115,7 +115,7 @@ interface SelfSigned {
   readonly key: string;
 }
 
-/** Creates a certificate for a temporary server at this address, which one process starts for its own use. */
+/** Creates a certificate for a temporary server or client at this address, which one process starts for its own use. */
 export async function selfSigned(name: string, address: string, lifetimeMs: number): Promise<SelfSigned> {
   const x509 = await loadX509();
   const keys = await newKeyPair();
@@ -128,7 +128,7 @@ export async function selfSigned(name: string, address: string, lifetimeMs: numb
     keys,
     signingAlgorithm: ECDSA,
     extensions: [
-      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth]),
       new x509.SubjectAlternativeNameExtension([{ type: 'ip', value: address }]),
     ],
   });

@@ -46,20 +46,20 @@ export async function verifyArchive(source: Readable): Promise<SnapshotFacts> {
  * {@link verifyArchive} for those who want to know more.
  *
  * @param streams lead to the plain tar archive when they are piped into each other
- * @param seen called with the name of every entry of the storage
+ * @param seen called with the name and the bytes of every entry of the storage
  * @returns also its `meta.json`, and the size of its storage in bytes
  */
 export async function readArchive(
   streams: readonly (Readable | NodeJS.ReadWriteStream)[],
-  seen: (key: string) => void,
+  seen: (key: string, bytes: number) => void,
 ): Promise<{ readonly facts: SnapshotFacts; readonly meta: unknown; readonly bytes: number }> {
   let bytes = 0;
   const sums = new Map<string, string>();
   const texts = new Map<string, string>();
   const secrets = new VersionedSecrets();
-  const storage = generationScan((key) => {
+  const storage = generationScan((key, size) => {
     secrets.note(key);
-    seen(key);
+    seen(key, size);
   });
   const tar = extract();
   const read = (async () => {
@@ -141,7 +141,7 @@ const document = z.object({
 });
 
 /** A scan for {@link generationIn}. @param seen called with the name of every entry */
-export function generationScan(seen: (key: string) => void = () => undefined): StorageScan {
+export function generationScan(seen: (key: string, bytes: number) => void = () => undefined): StorageScan {
   return new StorageScan(new Set([SEAL, RECOVERY]), seen);
 }
 
@@ -193,7 +193,7 @@ class StorageScan {
 
   constructor(
     private readonly wanted: ReadonlySet<string>,
-    private readonly seen: (key: string) => void,
+    private readonly seen: (key: string, bytes: number) => void,
   ) {}
 
   /** The value that was found under this key. */
@@ -214,7 +214,7 @@ class StorageScan {
       const end = size.end + size.value;
       const looked = size.end + Math.min(size.value, LARGEST_ENTRY_BYTES);
       if (looked > bytes.length) break;
-      this.note(bytes.subarray(size.end, looked));
+      this.note(bytes.subarray(size.end, looked), size.value);
       this.skip = Math.max(0, end - bytes.length);
       at = Math.min(end, bytes.length);
     }
@@ -222,14 +222,14 @@ class StorageScan {
     if (this.rest.length > LARGEST_ENTRY_BYTES + LONGEST_VARINT) this.isLost = true;
   }
 
-  private note(message: Buffer): void {
+  private note(message: Buffer, bytes: number): void {
     const key = field(message, 0, KEY);
     if (key === null) {
       this.isLost = message.length > 0;
       return;
     }
     const name = key.bytes.toString('utf8');
-    this.seen(name);
+    this.seen(name, bytes);
     if (!this.wanted.has(name)) return;
     const value = field(message, key.end, VALUE);
     if (value !== null) this.found.set(name, value.bytes.toString('utf8'));

@@ -294,14 +294,14 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
         '--to newest': '--to openbao@2.7.2',
       });
       reader.write('ca.pem', old.authority.pem);
-      reader.write('shares.txt', shares.join('\n'));
       await reader.type(
         `unset \${!BAO_@}; export VAULT_ADDR=${servers[0].address} VAULT_CACERT=ca.pem VAULT_TOKEN=${old.token}`,
       );
       await reader.type('export QUORATE_ENGINE_MIRROR=http://127.64.203.9:9');
       await reader.next();
       await reader.next(/Upgrade the 2 standbys.*to openbao@2\.7\.2 works/, { shares });
-      await reader.next(/"verdict": "works"/);
+      await reader.next(/"verdict": "works"/, { shares });
+      await reader.next(/It was not decrypted.*and restores/);
       await reader.type('unset QUORATE_ENGINE_MIRROR VAULT_TOKEN');
     }));
 
