@@ -41,6 +41,8 @@ export interface SandboxSettings extends Shared {
   readonly seal: string;
   /** Lines for its configuration. They contain secrets. */
   readonly hcl: string;
+  /** Lines for its listener. @default none */
+  readonly listener?: string;
   /** Files that these lines specify, by their path in the sandbox, below `/copy`. */
   readonly files: ReadonlyMap<string, Buffer | string>;
 }
@@ -182,7 +184,7 @@ export class Sandbox<Place extends Enclosure = Isolation> {
     const files = new Map(settings.files)
       .set('/copy/tls.crt', this.tls.certificate)
       .set('/copy/tls.key', this.tls.key)
-      .set('/copy/copy.hcl', configuration(release, settings.hcl));
+      .set('/copy/copy.hcl', configuration(release, settings));
     for (const [name, content] of files) await this.isolation.write(name, content);
     await this.isolation.start(path, settings, ['server', '-config=/copy/copy.hcl']);
   }
@@ -243,7 +245,7 @@ function wrongShares(): QuorateError {
 }
 
 /** A single node without limits on uploads, on which shares alone generate a root token. */
-function configuration(release: EngineRelease, settings: string): string {
+function configuration(release: EngineRelease, { hcl, listener = '' }: SandboxSettings): string {
   const { ceremoniesByListener, ceremoniesByReload } = engineCapabilities(release);
   return `api_addr = "https://${ENGINE.address}:${ENGINE.port}"
 cluster_addr = "https://${ENGINE.address}:${PORTS.cluster}"
@@ -262,7 +264,8 @@ listener "tcp" {
   max_request_duration = "6h"
   max_request_size = ${2 ** 40}
   ${ceremoniesByListener ? 'disable_unauthed_generate_root_endpoints = false' : ''}
+  ${listener}
 }
-${settings}
+${hcl}
 `;
 }
