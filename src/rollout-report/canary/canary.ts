@@ -50,6 +50,9 @@ export interface CanaryOptions<T> {
 
 /** Most writes that wait for an answer at the same time. More of them would not measure an outage any better. */
 const MOST_AT_ONCE = 200;
+/** With this many waiting, writes start less often: on a saturated connection they would starve the deploy and its lock. */
+const CROWDED = 15;
+const CROWDED_MS = 250;
 /** The canary gives up the remaining proofs after this long without a new one. */
 const PROOF_PATIENCE_MS = 5_000;
 
@@ -72,6 +75,7 @@ export class Canary<T> {
   readonly #underWay = new Set<Promise<void>>();
   #timer: NodeJS.Timeout | undefined;
   #next = 1;
+  #startedAt = 0;
   #intervalMs: number;
   #proving: Promise<void> | undefined;
 
@@ -113,6 +117,8 @@ export class Canary<T> {
   #tick(): void {
     if (this.#signal.aborted) clearInterval(this.#timer);
     if (this.#signal.aborted || this.#underWay.size >= MOST_AT_ONCE) return;
+    if (this.#underWay.size >= CROWDED && performance.now() - this.#startedAt < CROWDED_MS) return;
+    this.#startedAt = performance.now();
     const number = this.#next++;
     const written = this.#write(number).finally(() => this.#underWay.delete(written));
     this.#underWay.add(written);

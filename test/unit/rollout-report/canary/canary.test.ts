@@ -132,3 +132,21 @@ test('a canary ends at once, requests without an answer included, when its signa
   expect(await canary.stop()).toEqual([]);
   expect(performance.now() - began).toBeLessThan(30_000);
 });
+
+test('writes start less often while many wait for an answer', async () => {
+  engine.failures = Array.from({ length: 1_000 }, () => 0);
+  const stop = new AbortController();
+  const started: number[] = [];
+  const connect = (address: string) => {
+    started.push(performance.now());
+    return engine.connect(address);
+  };
+  const probe = valueProbe('tests', 'canary');
+  const canary = new Canary({ address: engine.server.address, connect, probe, intervalMs: 1, signal: stop.signal });
+  canary.start();
+  await until('requests hang', async () => started.length >= 18 || { not: started });
+  stop.abort();
+  await canary.stop();
+  // The first connection is the one for proofs, and 15 writes follow without a limit.
+  expect((started[17] ?? 0) - (started[15] ?? 0)).toBeGreaterThan(400);
+});
