@@ -5,9 +5,9 @@ import { type EngineClient, EngineError, EngineUnreachable, engineCapabilities }
 import { shellWord } from '../lib/index.js';
 import type { Problem } from '../schema/index.js';
 import type { ClusterView } from './access.js';
-import { NO_FACTS, type Risk } from './model/index.js';
-import { type Look, leaderOf, observe } from './observe/observe.js';
-import type { ClusterSpec } from './spec/cluster-spec.js';
+import type { Risk } from './model/index.js';
+import { type Look, leaderOf } from './observe/observe.js';
+import { activeAddress, type JobContext } from './steps/context.js';
 
 /** A namespace with a seal of its own. */
 export interface SealableNamespace {
@@ -30,15 +30,19 @@ const listing = z.object({
 
 /** The sealable namespaces as the active node reports them; none without one, or while it denies the request. */
 export async function sealableNamespaces(
-  { logins, reader }: Pick<ClusterView, 'logins' | 'reader'>,
+  view: Pick<ClusterView, 'logins' | 'reader'>,
   look: Look,
 ): Promise<readonly SealableNamespace[]> {
   const leader = leaderOf(look);
   const release = leader?.observed.report?.release;
   if (!leader || !release || !engineCapabilities(release).sealableNamespaces || !look.observed.cluster?.membership)
     return [];
+  return await sealableAt(view, leader.machine.address);
+}
+
+async function sealableAt({ logins, reader }: Pick<ClusterView, 'logins' | 'reader'>, address: string) {
   try {
-    const all = await readNamespaces(await logins.as(reader, leader.machine.address));
+    const all = await readNamespaces(await logins.as(reader, address));
     return all.flatMap(({ sealed, ...rest }) => (sealed === null ? [] : [{ ...rest, sealed }]));
   } catch (error) {
     if (error instanceof EngineError || error instanceof EngineUnreachable) return [];
@@ -93,16 +97,11 @@ export function namespaceRisk(namespaces: readonly SealableNamespace[]): Risk | 
   };
 }
 
-/** The same as a line for a command that is about to move leadership, from a new observation. */
-export async function namespaceWarning({
-  access,
-  spec,
-}: {
-  readonly access: ClusterView;
-  readonly spec: ClusterSpec;
-}): Promise<string | null> {
-  if (!engineCapabilities(spec.engine).sealableNamespaces) return null;
-  const risk = namespaceRisk(await sealableNamespaces(access, await observe(access, spec, NO_FACTS)));
+/** The same as a line for a command that is about to move leadership. Without an active node there is nothing to lose. */
+export async function namespaceWarning(context: JobContext): Promise<string | null> {
+  if (!engineCapabilities(context.spec.engine).sealableNamespaces) return null;
+  const address = await activeAddress(context).catch(() => null);
+  const risk = address === null ? null : namespaceRisk(await sealableAt(context.access, address));
   return risk && `${risk.code}: ${risk.message}`;
 }
 

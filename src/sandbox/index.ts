@@ -2,7 +2,7 @@ export { Baseline } from './baseline.js';
 export { ClusterCopy, type CopyOrder, drillSockets, sharesForCopy } from './cluster-copy.js';
 export { assertUsable } from './cluster-seal.js';
 export { SPACE_FACTOR } from './enclosure.js';
-export { Isolation, PLUGINS, probeSandbox, temporaryPaths } from './isolation.js';
+export { assertLinux, Isolation, PLUGINS, probeSandbox, temporaryPaths } from './isolation.js';
 export { endpointIn, keyServicesOf } from './key-services.js';
 export { ENDED, type Endpoint } from './network/protocol.js';
 export * from './probes/index.js';

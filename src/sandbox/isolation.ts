@@ -168,7 +168,12 @@ function jailed(folder: string, program: string, { plugins, keys, variables }: S
 
 /** @throws QuorateError `QRT-FENCE` */
 export function assertLinux(): void {
-  if (process.platform !== 'linux') throw impossible(`it needs Linux namespaces, and this is ${process.platform}`);
+  if (process.platform === 'linux') return;
+  throw new QuorateError(
+    'QRT-FENCE',
+    `the sandbox needs Linux, and this is ${process.platform}`,
+    'Run this command on Linux.',
+  );
 }
 
 function impossible(why: string): QuorateError {

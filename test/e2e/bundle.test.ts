@@ -25,7 +25,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(folder).toSorted()) hash.update(readFileSync(path.join(folder, name)));
   expect(hash.digest('hex')).toMatchInlineSnapshot(
-    '"a0470e0ff23e8c5779f95e0498b7d5472ba997f36623c1dc7661a262da1fa1d9"',
+    '"f40a04fa0c73b81513c4ebaea354eb737e41b98d3f95595a37f6bf839f81d02a"',
   );
 });
 

@@ -54,6 +54,20 @@ describe('healthy means that clients are served', { timeout: 600_000 }, () => {
 
   test('plans warn of namespaces with their own seal, and status lists the sealed ones', () => sealedNamespace(scene));
 
+  test('a secret in a namespace is restored from a snapshot', async () => {
+    const { lab, access } = scene;
+    const root = await access.admin((await scene.member('active')).address);
+    await root.write('sys/namespaces/shop', {});
+    const shop = root.inNamespace('shop');
+    await shop.mounts.enable('kv', { type: 'kv' });
+    await shop.write('kv/db', { password: 'kept' });
+    expect((await lab.quorate(['snapshot', 'take', lab.environment])).exitCode).toBe(0);
+    await shop.remove('kv/db');
+    const { stdout, text } = await lab.quorate(['secret', 'restore', lab.environment, 'shop/kv/db', '--json']);
+    expect(stdout, text).toContain('"restored": [\n    "shop/kv/db"');
+    expect(await shop.read('kv/db')).toEqual({ password: 'kept' });
+  });
+
   test('after two nodes are sealed by hand, heal leaves them and a deploy unseals them', () => twoSealed(scene));
 
   test('status and the next deploy name the Terraform of a killed deploy', () => orphanedTerraform(scene));

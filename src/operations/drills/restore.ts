@@ -12,7 +12,7 @@ import {
 } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
-import { ClusterCopy, type CopyOrder, sharesForCopy } from '../../sandbox/index.js';
+import { assertLinux, ClusterCopy, type CopyOrder, sharesForCopy } from '../../sandbox/index.js';
 import { CERTIFICATE_MOUNT, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { isOrdinary } from '../../snapshots/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
@@ -30,6 +30,7 @@ type Work = Parameters<Job<RestoreDrill>['steps'][number]['run']>[0];
  */
 export function restoreDrillJob(environment: Environment): Preparation<RestoreDrill> {
   return async ({ access, spec }): Promise<Job<RestoreDrill>> => {
+    assertLinux();
     const { store } = environment;
     const entry = await confirmedKeys(access, spec);
     let canary = await plantedCanary(store, entry.cluster_id);

@@ -1,6 +1,7 @@
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import { hasCode, QuorateError } from '../../schema/index.js';
 import { enableAgain, isRefusal, lostIn, type Mounted, mountedAt, treesOf, writeInPart } from './mounted.js';
+import { namespaceOf } from './namespace.js';
 import {
   ChangedMeanwhile,
   differenceOf,
@@ -44,15 +45,39 @@ export interface Sides extends Pick<SecretDiff, 'snapshot' | 'taken'> {
 }
 
 /** Compares a secret, or everything below a path. Only this process sees the values. */
-export async function diffSecrets(sides: Sides, path: string): Promise<SecretDiff> {
-  return shown(await diffOf(sides, path, 'compare'));
+export async function diffSecrets(whole: Sides, asked: string): Promise<SecretDiff> {
+  const { sides, path, below } = await inNamespace(whole, asked);
+  const diff = shown(await diffOf(sides, path, 'compare'));
+  return { ...diff, secrets: diff.secrets.map(below) };
 }
 
 /** Writes back what is missing. @param overwrite also restore secrets that exist with other content */
-export async function restoreSecrets(sides: Sides, path: string, overwrite: boolean): Promise<SecretRestore> {
+export async function restoreSecrets(whole: Sides, asked: string, overwrite: boolean): Promise<SecretRestore> {
+  const { sides, path, namespace, below } = await inNamespace(whole, asked);
   const diff = await diffOf(sides, path, 'restore');
   const place = placeOf(await sides.restored.mounts.list(), path);
-  return await writeAll(sides, place, diff, { asked: path, overwrite }).catch(refused(path));
+  const done = await writeAll(sides, place, diff, { asked, overwrite }).catch(refused(asked));
+  return {
+    ...done,
+    secrets: done.secrets.map(below),
+    restored: done.restored.map((one) => namespace + one),
+    enabled: done.enabled && namespace + done.enabled,
+    refused: done.refused.map(below),
+  };
+}
+
+/** Both sides inside the namespace that a path begins with. `below` puts that namespace before a result's path again. */
+async function inNamespace(whole: Sides, asked: string) {
+  const namespace = await namespaceOf(whole.restored, asked);
+  const cluster = whole.cluster.inNamespace(namespace);
+  const isMounted = async ({ path }: Mounted) => (await mountedAt(cluster, path).catch(refused(asked)))?.path === path;
+  const restored = whole.restored.inNamespace(namespace);
+  return {
+    namespace,
+    sides: namespace === '' ? whole : { ...whole, restored, cluster, isMounted },
+    path: asked.slice(namespace.length),
+    below: <T extends { readonly path: string }>(one: T): T => ({ ...one, path: namespace + one.path }),
+  };
 }
 
 async function diffOf(sides: Sides, path: string, verb: 'compare' | 'restore'): Promise<ComparedDiff> {

@@ -30,6 +30,7 @@ describe('the page on the image', () => {
       'agent/sftp.cjs',
       'agent/storage.cjs',
       'agent/trial.cjs',
+      'agent/tunnel.cjs',
     ];
     const programs = ['bin/node', manifest.engine.file, ...agent, 'templates/engine.hcl.hbs', 'manifest.json'];
     const expected = [...rendered, ...programs.map((file) => `${MACHINE_PROGRAM}/${file}`)];

@@ -27,13 +27,13 @@ test('a node whose configuration is outdated is brought up to date: steps, exit 
   expect(PLAN_EXIT[outcome]).toBe(2);
 });
 
-test('a machine that is down is replaced before its peer is removed', () => {
+test('the peer of a machine that is down is removed before its replacement joins', () => {
   const down = withNode(WELL, C, { machine: 'stopped', report: null });
   const { outcome, steps, replaced } = foresee(SPEC, look({ [C]: { machine: 'stopped', silent: true } }, down), NOW);
   expect({ outcome, replaced }).toEqual({ outcome: 'steps', replaced: [C] });
   const names = steps.map(({ step }) => step);
-  expect(names.indexOf('join new c')).toBeGreaterThanOrEqual(0);
-  expect(names.indexOf('remove old c')).toBeGreaterThan(names.indexOf('join new c'));
+  expect(names.indexOf('remove old c')).toBeGreaterThanOrEqual(0);
+  expect(names.indexOf('join new c')).toBeGreaterThan(names.indexOf('remove old c'));
   expect(steps.at(-1)).toMatchObject({ voters: 3, tolerance: 1 });
 });
 

@@ -107,8 +107,8 @@ describe('the plan of a cluster', () => {
     const first = await plan(prior, withNew(UNKNOWN, UNKNOWN));
     const second = await plan(prior, withNew('b-99999999', '127.64.205.77'));
     const steps = stepsOf(first.planned);
-    expect(steps).toContain('join new b');
-    expect(steps.indexOf('remove old b')).toBeGreaterThan(steps.indexOf('join new b'));
+    expect(steps).toContain('remove old b');
+    expect(steps.indexOf('join new b')).toBeGreaterThan(steps.indexOf('remove old b'));
     expect(first.planned).toMatchObject({ converged: true, down: [] });
     expect(stepsOf(second.planned)).toEqual(steps);
   });
