@@ -12,8 +12,8 @@ import { ending, withExitCodes } from './exit.js';
 import { clientEntry, clientVariables, requestToken } from './login.js';
 
 /** Exit codes of our own, as `env` has them. */
-const FAILED = 125;
-const NOT_RUN = 127;
+export const FAILED = 125;
+export const NOT_RUN = 127;
 
 /** `quorate exec ENV -- COMMAND`: runs a program as a client of the cluster. */
 export function execCommand(shell: Shell = processShell): Command {

@@ -81,7 +81,7 @@ export class SharedState {
     await mkdir(dirname(this.unsentFile), { recursive: true, mode: 0o700 });
     await writeFileAtomically(this.unsentFile, encodeJson(waiting), { mode: 0o600 });
     try {
-      // A lease runs out while the connection is down. If nobody has used that, the run goes on.
+      // A lease runs out while the connection is down. If nobody has used that, the run continues.
       if (this.#lock?.lost.aborted) await this.#acquire('terraform-apply');
       await this.#lock?.assertHeld();
       await this.#replace(state, this.#known);

@@ -2,11 +2,8 @@ import { Command } from 'commander';
 import { environmentPaths, originalName, projectFolder, sharedStateOf, validName } from '../../environment/index.js';
 import type { Shell } from '../../lib/index.js';
 import { serveState } from '../../state/index.js';
-import { run } from '../exec.js';
+import { FAILED, NOT_RUN, run } from '../exec.js';
 import { ending, printError, withExitCodes } from '../exit.js';
-
-/** As `env` has it. */
-const FAILED = 125;
 
 /** `quorate store exec ENV -- COMMAND`: serves the shared Terraform state for as long as a program runs. */
 export function storeExecCommand(shell: Shell): Command {
@@ -21,7 +18,7 @@ export function storeExecCommand(shell: Shell): Command {
   return withExitCodes(command, {
     0: 'or any other: the exit code of the command',
     [FAILED]: 'the state cannot be served',
-    127: 'the command cannot be run',
+    [NOT_RUN]: 'the command cannot be run',
   });
 }
 

@@ -47,6 +47,12 @@ export function canLoseVote(situation: Situation, id: string): boolean {
   return alive >= leastLive(situation, left.length);
 }
 
+/** Whether the live voters are a quorum of those that are left without this one, however few that may be. */
+export function keepsQuorumWithout({ voters, live }: Situation, id: string): boolean {
+  const left = voters.filter((voter) => voter !== id);
+  return left.filter((voter) => live.has(voter)).length >= quorumOf(left.length);
+}
+
 /**
  * Whether a voter whose data is lost may leave and join again: the others are a quorum of the current voters, live and
  * in sync, so that neither the quorum nor the last good copy depends on it. Once an operation, or a broken disk would

@@ -163,15 +163,14 @@ const SYMPTOMS = new Set([
   'QRT-GHOST-VOTER',
   'QRT-FAILING-OPEN',
 ]);
-/** The survivors of a lost quorum also look as if a firewall had cut them off. */
+/** With these causes, the nodes that are left also look as if a firewall had cut them off. */
+const LOOKS_CUT_OFF = ['QRT-QUORUM-LOST', 'QRT-PLACE-LOST', 'QRT-CERTIFICATE-EXPIRES'];
 const OF_SURVIVORS = new Set(['QRT-UNREACHABLE', 'QRT-CUT-OFF']);
 
 /** Puts the cause first. Its symptoms stay for scripts that know their codes, and get its fix. */
 export function withCause(cause: Problem | null, problems: readonly Problem[]): Problem[] {
   if (cause === null) return [...problems];
   const follows = (code: string) =>
-    SYMPTOMS.has(code) ||
-    (cause.code === 'QRT-CERTIFICATE-EXPIRES' && OF_SURVIVORS.has(code)) ||
-    (['QRT-QUORUM-LOST', 'QRT-PLACE-LOST'].includes(cause.code) && OF_SURVIVORS.has(code));
+    SYMPTOMS.has(code) || (LOOKS_CUT_OFF.includes(cause.code) && OF_SURVIVORS.has(code));
   return [cause, ...problems.map((problem) => (follows(problem.code) ? { ...problem, fix: cause.fix } : problem))];
 }

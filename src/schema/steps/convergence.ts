@@ -81,7 +81,7 @@ export type Step =
   | { readonly type: 'demote'; readonly node: string }
   /** Takes leadership from this node, once. */
   | { readonly type: 'step-down'; readonly node: string }
-  /** Removes a peer from the raft configuration; its process goes on until the removal is confirmed. `finding` says why a new voter failed verification. */
+  /** Removes a peer from the raft configuration; its process keeps running until the removal is confirmed. `finding` says why a new voter failed verification. */
   | { readonly type: 'remove'; readonly node: string; readonly finding?: string }
   /** Stops and wipes a machine that is in no Terraform state, once it is confirmed to be no member. */
   | { readonly type: 'sweep'; readonly node: string }

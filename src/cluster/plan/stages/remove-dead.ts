@@ -1,8 +1,7 @@
-import { quorumOf } from '../../model/index.js';
 import { type Stage, step } from '../decision.js';
 import { isProvenDead } from '../node-state.js';
 import { nodeOf, type Situation } from '../situation.js';
-import { canLoseVote } from '../tally.js';
+import { canLoseVote, keepsQuorumWithout } from '../tally.js';
 import { confirmRemovals } from './confirm.js';
 import { isReadyToJoin } from './non-member.js';
 
@@ -24,6 +23,5 @@ function isDue(situation: Situation, dead: string): boolean {
   if (voting.every((id) => voters.includes(id) && live.has(id))) return canLoseVote(situation, dead);
   const isArriving = (id: string) =>
     members.has(id) ? situation.newcomers.includes(id) : isReadyToJoin(situation, id);
-  const left = voters.filter((id) => id !== dead);
-  return voting.some(isArriving) && left.filter((id) => live.has(id)).length >= quorumOf(left.length);
+  return voting.some(isArriving) && keepsQuorumWithout(situation, dead);
 }

@@ -1,11 +1,12 @@
 import { deployCommand } from '../../../schema/index.js';
-import { quorumOf, votingOf } from '../../model/index.js';
+import { votingOf } from '../../model/index.js';
 import { type Decision, held, type Stage, step } from '../decision.js';
 import { isPastReturn, leastToGoBackTo } from '../downgrade.js';
 import { findingOf } from '../gate.js';
 import { isProvenDead } from '../node-state.js';
 import { isRollout } from '../rollout.js';
 import { factsOf, list, nodeOf, type Situation } from '../situation.js';
+import { keepsQuorumWithout } from '../tally.js';
 import { confirmRemovals } from './confirm.js';
 
 /** Holds the plan when an operator's rollback has become impossible: the operator did not agree to go forward. */
@@ -36,15 +37,14 @@ export const judgeNewcomers: Stage = (situation) => {
  * back to, and the node would count in the quorum and in elections (law 3).
  */
 function takeVoteBack(situation: Situation): Decision | null {
-  const { newcomers, voters, live, leader, founding } = situation;
+  const { newcomers, voters, leader, founding } = situation;
   if (founding || isRollout(situation) || canGoBack(situation)) return null;
   const unconfirmed = confirmRemovals(situation);
   if (unconfirmed !== null) return unconfirmed;
   for (const node of newcomers.filter((id) => voters.includes(id) && id !== leader)) {
     const finding = findingOf(situation, node);
-    const left = voters.filter((id) => id !== node);
     const isKnown = nodeOf(situation, node).report !== null;
-    if (finding !== null && isKnown && left.filter((id) => live.has(id)).length >= quorumOf(left.length))
+    if (finding !== null && isKnown && keepsQuorumWithout(situation, node))
       return step(
         'retire',
         { type: 'remove', node, finding },
