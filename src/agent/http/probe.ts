@@ -80,12 +80,8 @@ export function tls(node: Node): { key: Buffer; cert: Buffer } {
   return { key: readFileSync(enrolled ? key : doorKey), cert: readFileSync(enrolled ? certificate : doorCertificate) };
 }
 
-/** Whether the node may get traffic now. */
-export async function isReady(node: Node): Promise<boolean> {
-  return isFitForTraffic(node, await healthCodeOf(node));
-}
-
-async function healthCodeOf(node: Node): Promise<number | null> {
+/** The status code of the engine's health check; null unless the node is admitted and its engine answers. */
+export async function healthCodeOf(node: Node): Promise<number | null> {
   if (!node.memory.get().admitted || node.supervisor.process !== 'running') return null;
   const health = await node.engine
     .get()

@@ -33,16 +33,22 @@ export class Succession {
 
   /** Reads who votes, unless that was done a moment ago. Does nothing where a deploy has not allowed it yet. */
   async keepUpToDate(now: number): Promise<void> {
-    if (now - this.#readAt < READ_MS) return;
+    if (now - this.#readAt >= READ_MS) await this.#read(now);
+  }
+
+  /** @returns whether the engine answered */
+  async #read(now: number): Promise<boolean> {
     this.#readAt = now;
     const engine = this.node.engine.asMember();
     try {
       const { client_token } = await engine.cert(CERTIFICATE_MOUNT).login('agent', WITHIN);
       const servers = await engine.withToken(client_token).raft.configuration(WITHIN);
       this.#voters = servers.filter(({ voter }) => voter).map(({ address }) => nodeAt(address));
+      return true;
     } catch {
       // The last answer holds: an engine whose disk or audit log fails gives no other.
       this.#readAt = now - READ_MS + AGAIN_MS;
+      return false;
     } finally {
       await engine.close();
     }
@@ -57,24 +63,24 @@ export class Succession {
   async mayHandOver({ active_time: since, raft_applied_index: index = 0 }: Leader, now: number): Promise<boolean> {
     if (since === undefined || now - Date.parse(since) < LED_MS) return false;
     const { version } = await this.node.engine.get().sealStatus(briefly(this.node));
+    // An answer that cannot be renewed may be from the middle of a deploy, and would keep this node the leader forever.
+    const electorates = (await this.#read(now)) ? [this.#voters] : [this.#voters, this.#deployed];
     const heard = await Promise.all(this.#others.map((address) => this.members.ask(address)));
-    const able = heard.filter(
-      (one) =>
-        one !== null &&
-        isAbleToLead(one.health.code, one.leader.raft_applied_index, index) &&
-        one.health.body?.version === version,
-    );
-    return areQuorum(able.length, this.#electorate.length);
+    const able = heard
+      .filter((one) => one !== null)
+      .filter(({ health }) => health.body?.version === version)
+      .filter(({ health, leader }) => isAbleToLead(health.code, leader.raft_applied_index, index))
+      .map(({ address }) => address);
+    return electorates.some((voters) => areQuorum(voters.filter((one) => able.includes(one)).length, voters.length));
   }
 
-  /** Whether the agent of another voter finds nothing wrong with its node. */
+  /** Whether the agent of another node finds nothing wrong with its node. */
   async isAnyReady(): Promise<boolean> {
     return (await Promise.all(this.#others.map((address) => this.members.isReady(address)))).includes(true);
   }
 
-  /** A leader that could never log in knows only the nodes of the last deploy. Those of another site may not vote. */
-  get #electorate(): readonly string[] {
-    if (this.#voters.length > 0) return this.#voters;
+  /** The voters that the last deploy wanted. Nodes of another site do not vote. */
+  get #deployed(): readonly string[] {
     const { identity, memory } = this.node;
     const peers = memory.get().configuration?.peers ?? [];
     const isHere = (id: string) => isInSecondPlace(id) === isInSecondPlace(identity.machine_id);
@@ -82,7 +88,7 @@ export class Succession {
   }
 
   get #others(): readonly string[] {
-    return this.#electorate.filter((address) => address !== this.node.identity.address);
+    return [...new Set([...this.#voters, ...this.#deployed])].filter((one) => one !== this.node.identity.address);
   }
 }
 

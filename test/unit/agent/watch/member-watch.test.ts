@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { isReady } from '../../../../src/agent/http/probe.js';
-import type { Node } from '../../../../src/agent/node.js';
+import { healthCodeOf } from '../../../../src/agent/http/probe.js';
+import { isFitForTraffic, type Node } from '../../../../src/agent/node.js';
 import { MemberWatch } from '../../../../src/agent/watch/keep-watching.js';
 import type { Leader } from '../../../../src/engine/index.js';
 import { PORTS } from '../../../../src/schema/index.js';
@@ -47,6 +47,7 @@ async function open(): Promise<() => void> {
   return () => server.close();
 }
 
+const isReady = async (node: Node) => isFitForTraffic(node, await healthCodeOf(node));
 const kinds = ({ faults }: Node) => faults.all.map(({ kind }) => kind);
 const leading = (index: number) => ({ is_self: true, raft_committed_index: index });
 
