@@ -25,7 +25,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(folder).toSorted()) hash.update(readFileSync(path.join(folder, name)));
   expect(hash.digest('hex')).toMatchInlineSnapshot(
-    '"f40a04fa0c73b81513c4ebaea354eb737e41b98d3f95595a37f6bf839f81d02a"',
+    `"cc5e7fd8acc63ed40bfdc9b96b2b26bc279c5b1313e1d5d99292a2abb92b32a8"`,
   );
 });
 
