@@ -5,7 +5,6 @@ import type { BackupReport } from '../../src/operations/rehearse/backup.js';
 import { Baseline, TRIAL } from '../../src/sandbox/baseline.js';
 import { furnish, rule, tokenOf } from '../support/rehearse/company.js';
 import { Laptop, Original } from '../support/rehearse/laptop.js';
-import { until } from '../support/until.js';
 
 const PASSWORD = randomUUID();
 
@@ -21,9 +20,7 @@ describe('an OpenBao 2.7.1 with many features, which Quorate does not manage', (
     await original.fill(PASSWORD);
     mkdirSync(laptop.path('backups/daily'), { recursive: true });
     await original.snapshot(laptop.path('backups/z-older.snap'));
-    const second = Math.floor(Date.now() / 1000);
     await furnish(original);
-    await until('archives get a later time', async () => Date.now() / 1000 >= second + 1 || { not: 'yet' });
     await (await tokenOf(original.root, 'kim')).read('kv/teams/search/a name #1');
     await original.snapshot(laptop.path('backups/daily/a-newer.snap'));
     laptop.write('backups/notes.txt', 'not a snapshot');

@@ -29,7 +29,8 @@ export const isBucket = (place: string): boolean => /^[a-z0-9]+:\/\//.test(place
 
 /**
  * A file itself, or the newest snapshot below a directory or a prefix of a bucket. The time in each archive decides,
- * because copying changes the dates of files, and names need not sort by time.
+ * because copying changes the dates of files, and names need not sort by time. Within one second, the Raft index
+ * decides.
  *
  * @param downloads directory for a snapshot from a bucket
  * @throws QuorateError `QRT-SNAPSHOT-UNKNOWN` when there is none, `QRT-REHEARSE` when the place cannot be read
@@ -104,18 +105,20 @@ async function newestOf(
     );
   }
   order.progress(`looking for the newest snapshot among ${names.length} ${names.length === 1 ? 'file' : 'files'}`);
-  const found: (readonly [taken: string, name: string])[] = [];
+  const found: { name: string; taken: string; index: number }[] = [];
   const waiting = names.values();
   const work = async () => {
     for (const name of waiting) {
       order.signal.throwIfAborted();
-      const taken = await takenOf(await read(name));
-      if (taken !== undefined) found.push([taken, name]);
+      const header = await headerOf(await read(name));
+      if (header) found.push({ name, ...header });
     }
   };
   await Promise.all(Array.from({ length: AT_ONCE }, work));
-  const [, newest] = found.sort().at(-1) ?? [];
-  if (newest !== undefined) return newest;
+  const [newest] = found.sort(
+    (a, b) => Date.parse(b.taken) - Date.parse(a.taken) || b.index - a.index || b.name.localeCompare(a.name),
+  );
+  if (newest) return newest.name;
   throw new QuorateError(
     'QRT-SNAPSHOT-UNKNOWN',
     `there is no snapshot in ${place}: ${names.length === 0 ? 'it is empty' : `none of its ${names.length} files is one`}`,
@@ -124,14 +127,14 @@ async function newestOf(
 }
 
 /** Reads only the beginning. @returns undefined for another kind of file */
-async function takenOf(stream: Readable): Promise<string | undefined> {
+async function headerOf(stream: Readable): Promise<ReturnType<typeof headerIn> | undefined> {
   let head = Buffer.alloc(0);
   for await (const chunk of stream) {
     head = Buffer.concat([head, chunk as Buffer]);
     if (head.length >= HEADER_BYTES) break;
   }
   try {
-    return headerIn(head).taken;
+    return headerIn(head);
   } catch {
     return undefined;
   }

@@ -86,7 +86,7 @@ const ESSENTIAL = {
 const TELLING = /^core\/(versions\/|root-key$|mounts\/)|^sys\/policy\/default-ceiling$/;
 
 /**
- * The highest release that has been the leader the cluster. Both engines have a version 2.0. Only OpenBao has `core/root-key` or an
+ * The highest release that has led the cluster. Both engines have a version 2.0. Only OpenBao has `core/root-key` or an
  * entry for each mount, and Vault 2 always has the policy `default-ceiling` (measured with Vault 2.0.1, OpenBao 2.6.2).
  */
 export function releaseIn(names: readonly string[]): EngineRelease | null {
@@ -112,15 +112,17 @@ async function headerOf(file: string) {
  * What the beginning of a file tells. Backup tools gzip what the engine has gzipped already, or unpack it. The engine
  * dates the files in the archive, so the time survives copying.
  *
+ * @returns an index of 0 unless `meta.json` comes first, as engines write it
  * @throws Error for another kind of file
  */
-export function headerIn(beginning: Buffer): Pick<ForeignSnapshot, 'layers' | 'taken'> {
+export function headerIn(beginning: Buffer): Pick<ForeignSnapshot, 'layers' | 'taken' | 'index'> {
   let head = beginning;
   for (let layers = 0; layers <= 2; layers += 1) {
     if (head.toString('latin1', 257, 262) === 'ustar') {
       if (!/^(meta\.json|state\.bin|SHA256SUMS)/.test(head.toString('latin1', 0, 16)))
         throw new Error('it is an archive of other files');
-      return { layers, taken: new Date(Number.parseInt(head.toString('latin1', 136, 148), 8) * 1000).toISOString() };
+      const taken = new Date(Number.parseInt(head.toString('latin1', 136, 148), 8) * 1000).toISOString();
+      return { layers, taken, index: Number(/"Index":(\d+)/.exec(head.toString('latin1', 512, 1024))?.[1] ?? 0) };
     }
     if (head[0] !== 0x1f || head[1] !== 0x8b) break;
     head = gunzipSync(head.subarray(0, HEADER_BYTES), { finishFlush: constants.Z_SYNC_FLUSH });

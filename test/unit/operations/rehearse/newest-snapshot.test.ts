@@ -1,0 +1,25 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { newestSnapshot } from '../../../../src/operations/rehearse/newest-snapshot.js';
+import { archiveOf } from '../../../support/snapshots/archive.js';
+
+async function newestOf(snapshots: Record<string, { second: number; index: number }>) {
+  const folder = mkdtempSync(join(tmpdir(), 'newest-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const [name, { second, index }] of Object.entries(snapshots)) {
+    writeFileSync(join(folder, name), await archiveOf(index, undefined, new Date(second * 1000)));
+  }
+  const order = { env: {}, progress: () => {}, signal: new AbortController().signal };
+  return basename((await newestSnapshot(folder, folder, order)).file);
+}
+
+test('the later snapshot is the newest, even with a lower Raft index', async () => {
+  expect(await newestOf({ a: { second: 10, index: 5 }, z: { second: 9, index: 900 } })).toBe('a');
+});
+
+test('of two snapshots from the same second, the higher Raft index decides', async () => {
+  expect(await newestOf({ a: { second: 9, index: 100 }, z: { second: 9, index: 99 } })).toBe('a');
+  expect(await newestOf({ a: { second: 9, index: 99 }, z: { second: 9, index: 100 } })).toBe('z');
+});
