@@ -88,7 +88,8 @@ export class Replay {
         const { template } = group.route;
         const [path = template.replace(/\{[^}]*\}/g, 'x')] = group.paths.keys();
         const route = api?.routeOf(group.operation, path);
-        const change = `Change these clients before the upgrade. \`CLI path-help ${template.split('/', 1)[0]}/\` lists the endpoints of the new release.`;
+        const mount = template.split('/', template.startsWith('auth/') ? 2 : 1).join('/');
+        const change = `Change these clients before the upgrade. \`CLI path-help ${mount}/\` lists the endpoints of the new release.`;
         if (route === undefined) lose(group, group.count, 'the endpoint is gone', change);
         if (route === undefined) gone.add(group);
         for (const [name, count] of route ? group.parameters : []) {
