@@ -32,7 +32,7 @@ for (const kind of ['local', 'hosts'] as const) {
           exitCode: 0,
           healthy: true,
           problems: [],
-          notes: [],
+          notes: [expect.stringContaining('An earlier version of Quorate deployed this cluster.')],
           seal,
         });
         const { text } = await site.quorate('logs');
@@ -56,6 +56,7 @@ for (const kind of ['local', 'hosts'] as const) {
 
       test('has nothing to do afterwards', async () => {
         expect(await site.deployed()).toContain('nothing to do');
+        expect(JSON.parse((await site.lab.quorate(['status', site.name, '--json'])).stdout).notes).toEqual([]);
       });
     },
   );
