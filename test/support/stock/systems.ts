@@ -32,9 +32,13 @@ const HOOKS = [
   'rm "$1"/etc/ssh/ssh_host_*',
 ];
 
-/** As Google's own Debian: its guest agent in place of cloud-init, and the metadata server as the DNS server. */
+/** As Google's own Debian: its guest agent and OS Login in place of cloud-init, and the metadata server for DNS. */
 const OF_GOOGLE = {
-  PACKAGES: [...PACKAGES.filter((name) => !['cloud-init', 'netplan.io'].includes(name)), 'google-guest-agent'],
+  PACKAGES: [
+    ...PACKAGES.filter((name) => !['cloud-init', 'netplan.io'].includes(name)),
+    'google-guest-agent',
+    'google-compute-engine-oslogin',
+  ],
   HOOKS: [
     ...HOOKS,
     `printf '[Match]\\nName=eth0\\n[Network]\\nDHCP=ipv4\\nDNS=169.254.169.254\\n[DHCPv4]\\nUseDNS=no\\n' > "$1"/etc/systemd/network/google.network`,
