@@ -171,7 +171,8 @@ export class Sandbox<Place extends Enclosure = Isolation> {
       ...errors.map((line) => line.replace(/^\S+ \[\w+\] +/, '')).slice(0, KEPT_ERRORS - this.errors.length),
     );
     // What an engine prints before its log begins has no level. Its audit lines on standard output are JSON.
-    const plain = lines.filter((line) => /^[^\s{=]/.test(line) && !/^\S+ \[[A-Z]+\]/.test(line));
+    // Azure's errors end with JSON between rules.
+    const plain = lines.filter((line) => /^[^\s{}=-]/.test(line) && !/^\S+ \[[A-Z]+\]/.test(line));
     this.#lastWords = [this.#lastWords, ...plain].join('\n').slice(-4_000);
     return lines.join('\n');
   }

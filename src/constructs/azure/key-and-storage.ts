@@ -68,7 +68,6 @@ export function sealKeyOf(keeping: Keeping): { readonly seal: Placement['seal'];
       id: idOf(vault),
       subresource: 'vault',
       privateName: `${name}.privatelink.vaultcore.azure.net`,
-      alsoFor: [],
     }),
   ];
   lock(keeping, 'seal', vault, made);
@@ -125,7 +124,6 @@ export function snapshotStorageOf(keeping: Keeping, { retention }: Snapshots, lo
       id: idOf(account),
       subresource: 'blob',
       privateName: `${name}.privatelink.blob.core.windows.net`,
-      alsoFor: network.peers,
     }),
   ];
   lock(keeping, 'snapshots', account, made);

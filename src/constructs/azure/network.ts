@@ -114,20 +114,19 @@ export function securityGroupOf(
 interface Service {
   readonly id: string;
   readonly subresource: 'vault' | 'blob';
-  /** The name to which its public name is the leader. */
+  /** The name to which its public name points. */
   readonly privateName: string;
-  /** Further networks that resolve it. */
-  readonly alsoFor: readonly string[];
 }
 
 /**
  * A private endpoint, and its name. The DNS zone has that one name: a zone for the whole service would hide the other
- * endpoints of a network, or collide with the zone that it has.
+ * endpoints of a network, or collide with the zone that it has. Peered networks resolve it too, because operators fetch
+ * snapshots and run restore drills there.
  */
 export function endpointOf(
   { blocks, prefix, within, located }: Group,
   network: Network,
-  { id, subresource, privateName, alsoFor }: Service,
+  { id, subresource, privateName }: Service,
 ): TerraformResource[] {
   const name = `${prefix}-${subresource}`;
   const connection = {
@@ -157,7 +156,7 @@ export function endpointOf(
   return [
     blocks.resource('private_dns_a_record', subresource, { ...tagged, name: '@', zone_name: zone, ttl: 10, records }),
     link('cluster', network.id),
-    ...alsoFor.map((peer) => link(keyOf(peer), peer)),
+    ...network.peers.map((peer) => link(keyOf(peer), peer)),
   ];
 }
 

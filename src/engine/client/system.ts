@@ -16,7 +16,7 @@ const historyBody = dataOf(
   }),
 );
 
-/** A version that has been the leader the cluster, and since when (RFC 3339). */
+/** A version that has led the cluster, and since when (RFC 3339). */
 export interface InstalledVersion {
   readonly version: string;
   readonly installedAt: string;

@@ -147,6 +147,12 @@ describe.each(CLOUDS)('Platform.$name', ({ name, place, seal }) => {
     expect(removed).toMatchObject([{ from: expect.stringContaining('immutability'), lifecycle: { destroy: false } }]);
   });
 
+  test.runIf(name === 'azure')('lets peered networks resolve the key vault and the storage', () => {
+    const links = Object.entries<Json>(synth().resource.azurerm_private_dns_zone_virtual_network_link);
+    const toHub = links.filter(([, link]) => link.virtual_network_id === HUB);
+    expect(toHub.map(([key]) => key.split('_')[0]).toSorted()).toEqual(['blob', 'vault']);
+  });
+
   test('has nothing public, and creates nothing before the preflight has passed', () => {
     const { resource } = synth();
     expect(JSON.stringify(resource)).not.toMatch(
