@@ -16,12 +16,15 @@ import { HAS_PROVIDER } from '../../support/aws/provider.js';
 import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { endWithSummary } from '../../support/labs/summary.js';
 
-/** Left out here: `aws.test.ts` stops, changes and loses the machines of a running cluster. */
+/**
+ * Left out here: `aws.test.ts` stops, changes and loses the machines of a running cluster. An empty set would mark the
+ * block as a placeholder, which gets no permissions.
+ */
 const WITHOUT_MACHINES = `
   this.addOverride('output', undefined);
   for (const type of ['image', 'member', 'cluster']) this.addOverride('resource.quorate_' + type, undefined);
   this.addOverride('resource.aws_instance.machines.ami', 'ami-0123456789abcdef0');
-  this.addOverride('resource.aws_instance.machines.for_each', '\${toset([])}');
+  this.addOverride('resource.aws_instance.machines.for_each', '\${tomap({})}');
 `;
 const BACKEND = 'new S3Backend(this, state);';
 const PROTECTED = ['aws_kms_key.seal', 'aws_kms_key.stores', 'aws_s3_bucket.snapshots'];
