@@ -112,7 +112,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)(
     });
 
     test('its end, for which the Instance Connect endpoint stays open until the machines are gone', async () => {
-      await shell(`sed -i 's/nodes: 5,/nodes: 5, deletionProtection: false,/' stacks/prod.ts`);
+      await shell(`sed -i 's/deletionProtection: true/deletionProtection: false/' stacks/prod.ts`);
       await shell('npx quorate deploy prod --auto-approve');
       const destroy = 'npx quorate destroy prod --auto-approve';
       const held = await world.run(lab, 'bash', ['-c', destroy], { cwd: project });
