@@ -175,7 +175,7 @@ describe.each(CLOUDS)(
       grant(false);
       const denied = await sandbox.initialize(program, settings).catch((error) => deniedToOperator(seal, error));
       expect(denied).toMatchObject({ code: 'QRT-FENCE', cure: expect.stringMatching(/You need .*on the key/) });
-      expect(denied.message).toMatch(/403|Permission ?Denied/i);
+      expect(denied).toMatchObject({ message: expect.stringMatching(/403|Permission ?Denied/i) });
 
       grant(true);
       const root = await sandbox.initialize(program, settings);
