@@ -1,13 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { newestSnapshot } from '../../../../src/operations/rehearse/newest-snapshot.js';
 import { archiveOf } from '../../../support/snapshots/archive.js';
+import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
 async function newestOf(snapshots: Record<string, { second: number; index: number }>) {
-  const folder = mkdtempSync(join(tmpdir(), 'newest-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = await temporaryFolder();
   for (const [name, { second, index }] of Object.entries(snapshots)) {
     writeFileSync(join(folder, name), await archiveOf(index, undefined, new Date(second * 1000)));
   }
