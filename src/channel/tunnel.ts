@@ -7,6 +7,7 @@ import { endOfOutput } from '../lib/index.js';
 import { reasonOf, TUNNEL_GREETING } from '../schema/index.js';
 import { type AgentChannel, AgentUnreachable, deadlineOf, exchange } from './channel.js';
 import { throughAgent } from './relay.js';
+import { releasing } from './ssh/forwarded.js';
 import { within } from './ssh/within.js';
 
 /** sudo and Node.js start in a moment, and in many seconds on an emulated processor. */
@@ -75,14 +76,7 @@ export class Tunnel {
     });
     const release = this.#use();
     try {
-      const stream = await within(signal, within(this.#ended.signal, opening));
-      const destroy = stream.destroy.bind(stream);
-      // The library reports that a stream has closed only once everything was read, and the server has confirmed it.
-      stream.destroy = () => {
-        release();
-        return destroy().resume();
-      };
-      return stream.once('close', release);
+      return releasing(await within(signal, within(this.#ended.signal, opening)), release);
     } catch (error) {
       release();
       opening.then((late) => late.resume().destroy()).catch(() => undefined);
@@ -98,12 +92,10 @@ export class Tunnel {
 
   /** Keeps the process alive until the returned function is called. */
   #use(): () => void {
-    let isUsed = true;
     this.#streams += 1;
     this.#hold();
     return () => {
-      this.#streams -= Number(isUsed);
-      isUsed = false;
+      this.#streams -= 1;
       this.#hold();
     };
   }

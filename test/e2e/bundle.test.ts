@@ -25,7 +25,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(folder).toSorted()) hash.update(readFileSync(path.join(folder, name)));
   expect(hash.digest('hex')).toMatchInlineSnapshot(
-    `"cc5e7fd8acc63ed40bfdc9b96b2b26bc279c5b1313e1d5d99292a2abb92b32a8"`,
+    `"ba68a06c7d5fe784ccdf19c0fe977b0bfc7690616eab805aca8169686f700198"`,
   );
 });
 

@@ -10,13 +10,19 @@ import {
   exchange,
 } from '../channel.js';
 import { throughAgent } from '../relay.js';
+import { releasing } from './forwarded.js';
 import { SshSession } from './session.js';
 import { nameOf, type SshTarget } from './target.js';
 import { within } from './within.js';
 
-/** A connection that is open or being opened, with the number of exchanges that use it. */
+/** For a tunnel, the login and the forwarded socket together. */
+const RELAY_MS = 25_000;
+
+/** A connection that is open or being opened, with the number of streams that use it. */
 interface Shared {
-  readonly session: Promise<SshSession>;
+  readonly login: Promise<SshSession>;
+  /** Set once the login has succeeded. */
+  session?: SshSession;
   users: number;
 }
 
@@ -45,37 +51,25 @@ export class SshPool {
    * @throws QuorateError `QRT-NO-RELAY` when the agent is from an earlier version
    */
   async engine(target: SshTarget, socketPath: string, to?: string): Promise<Duplex> {
-    const shared = await this.#shared(target);
-    shared.users += 1;
-    const done = () => this.#done(target, shared);
-    try {
-      const session = await shared.session;
-      session.setIdle(false);
-      const stream = await throughAgent(await session.forward(socketPath), target.host, to);
-      stream.once('close', done);
-      return stream;
-    } catch (error) {
-      await done();
-      throw error;
-    }
+    const stream = await this.#forward(target, this.#shared(target), socketPath, AbortSignal.timeout(RELAY_MS));
+    return await throughAgent(stream, target.host, to);
   }
 
   /** Ends every connection, and the exchanges that are in progress. */
   async close(): Promise<void> {
     const all = [...this.connections.values()];
     this.connections.clear();
-    await Promise.all(all.map(({ session }) => session.then((open) => open.close()).catch(() => undefined)));
+    await Promise.all(all.map(({ login }) => login.then((open) => open.close()).catch(() => undefined)));
   }
 
   async #request(target: SshTarget, socketPath: string, request: AgentRequest): Promise<AgentReply> {
     const signal = deadlineOf(request);
-    const shared = await this.#shared(target);
-    shared.users += 1;
+    const shared = this.#shared(target);
+    let stream: Duplex | undefined;
     try {
-      const session = await within(signal, shared.session);
-      session.setIdle(false);
-      const stream = await within(signal, session.forward(socketPath));
-      return await exchange({ createConnection: () => stream }, request, signal);
+      const opened = await this.#forward(target, shared, socketPath, signal);
+      stream = opened;
+      return await exchange({ createConnection: () => opened }, request, signal);
     } catch (error) {
       this.#forget(target, shared);
       request.signal?.throwIfAborted();
@@ -83,46 +77,56 @@ export class SshPool {
       const where = `the agent of ${nameOf(target)} behind ${socketPath}`;
       throw new AgentUnreachable(`${where} did not answer over SSH: ${reasonOf(error)}`, { cause: error });
     } finally {
-      await this.#done(target, shared);
+      stream?.destroy();
     }
   }
 
-  async #done(target: SshTarget, shared: Shared): Promise<void> {
-    shared.users -= 1;
-    if (shared.users === 0) await this.#rest(target, shared);
+  /** A stream to the socket. It keeps the process alive until it closes or is destroyed. */
+  async #forward(target: SshTarget, shared: Shared, socketPath: string, signal: AbortSignal): Promise<Duplex> {
+    shared.users += 1;
+    const release = () => {
+      shared.users -= 1;
+      this.#rest(target, shared);
+    };
+    try {
+      const session = await within(signal, shared.login);
+      session.setIdle(false);
+      return releasing(await within(signal, session.forward(socketPath)), release);
+    } catch (error) {
+      this.#forget(target, shared);
+      release();
+      throw error;
+    }
   }
 
-  async #shared(target: SshTarget): Promise<Shared> {
-    const key = keyOf(target);
-    const known = this.connections.get(key);
-    if (known && (await isUsable(known))) return known;
-    const latest = this.connections.get(key);
-    if (latest && latest !== known) return latest;
-    const made = { session: SshSession.connect(target), users: 0 };
-    // Whoever awaits the session gets its error. This line prevents an unhandled rejection when nobody does any more.
-    made.session.catch(() => undefined);
-    this.connections.set(key, made);
-    return made;
+  /** Synchronous, so that a connection cannot be closed as idle between this choice and its use. */
+  #shared(target: SshTarget): Shared {
+    const known = this.connections.get(keyOf(target));
+    if (known && known.session?.isOpen !== false) return known;
+    const shared: Shared = { login: SshSession.connect(target), users: 0 };
+    shared.login.then(
+      (session) => {
+        shared.session = session;
+        this.#rest(target, shared);
+      },
+      () => this.#forget(target, shared),
+    );
+    this.connections.set(keyOf(target), shared);
+    return shared;
   }
 
   /** The next exchange opens a new connection; those that use this one may still finish. */
   #forget(target: SshTarget, shared: Shared): void {
     if (this.connections.get(keyOf(target)) === shared) this.connections.delete(keyOf(target));
+    this.#rest(target, shared);
   }
 
-  async #rest(target: SshTarget, shared: Shared): Promise<void> {
-    const kept = this.connections.get(keyOf(target)) === shared;
-    const leave = (session: SshSession) => (kept ? session.setIdle(true) : session.close());
-    if (kept) await shared.session.then(leave, () => undefined);
-    else void shared.session.then(leave, () => undefined);
+  /** Without users, a connection becomes idle, or is closed if it was replaced. */
+  #rest(target: SshTarget, shared: Shared): void {
+    if (shared.users > 0) return;
+    if (this.connections.get(keyOf(target)) === shared) shared.session?.setIdle(true);
+    else shared.session?.close();
   }
-}
-
-async function isUsable({ session }: Shared): Promise<boolean> {
-  return await session.then(
-    (open) => open.isOpen,
-    () => false,
-  );
 }
 
 /** Includes both keys: another machine may have got the same address, and the operator a new key. */

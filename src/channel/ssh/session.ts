@@ -109,13 +109,9 @@ export class SshSession {
   /** A stream to a unix socket of the other machine. */
   forward(socketPath: string): Promise<Duplex> {
     return new Promise((resolve, reject) => {
-      this.client.openssh_forwardOutStreamLocal(socketPath, (error, stream) => {
-        if (error) return reject(error);
-        // The library says that a stream has closed only once everything was read, even of one that is given up.
-        const destroy = stream.destroy.bind(stream);
-        stream.destroy = () => destroy().resume();
-        resolve(stream);
-      });
+      this.client.openssh_forwardOutStreamLocal(socketPath, (error, stream) =>
+        error ? reject(error) : resolve(stream),
+      );
     });
   }
 
@@ -166,7 +162,8 @@ export class SshSession {
   close(): void {
     this.#open = false;
     this.client.end();
-    this.client.destroy();
+    // After `end`, the library's `destroy` does nothing, and the socket would stay open until the server closes it.
+    this.socket.destroy();
   }
 }
 

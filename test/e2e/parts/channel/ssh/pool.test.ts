@@ -1,7 +1,8 @@
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
-import { createServer } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { Duplex } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   type AgentChannel,
@@ -11,6 +12,7 @@ import {
   SshSession,
   type SshTarget,
 } from '../../../../../src/channel/index.js';
+import { Connections } from '../../../../../src/engine/client/connections.js';
 import { QuorateError, reasonOf } from '../../../../../src/schema/index.js';
 import { HAS_SSHD, Sshd } from '../../../../support/channel/sshd.js';
 import { temporaryFolder } from '../../../../support/state/temporary-folder.js';
@@ -144,6 +146,77 @@ describe.skipIf(!HAS_SSHD)('an agent behind a real SSH server', () => {
     const error = await failure(ask(pool().channel(sshd.target, '/nonexistent/agent.sock')));
     expect(error).toBeInstanceOf(AgentUnreachable);
     expect(reasonOf(error)).toContain('/nonexistent/agent.sock');
+  });
+});
+
+describe.skipIf(!HAS_SSHD)('a connection that would keep the process alive is closed', () => {
+  const CLOSING = { timeout: 15_000 };
+
+  /** A machine behind a tunnel, as with Instance Connect. Its agent relays to an engine that never answers by itself. */
+  async function tunneled() {
+    const sshd = await Sshd.start();
+    const path = join(await temporaryFolder(), 'agent.sock');
+    const agent = createHttpServer((_, response) => response.end());
+    agent.on('connect', (_, engine) => engine.on('error', () => undefined).write('HTTP/1.1 200 OK\r\n\r\n'));
+    await once(agent.listen(path), 'listening');
+    onTestFinished(() => void agent.close());
+    const sockets: Socket[] = [];
+    const dial = async () => {
+      const socket = connect(sshd.target.port ?? 0, sshd.target.host).on('error', () => undefined);
+      sockets.push(socket);
+      return Duplex.from({ readable: socket, writable: socket });
+    };
+    const open = () => sockets.filter(({ destroyed }) => !destroyed).length;
+    return { sshd, agent, path, sockets, open, target: { ...sshd.target, dial } };
+  }
+
+  it('when the engine answers a request that was already cancelled', async () => {
+    const { agent, path, target, open } = await tunneled();
+    const channels = pool();
+    const client = new Connections('https://127.0.0.1:8200', {}, () => channels.engine(target, path));
+    const cancel = new AbortController();
+    const sent = failure(client.send({ method: 'GET', path: '/', headers: {}, body: null, signal: cancel.signal }));
+    const [, engine] = await once(agent, 'connect');
+    await once(engine, 'data');
+    // The beginning of a TLS record, in more than one SSH packet. It is on its way while the client gives up.
+    engine.write(Buffer.concat([Buffer.from([22, 3, 3, 0x40, 0]), Buffer.alloc(100_000)]));
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+    cancel.abort();
+    client.close();
+    await sent;
+    await expect.poll(open, CLOSING).toBe(0);
+  });
+
+  it('when the machine hangs and cannot confirm the end of a relayed connection', async () => {
+    const { sshd, path, target, open } = await tunneled();
+    const relayed = await pool().engine(target, path);
+    sshd.signalConnections('SIGSTOP');
+    expect(open()).toBe(1);
+    relayed.destroy();
+    await expect.poll(open, CLOSING).toBe(0);
+  });
+
+  it('when the machine hangs before it relays, and the next attempt gets a new connection', async () => {
+    const { sshd, path, target, sockets } = await tunneled();
+    const channels = pool();
+    const first = await channels.engine(target, path);
+    sshd.signalConnections('SIGSTOP');
+    await expect(channels.engine(target, path)).rejects.toThrow('timeout');
+    await channels.engine(target, path);
+    first.destroy();
+    await expect.poll(() => sockets.map(({ destroyed }) => destroyed), CLOSING).toEqual([true, false]);
+  }, 60_000);
+
+  it('but not under a request that begins while the last user leaves', async () => {
+    const { path, target } = await tunneled();
+    const channels = pool();
+    for (let ticks = 0; ticks < 8; ticks += 1) {
+      const relayed = await channels.engine(target, path);
+      const asked = ask(channels.channel(target, path));
+      for (let tick = 0; tick < ticks; tick += 1) await Promise.resolve();
+      relayed.destroy();
+      expect((await asked).status).toBe(200);
+    }
   });
 });
 
