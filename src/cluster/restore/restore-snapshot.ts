@@ -1,5 +1,4 @@
-import { type EngineClient, EngineError, EngineUnreachable, engineCapabilities, HUNG_MS } from '../../engine/index.js';
-import { waitUntil } from '../../lib/index.js';
+import { EngineError, engineCapabilities, HUNG_MS } from '../../engine/index.js';
 import { deployCommand, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { assertLed, situationNow, situationOnceSettled } from '../observe/current-situation.js';
 import { list, type Situation } from '../plan/situation.js';
@@ -8,6 +7,7 @@ import { addressOf, type StepContext } from '../steps/context.js';
 import { correctSettings } from '../steps/keep-settings.js';
 import { writeRoles } from '../steps/secure.js';
 import { unseal } from '../steps/unseal.js';
+import { awaitReplaced, RESTORED_MS } from './await-replaced.js';
 import { awaitFollowing, awaitServing, verifyEveryVoter } from './await-serving.js';
 import type { ChosenSnapshot } from './choose-snapshot.js';
 import { giveKeyOfSnapshot } from './peer-keys.js';
@@ -80,10 +80,6 @@ async function renewLogins(work: StepContext): Promise<void> {
   await writeRoles(work, await work.access.logins.as('configure', await addressOf(work, leader)));
 }
 
-/** The engine waits five seconds before it begins to restore, and large stores take their time. */
-const RESTORED_MS = 10 * 60_000;
-const LOOK_MS = 1_000;
-
 /**
  * Uploads the snapshot to the active node, and returns once it has replaced the storage.
  *
@@ -101,16 +97,10 @@ export async function putBack(
   const agent = await sendAhead(context, leader, manifest);
   const engine = await access.logins.as('restore', await addressOf(context, leader));
   await upload(context, manifest, { engine, agent, force, hungMs });
-  let heard = performance.now();
-  const done = async () => {
-    const answer = await isForgotten(engine, signal);
-    if (answer !== 'silent') heard = performance.now();
-    else if (performance.now() - heard > hungMs) throw await wokenUp(context, leader, hungMs);
-    return answer === 'forgotten' ? true : undefined;
-  };
-  const found = await waitUntil(done, { deadlineMs: RESTORED_MS, intervalMs: 100, signal });
+  const outcome = await awaitReplaced((request) => isDenied(engine.token.lookupSelf(request)), hungMs, signal);
   access.logins.forget();
-  if (found) return;
+  if (outcome === 'replaced') return;
+  if (outcome === 'hung') throw await wokenUp(context, leader, hungMs);
   throw new QuorateError(
     'QRT-NOT-REACHED',
     `the engine accepted the snapshot, but still serves the old data after ${RESTORED_MS / 60_000} min`,
@@ -118,14 +108,13 @@ export async function putBack(
   );
 }
 
-/** Looks up a token that is newer than the snapshot: the engine refuses it once the storage has been replaced. */
-async function isForgotten(engine: EngineClient, signal: AbortSignal): Promise<'forgotten' | 'known' | 'silent'> {
+/** The engine denies a token that is newer than the snapshot once the storage has been replaced. */
+async function isDenied(lookup: Promise<unknown>): Promise<boolean> {
   try {
-    await engine.token.lookupSelf({ deadlineMs: LOOK_MS, signal });
-    return 'known';
+    await lookup;
+    return false;
   } catch (error) {
-    if (error instanceof EngineError) return error.status === 403 ? 'forgotten' : 'known';
-    if (error instanceof EngineUnreachable) return 'silent';
+    if (error instanceof EngineError) return error.status === 403;
     throw error;
   }
 }

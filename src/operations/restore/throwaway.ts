@@ -11,8 +11,6 @@ export interface Throwaway {
   readonly operation: string;
   /** Logged in as root. */
   readonly engine: EngineClient;
-  /** Id of its machine; null for an engine on this host. */
-  readonly node: string | null;
 }
 
 /** The operation with which an unfinished restore initialized this node; null if there was none. */
@@ -47,7 +45,7 @@ export async function initializeThrowaway(context: StepContext, node: string): P
   if (reply.kind === 'unseal' && share !== undefined) await agent.unseal({ key: await decryptMessage(share, pair) });
   const engine = await access.logins.connect('operator', await addressOf(context, node));
   await awaitActive(context, node, engine, { purpose: 'to take the snapshot', command: 'restore' });
-  return { operation, node, engine: engine.withToken(await decryptMessage(reply.root_token, pair)) };
+  return { operation, engine: engine.withToken(await decryptMessage(reply.root_token, pair)) };
 }
 
 /** Wipes what an unfinished restore left, then its record: without the record the node would look like a member. */

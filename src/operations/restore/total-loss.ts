@@ -1,5 +1,6 @@
 import type { JobContext, Situation, StepContext } from '../../cluster/index.js';
 import {
+  awaitReplaced,
   chooseSnapshot,
   configure,
   ensureLocal,
@@ -7,13 +8,13 @@ import {
   giveKeyOfSnapshot,
   holdersOf,
   lossOf,
+  RESTORED_MS,
   recordedWith,
   sendAhead,
   upload,
 } from '../../cluster/index.js';
 import type { CustodyEvent } from '../../custody/index.js';
-import { type EngineClient, EngineError, EngineUnreachable } from '../../engine/index.js';
-import { waitUntil } from '../../lib/index.js';
+import { HUNG_MS } from '../../engine/index.js';
 import { isOfType, isStep, QuorateError, type SnapshotManifest, type StepRecord } from '../../schema/index.js';
 import type { Job, JobStep } from '../job/job.js';
 import { joinRemaining } from '../job/join-remaining.js';
@@ -36,10 +37,7 @@ export async function restoreAlone(
   clusterId: string | null = manifest.cluster_id,
 ): Promise<void> {
   await ensureLocal(work.access, manifest);
-  const isMixed = await giveKeyOfSnapshot(work, manifest, { empty: founder });
-  await configure(work, founder);
-  const throwaway = await initializeThrowaway(work, founder);
-  await restoreInto(work, throwaway, manifest, clusterId, isMixed);
+  const throwaway = await restoreIntoEmpty(work, founder, manifest, clusterId);
   for (const event of record) await work.access.sealed.apply(event);
   await work.access.snapshots.beginAnew();
   const agent = await work.access.platform.agent(founder);
@@ -127,49 +125,48 @@ function isJoining(interrupted: readonly StepRecord[]): boolean {
   return interrupted.some((step) => isStep(step, joinRemaining.step));
 }
 
-const RESTORED_MS = 10 * 60_000;
-
 /**
- * Replaces a throwaway cluster by the snapshot, and returns once the engine has the snapshot's storage.
+ * Initializes the node as a throwaway cluster, and returns once its engine has the snapshot's storage. An engine that
+ * deadlocks holds nothing of value, so it is wiped for a second attempt. That one may stay silent for the full time,
+ * in case the engine was only slow.
  *
  * With an auto-seal, the engine checks that its key opens the snapshot before it replaces anything. With Shamir, the
  * shares of the throwaway cannot open it, so that the restore is forced; the manifest says which shares are needed.
- *
- * @param force forces it with an auto-seal, too. @default false
  */
-export async function restoreInto(
-  context: StepContext,
-  { engine, node }: Throwaway,
+async function restoreIntoEmpty(
+  work: StepContext,
+  node: string,
   manifest: SnapshotManifest,
-  clusterId: string | null = manifest.cluster_id,
-  force = false,
-): Promise<void> {
-  const { signal } = context;
+  clusterId: string | null,
+  hungMs = HUNG_MS,
+): Promise<Throwaway> {
+  const { signal } = work;
+  const isMixed = await giveKeyOfSnapshot(work, manifest, { empty: node });
+  await configure(work, node);
+  const throwaway = await initializeThrowaway(work, node);
+  const { engine } = throwaway;
   const own = clusterId === null ? (await engine.sealStatus({ signal })).cluster_id : undefined;
-  const agent = node === null ? null : await sendAhead(context, node, manifest);
-  await upload(context, manifest, { engine, agent, force: force || manifest.seal.type === 'shamir' });
-  const isRestored = (id: string | undefined) =>
-    clusterId === null ? id !== undefined && id !== own : id === clusterId;
-  const replaced = () => isReplaced(engine, isRestored, signal);
-  if (await waitUntil(replaced, { deadlineMs: RESTORED_MS, intervalMs: 200, signal })) return;
+  const agent = await sendAhead(work, node, manifest);
+  await upload(work, manifest, { engine, agent, force: isMixed || manifest.seal.type === 'shamir' });
+  const outcome = await awaitReplaced(
+    async (request) => {
+      // The engine seals itself when the snapshot needs another key than the current one.
+      const { sealed, cluster_id: id } = await engine.sealStatus(request);
+      return sealed || (clusterId === null ? id !== undefined && id !== own : id === clusterId);
+    },
+    hungMs,
+    signal,
+  );
+  if (outcome === 'replaced') return throwaway;
+  if (outcome === 'hung') {
+    work.progress(`${node} accepted the snapshot and then did not answer for ${hungMs / 1000} s; trying once more`);
+    await work.lock.assertHeld();
+    await discardThrowaway(work, node, throwaway.operation);
+    return await restoreIntoEmpty(work, node, manifest, clusterId, Number.POSITIVE_INFINITY);
+  }
   throw new QuorateError(
     'QRT-NOT-REACHED',
     `the engine accepted snapshot ${manifest.id}, but was not ${clusterId === null ? 'its cluster' : `cluster ${clusterId}`} within ${RESTORED_MS / 60_000} min`,
-    `Check \`quorate logs ${context.spec.environment}\`; the restore can be run again.`,
+    `Check \`quorate logs ${work.spec.environment}\`; the restore can be run again.`,
   );
-}
-
-/** Whether the storage was replaced. The engine seals itself when the snapshot needs another key than the present. */
-async function isReplaced(
-  engine: EngineClient,
-  isRestored: (clusterId: string | undefined) => boolean,
-  signal: AbortSignal,
-): Promise<true | undefined> {
-  try {
-    const { sealed, cluster_id } = await engine.sealStatus({ deadlineMs: 1_000, signal });
-    return sealed || isRestored(cluster_id) ? true : undefined;
-  } catch (error) {
-    if (error instanceof EngineError || error instanceof EngineUnreachable) return undefined;
-    throw error;
-  }
 }
