@@ -36,12 +36,9 @@ export function safetyNetFindings(items: readonly Reviewed[], around: Surroundin
 
 function weakened({ raw, after, change }: Reviewed, masker: Masker): Draft[] {
   const next = leavesOf(after);
-  const isPending = (path: string) =>
-    [...next].some(([other, values]) => `${path}.`.startsWith(`${other}.`) && values.includes(UNKNOWN));
-  const found = [...leavesOf(raw.change.before)].flatMap(([path, old]) => {
-    if (!NET.test(`${raw.type}.${path}`) || OTHER.test(path) || hasRetentionRule(raw.type, path)) return [];
-    if (isPending(path)) return [];
-    const [name, values] = [path.slice(path.lastIndexOf('.') + 1), next.get(path) ?? []];
+  const found = netsOf(raw).flatMap(([path, old]) => {
+    if (hasRetentionRule(raw.type, path) || isUnknown(next, path)) return [];
+    const [name, values] = [lastName(path), next.get(path) ?? []];
     if (SWITCH.test(name) && old.some(isOn))
       return values.some(isOn) ? [] : [say`${masker.text(path)} is switched off`];
     const isLess = AMOUNT.test(name) && Math.max(0, ...amounts(values)) < Math.max(0, ...amounts(old));
@@ -52,6 +49,27 @@ function weakened({ raw, after, change }: Reviewed, masker: Masker): Draft[] {
   return [{ code: 'QRV-PROTECTION-OFF', address: change.address, title }];
 }
 
+/** Settings that an update sets to a value known only after apply, which may switch them off. */
+export function unknownSafetyNets({ raw, after, change }: Reviewed): string[] {
+  if (change.kind !== 'update' || raw.type.startsWith('quorate_')) return [];
+  const next = leavesOf(after);
+  return netsOf(raw).flatMap(([path, old]) => {
+    const name = lastName(path);
+    const protects = (SWITCH.test(name) && old.some(isOn)) || (AMOUNT.test(name) && amounts(old).length > 0);
+    return protects && isUnknown(next, path) ? path.split('.', 1) : [];
+  });
+}
+
+/** Paths of the settings that may be safety nets, with their values before the change. */
+function netsOf({ type, change }: Reviewed['raw']): [string, unknown[]][] {
+  return [...leavesOf(change.before)].filter(([path]) => NET.test(`${type}.${path}`) && !OTHER.test(path));
+}
+
+function isUnknown(leaves: ReadonlyMap<string, unknown[]>, path: string): boolean {
+  return [...leaves].some(([other, values]) => `${path}.`.startsWith(`${other}.`) && values.includes(UNKNOWN));
+}
+
+const lastName = (path: string) => path.slice(path.lastIndexOf('.') + 1);
 const isOn = (value: unknown) => ON.test(String(value));
 
 /** Google Cloud writes seconds as `604800s`. */

@@ -6,6 +6,7 @@ import { rulesOfResource } from '../../semantic/network/rules-of.js';
 import { field, isRecord, isUnset } from '../../value/json.js';
 import { leavesOf } from '../../value/leaves.js';
 import { UNKNOWN } from '../../value/show.js';
+import { unknownSafetyNets } from '../destruction/safety-nets.js';
 import type { Draft } from '../draft.js';
 import { valuesAt, weaknessesOf } from './settings.js';
 import type { Surroundings } from './surroundings.js';
@@ -16,7 +17,7 @@ const OUTGOING = /^(?:egress|outbound)/;
 /** Resources whose address or range cannot be the whole internet. */
 const OWN_ADDRESSES = /(?:^|\.)[a-z]+_\w*(?:vpc|subnet|subnetwork|network|eip|address|ip|instance|gateway|server)\./;
 
-/** Findings for firewall rules and security settings that the configuration sets to a value known only after apply. */
+/** Findings for firewall rules, security settings and safety nets whose configured value is known only after apply. */
 export function unknownFindings(items: readonly Reviewed[], around: Surroundings, masker: Masker): Draft[] {
   return items.flatMap((item): Draft[] => {
     const { raw, after, change } = item;
@@ -25,14 +26,14 @@ export function unknownFindings(items: readonly Reviewed[], around: Surroundings
     const isWritten = (name: string) =>
       (change.kind === 'update' && field(raw.change.before, name) !== undefined) ||
       around.isWritten(raw, name) === true;
-    const names = [...inFirewall(item, around), ...inSettings(item)].filter(isWritten);
+    const names = [...inFirewall(item, around), ...inSettings(item), ...unknownSafetyNets(item)].filter(isWritten);
     if (names.length === 0) return [];
     const what = listed([...new Set(names)].map((name) => masker.text(name)));
     return [
       {
         code: 'QRV-VALUE-UNKNOWN',
         address: change.address,
-        title: say`cannot tell what it exposes: ${what} is known only after apply`,
+        title: say`cannot tell whether it is safe: ${what} is known only after apply`,
         cure: say`Check where the value comes from, or apply that first and plan again.`,
       },
     ];

@@ -122,6 +122,17 @@ describe('a value that is unknown until the apply', () => {
     expect(found(change, from(address, attribute, reference)).includes('QRV-VALUE-UNKNOWN')).toBe(isReported);
   });
 
+  it.each([
+    ['aws_db_instance', 'backup_retention_period', 7, ['QRV-VALUE-UNKNOWN']],
+    ['aws_dynamodb_table', 'point_in_time_recovery', [{ enabled: true }], ['QRV-VALUE-UNKNOWN']],
+    ['aws_dynamodb_table', 'point_in_time_recovery', [{ enabled: false }], []],
+    ['aws_backup_plan', 'version', 'ZjQ2', []],
+  ])('may switch off a safety net: %s, %s was %j', (type, attribute, before, expected) => {
+    expect(found(update(`${type}.a`, { [attribute]: before }, {}, { unknown: { [attribute]: true } }))).toEqual(
+      expected,
+    );
+  });
+
   it('is reported in an update, where the cloud fills nothing in', () => {
     const change = update('aws_security_group.a', { ingress: [] }, {}, { unknown: { ingress: true } });
     expect(found(change)).toEqual(['QRV-VALUE-UNKNOWN']);
