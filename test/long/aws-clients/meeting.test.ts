@@ -1,7 +1,14 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { CreateSubnetCommand, CreateVpcCommand, DescribeImagesCommand, RunInstancesCommand } from '@aws-sdk/client-ec2';
+import {
+  AuthorizeSecurityGroupIngressCommand,
+  CreateSecurityGroupCommand,
+  CreateSubnetCommand,
+  CreateVpcCommand,
+  DescribeImagesCommand,
+  RunInstancesCommand,
+} from '@aws-sdk/client-ec2';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod';
@@ -85,12 +92,22 @@ describe.runIf(HAS_MACHINES)('an instance with a real machine behind it', () => 
       members: networks,
       balancers: [...networks, '10.20.0.0/20'],
     };
+    const group = { VpcId: Vpc?.VpcId, GroupName: 'machines', Description: 'SSH for operators' };
+    const { GroupId = '' } = await front.send(new CreateSecurityGroupCommand(group));
+    const ssh = {
+      IpProtocol: 'tcp',
+      FromPort: 22,
+      ToPort: 22,
+      IpRanges: access.operators.map((CidrIp) => ({ CidrIp })),
+    };
+    await front.send(new AuthorizeSecurityGroupIngressCommand({ GroupId, IpPermissions: [ssh] }));
     const Tags = Object.entries(tags).map(([name, Value]) => ({ Key: `quorate:${name}`, Value }));
     const order = {
       MinCount: 1,
       MaxCount: 1,
       ImageId: ami?.ImageId ?? '',
       SubnetId: Subnet?.SubnetId ?? '',
+      SecurityGroupIds: [GroupId],
       DisableApiTermination: true,
       UserData: Buffer.from(JSON.stringify({ ...tags, role: 'member', access })).toString('base64'),
       TagSpecifications: [{ ResourceType: 'instance' as const, Tags }],

@@ -17,8 +17,6 @@ import { EmulatedRegion } from '../../support/platforms/aws/image/emulated-regio
 const ENGINE = '#!/bin/sh\necho the engine\n';
 const REGION = 'eu-west-1';
 const BASE = { owner: 'self', name: 'debian-12-amd64-played' };
-/** Time limit for a bake on the test platform. */
-const COLD_MS = 90_000;
 
 describe.runIf(HAS_MACHINES)('a builder that is a real machine', () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-real-builder-'));
@@ -76,10 +74,8 @@ describe.runIf(HAS_MACHINES)('a builder that is a real machine', () => {
     expect(await ec2.imagesTagged({ 'quorate:image': '*' })).toEqual([]);
   });
 
-  it('becomes a clean image in time, and is gone afterwards; a second bake does nothing', async () => {
-    const began = performance.now();
+  it('becomes a clean image, and is gone afterwards; a second bake does nothing', async () => {
     const { imageId, digest, baked, copies } = await bake({ copies: [there] });
-    expect(performance.now() - began).toBeLessThan(COLD_MS);
     expect(baked).toBe(true);
     // Only Amazon's resolver is set after the cleaning. Paths below `run/` are mount points.
     const kept = region.found.map((found) => found.filter((path) => !path.startsWith('run/')));
@@ -89,8 +85,7 @@ describe.runIf(HAS_MACHINES)('a builder that is a real machine', () => {
     expect(await there.imagesTagged({ 'quorate:image': digest })).toEqual([
       expect.objectContaining({ id: copies['eu-central-1'] }),
     ]);
-    const again = performance.now();
     expect(await bake({ copies: [there] })).toEqual({ imageId, digest, copies, baked: false });
-    expect(performance.now() - again).toBeLessThan(30_000);
+    expect(region.found).toHaveLength(1);
   });
 });

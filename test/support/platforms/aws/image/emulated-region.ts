@@ -64,6 +64,8 @@ export class EmulatedRegion {
       case 'CreateImage':
         this.found.push(await findings(this.machines.get(id)?.builder.root ?? ''));
         return (await this.#names.make(question, pass)).answer;
+      case 'DescribeImages':
+        return asRegistered(await pass(question));
       case 'CopyImage':
         return (await this.#names.make(question, pass)).answer;
       default:
@@ -102,6 +104,15 @@ export class EmulatedRegion {
     this.machines.delete(id);
     if (machine) await nspawnBuilders.remove(machine.home);
   }
+}
+
+/** The emulator ignores the architecture and root device of `RegisterImage`. All images here have those of Debian's. */
+function asRegistered({ body, status }: Answer): Answer {
+  const described = body
+    .toString()
+    .replace(/<architecture\s*\/>|<architecture>[^<]*<\/architecture>/g, '')
+    .replace(/<rootDeviceName>[^<]*/g, '<architecture>x86_64</architecture><rootDeviceName>/dev/xvda');
+  return { ...xml(described), status };
 }
 
 function xml(body: string): Answer {
