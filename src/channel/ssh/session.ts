@@ -72,7 +72,8 @@ export class SshSession {
     const { Client } = (await import('ssh2')).default;
     const { host, port = SSH_PORT, dial } = target;
     const socket = dial ? await dial() : connect({ host, port, noDelay: true });
-    const client = new Client();
+    // A failed login emits several errors, and over a tunnel before the first one is caught below.
+    const client = new Client().on('error', () => undefined);
     let refusal: QuorateError | undefined;
     const hostVerifier = (presented: Buffer): boolean => {
       refusal = refuse(presented);
@@ -94,7 +95,6 @@ export class SshSession {
       client.off('close', hungUp);
       return new SshSession(client, socket);
     } catch (error) {
-      client.on('error', () => undefined);
       client.destroy();
       socket.destroy();
       throw refusal ?? notAuthenticated(target, error) ?? error;

@@ -1,7 +1,9 @@
+import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { SshPool } from '../../../../../src/channel/index.js';
+import { newSshKeyPair, SshPool } from '../../../../../src/channel/index.js';
 import { tunnelAddress, webSocketStream } from '../../../../../src/cloud-clients/aws/sdk-tunnel.js';
 import { tunnelServer } from '../../../../support/aws/tunnel-server.js';
 import { HAS_SSHD, Sshd } from '../../../../support/channel/sshd.js';
@@ -64,6 +66,28 @@ describe('a tunnel through an Instance Connect endpoint', () => {
       });
     },
   );
+
+  it.each([
+    ['says nothing', () => undefined],
+    ['hangs up', (socket: Socket) => socket.end()],
+  ])('to a machine that %s fails the request, and not the process', async (_, behave) => {
+    const machine = createTcpServer(behave).listen(0, '127.0.0.1');
+    await once(machine, 'listening');
+    const tunnels = await tunnelServer((machine.address() as AddressInfo).port);
+    onTestFinished(() => {
+      tunnels.close();
+      machine.close();
+    });
+    const { privateKey, publicKey: hostKey } = await newSshKeyPair('test');
+    const target = {
+      host: '10.20.1.17',
+      user: 'operator',
+      privateKey,
+      hostKey,
+      dial: () => webSocketStream(tunnels.url),
+    };
+    await expect(new SshPool().engine(target, '/agent.sock')).rejects.toThrow(/handshake/);
+  });
 
   it('fails with an error that says so when it does not open', async () => {
     await expect(webSocketStream(new URL('ws://127.0.0.1:9/openTunnel'))).rejects.toThrow(
