@@ -1,4 +1,4 @@
-/** The work was cut short because Terraform was stopped. */
+/** The work was cut short because Terraform was stopped, or after an uncaught error. */
 export class Interrupted extends Error {
   override readonly name = 'Interrupted';
 

@@ -89,7 +89,21 @@ async function serve(
   await new Promise<void>((resolve, reject) => {
     server.bindAsync(`unix:${socket}`, credentials, (error) => (error ? reject(error) : resolve()));
   });
+  reportCrashes(inFlight, exit);
   return socket;
+}
+
+/**
+ * Treats an uncaught error as an interrupt. If it ended the process, Terraform would only say that the plugin did not
+ * respond, and the journal and the lock would stay open.
+ */
+function reportCrashes(inFlight: InFlight, exit: () => void): void {
+  process.on('uncaughtException', (error: unknown) => {
+    process.stderr.write(`${error instanceof Error ? error.stack : reasonOf(error)}\n`);
+    inFlight.interrupt(`a bug in Quorate (${reasonOf(error)}). Run the command again, and please report it`);
+    // In case the error also keeps Terraform from getting an answer.
+    setTimeout(exit, WIND_DOWN_MS);
+  });
 }
 
 function addServices(

@@ -115,6 +115,15 @@ describe('an interrupted provider', () => {
     await logged('wound-down create');
   });
 
+  it('reports an uncaught error to Terraform, and lets the work wind down', async () => {
+    const { client } = await toy.start();
+    const { answer, provider } = await hang(client);
+    process.kill(provider, 'SIGUSR2');
+    const summary = expect.stringContaining('a bug in Quorate (told to crash)');
+    expect((await answer).diagnostics).toMatchObject([{ severity: 'ERROR', summary }]);
+    await logged('wound-down create');
+  });
+
   it('aborts, winds down and ends when Terraform is gone', async () => {
     const { child, client } = await toy.start('"$@" & wait');
     const { provider } = await hang(client);

@@ -16,4 +16,8 @@ const toy = defineProvider({
   resources: toyResources,
 });
 
+process.on('SIGUSR2', () => {
+  throw new Error('told to crash');
+});
+
 void serveProvider(toy);
