@@ -48,7 +48,10 @@ describe.runIf(HAS_MACHINES)('an instance with a real machine behind it', () => 
     await run(image, operator.publicKey);
     const program = path.join(import.meta.dirname, '../../support/aws/platform', 'operator.ts');
     const command = ['netns', 'exec', world.network.operators, process.execPath, '--import', 'tsx', program];
-    const { stdout } = await execa('ip', [...command, 'prod', key, REGION], { env: world.variables });
+    const options = { env: world.variables, reject: false };
+    const { exitCode, stdout, stderr } = await execa('ip', [...command, 'prod', key, REGION], options);
+    expect(world.failures).toEqual([]);
+    expect(exitCode, stderr).toBe(0);
     told = said.parse(JSON.parse(stdout));
   }, LONG_MS);
   afterAll(async () => {

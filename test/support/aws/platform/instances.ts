@@ -138,8 +138,12 @@ export class Instances {
   /** Adapts a machine to the emulator, where the address is set from outside instead of being requested. */
   async #settle(root: string): Promise<void> {
     await this.#knowServices(root);
-    for (const kind of ['service', 'socket'])
-      await symlink('/dev/null', join(root, `etc/systemd/system/systemd-networkd.${kind}`));
+    for (const kind of ['service', 'socket']) {
+      const unit = join(root, `etc/systemd/system/systemd-networkd.${kind}`);
+      // An image that was baked for containers has masked it already.
+      await rm(unit, { force: true });
+      await symlink('/dev/null', unit);
+    }
     const folder = join(root, 'etc/systemd/system/quorate-agent.service.d');
     await mkdir(folder, { recursive: true });
     await writeFile(join(folder, 'emulator.conf'), `[Service]\nEnvironment=NODE_EXTRA_CA_CERTS=/${AUTHORITIES}\n`);
