@@ -63,10 +63,14 @@ export function tailOf(path: string, bytes = TAIL_BYTES): string {
   return (tail ?? '').split('\n').map(standard).join('\n');
 }
 
-/** The last error in the log, or null. */
+/** The engines' logger writes a value of several lines below its entry: `  error=`, then each line after `  | `. */
+const CONTINUATION = /(?:\n {2}(?:\| ?|(?=\w+=)))+/g;
+
+/** The last error in the log as one line, or null. */
 export function lastErrorLine(path: string): string | null {
   return (
     tailOf(path)
+      .replace(CONTINUATION, ' ')
       .split('\n')
       .filter((line) => COMPLAINT.test(line))
       .at(-1)

@@ -82,6 +82,13 @@ describe('the last error line', () => {
     expect(last(`[ERROR] older\n${line}\n[INFO] goes on\n`)).toBe(line);
   });
 
+  it('includes a cause that the engine writes on the following lines', () => {
+    const entry = ['[ERROR] core: failed to join:', '  error=', '  | no answer.', '  | ', '  | Code: 400', '  '];
+    expect(last(`${entry.join('\n')}\n[INFO] goes on\n`)).toBe(
+      '[ERROR] core: failed to join: error= no answer. Code: 400',
+    );
+  });
+
   it('is searched at the end of a long log only, and cut to 500 characters', () => {
     expect(last(`[ERROR] ancient\n${'[INFO] x\n'.repeat(2_000)}`)).toBeNull();
     expect(last(`[ERROR] ${'x'.repeat(2_000)}\n`)).toHaveLength(500);
