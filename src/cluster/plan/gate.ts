@@ -83,11 +83,17 @@ function overdue(situation: Situation, id: string): string | null {
   return `it did not pass verification within ${Math.round(gateTime(situation) / 1000)} s: ${lastState(situation, id)}`;
 }
 
-/** Whether a member ran out of time at its gate. The time starts again whenever the node comes nearer to the leader. */
+/**
+ * Whether a member ran out of time at its gate. The time starts again whenever the node comes nearer to the leader, and
+ * when its test write succeeds: the remaining steps are the deploy's, which may be slow.
+ */
 export function isLate(situation: Situation, id: string): boolean {
-  const { memberSince, nearest } = factsOf(situation, id);
+  const { memberSince, nearest, writeProvenAt } = factsOf(situation, id);
   if (memberSince === null) return false;
-  return situation.now - Math.max(memberSince, nearest?.at ?? memberSince) > gateTime(situation);
+  return (
+    situation.now - Math.max(memberSince, nearest?.at ?? memberSince, writeProvenAt ?? memberSince) >
+    gateTime(situation)
+  );
 }
 
 function lastState(situation: Situation, id: string): string {
@@ -99,6 +105,7 @@ function lastState(situation: Situation, id: string): string {
   if (report.sealed) return `it is sealed${withReason(report)}`;
   const lag = lagOf(node, situation.observed);
   if (!isInSync(node, situation.observed)) return `it is ${lag ?? 'an unknown number of'} entries behind the leader`;
+  if (report.admitted && isTrusted(situation, id)) return `it has no vote yet (load balancer target: ${node.target})`;
   return `its health code is ${report.healthCode ?? 'unknown'}`;
 }
 

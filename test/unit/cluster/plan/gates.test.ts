@@ -83,6 +83,22 @@ describe('a new node is trusted (law 5)', () => {
   });
 });
 
+describe('a new node that a slow deploy verified late', () => {
+  const verified = (ago: number) =>
+    NEW.reduce(
+      (seen, id) => withNode(seen, id, { target: 'healthy' }),
+      joined({ memberSince: NOW - 200_000, writeProvenAt: NOW - ago }, { admitted: true }, 600),
+    );
+
+  test('gets its vote', () => {
+    expect(decided(WANTED, verified(90_000))).toBe('release');
+  });
+
+  test('is still removed if it does not get one in time', () => {
+    expect(decided(WANTED, verified(121_000))).toBe('roll-back a-2 b-2 c-2');
+  });
+});
+
 describe('a new node that has much to load', () => {
   const behind = (nearest: NodeFacts['nearest']) =>
     joined({ memberSince: NOW - 200_000, inSyncSince: null, nearest }, { appliedIndex: 100 }, 600);
