@@ -25,7 +25,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(folder).toSorted()) hash.update(readFileSync(path.join(folder, name)));
   expect(hash.digest('hex')).toMatchInlineSnapshot(
-    `"ba68a06c7d5fe784ccdf19c0fe977b0bfc7690616eab805aca8169686f700198"`,
+    `"09e587b1de411a38eed21f981a1c5646cb19ad51dea45fad9c37576a7e293b68"`,
   );
 });
 

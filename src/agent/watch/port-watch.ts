@@ -42,7 +42,8 @@ export class PortWatch {
     const { host, port } = listenerOf(this.node.identity.address, 'cluster');
     const isClosed = await isBindable(host, [port]);
     this.#closedLooks = isClosed ? this.#closedLooks + 1 : 0;
-    const isMissing = this.#closedLooks >= CLOSED_LOOKS;
+    // When the other program has just left, the node must not count as healthy until the second check.
+    const isMissing = this.#closedLooks >= (this.node.faults.has('port-taken') ? 1 : CLOSED_LOOKS);
     const closed = `its engine does not listen on ${host}:${port}, which was in use when it started`;
     noteFault(this.node, 'port', isMissing ? closed : null);
     const isTaken = !isClosed && this.#isTaken(own);
