@@ -11,6 +11,13 @@ import { fewestLive, VoterWatch } from '../../support/labs/voter-watch.js';
 
 const GOOD = 'engine-as-released';
 const ENGINE = 'engine-of-the-image';
+const SEALS = /\{\{#each seals\}\}.*?\{\{\/each\}\}/s;
+const UNREACHABLE_SEAL = `seal "transit" {
+  address    = "https://127.0.0.1:9"
+  token      = "unused"
+  key_name   = "unseal"
+  mount_path = "transit/"
+}`;
 
 interface BadImage {
   readonly what: string;
@@ -28,12 +35,12 @@ const IMAGES: readonly BadImage[] = [
   {
     what: 'that cannot reach its seal',
     finding: /silent for 30 s \(.*seal/i,
-    spoil: (lab) => editTemplate(lab, (text) => text.replace('{{quote this.value}}', '"{{this.value}}9"')),
+    spoil: (lab) => editTemplate(lab, (text) => text.replace(SEALS, UNREACHABLE_SEAL)),
   },
   {
     what: 'that is sealed by shares instead of the seal of the stack',
     finding: /its seal is shamir, expected transit/,
-    spoil: (lab) => editTemplate(lab, (text) => text.replace(/\{\{#each seals\}\}.*?\n\}\n\{\{\/each\}\}/s, '')),
+    spoil: (lab) => editTemplate(lab, (text) => text.replace(SEALS, '')),
   },
   {
     what: 'with an engine of another version than it says',
