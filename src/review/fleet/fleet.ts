@@ -16,7 +16,7 @@ export interface Fleet {
 /** The clusters that a plan touches, or knows of from the prior state. */
 export function fleetsOf(plan: PlanDocument): Fleet[] {
   const facts = [
-    ...(plan.resource_changes ?? []).filter(canBelong).map((raw) => factOf(raw)),
+    ...(plan.resource_changes ?? []).filter((raw) => canBelong(raw) && !isGone(raw)).map((raw) => factOf(raw)),
     ...resourcesOutside(plan)
       .filter(canBelong)
       .map((raw) => factOf(raw, true)),
@@ -39,6 +39,11 @@ export function fleetsOf(plan: PlanDocument): Fleet[] {
 /** Rules out most objects of a large plan before anything else is read from them. */
 function canBelong(raw: ResourceChange): boolean {
   return raw.mode !== 'data' && (raw.type === 'quorate_cluster' || canBePart(raw.type) || isMachine(raw));
+}
+
+/** Terraform plans no action for a deposed object that its refresh did not find. */
+function isGone({ deposed, change }: ResourceChange): boolean {
+  return deposed != null && change.actions.join() === 'no-op';
 }
 
 /** Types that are looked up in the prior state when the plan leaves them out. */

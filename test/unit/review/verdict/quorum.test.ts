@@ -265,6 +265,15 @@ describe('the load balancer', () => {
     expect(review.findings.filter(({ code }) => code === 'QRV-BALANCER-STALE')).toHaveLength(3);
   });
 
+  it('keeps nothing by objects of a failed replacement that are already gone', () => {
+    const gone = blueGreen()
+      .filter(({ actions }) => actions.length === 2)
+      .map(({ address }): SyntheticChange => ({ address, actions: ['no-op'], deposed: '12345678' }));
+    const review = reviewSynthetic([...blueGreen(), ...gone]);
+    expect(review.exit_code).toBe(2);
+    expect(review.quorum).toEqual(reviewSynthetic(blueGreen()).quorum);
+  });
+
   it('needs approval when new machines are not attached', () => {
     const review = reviewSynthetic(
       edited(blueGreen(), 'quorate_attachment', (one) => destroy(one.address, one.before)),
