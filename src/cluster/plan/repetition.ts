@@ -34,10 +34,11 @@ export class Repetition {
    * @returns why the convergence has to end here; null when it continues
    */
   judge(observed: Observed, steps: readonly Step[]): PlanProblem | null {
+    const counted = steps.filter(isCounted);
+    if (counted.length === 0 && this.#unchanged.size === 0) return null;
     const look = pictureOf(observed);
     if (look !== this.#look) this.#unchanged.clear();
     this.#look = look;
-    const counted = steps.filter((step) => isMutating(step) && !ENDED_BY_TIME.includes(step.type));
     const again = counted.find((step) => {
       const times = this.#unchanged.get(nameOf(step)) ?? 0;
       const inAll = this.#inAll.get(`${nameOf(step)} ${look}`) ?? 0;
@@ -48,6 +49,7 @@ export class Repetition {
 
   /** Counts a step that was carried out. A step that failed may be tried again. */
   done(step: Step): void {
+    if (!isCounted(step)) return;
     for (const [counts, key] of [
       [this.#unchanged, nameOf(step)],
       [this.#inAll, `${nameOf(step)} ${this.#look}`],
@@ -55,6 +57,10 @@ export class Repetition {
       counts.set(key, (counts.get(key) ?? 0) + 1);
     }
   }
+}
+
+function isCounted(step: Step): boolean {
+  return isMutating(step) && !ENDED_BY_TIME.includes(step.type);
 }
 
 function problemOf(step: Step): PlanProblem {
