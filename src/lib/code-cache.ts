@@ -1,5 +1,5 @@
 import { isAscii } from 'node:buffer';
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { homedir } from 'node:os';
 import path from 'node:path';
@@ -7,7 +7,7 @@ import { cachedDataVersionTag, deserialize, serialize } from 'node:v8';
 import { Script } from 'node:vm';
 import { hexSha256 } from './checksum.js';
 
-/** Number of newest entries to keep. The others are deleted, because a developer's bundles change all the time. */
+/** Number of most recently used entries to keep. Every release, and every change of a checkout, adds new ones. */
 const KEPT_ENTRIES = 24;
 
 /** V8's code for the parts of a program, by the hash of their source: V8 itself only checks its length. */
@@ -71,7 +71,9 @@ function hashOf(content: Uint8Array | string): string {
 function readOwn(entry: string): Code {
   try {
     const owners = [statSync(path.dirname(entry)).uid, statSync(entry).uid];
-    return new Map(owners.every((owner) => owner === process.getuid?.()) ? deserialize(readFileSync(entry)) : []);
+    if (owners.some((owner) => owner !== process.getuid?.())) return new Map();
+    utimesSync(entry, new Date(), new Date());
+    return new Map(deserialize(readFileSync(entry)));
   } catch {
     return new Map();
   }

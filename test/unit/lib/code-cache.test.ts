@@ -113,8 +113,14 @@ describe('the launcher', () => {
     expect(run('console.log("ok")')).toEqual({ stdout: 'ok\n', status: 0 });
   });
 
-  it('keeps only the newest entries', () => {
-    for (let version = 0; version < 26; version += 1) run(`console.log(${version})`);
+  it('keeps only the entries that were used last', () => {
+    run('console.log("often")');
+    const [often] = entries();
+    for (let version = 0; version < 25; version += 1) {
+      if (version === 20) run('console.log("often")');
+      run(`console.log(${version})`);
+    }
     expect(entries()).toHaveLength(24);
+    expect(entries()).toContain(often);
   });
 });
