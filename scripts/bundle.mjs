@@ -45,7 +45,7 @@ const PEERS = ['cdktf', 'constructs'];
 /** The CDKTF app, in a bundle of its own: it changes most, and a mistake in it must not break the commands. */
 const STACKS = { stacks: 'stacks/main.ts' };
 /** Sources of the programs. Programs that are older than any of them are bundled again. */
-const SOURCES = ['src', 'templates', 'engines', 'scripts', 'package-lock.json'];
+const SOURCES = ['src', 'engines', 'scripts', 'package-lock.json'];
 /** The stacks are older than their sources, too, when the programs had to be bundled again. */
 const STACK_SOURCES = ['stacks', 'dist/stamp'];
 
@@ -109,9 +109,9 @@ function isMadeOf(file, sources) {
   return made !== undefined && made >= Math.max(...sources.map((source) => newestChange(join(root, source))));
 }
 
-/** Whether the programs are at least as new as everything they are made of. */
+/** Whether the programs and assets are at least as new as everything they are made of. */
 export function isFresh() {
-  return isMadeOf(stamp, SOURCES);
+  return isMadeOf(stamp, [...SOURCES, 'templates']);
 }
 
 /** Bundles the programs again if needed. Ends the process if they do not compile; esbuild has printed where. */
@@ -155,6 +155,28 @@ async function bundleStacks() {
 
 /** Bundles the programs into dist, which is only replaced when everything is complete. */
 async function bundle() {
+  // Sources that change meanwhile count as newer than the bundle.
+  const started = new Date();
+  const draft = join(root, `dist.${process.pid}`);
+  removeAbandoned();
+  try {
+    if (isMadeOf(stamp, SOURCES)) copyPrograms(draft);
+    else await buildPrograms(draft);
+    collectAssets(draft);
+    writeFileSync(join(draft, 'stamp'), '');
+    utimesSync(join(draft, 'stamp'), started, started);
+    replaceDist(draft);
+  } finally {
+    rmSync(draft, { recursive: true, force: true });
+  }
+}
+
+/** Templates are read at run time, so the programs need not be built again when only they have changed. */
+function copyPrograms(draft) {
+  cpSync(dist, draft, { recursive: true, filter: (file) => ![stacks, join(dist, 'assets')].includes(file) });
+}
+
+async function buildPrograms(draft) {
   const [
     { build },
     { dynamicCommonJs },
@@ -174,61 +196,49 @@ async function bundle() {
     import('./setup/as-scripts.mjs'),
     import('./setup/pure-sources.mjs'),
   ]);
-  // Sources that change meanwhile count as newer than the bundle.
-  const started = new Date();
-  const draft = join(root, `dist.${process.pid}`);
-  removeAbandoned();
-  try {
-    const made = await Promise.all([
-      build({ ...OPTIONS, entryPoints: PROGRAMS, outdir: draft }),
-      build({ ...OPTIONS, entryPoints: LAUNCHERS, outdir: draft, plugins: [pureSources] }),
-      // Keeping names would cost an object per function.
+  const made = await Promise.all([
+    build({ ...OPTIONS, entryPoints: PROGRAMS, outdir: draft }),
+    build({ ...OPTIONS, entryPoints: LAUNCHERS, outdir: draft, plugins: [pureSources] }),
+    // Keeping names would cost an object per function.
+    build({
+      ...REQUIRING,
+      keepNames: false,
+      entryPoints: AGENT,
+      outdir: join(draft, 'agent'),
+      plugins: [agentParts, pureSources],
+    }),
+    ...partSources.map(([name, contents]) =>
       build({
         ...REQUIRING,
-        keepNames: false,
-        entryPoints: AGENT,
-        outdir: join(draft, 'agent'),
-        plugins: [agentParts, pureSources],
+        stdin: { contents, resolveDir: root },
+        outfile: join(draft, 'agent', `${name}.cjs`),
       }),
-      ...partSources.map(([name, contents]) =>
-        build({
-          ...REQUIRING,
-          stdin: { contents, resolveDir: root },
-          outfile: join(draft, 'agent', `${name}.cjs`),
-        }),
-      ),
-      build({ ...REQUIRING, entryPoints: SCRIPTS, outdir: draft }),
-      build({
-        ...OPTIONS,
-        entryPoints: COMMAND,
-        outdir: join(draft, 'quorate'),
-        outExtension: SCRIPT_OPTIONS.outExtension,
-        splitting: true,
-        banner: {},
-        define: {},
-        write: false,
-        plugins: [dynamicCommonJs, pureSources],
-      }).then(asScripts),
-      build({
-        ...SCRIPT_OPTIONS,
-        minify: false,
-        external: [...OPTIONS.external, ...PEERS],
-        banner: { js: `require('../../bin/node-version.cjs');\n${SCRIPT_OPTIONS.banner.js}` },
-        entryPoints: LIBRARY,
-        outdir: join(draft, 'library'),
-        plugins: [onDemandAws],
-      }),
-      writeDeclarations(join(root, LIBRARY.index), join(draft, 'library')),
-    ]);
-    const metafiles = made.flatMap((result) => result?.metafile ?? []);
-    writeFileSync(join(draft, 'THIRD-PARTY-LICENSES.txt'), licencesOf(metafiles, root));
-    collectAssets(draft);
-    writeFileSync(join(draft, 'stamp'), '');
-    utimesSync(join(draft, 'stamp'), started, started);
-    replaceDist(draft);
-  } finally {
-    rmSync(draft, { recursive: true, force: true });
-  }
+    ),
+    build({ ...REQUIRING, entryPoints: SCRIPTS, outdir: draft }),
+    build({
+      ...OPTIONS,
+      entryPoints: COMMAND,
+      outdir: join(draft, 'quorate'),
+      outExtension: SCRIPT_OPTIONS.outExtension,
+      splitting: true,
+      banner: {},
+      define: {},
+      write: false,
+      plugins: [dynamicCommonJs, pureSources],
+    }).then(asScripts),
+    build({
+      ...SCRIPT_OPTIONS,
+      minify: false,
+      external: [...OPTIONS.external, ...PEERS],
+      banner: { js: `require('../../bin/node-version.cjs');\n${SCRIPT_OPTIONS.banner.js}` },
+      entryPoints: LIBRARY,
+      outdir: join(draft, 'library'),
+      plugins: [onDemandAws],
+    }),
+    writeDeclarations(join(root, LIBRARY.index), join(draft, 'library')),
+  ]);
+  const metafiles = made.flatMap((result) => result?.metafile ?? []);
+  writeFileSync(join(draft, 'THIRD-PARTY-LICENSES.txt'), licencesOf(metafiles, root));
 }
 
 /** Removes what killed runs of this script have left. */

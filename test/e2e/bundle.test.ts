@@ -1,9 +1,11 @@
 import { isAscii } from 'node:buffer';
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { sha256 } from '../support/image/assets.js';
 import { Lab } from '../support/labs/lab.js';
+import { changeImage } from '../support/labs/other-image.js';
 
 const lab = Lab.create({ label: 'bundle' });
 const synth = (variables = {}) => lab.run(process.execPath, ['scripts/synth.mjs'], { variables });
@@ -49,6 +51,17 @@ test('no program that runs from kept code calls import(), which Node.js 20 canno
       name,
     ).toBeNull();
   }
+});
+
+test('a changed template reaches the assets, and no program is built again', async () => {
+  const read = (file: string) => readFileSync(path.join(lab.folder, file), 'utf8');
+  const template = 'templates/engine.hcl.hbs';
+  appendFileSync(path.join(lab.folder, 'dist/metadata.mjs'), '// kept\n');
+  changeImage(lab);
+  expect((await synth()).exitCode).toBe(0);
+  expect(read(`dist/assets/${template}`)).toBe(read(template));
+  expect(JSON.parse(read('dist/assets/assets.json')).files[template]).toBe(sha256(read(template)));
+  expect(read('dist/metadata.mjs')).toContain('// kept');
 });
 
 test('a syntax error in a stack is reported with its line and no stack trace, and commands still work', async () => {
