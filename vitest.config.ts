@@ -11,6 +11,7 @@ import { EVERYTHING } from './test/support/everything.js';
 
 // No test asks the vendors for their releases. Workers and the programs that they start inherit this.
 process.env['QUORATE_ENGINE_NEWS'] = 'off';
+process.env['CHECKPOINT_DISABLE'] = '1';
 
 await installAwsBindings();
 await provideTerraform();

@@ -1,14 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
 import { onTestFinished } from 'vitest';
 import type { MachineSpec } from '../../../src/drivers/index.js';
+import { bundled } from '../lib/bundled.js';
 
-const SCRIPT = fileURLToPath(new URL('create-machine.ts', import.meta.url));
+const SCRIPT = new URL('create-machine.ts', import.meta.url);
 
 /** Creates a machine in another process, as the provider of another deploy would. */
 export function createElsewhere(root: string, spec: MachineSpec) {
-  const child = spawn(process.execPath, ['--import', 'tsx', SCRIPT, root, JSON.stringify(spec)]);
+  const child = spawn(process.execPath, [bundled(SCRIPT), root, JSON.stringify(spec)]);
   onTestFinished(() => void child.kill('SIGKILL'));
   return {
     child,

@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { onTestFinished } from 'vitest';
+import { onTestFinished, vi } from 'vitest';
+import * as built from '../../../src/image/assets.js';
 
 export const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
 
@@ -18,6 +19,13 @@ export const FILES = {
     engines: [locked('1.21.4', 'dd'), locked('1.21.1', 'aa', 'bb'), locked('1.19.0', 'cc')],
   }),
 };
+
+/** Until the test file ends, constructs use the folder that the test assigns to `assets`, instead of the built one. */
+export function replaceAssets(): { assets: string } {
+  const folder = { assets: '' };
+  vi.spyOn(built, 'assetsFolder').mockImplementation(() => folder.assets);
+  return folder;
+}
 
 /** A folder of built assets with these files, removed when the test is over. */
 export function assetsWith(change: Readonly<Record<string, string>> = {}): string {

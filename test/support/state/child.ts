@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { onTestFinished } from 'vitest';
+import { bundled } from '../lib/bundled.js';
 
 /** Runs a script of this folder in a process of its own, and can wait for lines of its output. */
 export class Child {
@@ -10,8 +10,7 @@ export class Child {
   private readonly process: ChildProcess;
 
   constructor(script: string, ...args: string[]) {
-    const path = fileURLToPath(new URL(script, import.meta.url));
-    const started = spawn(process.execPath, ['--import', 'tsx', path, ...args], {
+    const started = spawn(process.execPath, [bundled(new URL(script, import.meta.url)), ...args], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     createInterface({ input: started.stdout }).on('line', (line) => this.lines.push(line));
@@ -35,7 +34,7 @@ export class Child {
     return this.process.exitCode;
   }
 
-  /** The first line that begins with this text; waits up to ten seconds for it. */
+  /** The first line that begins with this text; waits up to a minute for it. */
   async line(start: string): Promise<string> {
     const deadline = performance.now() + 60_000;
     for (;;) {

@@ -1,10 +1,9 @@
 import { App, TerraformStack, Testing } from 'cdktf';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { Custody, Engine, HaCluster, type HaClusterProps, Platform } from '../../../src/constructs/index.js';
-import { assetsWith, locked } from '../../support/image/assets.js';
+import { assetsWith, locked, replaceAssets } from '../../support/image/assets.js';
 
-const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
+const folder = replaceAssets();
 
 const followers = { zones: ['dc-2'] };
 

@@ -1,5 +1,5 @@
 import { App, TerraformStack, Testing } from 'cdktf';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import {
   Certificate,
   Custody,
@@ -12,10 +12,9 @@ import {
 } from '../../../src/constructs/index.js';
 import { readImageInputs } from '../../../src/image/index.js';
 import { imageDigestOf } from '../../../src/schema/index.js';
-import { assetsWith } from '../../support/image/assets.js';
+import { assetsWith, replaceAssets } from '../../support/image/assets.js';
 
-const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
+const folder = replaceAssets();
 
 type Block = Readonly<Record<string, unknown>>;
 

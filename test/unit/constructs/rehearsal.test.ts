@@ -5,10 +5,10 @@ import { App, S3Backend, TerraformStack } from 'cdktf';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import * as z from 'zod';
 import { Custody, Engine, HaCluster, Platform, Seal, Snapshots } from '../../../src/constructs/index.js';
-import { assetsWith } from '../../support/image/assets.js';
+import { assetsWith, replaceAssets } from '../../support/image/assets.js';
 
-const { folder } = vi.hoisted(() => ({ folder: { assets: '', out: '' } }));
-vi.mock('../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
+const folder = replaceAssets();
+let outdir: string;
 
 const configuration = z.object({
   terraform: z.object({ backend: z.record(z.string(), z.unknown()) }),
@@ -18,13 +18,13 @@ const configuration = z.object({
 const keys = ['gnupg-curve25519', 'gnupg-rsa2048'].map((name) =>
   readFileSync(path.join('test/support/custody/pgp/fixtures', `${name}.asc`), 'utf8'),
 );
-const stackFolder = () => path.join(folder.out, 'stacks', 'prod');
+const stackFolder = () => path.join(outdir, 'stacks', 'prod');
 
 /** The configuration of a production stack with five nodes on AWS, as Terraform would read it. */
 function synth(rehearse: boolean): z.infer<typeof configuration> {
   vi.stubEnv('QUORATE_REHEARSE', rehearse ? '1' : '');
   folder.assets = assetsWith({ 'provider.mjs': 'the provider' });
-  const app = new App({ outdir: folder.out });
+  const app = new App({ outdir });
   const stack = new TerraformStack(app, 'prod');
   new S3Backend(stack, { bucket: 'acme', key: 'prod.tfstate', region: 'eu-west-1' });
   stack.addOverride('terraform.backend.s3.use_lockfile', true);
@@ -41,11 +41,11 @@ function synth(rehearse: boolean): z.infer<typeof configuration> {
 }
 
 beforeEach(() => {
-  folder.out = mkdtempSync(path.join(tmpdir(), 'quorate-rehearsal-'));
+  outdir = mkdtempSync(path.join(tmpdir(), 'quorate-rehearsal-'));
 });
 afterEach(() => {
   vi.unstubAllEnvs();
-  rmSync(folder.out, { recursive: true, force: true });
+  rmSync(outdir, { recursive: true, force: true });
 });
 
 describe('a rehearsal of a cloud environment', () => {

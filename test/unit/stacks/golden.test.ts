@@ -1,9 +1,9 @@
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { ProdStack } from '../../../stacks/prod.js';
-import { assets, RECIPIENTS, removeAssets, synthesise } from './synth.js';
+import { replaceAssets } from '../../support/image/assets.js';
+import { assets, RECIPIENTS, removeAssets, synthesise } from '../../support/stacks/synth.js';
 
-const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
+const folder = replaceAssets();
 
 describe('the stack prod', () => {
   afterAll(() => removeAssets(folder.assets));

@@ -1,12 +1,19 @@
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import * as z from 'zod';
 import { FIGURE, FIGURES_DIMENSION, FIGURES_NAMESPACE, identitySeed } from '../../../src/schema/index.js';
 import { ProdStack } from '../../../stacks/prod.js';
 import { StagingStack } from '../../../stacks/staging.js';
-import { assets, type Block, RECIPIENTS, removeAssets, type Synthesised, synthesise } from './synth.js';
+import { replaceAssets } from '../../support/image/assets.js';
+import {
+  assets,
+  type Block,
+  RECIPIENTS,
+  removeAssets,
+  type Synthesised,
+  synthesise,
+} from '../../support/stacks/synth.js';
 
-const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
+const folder = replaceAssets();
 
 /** Maximum size of user data on EC2. */
 const USER_DATA_LIMIT = 16 * 1024;

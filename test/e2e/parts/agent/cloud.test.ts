@@ -22,6 +22,7 @@ import { playGoogle } from '../../../support/clouds/google/google.js';
 import { PROJECT, REGION } from '../../../support/clouds/google/world.js';
 import { reachedHere } from '../../../support/clouds/here.js';
 import { hasVault, testEngine } from '../../../support/engine/test-engine.js';
+import { EVERYTHING } from '../../../support/everything.js';
 import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 import { until } from '../../../support/until.js';
 
@@ -104,7 +105,7 @@ const CLOUDS = [
 
 const ENGINES = [
   ['openbao', '2.6.2'],
-  ...['1.19.0', '2.0.1'].filter(hasVault).map((version) => ['vault', version] as const),
+  ...(EVERYTHING ? ['1.19.0', '2.0.1'] : []).filter(hasVault).map((version) => ['vault', version] as const),
 ] as const;
 
 describe.each(CLOUDS)(

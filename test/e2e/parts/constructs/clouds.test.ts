@@ -2,7 +2,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { App, TerraformStack } from 'cdktf';
 import { execa } from 'execa';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { Provider } from '../../../../examples/machines/blocks.js';
 import { Custody, Engine, HaCluster, Platform, Seal, Snapshots } from '../../../../src/constructs/index.js';
 import { accountOf } from '../../../../src/platforms/index.js';
@@ -11,11 +11,10 @@ import { HUB } from '../../../support/clouds/azure/world.js';
 import type { Json } from '../../../support/clouds/front.js';
 import { HAS_CLOUD_PROVIDERS, offerCloudProviders, VERSIONS } from '../../../support/clouds/providers.js';
 import { CLOUDS } from '../../../support/clouds/stacks.js';
-import { assetsWith } from '../../../support/image/assets.js';
+import { assetsWith, replaceAssets } from '../../../support/image/assets.js';
 import { temporaryFolder } from '../../../support/state/temporary-folder.js';
 
-const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
+const folder = replaceAssets();
 
 const COMMON = {
   peers: [],

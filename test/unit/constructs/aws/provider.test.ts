@@ -1,11 +1,11 @@
 import { AwsProvider, type AwsProviderConfig } from '@cdktf/provider-aws/lib/provider/index.js';
 import { TerraformStack, Testing } from 'cdktf';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Custody, Engine, HaCluster, Platform } from '../../../../src/constructs/index.js';
-import { assets, RECIPIENTS, removeAssets } from '../../stacks/synth.js';
+import { replaceAssets } from '../../../support/image/assets.js';
+import { assets, RECIPIENTS, removeAssets } from '../../../support/stacks/synth.js';
 
-const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
+const folder = replaceAssets();
 beforeAll(() => {
   folder.assets = assets();
 });

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { TerraformStack } from 'cdktf';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Custody, Engine, HaCluster, Platform, Snapshots } from '../../../../src/constructs/index.js';
 import { needsOf, POLICY_SIZE } from '../../../../src/platforms/aws/permissions/index.js';
 import type { Permissions } from '../../../../src/platforms/aws/permissions/permissions.js';
@@ -8,10 +8,10 @@ import { type StorePlace, storePlace } from '../../../../src/schema/index.js';
 import type { Context } from '../../../support/aws/judge/conditions.js';
 import { readPolicy } from '../../../support/aws/judge/document.js';
 import { judge } from '../../../support/aws/judge/judge.js';
-import { assets, RECIPIENTS, removeAssets, synthesise } from '../../stacks/synth.js';
+import { replaceAssets } from '../../../support/image/assets.js';
+import { assets, RECIPIENTS, removeAssets, synthesise } from '../../../support/stacks/synth.js';
 
-const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
+const folder = replaceAssets();
 
 const PROD: object = JSON.parse(readFileSync(new URL('../../stacks/golden/prod.json', import.meta.url), 'utf8'));
 const STORE = storePlace.parse({

@@ -1,5 +1,5 @@
 import { TerraformStack } from 'cdktf';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   type AwsPlatformProps,
   Certificate,
@@ -10,10 +10,10 @@ import {
   Platform,
   Snapshots,
 } from '../../../../src/constructs/index.js';
-import { assets, RECIPIENTS, removeAssets, type Synthesised, synthesise } from '../../stacks/synth.js';
+import { replaceAssets } from '../../../support/image/assets.js';
+import { assets, RECIPIENTS, removeAssets, type Synthesised, synthesise } from '../../../support/stacks/synth.js';
 
-const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
+const folder = replaceAssets();
 
 const BASE = { region: 'eu-west-1', operators: ['10.1.0.0/24'], breakGlassRole: 'break-glass' };
 const NETWORK = {

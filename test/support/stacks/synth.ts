@@ -4,7 +4,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { App, type TerraformStack, Testing } from 'cdktf';
 import { declaredResources } from '../../../src/schema/resources/index.js';
-import { assetsInto } from '../../support/image/assets.js';
+import { assetsInto } from '../image/assets.js';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -22,7 +22,7 @@ export interface Synthesised {
   readonly blocks: readonly Block[];
 }
 
-const KEYS = fileURLToPath(new URL('../../support/custody/pgp/fixtures', import.meta.url));
+const KEYS = fileURLToPath(new URL('../custody/pgp/fixtures', import.meta.url));
 
 /** Armored public keys of three people. */
 export const RECIPIENTS = ['gnupg-curve25519', 'gnupg-rsa2048', 'gnupg-brainpool'].map((name) =>

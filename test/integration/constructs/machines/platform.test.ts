@@ -2,12 +2,11 @@ import { readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { App, DataResource, Fn, TerraformHclModule, TerraformStack, TerraformVariable } from 'cdktf';
 import type { Construct } from 'constructs';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { Custody, Engine, Entry, HaCluster, Platform, Seal } from '../../../../src/constructs/index.js';
-import { assetsWith } from '../../../support/image/assets.js';
+import { assetsWith, replaceAssets } from '../../../support/image/assets.js';
 
-const { folder } = vi.hoisted(() => ({ folder: { assets: '' } }));
-vi.mock('../../../../src/image/assets.js', () => ({ assetsFolder: () => folder.assets }));
+const folder = replaceAssets();
 
 type Props = Parameters<typeof Platform.machines>[0];
 
