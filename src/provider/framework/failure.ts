@@ -1,4 +1,4 @@
-import { QuorateError, reasonOf, visible } from '../../schema/index.js';
+import { maskShapes, QuorateError, reasonOf, visible } from '../../schema/index.js';
 import type { Diagnostic, PathStep } from '../protocol/index.js';
 
 /** An update that failed after it changed something: the state keeps these computed attributes beside the error. */
@@ -20,7 +20,7 @@ export function failureDiagnostic(error: unknown, doing: string): Diagnostic {
   if (cause instanceof QuorateError) {
     return { severity: 'ERROR', summary: `${cause.code}: ${cause.message}`, detail: cause.cure };
   }
-  return { severity: 'ERROR', summary: reasonOf(cause), detail: `This happened while ${doing}.` };
+  return { severity: 'ERROR', summary: maskShapes(reasonOf(cause)), detail: `This happened while ${doing}.` };
 }
 
 export function diagnostic(

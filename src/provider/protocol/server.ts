@@ -4,7 +4,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
 import { identityOf, isAlive } from '../../lib/index.js';
-import { type HandOver, PROGRESS_FILE, reasonOf, SERVES_PROCESS } from '../../schema/index.js';
+import { type HandOver, maskShapes, PROGRESS_FILE, reasonOf, SERVES_PROCESS } from '../../schema/index.js';
 import { createServerIdentity } from './certificate.js';
 import { serviceDefinition } from './descriptor.js';
 import { InFlight } from './interruption.js';
@@ -99,8 +99,10 @@ async function serve(
  */
 function reportCrashes(inFlight: InFlight, exit: () => void): void {
   process.on('uncaughtException', (error: unknown) => {
-    process.stderr.write(`${error instanceof Error ? error.stack : reasonOf(error)}\n`);
-    inFlight.interrupt(`a bug in Quorate (${reasonOf(error)}). Run the command again, and please report it`);
+    process.stderr.write(`${maskShapes((error instanceof Error && error.stack) || reasonOf(error))}\n`);
+    inFlight.interrupt(
+      `a bug in Quorate (${maskShapes(reasonOf(error))}). Run the command again, and please report it`,
+    );
     // In case the error also keeps Terraform from getting an answer.
     setTimeout(exit, WIND_DOWN_MS);
   });

@@ -11,6 +11,7 @@ import {
   encodeDynamicValue,
   UNKNOWN,
 } from '../../../../src/provider/protocol/index.js';
+import { MASKED } from '../../../../src/schema/index.js';
 import { ToyClient, ToyProcess } from '../../../support/provider/protocol/toy-process.js';
 
 const toy = new ToyProcess();
@@ -115,11 +116,11 @@ describe('an interrupted provider', () => {
     await logged('wound-down create');
   });
 
-  it('reports an uncaught error to Terraform, and lets the work wind down', async () => {
+  it('reports an uncaught error to Terraform without its secrets, and lets the work wind down', async () => {
     const { client } = await toy.start();
     const { answer, provider } = await hang(client);
     process.kill(provider, 'SIGUSR2');
-    const summary = expect.stringContaining('a bug in Quorate (told to crash)');
+    const summary = expect.stringContaining(`a bug in Quorate (told to crash with ${MASKED})`);
     expect((await answer).diagnostics).toMatchObject([{ severity: 'ERROR', summary }]);
     await logged('wound-down create');
   });

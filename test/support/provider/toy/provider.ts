@@ -17,7 +17,7 @@ const toy = defineProvider({
 });
 
 process.on('SIGUSR2', () => {
-  throw new Error('told to crash');
+  throw new Error(`told to crash with hvs.${'a'.repeat(24)}`);
 });
 
 void serveProvider(toy);
