@@ -45,11 +45,7 @@ export function deadlineOf({ timeoutMs, signal }: AgentRequest): AbortSignal {
 }
 
 /** One HTTP request and its whole answer. */
-export async function exchange(
-  way: Way,
-  { method, path, body }: AgentRequest,
-  signal: AbortSignal,
-): Promise<AgentReply> {
+async function exchange(way: Way, { method, path, body }: AgentRequest, signal: AbortSignal): Promise<AgentReply> {
   const json = body !== undefined && { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
   // Node calls `createConnection` only if the option `agent` is not set at all.
   const { status, text } = await httpText({
@@ -61,6 +57,11 @@ export async function exchange(
     signal,
   });
   return { status, body: text === '' ? undefined : JSON.parse(text) };
+}
+
+/** Sends one request over this stream, and destroys it afterwards. */
+export function exchangeOver(stream: Duplex, request: AgentRequest, signal: AbortSignal): Promise<AgentReply> {
+  return exchange({ createConnection: () => stream }, request, signal).finally(() => stream.destroy());
 }
 
 /** The agent's unix socket on this host. */

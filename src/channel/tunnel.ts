@@ -5,7 +5,7 @@ import { Duplex } from 'node:stream';
 import type { Client } from 'ssh2';
 import { endOfOutput } from '../lib/index.js';
 import { reasonOf, TUNNEL_GREETING } from '../schema/index.js';
-import { type AgentChannel, AgentUnreachable, deadlineOf, exchange } from './channel.js';
+import { type AgentChannel, AgentUnreachable, deadlineOf, exchangeOver } from './channel.js';
 import { throughAgent } from './relay.js';
 import { releasing } from './ssh/forwarded.js';
 import { within } from './ssh/within.js';
@@ -140,17 +140,13 @@ export function tunnelChannel(tunnel: () => Promise<Tunnel>, socketPath: string)
     },
     request: async (request) => {
       const signal = deadlineOf(request);
-      let stream: Duplex | undefined;
       try {
-        const opened = await (await within(signal, tunnel())).connect(socketPath, signal);
-        stream = opened;
-        return await exchange({ createConnection: () => opened }, request, signal);
+        const stream = await (await within(signal, tunnel())).connect(socketPath, signal);
+        return await exchangeOver(stream, request, signal);
       } catch (error) {
         request.signal?.throwIfAborted();
         const message = `the agent behind ${socketPath} did not answer over SSH: ${reasonOf(error)}`;
         throw new AgentUnreachable(message, { cause: error });
-      } finally {
-        stream?.destroy();
       }
     },
   };

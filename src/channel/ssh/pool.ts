@@ -7,7 +7,7 @@ import {
   type AgentRequest,
   AgentUnreachable,
   deadlineOf,
-  exchange,
+  exchangeOver,
 } from '../channel.js';
 import { throughAgent } from '../relay.js';
 import { releasing } from './forwarded.js';
@@ -65,19 +65,15 @@ export class SshPool {
   async #request(target: SshTarget, socketPath: string, request: AgentRequest): Promise<AgentReply> {
     const signal = deadlineOf(request);
     const shared = this.#shared(target);
-    let stream: Duplex | undefined;
     try {
-      const opened = await this.#forward(target, shared, socketPath, signal);
-      stream = opened;
-      return await exchange({ createConnection: () => opened }, request, signal);
+      const stream = await this.#forward(target, shared, socketPath, signal);
+      return await exchangeOver(stream, request, signal);
     } catch (error) {
       this.#forget(target, shared);
       request.signal?.throwIfAborted();
       if (error instanceof QuorateError) throw error;
       const where = `the agent of ${nameOf(target)} behind ${socketPath}`;
       throw new AgentUnreachable(`${where} did not answer over SSH: ${reasonOf(error)}`, { cause: error });
-    } finally {
-      stream?.destroy();
     }
   }
 
