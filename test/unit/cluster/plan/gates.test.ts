@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { NO_NODE_FACTS, type NodeFacts, type NodeReport, type Observed } from '../../../../src/cluster/model/index.js';
-import { noteObservation } from '../../../../src/cluster/plan/index.js';
+import { noteObservation, plan } from '../../../../src/cluster/plan/index.js';
+import { engineCapabilities } from '../../../../src/engine/index.js';
 import {
   decided,
   desired,
@@ -96,6 +97,9 @@ describe('a new node that a slow deploy verified late', () => {
 
   test('is still removed if it does not get one in time', () => {
     expect(decided(WANTED, verified(121_000))).toBe('roll-back a-2 b-2 c-2');
+    expect(plan(WANTED, verified(121_000), engineCapabilities(WANTED.engine), NOW).steps[0]?.reason).toContain(
+      'it has no vote yet',
+    );
   });
 });
 
