@@ -20,8 +20,11 @@ await provideTerraform();
 const UPGRADE = 'test/integration/upgrade.test.ts';
 const COVERAGE = 'test/e2e/coverage.test.ts';
 
-/** Groups run one after the other. Two files at a time: starved engines lose elections that no test is about. */
-const group = (groupOrder: number, maxWorkers = 2) => ({ sequence: { groupOrder }, maxWorkers });
+/**
+ * Groups run one after the other. Tests often wait for elections and timeouts, so it takes three files to keep two cores
+ * busy. With more, starved engines lose elections that no test is about. Long tests have more nodes and clients.
+ */
+const group = (groupOrder: number, maxWorkers = EVERYTHING ? 2 : 3) => ({ sequence: { groupOrder }, maxWorkers });
 
 const QUICK = { testTimeout: 120_000, expect: { poll: { timeout: 60_000 } } };
 const LABS = { testTimeout: 600_000, hookTimeout: 600_000 };

@@ -49,7 +49,7 @@ describe.runIf(HAS_SSHD)('copies of snapshots in a folder on another host', () =
       (await access.admin((await lab.status(of)).load_balancer?.address ?? '')).kv2(MOUNT);
 
     // Without the key, nothing is created.
-    const refused = await lab.cdktf(['deploy', name, '--auto-approve']);
+    const refused = await lab.quorate(['deploy', name, '--auto-approve']);
     expect(refused.text).toContain('QRT-STORAGE-CREDENTIALS');
     expect(existsSync(path.join(lab.store, 'machines'))).toBe(false);
     for (const one of [name, other]) await quorate(['keys', 'credentials', one, '--id', 'backup'], privateKey);
@@ -81,7 +81,7 @@ describe.runIf(HAS_SSHD)('copies of snapshots in a folder on another host', () =
     here.cluster.logins.forget();
     expect(await (await kv(here, name)).get('later')).toBeNull();
 
-    const standby = await lab.cdktf(['deploy', other, '--auto-approve']);
+    const standby = await lab.quorate(['deploy', other, '--auto-approve']);
     expect(standby.exitCode, standby.text).toBe(0);
     await (await kv(here, name)).put('last', { value: 'before the loss' });
     const written = new Date(Date.now() + 1_000).toISOString();
