@@ -52,7 +52,7 @@ jobs:
   long:
     needs: shards
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ matrix.shard == 'qemu' && 360 || 90 }}
+    timeout-minutes: ${{ startsWith(matrix.shard, 'qemu') && 360 || 90 }}
     container: *debian
     strategy:
       fail-fast: false

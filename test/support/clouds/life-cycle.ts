@@ -4,22 +4,23 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { carriedPackages } from '../../../src/image/machine/stock-packages.js';
 import { cacheDirectory } from '../../../src/lib/cache-directory.js';
 import type { StatusReport } from '../../../src/schema/index.js';
-import type { Json } from '../../support/clouds/front.js';
-import { startGround } from '../../support/clouds/ground.js';
-import { TYPED } from '../../support/clouds/guide.js';
-import { HAS_CLOUD_PROVIDERS, offerCloudProviders } from '../../support/clouds/providers.js';
-import { CLOUDS, stackIn } from '../../support/clouds/stacks.js';
-import { CountingClient, whileCounting } from '../../support/labs/counting-client.js';
-import { Lab } from '../../support/labs/lab.js';
-import { LabAccess } from '../../support/labs/lab-access.js';
-import { HAS_RIG, type Rig, startRig } from '../../support/stock/rig.js';
-import { stockRoot } from '../../support/stock/systems.js';
-import { until } from '../../support/until.js';
+import { CountingClient, whileCounting } from '../labs/counting-client.js';
+import { Lab } from '../labs/lab.js';
+import { LabAccess } from '../labs/lab-access.js';
+import { HAS_RIG, type Rig, startRig } from '../stock/rig.js';
+import { stockRoot } from '../stock/systems.js';
+import { until } from '../until.js';
+import type { Json } from './front.js';
+import { startGround } from './ground.js';
+import { TYPED } from './guide.js';
+import { HAS_CLOUD_PROVIDERS, offerCloudProviders } from './providers.js';
+import { type CLOUDS, stackIn } from './stacks.js';
 
 const NEWER = { ENGINE: 'vault@2.0.1', PROTECTED: 'no' };
 const timeout = 1_200_000;
 
-for (const { name, play, place, zones, seal, left } of CLOUDS) {
+/** The tests of a cluster in this cloud, from the first deploy to its destruction. */
+export function lifeCycleOn({ name, play, place, zones, seal, left }: (typeof CLOUDS)[number]): void {
   describe.runIf(HAS_RIG && HAS_CLOUD_PROVIDERS)(`a cluster on ${name}, made by its real provider`, { timeout }, () => {
     let rig: Rig;
     let cloud: ReturnType<typeof play>;
