@@ -24,6 +24,10 @@ export function destroyedFindings(
     const title = titleOf(item);
     const where = { address: change.address, title, detail };
     const fact = factOf(raw);
+    if (isSealKey(fact) && isFormerSeal(fact, fleets)) {
+      const lost = say`the cluster was migrated to another seal, but snapshots from before that can no longer be restored`;
+      return [{ ...where, code: 'QRV-DATA-DESTROYED', detail: lost }];
+    }
     if (isSealKey(fact) && !isTornDown(fact, fleets, isDestroy)) {
       return [
         {
@@ -91,6 +95,15 @@ function isTornDown({ raw: { type }, environment }: Fact, fleets: readonly Fleet
     (clusters.length > 0 || isDestroy) &&
     clusters.every(({ fate, raw }) => fate === 'destroy' && !refusesDeletion(raw.change.before))
   );
+}
+
+/** True for a seal server from which an earlier deploy migrated the cluster. The provider verifies that at the apply. */
+function isFormerSeal({ raw: { type }, environment }: Fact, fleets: readonly Fleet[]): boolean {
+  const clusters = fleets.find((one) => one.environment === environment)?.clusters ?? [];
+  const hasMigrated = ({ raw: { change } }: (typeof clusters)[number]) =>
+    stringField(field(change.before, 'former_seal'), 'type') === 'transit' &&
+    [change.before, change.after].every((values) => stringField(field(values, 'seal'), 'type') === 'shamir');
+  return type === 'quorate_seal' && clusters.length > 0 && clusters.every(hasMigrated);
 }
 
 /** Days that a cloud waits before it really deletes a key, when the resource does not say. */

@@ -37,6 +37,30 @@ describe('destroying objects that cannot be recreated', () => {
     );
   });
 
+  describe('a seal server that is removed from the stack', () => {
+    const [shamir, transit] = [{ type: 'shamir' }, { type: 'transit' }];
+    const removal = (before: object, after: object) =>
+      reviewSynthetic([
+        destroy('quorate_seal.a', { environment: 'lab' }),
+        update('quorate_cluster.a', { environment: 'lab', ...before }, { environment: 'lab', ...after }),
+      ]);
+
+    it('needs approval after the migration to Shamir, because older snapshots depend on it', () => {
+      const review = removal({ seal: shamir, former_seal: transit }, { seal: shamir });
+      expect(codes(review)).not.toContain('QRV-SEAL-DESTROYED');
+      expect(findingWith(review, 'QRV-DATA-DESTROYED').detail).toContain('snapshots from before that');
+    });
+
+    it.each([
+      ['before the migration', { seal: transit }, { seal: shamir }],
+      ['in the plan that migrates', { seal: transit }, { seal: shamir, former_seal: transit }],
+      ['after an unfinished migration to it', { seal: shamir }, { seal: shamir, ui: true }],
+      ['in a plan that returns to it', { seal: shamir, former_seal: transit }, { seal: transit }],
+    ])('is blocked %s', (_, before, after) => {
+      expect(codes(removal(before, after))).toContain('QRV-SEAL-DESTROYED');
+    });
+  });
+
   it('blocks the plan when the seal key would be disabled', () => {
     expect(
       reviewSynthetic([update('aws_kms_key.seal', { ...seal, is_enabled: true }, { ...seal, is_enabled: false })])
