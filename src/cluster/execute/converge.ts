@@ -22,12 +22,20 @@ import { GateFinding } from '../steps/verify-write.js';
 import { HookRun } from './hook-run.js';
 import { PluginCheck } from './plugin-check.js';
 
-/** Bounds of the pause in a wait. It grows with what a look takes beyond the usual: constant looks starve slow nodes. */
-const WAIT_MS = 50;
-const LONGEST_WAIT_MS = 3_000;
-const USUAL_LOOK_MS = 200;
-/** A hook takes its time: looking often would only fill the audit log. */
-const HOOK_WAIT_MS = 500;
+const SHORTEST_PAUSE_MS = 50;
+/** The pause in a long wait, such as for a hook. Every observation adds requests to the audit log. */
+const CALM_PAUSE_MS = 500;
+const LONGEST_PAUSE_MS = 3_000;
+const USUAL_OBSERVATION_MS = 200;
+
+/**
+ * The pause before the next observation, in milliseconds. It is a tenth of the wait so far, so that a short wait ends
+ * promptly and a long one costs little. A slow observation lengthens it, because constant polling starves slow nodes.
+ */
+export function pauseAfter(observationMs: number, waitedMs: number): number {
+  const byWait = Math.min(waitedMs / 10, CALM_PAUSE_MS);
+  return Math.min(Math.max(SHORTEST_PAUSE_MS, byWait, observationMs - USUAL_OBSERVATION_MS), LONGEST_PAUSE_MS);
+}
 
 /** For how long the plan is made again when a step finds no leader: under load an unplanned election takes seconds. */
 const LEADERLESS_MS = 20_000;
@@ -72,7 +80,7 @@ async function untilConverged(convergence: Running): Promise<Look> {
     signal.throwIfAborted();
     const began = performance.now();
     const look = await lookAgain(convergence, facts);
-    const pauseMs = Math.min(Math.max(performance.now() - began - USUAL_LOOK_MS, WAIT_MS), LONGEST_WAIT_MS);
+    const observationMs = performance.now() - began;
     const leading = leaderOf(look)?.observed.report?.release?.name;
     // The cluster has moved to another engine, which has audit devices of its own.
     if (engine !== undefined && leading !== undefined && leading !== engine) convergence.settings.forget();
@@ -100,6 +108,7 @@ async function untilConverged(convergence: Running): Promise<Look> {
     }
     await memory.write(facts);
     if (next.kind === 'nothing') return look;
+    const pauseMs = pauseAfter(observationMs, now - (facts.waiting?.since ?? now));
     try {
       facts = await runHead({ ...convergence, pauseMs }, head, facts, memory);
       leaderlessSince = null;
@@ -153,7 +162,7 @@ async function runOne(
 ): Promise<{ outcome: StepOutcome; error?: unknown }> {
   if (step.type === 'wait') {
     const { pauseMs, signal } = convergence;
-    await delay(Math.max(pauseMs, step.until === 'hook' ? HOOK_WAIT_MS : 0), undefined, { signal });
+    await delay(Math.max(pauseMs, step.until === 'hook' ? CALM_PAUSE_MS : 0), undefined, { signal });
     return { outcome: { ok: true } };
   }
   const entry = { step, reason, voters, quorum, tolerance };
