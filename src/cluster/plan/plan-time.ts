@@ -37,7 +37,8 @@ export function planAtPlanTime(
   if (foreseen.kind === 'nothing') return [];
   if (foreseen.kind !== 'steps') return 'unknown';
   const both = new Set(prior.filter(({ slot }) => ids.includes(newId(slot))).map(({ slot }) => slot));
-  return afterTheWaits(foreseen.steps, settings.secondLeads ?? false).map(
+  const awaitsShares = foreseen.outlook?.code === 'QRT-UNSEAL-NEEDED';
+  return afterTheWaits(foreseen.steps, awaitsShares, settings.secondLeads ?? false).map(
     ({ step, reason, voters, quorum, tolerance }) => ({
       step: bySlot(describeForeseen(step), both),
       reason: `${bySlot(reason, both)}${step.type === 'initialize' && holders !== null ? `; its shares go to ${holders}` : ''}`,
@@ -57,14 +58,21 @@ function restartsVoter(step: PlannedStep['step'], secondLeads: boolean): boolean
 /**
  * Leaves out the waits. Each other step gets the quorum figures that hold once the waits after it are over; a restart
  * gets the tolerance while its voter is away.
+ *
+ * @param awaitsShares whether share holders have to unseal a node after the last step
  */
-function afterTheWaits(steps: readonly PlannedStep[], secondLeads: boolean): readonly PlannedStep[] {
+function afterTheWaits(
+  steps: readonly PlannedStep[],
+  awaitsShares: boolean,
+  secondLeads: boolean,
+): readonly PlannedStep[] {
   return steps.flatMap((planned, index) => {
     if (!isMutating(planned.step)) return [];
     const next = steps.findIndex(({ step }, later) => later > index && isMutating(step));
     const last = steps[(next === -1 ? steps.length : next) - 1] ?? planned;
     // A voter that still has to be unsealed is already missing from these figures.
-    const away = restartsVoter(planned.step, secondLeads) && steps[next]?.step.type !== 'unseal' ? 1 : 0;
+    const isSealed = next === -1 ? awaitsShares : steps[next]?.step.type === 'unseal';
+    const away = restartsVoter(planned.step, secondLeads) && !isSealed ? 1 : 0;
     return [{ ...planned, voters: last.voters, quorum: last.quorum, tolerance: last.tolerance - away }];
   });
 }

@@ -161,3 +161,21 @@ describe('a problem that would stop the deploy', () => {
     expect(problemAtPlanTime(prior('one'), members('two'), SETTINGS, engineCapabilities(SETTINGS.engine))).toBeNull();
   });
 });
+
+describe.for([true, false])('a change in place of a healthy cluster, unattended unseal: %s', (unattendedUnseal) => {
+  const CHANGES: readonly (readonly [string, Partial<PlanTimeSettings>])[] = [
+    ['a restart with the Shamir seal', { seal: 'shamir', sealBefore: 'shamir', restarts: true }],
+    ['a restart with an auto-seal', { restarts: true }],
+    ['a migration to an auto-seal', { sealBefore: 'shamir' }],
+    ['a migration to Shamir', { seal: 'shamir', formerSeal: 'transit' }],
+  ];
+
+  test.for(CHANGES)('%s counts one voter as away, never two', ([, change]) => {
+    for (const slots of [SLOTS, [...SLOTS, 'd', 'e']]) {
+      const settings = { ...SETTINGS, ...change, unattendedUnseal };
+      const planned = plan(prior('one', '1.21.1', slots), members('one', slots), settings);
+      const lowest = planned === 'unknown' ? planned : Math.min(...planned.map(({ tolerance }) => tolerance));
+      expect(lowest).toBe((slots.length - 1) / 2 - 1);
+    }
+  });
+});
