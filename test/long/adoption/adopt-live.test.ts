@@ -77,7 +77,11 @@ describe.each(CASES)('a running cluster of $name $version that Quorate did not m
 
   test('is joined by the machines one by one, whenever the command is killed, and keeps its leader', async () => {
     const { killed } = await killAtEveryStep(lab, access, join(), given());
-    expect(killed.length).toBeGreaterThanOrEqual(10);
+    // A step that is killed just after its effect is not repeated, and so is never journaled as done.
+    const started = killed.filter((moment) => moment.endsWith(' started')).map((moment) => moment.split(' ')[0]);
+    expect(started.join()).toMatch(
+      /^record-foreign-cluster,(add-audit-device,)?(join-foreign-cluster,){3}let-take-traffic/,
+    );
     const members = await old.root.raft.configuration();
     expect(members).toHaveLength(6);
     expect(members.filter(({ voter }) => voter)).toHaveLength(votesLast ? 3 : 6);
