@@ -24,6 +24,7 @@ export { decideInitialization } from './sealed/decide.js';
 export type { CustodyEvent, EntryIn, Intent, NodeView, SealedEntry, ServersView, ShareSet } from './sealed/entry.js';
 export { sealedEntry } from './sealed/entry.js';
 export { initialize } from './sealed/initialize.js';
+export { reencrypted } from './sealed/reencrypt.js';
 export { backInForce, generationAt, sharesOf } from './sealed/rekey.js';
 export { SealedStore } from './sealed/sealed-store.js';
 export { bundle, type EnrolledIdentity, type Signer } from './signer.js';

@@ -14,7 +14,7 @@ import {
   snapshot,
   storedSnapshots,
 } from '../../cluster/index.js';
-import { adoptKeyPair, readKeyPair, SealedStore } from '../../custody/index.js';
+import { adoptKeyPair, readKeyPair, reencrypted, SealedStore } from '../../custody/index.js';
 import { type Environment, fetchSnapshot, withCluster, withCopies } from '../../environment/index.js';
 import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { assertFits, isOrdinary, newestCopy, sealKeyOf } from '../../snapshots/index.js';
@@ -194,8 +194,9 @@ async function noteMoved({ environment }: Origin, to: Environment, { signal }: W
 
 async function bringKeys({ environment, keys }: Origin, to: Environment, { name, custody }: ClusterSpec) {
   const pair = custody.type === 'lab' ? await readKeyPair(environment.working, 'lab') : undefined;
-  if (pair) await adoptKeyPair(to.working, 'lab', pair);
-  await new SealedStore(to.store, name).apply({ event: 'adopt', entry: keys });
+  // A standby with the peer seal already has a key pair, which is never overwritten.
+  const entry = pair ? await reencrypted(keys, pair, await adoptKeyPair(to.working, 'lab', pair)) : keys;
+  await new SealedStore(to.store, name).apply({ event: 'adopt', entry });
 }
 
 function assertOpens(manifest: SnapshotManifest, spec: ClusterSpec, { keys }: Origin): void {
