@@ -40,7 +40,7 @@ describe.each(ENGINES)('a peer seal of %s', (engine) => {
     return outcome;
   };
   const deploy = async () => {
-    const { text } = await lab.cdktfDeploy({ MEMORY: memory });
+    const { text } = await lab.deploy({ MEMORY: memory });
     printed.push(text);
     access.cluster.logins.forget();
     return text;
@@ -88,7 +88,7 @@ describe.each(ENGINES)('a peer seal of %s', (engine) => {
     expect(await (await access.environment.site()).machines()).toHaveLength(3);
     const { type } = await (await access.plain(await access.balancer())).sealStatus();
     expect(type).toBe(engine === 'vault' ? 'transit' : 'static');
-    expect(await deploy()).toContain('No changes');
+    expect(await deploy()).toContain('nothing to do');
   });
 
   test.runIf(REAL)('lies in a ramfs, and only the engine reaches the transit server', async () => {
@@ -154,7 +154,8 @@ describe.each(ENGINES)('a peer seal of %s', (engine) => {
     expect((await statusOf(removed)).peer_seal).toMatchObject({ has_keys: false });
     expect((await quorate(['unseal', lab.environment, '--node', removed])).text).toContain('QRT-NOT-A-MEMBER');
     expect((await succeeds('keys', 'status', lab.environment)).text).toContain('the next deploy rotates it');
-    await killMachine(access, removed);
+    // Without keys its agent starts no engine that `killMachine` could kill.
+    await access.environment.driver.cutPower(removed);
     await access.environment.driver.destroy(removed);
     await deploy();
     expect(await record()).toMatchObject({ generation: 3, previous: 2, exposed: false });

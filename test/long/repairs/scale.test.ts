@@ -68,7 +68,7 @@ describe.each([
   test('the machines of the lower slots are not replaced', () => {
     const kept = before.nodes.slice(0, Math.min(from, to)).map(({ id }) => id);
     expect(after.nodes.slice(0, kept.length).map(({ id }) => id)).toEqual(kept);
-    expect(deployed.text).not.toContain('must be replaced');
+    expect(deployed.text.match(/^create quorate_machine\..* …$/gm) ?? []).toHaveLength(Math.max(0, to - from));
   });
 
   test(`there were never fewer than ${least} live voters`, () => {

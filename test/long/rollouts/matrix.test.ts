@@ -102,7 +102,7 @@ describe('a change of the configuration only', () => {
 
   test('keeps every machine, restarts their engines, and leaves a healthy cluster', async () => {
     const { before, after, outcome } = rollout;
-    expect(outcome.text).toMatch(/Apply complete! Resources: 0 added, 1 changed, 0 destroyed/);
+    expect(outcome.text).toContain(`${lab.environment}: 0 created, 1 changed, 0 destroyed`);
     expect(after.nodes.map(({ id }) => id)).toEqual(before.nodes.map(({ id }) => id));
     expect(after).toMatchObject({ healthy: true, voters: 3, cluster_id: before.cluster_id });
     for (const { id } of after.nodes) {
