@@ -24,7 +24,7 @@ describe.each(PLACES)('a cluster of %s, seal %s, of which only copies of snapsho
   let other: string;
 
   const deployed = async (name: string) => {
-    const outcome = await lab.cdktf(['deploy', name, '--auto-approve']);
+    const outcome = await lab.quorate(['deploy', name, '--auto-approve']);
     expect(outcome.exitCode, outcome.text).toBe(0);
   };
   const report = async (name: string) =>

@@ -75,7 +75,7 @@ describe('an OpenBao with a peer seal that loses every machine', () => {
   const variables = { BAO: '1' };
   let made: ReturnType<typeof labWith>;
   let snapshot = '';
-  const deploy = (name: string) => made.lab.cdktf(['deploy', name, '--auto-approve'], { variables });
+  const deploy = (name: string) => made.lab.quorate(['deploy', name, '--auto-approve'], { variables });
   beforeAll(async () => {
     made = labWith(variables);
     await made.found();

@@ -125,7 +125,7 @@ describe('a Shamir seal whose shares are with people', () => {
     return said;
   }
 
-  const deploy = () => lab.cdktf(['deploy', lab.environment, '--auto-approve']);
+  const deploy = () => lab.quorate(['deploy', lab.environment, '--auto-approve']);
 
   test('the deploy initializes a node and then stops until people have unsealed it', async () => {
     const { exitCode, text } = await deploy();
@@ -182,7 +182,7 @@ describe('a Shamir seal whose shares are with people', () => {
     const report = await lab.status();
     expect(report).toMatchObject({ healthy: true, voters: 3, seal: { type: 'shamir' } });
     expect(await entryOf(access)).toMatchObject({ state: 'confirmed', root_token: null });
-    expect((await deploy()).text).toContain('No changes.');
+    expect((await deploy()).text).toContain('nothing to do');
   });
 });
 

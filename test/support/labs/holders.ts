@@ -48,7 +48,7 @@ export class Holders {
   }
 
   deploy(): Promise<Outcome> {
-    return this.lab.cdktf(['deploy', this.environment, '--auto-approve']);
+    return this.lab.quorate(['deploy', this.environment, '--auto-approve']);
   }
 
   quorate(...args: string[]): Promise<Outcome> {
