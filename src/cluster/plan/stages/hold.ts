@@ -63,13 +63,21 @@ export const renewHold: Stage = (situation) => {
   const braked = wanted.filter((id) => members.has(id) && !voters.includes(id) && (open || !isTrusted(situation, id)));
   const longest = Math.max(0, ...braked.map((id) => now - (factsOf(situation, id).memberSince ?? now)));
   const seconds = Math.min(LONGEST_HOLD, Math.floor(age / 1000) - 1);
-  if (longest < hold.seconds * 500 || seconds < hold.seconds * 1.5) return null;
+  if (!isRenewalDue(hold.seconds, hold.seconds - longest / 1000, seconds - hold.seconds)) return null;
   return step(
     'trust',
     { type: 'hold', seconds, leader: cluster.active },
     `the stabilization time of ${hold.seconds} s ends before the new nodes may vote`,
   );
 };
+
+/**
+ * A hold is renewed in its second half, once that doubles the time that is left. Waiting for a larger gain would let it
+ * run out under a leader that was elected shortly before the join. All durations are seconds.
+ */
+function isRenewalDue(hold: number, left: number, gain: number): boolean {
+  return left <= hold / 2 && gain >= (left > 0 ? left : hold / 2);
+}
 
 /** Whether the hold works. After a leader lost and won leadership, it has to lead for as long as the hold again. */
 function isHolding({ seconds }: HoldFact, autopilot: AutopilotSettings, age: number): boolean {

@@ -171,3 +171,31 @@ describe('the intent to let a new version lead', () => {
     expect(decided(WANTED, { ...healthy, facts: { ...healthy.facts, noReturnIntent: null } })).toBe('intend 1.21.1');
   });
 });
+
+describe('the hold of nodes that are not verified', () => {
+  test.for([4, 20, 60])('never runs out, if they joined a leader of %i s', (leaderAge) => {
+    let hold = leaderAge - 1;
+    let renewals = 0;
+    for (let member = 0; member < 200; member += 1) {
+      expect(hold, `after ${member} s`).toBeGreaterThan(member);
+      // They keep coming nearer to the leader, so their gate stays open.
+      const facts = { memberSince: NOW - member * 1000, inSyncSince: null, nearest: { lag: 900, at: NOW } };
+      const seen = joined(facts, { appliedIndex: 100 }, hold);
+      const cluster = seen.cluster && { ...seen.cluster, activeSince: NOW - (leaderAge + member) * 1000 };
+      const [step, seconds] = decided(WANTED, { ...seen, cluster }).split(' ');
+      if (step !== 'hold') continue;
+      hold = Number(seconds);
+      renewals += 1;
+    }
+    expect(renewals).toBeLessThanOrEqual(200 / ((leaderAge - 1) / 2));
+  });
+});
+
+test.for([
+  [{ memberSince: NOW - 3_600_000 }, /did not pass verification within \d+ s: its engine does not respond/],
+  [{ silentSince: NOW - 31_000 }, /its engine is running and has been silent for 30 s/],
+] as const)('an engine that stalls is rolled back with the limit that expired: %o', ([facts, reason]) => {
+  const seen = joined({ inSyncSince: null, ...facts }, { healthCode: null, sealed: null, appliedIndex: null }, 3_600);
+  const planned = plan(WANTED, seen, engineCapabilities(WANTED.engine), NOW);
+  expect(planned.steps[0]?.reason).toMatch(reason);
+});
