@@ -52,7 +52,8 @@ const IMAGES: readonly BadImage[] = [
   },
   {
     what: 'whose engine stalls again and again',
-    finding: /it did not pass verification within \d+ s: its engine does not respond/,
+    // Which limit expires first depends on whether observations fall into the moments in which the engine runs.
+    finding: /did not pass verification within \d+ s: its engine does not respond|running and has been silent for 30 s/,
     spoil: (lab) => {
       writeFileSync(engineIn(lab, 'stalling'), stalling(engineIn(lab, GOOD)));
       useEngine(lab, engineIn(lab, 'stalling'));
@@ -60,12 +61,13 @@ const IMAGES: readonly BadImage[] = [
   },
 ];
 
-/** An engine that runs for five seconds, and then only for a quarter of a second every six seconds. */
+/** An engine that runs until its log says that it is unsealed, and then only for a quarter of a second every six. */
 function stalling(engine: string): string {
   return [
     '#!/bin/sh',
     'engine=$$',
-    '[ "$1" = server ] && (sleep 5',
+    '[ "$1" = server ] && (',
+    '  while kill -0 $engine && ! grep -q "vault is unsealed" /proc/$engine/fd/1; do sleep 0.05; done',
     '  while kill -STOP $engine; do sleep 6; kill -CONT $engine; sleep 0.25; done) >/dev/null 2>&1 &',
     `exec '${engine}' "$@"`,
     '',
