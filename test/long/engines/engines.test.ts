@@ -59,7 +59,7 @@ describe.each([VAULT, 'vault@2.0.1'])('a move from %s to OpenBao by a deploy', (
     expect(refused).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-NO-WAY-BACK') });
     const snapshot = /--snapshot (\S+?)\.?\s/.exec(`${refused.text}\n`)?.[1] ?? '';
     for (const { id } of rollout.after.nodes) await access.environment.driver.destroy(id);
-    const deployed = await lab.quorate(['deploy', lab.environment, '--auto-approve'], {
+    const deployed = await lab.cdktf(['deploy', lab.environment, '--auto-approve'], {
       variables: { QUORATE_LAB_ENGINE: vault },
     });
     expect(deployed.text).toContain('QRT-KEYS-WITHOUT-CLUSTER');
