@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { EngineError } from '../../../src/engine/index.js';
 import { OperationLock } from '../../../src/state/index.js';
-import { CountingClient } from '../../support/labs/counting-client.js';
+import { CountingClient, whileCounting } from '../../support/labs/counting-client.js';
 import { ENGINE } from '../../support/labs/engine.js';
 import { journalOf } from '../../support/labs/journal.js';
 import type { Outcome } from '../../support/labs/lab.js';
@@ -16,6 +16,12 @@ const json = (outcome: Outcome): unknown => JSON.parse(outcome.stdout);
 export function members({ lab, access, balancer, admin, succeeds }: SharedLab): void {
   const quorate = (...args: string[]) => lab.quorate(args);
 
+  /** This client follows no redirect, and after a step-down a standby redirects until it has found the new leader. */
+  async function atLeader() {
+    const { nodes, leader } = await lab.status();
+    return await access.admin(nodes.find(({ id }) => id === leader)?.address ?? '');
+  }
+
   describe('commands that change members', () => {
     test('step-down moves leadership, but not with --plan', async () => {
       const { leader } = await lab.status();
@@ -23,9 +29,10 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
       expect(plan.stdout).toContain(`step down ${leader}`);
       expect((await lab.status()).leader).toBe(leader);
       const counting = await CountingClient.start(access, balancer());
-      const moved = await quorate('step-down', lab.environment, '--json');
-      expect(await counting.stop()).toEqual([]);
-      expect(counting.count).toBeGreaterThan(10);
+      const moved = await whileCounting(counting, async () => {
+        await until('the client has counted past 10', async () => counting.count > 10 || { not: counting.count });
+        return await quorate('step-down', lab.environment, '--json');
+      });
       expect(json(moved)).toMatchObject({ from: leader, to: expect.not.stringMatching(leader ?? '') });
       expect(await lab.status()).toMatchObject({ healthy: true, voters: 3, problems: [] });
       expect(await journalOf(access, 'step-down')).toEqual(
@@ -36,7 +43,7 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
     test.runIf(ENGINE.name === 'openbao')(
       'leadership stays where alone secrets can be read, until they are rescued',
       async () => {
-        const client = await admin();
+        const client = await atLeader();
         await client.mounts.enable('team', { type: 'kv', options: { version: '2' } });
         const team = client.kv2('team');
         await until('the first write is refused as too large', async () => {
@@ -55,9 +62,7 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
         const rescued = await quorate('secret', 'rescue', lab.environment, 'team/', '--json');
         expect(json(rescued)).toEqual({ engine: 'team/', secrets: 1 });
         expect((await quorate('step-down', lab.environment)).exitCode).toBe(0);
-        // This client follows no redirect, and a standby redirects until it has found the new leader.
-        const { nodes, leader: next } = await lab.status();
-        const led = (await access.admin(nodes.find(({ id }) => id === next)?.address ?? '')).kv2('team');
+        const led = (await atLeader()).kv2('team');
         expect(await led.get('app/db')).toEqual({ data: { password: 'second' }, version: 2 });
         expect((await led.get('app/db', { version: 1 }))?.data).toEqual({ password: 'first' });
       },
