@@ -1,18 +1,22 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** Test files that take minutes: if one started last, it would run alone at the end. Their size does not show this. */
+/**
+ * Test files that take minutes: if one started last, it would run alone at the end. Their size does not show this.
+ * `servers` builds the stock system that `machines` and `two-commands` use, so they start later and find it in the cache.
+ */
 const LONG = [
   'unit/property/laws',
   'integration/lab',
+  'e2e/servers',
   'e2e/worst-day',
   'e2e/day-two',
   'e2e/vault-upgrade',
-  'e2e/servers',
-  'e2e/two-commands',
-  'e2e/hosts',
-  'e2e/machines',
   'e2e/nspawn',
+  'e2e/machines',
+  'e2e/two-commands',
+  'e2e/served',
   'e2e/new-release',
+  'e2e/mac',
   'e2e/seals',
   'e2e/mistakes',
   'e2e/remote-folder',

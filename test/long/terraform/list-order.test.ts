@@ -8,7 +8,7 @@ import { Pins } from '../../../src/platforms/pins.js';
 import { spec } from '../../support/cluster/spec/example.js';
 import { type Planned, PlannedStack, type StackProps } from '../../support/labs/planned-stack.js';
 
-// The servers do not exist, so no plan refreshes them. `hosts.test.ts` reorders the list of a running cluster.
+// The servers do not exist, so no plan refreshes them. `hosts/lifecycle` reorders the list of a running cluster.
 const NO_REFRESH = '-refresh=false';
 const idOf = (slot: unknown) => `${slot}-00000000`;
 

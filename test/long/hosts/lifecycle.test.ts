@@ -1,19 +1,18 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { StatusReport } from '../../src/schema/index.js';
-import { EVERYTHING } from '../support/everything.js';
-import { CountingClient, whileCounting } from '../support/labs/counting-client.js';
-import { ENGINE } from '../support/labs/engine.js';
-import { Lab } from '../support/labs/lab.js';
-import { LabAccess } from '../support/labs/lab-access.js';
-import { PAUSE_MS } from '../support/labs/own-machines.js';
-import { patiently } from '../support/labs/patiently.js';
-import { SERVERS } from '../support/labs/platform.js';
-import { startTheirBalancer } from '../support/labs/their-balancer.js';
-import { footprintOf, makeServers, type Server } from '../support/platforms/hosts/servers.js';
-import { HAS_QEMU } from '../support/qemu/virtual-machine.js';
-import { HAS_RIG, type Rig, startRig } from '../support/stock/rig.js';
+import type { StatusReport } from '../../../src/schema/index.js';
+import { CountingClient, whileCounting } from '../../support/labs/counting-client.js';
+import { ENGINE } from '../../support/labs/engine.js';
+import { Lab } from '../../support/labs/lab.js';
+import { LabAccess } from '../../support/labs/lab-access.js';
+import { PAUSE_MS } from '../../support/labs/own-machines.js';
+import { patiently } from '../../support/labs/patiently.js';
+import { SERVERS } from '../../support/labs/platform.js';
+import { startTheirBalancer } from '../../support/labs/their-balancer.js';
+import { footprintOf, makeServers, type Server } from '../../support/platforms/hosts/servers.js';
+import { HAS_QEMU } from '../../support/qemu/virtual-machine.js';
+import { HAS_RIG, type Rig, startRig } from '../../support/stock/rig.js';
 
 const STACK = (environment: string) => `import { readFileSync } from 'node:fs';
 import { App, LocalBackend, TerraformStack } from 'cdktf';
@@ -147,59 +146,50 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
       expect(JSON.parse((await quorate('deploy', '--auto-approve', '--json')).stdout).result).toBe('nothing');
     });
 
-    test.runIf(EVERYTHING)('heal starts a node that was stopped on its host', async () => {
+    test('heal starts a node that was stopped on its host', async () => {
       await rig.run(three.name, "systemctl stop 'quorate-*.service'");
       expect(nodeOn(await lab.status(), three)?.state).toBe('down');
       expect((await quorate('heal', '--patience', '0')).exitCode).toBe(0);
       await whole([one, two, three], ENGINE.older);
     });
 
-    test.runIf(EVERYTHING)(
-      'a host that loses its power stays a member until the operator gives it up, and another takes its place',
-      async () => {
-        await counting(async () => {
-          const lost = nodeOn(await lab.status(), two)?.id ?? '';
-          await rig.cutPower(two.name);
-          [spare] = (await makeServer('spare')) as [Server];
-          const silent = await lab.status();
-          expect(nodeOn(silent, two)).toMatchObject({ state: 'unknown', voter: true });
-          expect(silent.problems.find(({ code }) => code === 'QRT-HOST-UNREACHABLE')?.fix).toContain(`${lost} --lost`);
-          expect((await quorate('remove', lost, '--lost')).exitCode).toBe(0);
-          expect(await deploy([one, spare, three], ENGINE.older)).toContain(`its data is still on ${two.address}`);
-        });
-      },
-    );
+    test('a host that loses its power stays a member until the operator gives it up, and another takes its place', async () => {
+      await counting(async () => {
+        const lost = nodeOn(await lab.status(), two)?.id ?? '';
+        await rig.cutPower(two.name);
+        [spare] = (await makeServer('spare')) as [Server];
+        const silent = await lab.status();
+        expect(nodeOn(silent, two)).toMatchObject({ state: 'unknown', voter: true });
+        expect(silent.problems.find(({ code }) => code === 'QRT-HOST-UNREACHABLE')?.fix).toContain(`${lost} --lost`);
+        expect((await quorate('remove', lost, '--lost')).exitCode).toBe(0);
+        expect(await deploy([one, spare, three], ENGINE.older)).toContain(`its data is still on ${two.address}`);
+      });
+    });
 
-    test.runIf(EVERYTHING)(
-      'blue/green to another version on the same hosts loses no write, and its plan counts in hosts',
-      async () => {
-        const text = await counting(() => deploy(present.servers, ENGINE.version));
-        expect(text).toContain('for a moment no host may fail');
-        expect(text).toContain('QRV-QUORUM-TOLERANCE');
-      },
-    );
+    test('blue/green to another version on the same hosts loses no write, and its plan counts in hosts', async () => {
+      const text = await counting(() => deploy(present.servers, ENGINE.version));
+      expect(text).toContain('for a moment no host may fail');
+      expect(text).toContain('QRV-QUORUM-TOLERANCE');
+    });
 
-    test.runIf(EVERYTHING)(
-      'after a power cut of all hosts the nodes start by themselves, and one command makes the cluster whole',
-      async () => {
-        const { servers, version } = present;
-        await counting(async () => {
-          await Promise.all(servers.map(({ name }) => rig.cutPower(name)));
-          await Promise.all(servers.map(({ name }) => rig.powerOn(name)));
-          // Each agent has to answer for its node to be named.
-          const named = async () => {
-            const { nodes, problems } = await lab.status();
-            const message = problems.find(({ code }) => code === 'QRT-SEAL-KEY-NEEDED')?.message ?? '';
-            return nodes.filter(({ id }) => message.includes(id)).length;
-          };
-          await expect.poll(named, { timeout: timeout / 3, interval: 1_000 }).toBe(3);
-          expect((await patiently(kind, () => quorate('unseal'))).exitCode).toBe(0);
-          await whole(servers, version);
-        });
-      },
-    );
+    test('after a power cut of all hosts the nodes start by themselves, and one command makes the cluster whole', async () => {
+      const { servers, version } = present;
+      await counting(async () => {
+        await Promise.all(servers.map(({ name }) => rig.cutPower(name)));
+        await Promise.all(servers.map(({ name }) => rig.powerOn(name)));
+        // Each agent has to answer for its node to be named.
+        const named = async () => {
+          const { nodes, problems } = await lab.status();
+          const message = problems.find(({ code }) => code === 'QRT-SEAL-KEY-NEEDED')?.message ?? '';
+          return nodes.filter(({ id }) => message.includes(id)).length;
+        };
+        await expect.poll(named, { timeout: timeout / 3, interval: 1_000 }).toBe(3);
+        expect((await patiently(kind, () => quorate('unseal'))).exitCode).toBe(0);
+        await whole(servers, version);
+      });
+    });
 
-    test.runIf(EVERYTHING)('a host that comes back with old data is wiped and joined', async () => {
+    test('a host that comes back with old data is wiped and joined', async () => {
       await rig.powerOn(two.name);
       await rig.booted(two.name);
       const text = await counting(() => deploy([one, two, three], ENGINE.version));
@@ -207,7 +197,7 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
       expect(await footprintOf(rig, spare)).toBe(footprints.get(spare));
     });
 
-    test.runIf(EVERYTHING && kind === 'nspawn' && ENGINE.name === 'vault')(
+    test.runIf(kind === 'nspawn' && ENGINE.name === 'vault')(
       'with one address a host, an upgrade replaces one node after the other and loses no write',
       async () => {
         const before = await lab.status();
