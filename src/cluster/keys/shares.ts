@@ -48,7 +48,7 @@ function withPeople(): QuorateError {
   return new QuorateError(
     'QRT-SHARE-NEEDED',
     'people hold the shares of this cluster, and none was given',
-    'Each share holder runs this command with one share on standard input. Nothing was changed.',
+    'Each share holder runs this command with one share on standard input.',
   );
 }
 

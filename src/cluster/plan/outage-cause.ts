@@ -43,12 +43,14 @@ export function outageCause(situation: Situation): OutageCause {
   }
   const faulty = (open.length < quorum ? present : open).flatMap(({ id, faults }) => {
     const node = situation.desired.nodes.find((one) => one.id === id) ?? { id };
-    const relevant = faults.filter(({ kind }) => kind !== 'audit' && kind !== 'unrecorded');
-    return relevant.map(
-      (fault) => faultProblem(fault.kind === 'leader' ? { ...fault, kind: 'log' } : fault, node, environment).cure,
-    );
+    return faults
+      .filter(({ kind }) => kind !== 'audit' && kind !== 'unrecorded')
+      .map((fault) => faultProblem(fault.kind === 'leader' ? { ...fault, kind: 'log' } : fault, node, environment));
   });
-  if (faulty.length > 0) return { cure: [...new Set(faulty)].join(' '), patience };
+  // The advice about firewalls is the same for every node.
+  const cutOff = faulty.find(({ code }) => code === 'QRT-CUT-OFF');
+  const cures = faulty.filter((one) => one.code !== 'QRT-CUT-OFF' || one === cutOff).map(({ cure }) => cure);
+  if (cures.length > 0) return { cure: [...new Set(cures)].join(' '), patience };
   return {
     cure: `Enough voters have their data, so do not recover the quorum. Check ${logs(present[0]?.id)}, then deploy again.`,
     patience: timing.patience,

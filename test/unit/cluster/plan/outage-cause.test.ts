@@ -38,9 +38,9 @@ test('expired certificates are named at once, and no engine is taken for hung', 
   for (const waited of [1, 30_000]) expect(cureFor(leaderless(waited, expired))).toContain('certs renew prod');
 });
 
-test('a firewall is named when the voters run and find no leader', () => {
+test('a firewall is named once when the voters run and find no leader', () => {
   const faults = [{ kind: 'leader', since: '', reason: '' }] as const;
-  expect(cureFor(leaderless(16_000, { healthCode: 429, faults }))).toContain('on port 8201: a firewall');
+  expect(cureFor(leaderless(16_000, { healthCode: 429, faults })).match(/on port 8201: a firewall/g)).toHaveLength(1);
 });
 
 test('a recovery is recommended only when too few voters have their data', () => {
