@@ -24,11 +24,12 @@ export function destroyedFindings(
     const title = titleOf(item);
     const where = { address: change.address, title, detail };
     const fact = factOf(raw);
-    if (isSealKey(fact) && isFormerSeal(fact, fleets)) {
+    const clusters = fleets.find(({ environment }) => environment === fact?.environment)?.clusters ?? [];
+    if (isSealKey(fact) && isFormerSeal(fact, clusters)) {
       const lost = say`the cluster was migrated to another seal, but snapshots from before that can no longer be restored`;
       return [{ ...where, code: 'QRV-DATA-DESTROYED', detail: lost }];
     }
-    if (isSealKey(fact) && !isTornDown(fact, fleets, isDestroy)) {
+    if (isSealKey(fact) && !isTornDown(fact, clusters, isDestroy)) {
       return [
         {
           ...where,
@@ -87,10 +88,8 @@ function forgotten({ change }: Reviewed): Draft[] {
 }
 
 /** True when the same plan destroys the whole cluster, and nothing protects it: then nobody needs its local seal. */
-function isTornDown({ raw: { type }, environment }: Fact, fleets: readonly Fleet[], isDestroy: boolean): boolean {
+function isTornDown({ raw: { type } }: Fact, clusters: Fleet['clusters'], isDestroy: boolean): boolean {
   if (!type.startsWith('quorate_')) return false;
-  const fleet = fleets.find((one) => one.environment === environment);
-  const clusters = fleet?.clusters ?? [];
   return (
     (clusters.length > 0 || isDestroy) &&
     clusters.every(({ fate, raw }) => fate === 'destroy' && !refusesDeletion(raw.change.before))
@@ -98,8 +97,7 @@ function isTornDown({ raw: { type }, environment }: Fact, fleets: readonly Fleet
 }
 
 /** True for a seal server from which an earlier deploy migrated the cluster. The provider verifies that at the apply. */
-function isFormerSeal({ raw: { type }, environment }: Fact, fleets: readonly Fleet[]): boolean {
-  const clusters = fleets.find((one) => one.environment === environment)?.clusters ?? [];
+function isFormerSeal({ raw: { type } }: Fact, clusters: Fleet['clusters']): boolean {
   const hasMigrated = ({ raw: { change } }: (typeof clusters)[number]) =>
     stringField(field(change.before, 'former_seal'), 'type') === 'transit' &&
     [change.before, change.after].every((values) => stringField(field(values, 'seal'), 'type') === 'shamir');
