@@ -61,7 +61,7 @@ describe.runIf(HAS_MACHINES)('a lab on real machines, whose image has a provisio
   });
 
   test('is not booted before it is signed', async () => {
-    const refused = await lab.quorate(['deploy', lab.environment, '--auto-approve']);
+    const refused = await lab.tryDeploy();
     expect(refused.exitCode).not.toBe(0);
     expect(refused.text).toContain('QRT-IMAGE-UNSIGNED');
     expect(machines()).toEqual([]);

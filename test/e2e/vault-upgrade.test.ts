@@ -60,7 +60,7 @@ describe('the approved upgrade', () => {
     expect(reviewed.exitCode, reviewed.text).toBe(3);
     expect(reviewed.stderr).toContain('QRT-DOWNGRADE');
     expect(reviewed.stdout).toContain('QRV-PLAN-ERRORED');
-    const { exitCode, text } = await lab.quorate(['deploy', lab.environment, '--auto-approve'], { variables: OLD });
+    const { exitCode, text } = await lab.tryDeploy({ variables: OLD });
     expect(exitCode).toBe(1);
     expect(text).toContain('QRT-DOWNGRADE');
     expect(text).toContain('--restore');

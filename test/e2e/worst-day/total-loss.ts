@@ -27,7 +27,7 @@ export function totalLoss({ lab, access, admin }: SharedLab): void {
     const early = await lab.quorate(['restore', lab.environment, '--snapshot', snapshot]);
     expect(early).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-NO-MACHINE') });
     for (const { id } of before.nodes) await access.environment.driver.destroy(id);
-    const deployed = await lab.quorate(['deploy', lab.environment, '--auto-approve']);
+    const deployed = await lab.tryDeploy();
     expect(deployed.exitCode).not.toBe(0);
     expect(deployed.text).toContain('QRT-KEYS-WITHOUT-CLUSTER');
   });

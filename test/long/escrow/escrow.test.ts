@@ -115,7 +115,7 @@ describe.each(CASES)('a snapshot in escrow, $engine sealed by $auto', ({ engine,
     await aws?.stop();
     aws = undefined;
     const began = performance.now();
-    const deployed = await lab.quorate(['deploy', lab.environment, '--auto-approve'], { variables: SHAMIR });
+    const deployed = await lab.tryDeploy({ variables: SHAMIR });
     expect(deployed.exitCode).not.toBe(0);
     expect(deployed.text).toContain('QRT-KEYS-WITHOUT-CLUSTER');
     expect(await restore(ordinary)).toMatchObject({

@@ -132,7 +132,7 @@ describe.each(CLUSTERS)('commands on %s with %i nodes, killed at every step', (e
       await access.environment.driver.destroy(node);
     }
     access.cluster.logins.forget();
-    await lab.quorate(['deploy', lab.environment, '--auto-approve']);
+    await lab.tryDeploy();
     const { result, killed: moments } = await killed('restore', lab.environment, '--snapshot', 'latest', '--json');
     expect(moments).toContain('let-others-join done');
     if (result) expect(result).toMatchObject({ snapshot: id, safety_snapshot: null, cluster_id });

@@ -68,7 +68,7 @@ describe('an engine that hangs while it restores a snapshot', () => {
     const { driver } = access.environment;
     for (const { id } of before.nodes) await killMachine(access, id);
     for (const { id } of before.nodes) await driver.destroy(id);
-    const deployed = await lab.quorate(['deploy', lab.environment, '--auto-approve']);
+    const deployed = await lab.tryDeploy();
     expect(deployed.text).toContain('QRT-KEYS-WITHOUT-CLUSTER');
     const first = (await driver.list(lab.environment)).find(({ slot }) => slot === 'a')?.id ?? '';
     const restoring = restore();

@@ -99,7 +99,7 @@ describe.each(CASES)('$engine moved from Shamir to $auto and back', ({ engine, a
 
   test.runIf(auto === 'awskms')('stops at the first node if the key is unreachable, and can be undone', async () => {
     if (kms) kms.mode = 'unreachable';
-    const stopped = await lab.quorate(['deploy', lab.environment, '--auto-approve'], { variables: seal('auto') });
+    const stopped = await lab.tryDeploy({ variables: seal('auto') });
     expect(stopped.exitCode).not.toBe(0);
     expect(stopped.text).toContain('QRT-ENGINE-TIMEOUT');
     expect(stopped.text).toContain('error fetching AWS KMS wrapping key information');
@@ -122,7 +122,7 @@ describe.each(CASES)('$engine moved from Shamir to $auto and back', ({ engine, a
   });
 
   test('refuses a change of the seal if the stack does not name the former one', async () => {
-    const refused = await lab.quorate(['deploy', lab.environment, '--auto-approve'], { variables: seal('shamir') });
+    const refused = await lab.tryDeploy({ variables: seal('shamir') });
     expect(refused.exitCode).not.toBe(0);
     expect(refused.text).toContain('QRT-SEAL-FORMER');
     expect(await seals()).toEqual([auto, auto, auto]);

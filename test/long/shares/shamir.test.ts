@@ -125,7 +125,7 @@ describe('a Shamir seal whose shares are with people', () => {
     return said;
   }
 
-  const deploy = () => lab.quorate(['deploy', lab.environment, '--auto-approve']);
+  const deploy = () => lab.tryDeploy();
 
   test('the deploy initializes a node and then stops until people have unsealed it', async () => {
     const { exitCode, text } = await deploy();

@@ -120,9 +120,7 @@ describe.each(sealed('shamir'))('snapshots before and after a rekey, %s, seal %s
     for (const { id } of before.nodes) await killMachine(access, id);
     for (const { id } of before.nodes) await access.environment.driver.destroy(id);
     access.cluster.logins.forget();
-    expect((await lab.quorate(['deploy', lab.environment, '--auto-approve'])).text).toContain(
-      'QRT-KEYS-WITHOUT-CLUSTER',
-    );
+    expect((await lab.tryDeploy()).text).toContain('QRT-KEYS-WITHOUT-CLUSTER');
     const done = await restore(older, '--json');
     expect(done.exitCode, done.text).toBe(0);
     expect(await keys()).toMatchObject({ generation: 'initial' });

@@ -83,7 +83,7 @@ export interface Started {
  *
  * - `Lab.create({ label: 'cli' })` copies the sources and links node_modules; nothing runs yet.
  * - `deploy()` is `quorate deploy`, `cdktfDeploy()` is `cdktf deploy`; they throw with everything printed when that fails.
- * - `cdktf(...)`, `quorate(...)`, `run(...)` give exit code and output and never throw on a non-zero exit.
+ * - `tryDeploy()`, `cdktf(...)`, `quorate(...)` and `run(...)` give exit code and output, and never throw.
  * - `start(...)` gives the running command (leader of its own process group), for tests that kill or interrupt it.
  * - `status()` is the parsed `quorate status --json`.
  * - `remove()` in `afterAll`: `quorate down --force` and the folder; safe to call when nothing was deployed.
@@ -151,10 +151,15 @@ export class Lab {
 
   /** `quorate deploy` of the environment. Throws with everything it printed unless it exits with 0. */
   async deploy(variables: Readonly<Record<string, string>> = {}): Promise<Outcome> {
-    return succeeded(await this.quorate(['deploy', this.environment, '--auto-approve'], { variables }));
+    return succeeded(await this.tryDeploy({ variables }));
   }
 
-  /** The same by `cdktf deploy`, which takes seconds longer and prints Terraform's own text. */
+  /** The same for a deploy that may fail: it gives exit code and output. */
+  tryDeploy(options: RunOptions = {}): Promise<Outcome> {
+    return this.quorate(['deploy', this.environment, '--auto-approve'], options);
+  }
+
+  /** `deploy()` by `cdktf deploy`, which takes seconds longer and prints Terraform's own text. */
   async cdktfDeploy(
     variables: Readonly<Record<string, string>> = {},
     onLine?: (line: string) => void,

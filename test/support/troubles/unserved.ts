@@ -138,7 +138,7 @@ async function expiredCertificates(scene: Scene): Promise<void> {
     await agent.enrol({ certificate, server_ca: bundle(server), client_ca: bundle(client) });
   }
   await scene.look('status names the cause first', ({ problems }) => /has expired/.test(problems[0]?.message ?? ''));
-  const { text } = await scene.lab.quorate(['deploy', scene.lab.environment, '--auto-approve']);
+  const { text } = await scene.lab.tryDeploy();
   expect(text).toContain('certs renew');
   expect(text).not.toContain('recover quorum');
   await scene.followStatus();
@@ -150,7 +150,7 @@ async function partition(scene: Scene): Promise<void> {
   const undos = await Promise.all(nodes.map(({ address }) => blockClusterPort(address)));
   try {
     await scene.look('no node is active', ({ leader }) => leader === null);
-    const { exitCode, text } = await lab.quorate(['deploy', lab.environment, '--auto-approve']);
+    const { exitCode, text } = await lab.tryDeploy();
     expect(exitCode, text).toBe(1);
     expect(text).toMatch(/QRT-NO-LEADER.*firewall/s);
     expect(text).not.toContain('recover quorum');
@@ -177,7 +177,7 @@ async function stallingReplacement(scene: Scene): Promise<void> {
   const watch = new VoterWatch(access);
   await loseMachine(access, (await scene.member('standby')).id);
   const { onLine, printed } = awaitLine(/^ {2}join /);
-  const deploy = lab.quorate(['deploy', lab.environment, '--auto-approve'], { onLine });
+  const deploy = lab.tryDeploy({ onLine });
   await Promise.race([printed, deploy]);
   const { enginePid } = agentHome(access.machine(machines().find((id) => !old.includes(id)) ?? ''));
   for (const end = performance.now() + STALL_MS; performance.now() < end; await delay(50)) {
@@ -257,7 +257,7 @@ export async function orphanedTerraform(scene: Scene): Promise<void> {
     const { problems } = await scene.look('status names it', (report) => report.problems[0]?.code === 'QRT-LOCKED');
     expect(problems[0]?.message).toContain(named);
     const resume = (line: string) => line.includes(named) && signal(terraform.pid, 'SIGCONT');
-    const next = await lab.quorate(['deploy', lab.environment, '--auto-approve'], { onLine: resume });
+    const next = await lab.tryDeploy({ onLine: resume });
     expect(next.text).toContain(named);
     expect(next.exitCode, next.text).toBe(0);
   } finally {
