@@ -36,11 +36,12 @@ describe.runIf(HAS_VAULT_PROVIDER)(`"After the first cluster"${WITHOUT_VAULT_PRO
 
       await reader.type(`printf typed | ${reader.take()}`, /secret\/data\/setup\/database/);
       await reader.type(`printf typed | ${reader.take()}`, /secret\/data\/setup\/oidc/);
-      // The page's servers do not exist, so this is only planned. `e2e/configuration` deploys with real ones.
+      // The page's servers do not exist, so this is only planned. `long/plugins/configuration` deploys with real ones.
       reader.edit('main.ts', "environment: 'lab' }", `environment: 'lab', ${database}${provider} }`);
       reader.edit('main.ts', 'app.synth();', `import { S3Backend } from 'cdktf';\n${production}app.synth();`);
       await reader.type('npx tsc');
-      await reader.type('npx quorate exec lab -- npx quorate diff lab-config', /CHANGES 4 to create/, { code: 2 });
+      const verdict = /NEEDS APPROVAL \S+person: its tokens get the policy people · 4 to create/;
+      await reader.type('npx quorate exec lab -- npx quorate diff lab-config', verdict, { code: 3 });
 
       await reader.type('npx quorate down lab --yes && find . -name "lab-config.tfstate*" | wc -l', /lab is gone.* 0$/);
     }));
