@@ -89,7 +89,9 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
 
     test('logs and a bug report', () =>
       reader.page('guides/troubleshooting', async () => {
-        await reader.next(/a-\w+ agent .* c-\w+ engine /);
+        // Nodes are shown in the order in which they answer.
+        const all = await reader.next();
+        for (const slot of 'abc') expect(all).toMatch(new RegExp(`^${slot}-\\w+ agent .*^${slot}-\\w+ engine `, 'ms'));
         expect(await reader.next(/a-\w+ engine /)).not.toMatch(/^[bc]-\w+ /m);
         await reader.next(/ engine /, { interrupt: true });
         await reader.next(/quorate-support-prod-\S+\.tar\.gz/);
