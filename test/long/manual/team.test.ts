@@ -30,6 +30,8 @@ describe.runIf(HAS_ROOT_SSHD)('"Work in a team", typed in a new project', { time
     const station = await Workstation.create();
     vi.stubEnv('XDG_RUNTIME_DIR', runtime);
     await storeServer(station, 'ops.example.com');
+    // Hooks run in reverse order: this one while the server and the credentials for the store still exist.
+    onTestFinished(() => reader.remove());
     await reader.type(`export HOME=${quotedWord(station.home)} XDG_CACHE_HOME=${quotedWord(cache)}`);
     const client = new S3Client({ region: 'us-east-1', endpoint: aws.url, forcePathStyle: true });
     for (const Bucket of ['acme-keys', 'acme-state']) await client.send(new CreateBucketCommand({ Bucket }));
@@ -46,7 +48,7 @@ describe.runIf(HAS_ROOT_SSHD)('"Work in a team", typed in a new project', { time
       await reader.next(/ok/, { code: null });
       await reader.next(/nothing to do/);
       await reader.next(/store-move/);
-      await reader.next(/deploy done .* store-move done/);
+      await reader.next(/deploy done, approved: .* store-move done/);
       await reader.next(/quorate_cluster\.cluster/);
     });
     await reader.type('npx quorate down prod --yes', /prod is gone/);
