@@ -12,6 +12,8 @@ import { EVERYTHING } from './test/support/everything.js';
 // No test asks the vendors for their releases. Workers and the programs that they start inherit this.
 process.env['QUORATE_ENGINE_NEWS'] = 'off';
 process.env['CHECKPOINT_DISABLE'] = '1';
+// Without credentials, the AWS SDK would ask the metadata service of the computer that runs the tests.
+process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
 
 await installAwsBindings();
 await provideTerraform();

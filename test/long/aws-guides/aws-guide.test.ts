@@ -38,7 +38,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)(
       lab = Lab.create({
         label: 'guide',
         environment: 'prod',
-        variables: { CI: '', AWS_EC2_METADATA_DISABLED: 'true' },
+        variables: { CI: '' },
       });
       project = path.join(lab.folder, '../acme-secrets');
       world = await World.open({ region: 'eu-west-1', firstSubnet: '10.20.0', environment: 'prod' });

@@ -3,10 +3,8 @@ import { Lab } from '../labs/lab.js';
 
 const KEYS = path.resolve('test/support/custody/pgp/fixtures');
 
-/**
- * Like an operator's own computer, where the store is permanent. Credentials are not looked for in a metadata service.
- */
-const VARIABLES = { CI: '', AWS_EC2_METADATA_DISABLED: 'true' };
+/** Like an operator's own computer, where the store is permanent. */
+const VARIABLES = { CI: '' };
 
 /** A checkout with the stack `prod` under a name of its own, and two share holders. */
 export function prodLab(label: string): { readonly lab: Lab; readonly stack: string } {

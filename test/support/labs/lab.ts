@@ -241,6 +241,7 @@ export class Lab {
       ...(XDG_RUNTIME_DIR && { XDG_RUNTIME_DIR }),
       HOME: this.home,
       CHECKPOINT_DISABLE: '1',
+      AWS_EC2_METADATA_DISABLED: 'true',
       QUORATE_ENGINE_NEWS: 'off',
       DISABLE_VERSION_CHECK: '1',
       CI: '1',
