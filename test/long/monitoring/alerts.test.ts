@@ -8,7 +8,7 @@ import { freePort } from '../../support/aws/aws-server.js';
 import { giveOldCertificate } from '../../support/aws/platform/neglect.js';
 import { SLOW_DOWN, Trouble } from '../../support/aws/trouble.js';
 import { agedCertificate } from '../../support/labs/aged-certificate.js';
-import { whileCounting } from '../../support/labs/counting-client.js';
+import { CountingClient, whileCounting } from '../../support/labs/counting-client.js';
 import { EmulatedAws } from '../../support/labs/emulated-aws.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, leaderAndFollower, MOUNT } from '../../support/labs/lab-access.js';
@@ -69,7 +69,7 @@ describe.runIf(WANTED)('a Prometheus raises the alert', () => {
   });
 
   test('for a leader that changes again and again', async () => {
-    await whileCounting(access, async () => {
+    await whileCounting(await CountingClient.start(access, await leading(), 200), async () => {
       for (let change = 0; change < 5; change += 1) {
         const former = await leading();
         await (await access.admin(former)).stepDown();
