@@ -138,7 +138,7 @@ describe.runIf(EVERYTHING)('on a real server', () => {
     );
     const copies = new ObjectCopies(storage(await trouble.listen()), CLUSTER, { largest: 1024 ** 2 });
     open.push(copies);
-    await expect(copies.put({ ...manifest, size: 9 * 1024 ** 2 }, file)).rejects.toThrow(/no quota/);
+    await expect(copies.put({ ...manifest, size: 9 * 1024 ** 2 }, file)).rejects.toThrow(/no room/);
     const { Uploads = [] } = await client.send(new ListMultipartUploadsCommand({ Bucket: 'snapshots' }));
     expect(Uploads).toEqual([]);
     await trouble.close();
