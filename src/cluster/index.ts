@@ -81,6 +81,7 @@ export { compareSettings, keepSettings, refused } from './settings/reconcile.js'
 export {
   copyStored,
   ensureLocal,
+  ensureLocalOrNewer,
   findStored,
   type StoredSnapshot,
   storedSnapshots,

@@ -98,3 +98,25 @@ export async function ensureLocal(access: Access, manifest: SnapshotManifest): P
   }
   await snapshots.hold(manifest);
 }
+
+/**
+ * Like {@link ensureLocal}, for a snapshot that was chosen because it was the newest. The schedule may have deleted it
+ * since in favor of a newer one of the same cluster and seal, which is then returned instead.
+ *
+ * @throws QuorateError `QRT-SNAPSHOT-UNKNOWN` or `QRT-SNAPSHOT-MISSING` if it is gone and there is no newer one
+ */
+export async function ensureLocalOrNewer(access: Access, chosen: SnapshotManifest): Promise<SnapshotManifest> {
+  try {
+    await ensureLocal(access, chosen);
+    return chosen;
+  } catch (error) {
+    const isGone =
+      error instanceof QuorateError && ['QRT-SNAPSHOT-UNKNOWN', 'QRT-SNAPSHOT-MISSING'].includes(error.code);
+    if (!isGone) throw error;
+    const newest = (await storedSnapshots(access)).kept
+      .map(({ manifest }) => manifest)
+      .find((one) => isOrdinary(one) && one.cluster_id === chosen.cluster_id && one.seal.type === chosen.seal.type);
+    if (newest === undefined || newest.id <= chosen.id) throw error;
+    return await ensureLocalOrNewer(access, newest);
+  }
+}

@@ -5,6 +5,7 @@ import {
   assertLed,
   assertSecretsSaved,
   confirmedKeys,
+  ensureLocalOrNewer,
   type JobContext,
   situationNow,
   snapshot,
@@ -66,7 +67,9 @@ export function restoreDrillJob(environment: Environment): Preparation<RestoreDr
         if (!manifest || !canary) throw new Error('a snapshot with the canary is there once the steps before have run');
         // The snapshot may be older than what the cluster is about to lose.
         await assertSecretsSaved(work);
-        drill = await exercise(work, environment, canary, { manifest, shares });
+        const held = await ensureLocalOrNewer(access, manifest);
+        const opening = held.id === manifest.id ? shares : await sharesForCopy(work, held);
+        drill = await exercise(work, environment, canary, { manifest: held, shares: opening });
         await keepDrill(store, drill);
       },
     };

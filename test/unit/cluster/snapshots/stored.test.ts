@@ -9,6 +9,7 @@ import type { ClusterPlatform, MachineView } from '../../../../src/cluster/acces
 import {
   copyStored,
   ensureLocal,
+  ensureLocalOrNewer,
   findStored,
   storedSnapshots,
   verifyStored,
@@ -110,6 +111,25 @@ test('a snapshot is copied to the environment’s folder only once', async () =>
   await ensureLocal(all, manifest);
   await all.snapshots.verify(manifest);
   expect(await all.snapshots.isHeld(manifest.id, Date.now())).toBe(true);
+});
+
+test('a chosen snapshot gives way to a newer one only when the schedule has deleted it', async () => {
+  const a = await machine();
+  const all = access({ 'a-1': a });
+  const [deleted, kept, newest] = [await keepIn(a.disk, 20), await keepIn(a.disk, 30), await keepIn(a.disk, 40)];
+  await a.disk.remove(deleted.id);
+  expect(await ensureLocalOrNewer(all, kept)).toEqual(kept);
+  expect(await ensureLocalOrNewer(all, deleted)).toEqual(newest);
+  expect(await all.snapshots.isHeld(newest.id, Date.now())).toBe(true);
+});
+
+test('neither an older snapshot nor that of another cluster replaces a deleted one', async () => {
+  const all = access({});
+  await keepIn(all.snapshots, 10);
+  const deleted = await keepIn(all.snapshots, 20);
+  await all.snapshots.keep(Readable.from([await archiveOf(30)]), { ...ORIGIN, cluster_id: 'another' });
+  await all.snapshots.remove(deleted.id);
+  await expect(ensureLocalOrNewer(all, deleted)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-UNKNOWN' });
 });
 
 test('a broken snapshot is found on the machine that has it, and is not copied from there', async () => {
