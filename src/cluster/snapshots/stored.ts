@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
-import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import { hasCode, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { isOrdinary, type SnapshotFolder } from '../../snapshots/index.js';
 import type { ClusterAccess } from '../access.js';
 import { list } from '../plan/situation.js';
@@ -110,9 +110,7 @@ export async function ensureLocalOrNewer(access: Access, chosen: SnapshotManifes
     await ensureLocal(access, chosen);
     return chosen;
   } catch (error) {
-    const isGone =
-      error instanceof QuorateError && ['QRT-SNAPSHOT-UNKNOWN', 'QRT-SNAPSHOT-MISSING'].includes(error.code);
-    if (!isGone) throw error;
+    if (!hasCode(error, 'QRT-SNAPSHOT-UNKNOWN', 'QRT-SNAPSHOT-MISSING')) throw error;
     const newest = (await storedSnapshots(access)).kept
       .map(({ manifest }) => manifest)
       .find((one) => isOrdinary(one) && one.cluster_id === chosen.cluster_id && one.seal.type === chosen.seal.type);
