@@ -4,7 +4,9 @@ import {
   type ClusterAccess,
   copyStored,
   findStored,
+  isDeleted,
   list,
+  readStored,
   type StoredSnapshot,
   storedSnapshots,
   verifyStored,
@@ -185,9 +187,7 @@ function listCommand(shell: Shell): Command {
 function inspectCommand(shell: Shell): Command {
   const command = new Command('inspect').description('show the details of a snapshot, and verify it');
   return reading(shell, command, async (access, { json }, id = 'latest') => {
-    const kept = await findStored(access, id);
-    await verifyStored(access, kept);
-    const { manifest, machine } = kept;
+    const { manifest, machine } = await readStored(access, id, (found) => verifyStored(access, found));
     shell.print(json ? JSON.stringify({ ...manifest, machine }, null, 2) : renderSnapshot(manifest, machine));
     return EXIT.done;
   }).argument('<snapshot>', WHICH);
@@ -197,11 +197,8 @@ function inspectCommand(shell: Shell): Command {
 function verifyCommand(shell: Shell): Command {
   const command = new Command('verify').description('verify the checksums of one snapshot, or of all');
   return reading(shell, command, async (access, { json }, id) => {
-    const { kept, silent } =
-      id === undefined ? await storedSnapshots(access) : { kept: [await findStored(access, id)], silent: [] };
+    const { verdicts, silent } = await verifySnapshots(access, id);
     tellOfSilent(shell, silent);
-    const verdicts: SnapshotVerdict[] = [];
-    for (const one of kept) verdicts.push(await verdictOf(access, one));
     shell.print(
       json ? JSON.stringify(verdicts, null, 2) : renderVerdicts(verdicts, paintFor(shell.interactive, shell.env)),
     );
@@ -215,9 +212,8 @@ function pullCommand(shell: Shell): Command {
     .description('copy a snapshot and its manifest to a directory, and verify the copy')
     .requiredOption('--to <folder>', 'directory for the copy');
   return reading(shell, command, async (access, { json, to = '.' }, id = 'latest') => {
-    const kept = await findStored(access, id);
     const folder = new SnapshotFolder(resolve(shell.cwd, to));
-    await copyStored(access, kept, folder);
+    const kept = await readStored(access, id, (found) => copyStored(access, found, folder));
     const file = folder.archiveOf(kept.manifest.id);
     shell.print(json ? JSON.stringify({ ...kept.manifest, file }, null, 2) : file);
     if (!json) shell.note(whatOpens(kept.manifest.seal));
@@ -252,14 +248,20 @@ function reading(
   return withExitCodes(command, { 0: 'shown, and intact', 1: 'broken, unknown or failed' });
 }
 
-async function verdictOf(access: ClusterAccess, kept: StoredSnapshot): Promise<SnapshotVerdict> {
-  const { id } = kept.manifest;
-  try {
-    await verifyStored(access, kept);
-    return { id, problem: null };
-  } catch (error) {
-    return { id, problem: reasonOf(error) };
+/** Verifies one snapshot, or all. One that retention deletes meanwhile is left out: it is not damaged. */
+async function verifySnapshots(
+  access: ClusterAccess,
+  id: string | undefined,
+): Promise<{ verdicts: readonly SnapshotVerdict[]; silent: readonly string[] }> {
+  const { kept, silent } =
+    id === undefined ? await storedSnapshots(access) : { kept: [await findStored(access, id)], silent: [] };
+  const verdicts: SnapshotVerdict[] = [];
+  for (const one of kept) {
+    const problem = await verifyStored(access, one).then(() => null, reasonOf);
+    if (problem === null || !(await isDeleted(access, one))) verdicts.push({ id: one.manifest.id, problem });
   }
+  const allDeleted = kept.length > 0 && verdicts.length === 0;
+  return allDeleted ? await verifySnapshots(access, id) : { verdicts, silent };
 }
 
 function tellOfSilent(shell: Shell, silent: readonly string[]): void {

@@ -83,6 +83,8 @@ export {
   ensureLocal,
   ensureLocalOrNewer,
   findStored,
+  isDeleted,
+  readStored,
   type StoredSnapshot,
   storedSnapshots,
   verifyStored,

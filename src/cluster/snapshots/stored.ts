@@ -64,6 +64,33 @@ export async function findStored(access: Access, id: string): Promise<StoredSnap
   );
 }
 
+/** Whether a snapshot has been deleted since it was listed. False if its machine does not answer. */
+export async function isDeleted(access: Access, { manifest, machine }: StoredSnapshot): Promise<boolean> {
+  const { kept, silent } = await storedSnapshots(access);
+  return !kept.some((one) => one.manifest.id === manifest.id) && !silent.some((id) => id === machine);
+}
+
+/**
+ * Finds a snapshot and reads it. If retention deletes it meanwhile, `id` is looked up again, so `latest` moves on to
+ * the snapshot that replaced it.
+ *
+ * @throws QuorateError see {@link findStored}, and whatever `read` throws
+ */
+export async function readStored(
+  access: Access,
+  id: string,
+  read: (found: StoredSnapshot) => Promise<void>,
+): Promise<StoredSnapshot> {
+  const found = await findStored(access, id);
+  try {
+    await read(found);
+    return found;
+  } catch (error) {
+    if (!(await isDeleted(access, found))) throw error;
+    return await readStored(access, id, read);
+  }
+}
+
 /** Reads a snapshot to its end where it is kept. @throws QuorateError whose code shows what is wrong with it */
 export async function verifyStored(
   { platform, snapshots }: Access,

@@ -40,19 +40,15 @@ export function schedule({ lab, access, put, get }: SharedLab): void {
         const found = await scheduled(after);
         return found.length <= 2 || { not: found };
       });
-      // The schedule of this lab may delete the newest snapshot while it is being verified.
-      await until('the newest is whole', async () => {
-        const { exitCode, text } = await quorate('snapshot', 'verify', lab.environment, 'latest');
-        return exitCode === 0 || { not: text };
-      });
+      const verified = await quorate('snapshot', 'verify', lab.environment, 'latest');
+      expect(verified.exitCode, verified.text).toBe(0);
     });
 
     test.runIf(REAL)('can be pulled from a machine’s own disk, and restored from there', async () => {
       const folder = new SnapshotFolder(path.join(lab.folder, 'pulled'));
-      const { id = '' } = await until('the newest is pulled', async () => {
-        const { text } = await quorate('snapshot', 'pull', lab.environment, 'latest', '--to', `${lab.folder}/pulled`);
-        return (await folder.list())[0] ?? { not: text };
-      });
+      const pulled = await quorate('snapshot', 'pull', lab.environment, 'latest', '--to', `${lab.folder}/pulled`);
+      expect(pulled.exitCode, pulled.text).toBe(0);
+      const { id } = await folder.find('latest');
       // A snapshot that was pulled stays on its machine for a day, whatever the schedule keeps.
       const leader = (await lab.status()).leader ?? '';
       expect((await scheduled(leader)).map((one) => one.id)).toContain(id);

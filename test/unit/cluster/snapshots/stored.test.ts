@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { truncateSync } from 'node:fs';
+import { rmSync, truncateSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { dispatch } from '../../../../src/agent/http/router.js';
@@ -11,6 +11,8 @@ import {
   ensureLocal,
   ensureLocalOrNewer,
   findStored,
+  isDeleted,
+  readStored,
   storedSnapshots,
   verifyStored,
 } from '../../../../src/cluster/snapshots/stored.js';
@@ -130,6 +132,38 @@ test('neither an older snapshot nor that of another cluster replaces a deleted o
   await all.snapshots.keep(Readable.from([await archiveOf(30)]), { ...ORIGIN, cluster_id: 'another' });
   await all.snapshots.remove(deleted.id);
   await expect(ensureLocalOrNewer(all, deleted)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-UNKNOWN' });
+});
+
+test('latest moves on when retention deletes it during the read, and an id does not', async () => {
+  const a = await machine();
+  const all = access({ 'a-1': a });
+  const read = async (id: string, replaced: number) => {
+    const found = await readStored(all, id, async (one) => {
+      if (one.manifest.index === replaced) {
+        await keepIn(a.disk, replaced + 10);
+        await a.disk.remove(one.manifest.id);
+      }
+      await verifyStored(all, one);
+    });
+    return found.manifest;
+  };
+  await keepIn(a.disk, 20);
+  const newer = await read('latest', 20);
+  expect(newer.index).toBe(30);
+  await expect(read(newer.id, 30)).rejects.toThrow(`there is no snapshot ${newer.id} here`);
+});
+
+test('latest does not move on from a snapshot that is damaged, or whose machine stopped answering', async () => {
+  const a = await machine();
+  const all = access({ 'a-1': a, 'b-1': null });
+  await keepIn(a.disk, 10);
+  const manifest = await keepIn(a.disk, 20);
+  rmSync(a.disk.archiveOf(manifest.id));
+  const verifying = readStored(all, 'latest', (found) => verifyStored(all, found));
+  await expect(verifying).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-MISSING' });
+  await a.disk.remove(manifest.id);
+  expect(await isDeleted(all, { manifest, machine: 'a-1' })).toBe(true);
+  expect(await isDeleted(all, { manifest, machine: 'b-1' })).toBe(false);
 });
 
 test('a broken snapshot is found on the machine that has it, and is not copied from there', async () => {
