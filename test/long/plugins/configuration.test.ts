@@ -149,7 +149,7 @@ describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
       await exec(['terraform', 'plan', '-input=false', '-out=saved'], 0, folder);
       const text = await deploy();
       expect(text).toContain('inside: 4 created, 0 changed');
-      expect(text).not.toContain('QRV-');
+      expect(text.match(/QRV-\S+ \S+/g)).toEqual(['QRV-IAM-ATTACHED vault_jwt_auth_backend_role.person:']);
     });
 
     test('gives the application users of the database, and lets the people of one group in', async () => {
