@@ -29,7 +29,7 @@ const COVERAGE = 'test/e2e/coverage.test.ts';
 const group = (groupOrder: number, maxWorkers = EVERYTHING ? 2 : 3) => ({ sequence: { groupOrder }, maxWorkers });
 
 const QUICK = { testTimeout: 120_000, expect: { poll: { timeout: 60_000 } } };
-const LABS = { testTimeout: 600_000, hookTimeout: 600_000 };
+const LABS = { ...QUICK, testTimeout: 600_000, hookTimeout: 600_000 };
 /** Its labs need no seal server, and every computer can have it. */
 const OPENBAO = { env: { QUORATE_TEST_ENGINE: 'openbao' } };
 
@@ -55,7 +55,7 @@ function parts(tier: string, directory: string, groupOrder: number, labs: string
 function shard(name: string) {
   const { suites = [], env = {} } = REPEATS[name] ?? {};
   const files: string[] = suites.map((suite: string) => `test/${suite}.test.ts`);
-  const repeated = { ...QUICK, ...LABS, env };
+  const repeated = { ...LABS, env };
   return [
     project(`long:${name}:own`, [`test/long/${name}/*.test.ts`], { ...LABS, ...group(5) }),
     project(`long:${name}:again`, files, { ...repeated, ...group(5), exclude: [UPGRADE] }),
