@@ -275,9 +275,9 @@ describe.runIf(HAS_MACHINES)('a lab on real machines', () => {
       },
       BACK_MS,
     );
-    expect(wrong.message).toMatch(new RegExp(`the clock of ${first()} is (8\\d|90)\\.\\d s ahead`));
-    expect(wrong.fix).toContain('network');
     await inside(first(), `rm -r ${DROP_IN} && ${RESTART_AGENT}`);
+    expect(wrong.message).toMatch(new RegExp(`the clock of ${first()} is (8\\d|90)\\.\\d s ahead`));
+    expect(wrong.fix).toContain('NTP');
     await healthy();
   });
 
