@@ -12,7 +12,7 @@ import {
   render,
   toReview,
 } from '../review/index.js';
-import { LOCAL_COPY, QuorateError, reasonOf } from '../schema/index.js';
+import { LOCAL_COPY, plannedEnvironment, QuorateError, reasonOf } from '../schema/index.js';
 import { approval, who } from '../state/index.js';
 import { type Applied, type ApplyView, applyPlan, LinesView, outputsOf } from '../terraform/apply.js';
 import { DeletedServers } from '../terraform/generations.js';
@@ -87,6 +87,7 @@ function localOption(): Option {
 async function deploy(shell: Shell, name: string, options: Options): Promise<number> {
   // The constructs read it during synthesis, in another process.
   if (options.local) process.env[LOCAL_COPY] = '1';
+  const environment = plannedEnvironment(name, process.env);
   const approved = options.approved === undefined ? null : readApproved(options.approved, name);
   const asks = approved === null && !options.autoApprove;
   if (asks && (options.json || !shell.interactive)) {
@@ -102,7 +103,7 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
   const report = { securityOnly: false, fail: false, verbose: false, ...(ack !== undefined && { ack }) };
   if (options.rebuildState) {
     const { REBUILD_STATE } = await import('../platforms/index.js');
-    process.env[REBUILD_STATE] = originalName(shell.cwd, name);
+    process.env[REBUILD_STATE] = originalName(shell.cwd, environment);
   }
   const deleted = new DeletedServers(shell);
   const { plan, review } = await reviewDeploy(name, report, {
@@ -115,7 +116,7 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
     },
     learn: (json) => deleted.assume(json),
     beforePlan: async (stack) => {
-      if (options.destroy || options.local) return;
+      if (options.destroy || environment !== name) return;
       await (await import('./deploy/shared-store.js')).checkSharedStore(shell, stack);
     },
   });
@@ -125,7 +126,7 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
       review,
       result,
       isLab: isNewLab(plan),
-      firstSteps: result === 'applied' && !options.rebuildState ? await firstStepsOf(shell, name, plan) : [],
+      firstSteps: result === 'applied' && !options.rebuildState ? await firstStepsOf(shell, environment, plan) : [],
       applied,
       outputs: applied?.outputs ?? outputsOf(plan),
     });
@@ -150,7 +151,10 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
       return EXIT.failed;
     }
     await deleted.record();
-    if (options.destroy) await (await import('./deploy/unenrolled.js')).releaseUnfinished(shell, name, plan.json);
+    if (options.destroy) {
+      const { releaseUnfinished } = await import('./deploy/unenrolled.js');
+      await releaseUnfinished(shell, environment, plan.json);
+    }
     const applied = await apply(shell, plan, options.json, approvalOf(shell, approved, asks));
     if (options.post === 'github') await postResult(review, applied);
     return await end(applied.succeeded ? 'applied' : 'failed', applied);

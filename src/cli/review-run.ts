@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { processShell } from '../lib/index.js';
 import { isReviewJson, type Review, reviewPlan, securityOnly, toPlan, toReview } from '../review/index.js';
-import { QuorateError } from '../schema/index.js';
+import { plannedEnvironment, QuorateError } from '../schema/index.js';
 import type { PlanOptions, StackPlan } from '../terraform/stack-plan.js';
 import { logInToHosts } from './host-logins.js';
 import { readAcknowledgements, readJsonFile } from './review-input.js';
@@ -46,7 +46,8 @@ export async function reviewStack(
     const review = reviewSource(source, options);
     // The key is only needed when the plan has masked values.
     if (review.approval?.masked.length === 0 || plan.complaint !== null) return { plan, review };
-    const approvalKey = await approvalKeyOfStack(name, (text) => process.stderr.write(`${text}\n`));
+    const environment = plannedEnvironment(name, process.env);
+    const approvalKey = await approvalKeyOfStack(environment, (text) => process.stderr.write(`${text}\n`));
     return { plan, review: approvalKey === undefined ? review : reviewSource({ ...source, approvalKey }, options) };
   } catch (error) {
     plan.dispose();

@@ -2,7 +2,15 @@ import { Annotations, TerraformStack } from 'cdktf';
 import { Construct } from 'constructs';
 import { systemFor } from '../engine/index.js';
 import { assetsFolder, readImageInputs } from '../image/index.js';
-import { entrySize, imageDigestOf, PORTS, serverName, tcpPort, USUAL_ARCHITECTURE } from '../schema/index.js';
+import {
+  entrySize,
+  imageDigestOf,
+  isRehearsal,
+  PORTS,
+  serverName,
+  tcpPort,
+  USUAL_ARCHITECTURE,
+} from '../schema/index.js';
 import { authMethodsOf } from './auth-method.js';
 import { autopilotOf } from './autopilot.js';
 import type { ClusterResource } from './cluster-resource.js';
@@ -19,7 +27,7 @@ import { catalogueOf } from './plugins.js';
 import { policiesOf } from './policies.js';
 import { QuorateProvider } from './provider/index.js';
 import { proxyOf } from './proxy.js';
-import { environmentOf, isRehearsal, RehearsalPlatform, RehearsalState } from './rehearsal.js';
+import { environmentOf, RehearsalPlatform, RehearsalState } from './rehearsal.js';
 import { resolveReleases } from './releases.js';
 import { keepRenamedState, originalName } from './renamed.js';
 import { assertSealPossible } from './seal-rules.js';
@@ -50,7 +58,7 @@ export class HaCluster extends Construct {
     refuseSecond(this);
     const unknown = Object.keys(props).filter((name) => !Object.hasOwn(PROPERTIES, name));
     if (unknown.length > 0) Annotations.of(this).addWarning(`HaCluster has no ${unknown.join(', ')}: it is ignored`);
-    const rehearsal = isRehearsal();
+    const rehearsal = isRehearsal(process.env);
     const stack = TerraformStack.of(this);
     const environment = environmentOf(stack, rehearsal);
     if (!rehearsal) keepRenamedState(stack);

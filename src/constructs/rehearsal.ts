@@ -3,7 +3,7 @@ import path from 'node:path';
 import { Aspects, type ISynthesisSession, TerraformBackend, TerraformStack } from 'cdktf';
 import { Construct } from 'constructs';
 import * as z from 'zod';
-import { LOCAL_COPY, REHEARSAL_SUFFIX } from '../schema/index.js';
+import { REHEARSAL_SUFFIX } from '../schema/index.js';
 import type { Custody } from './custody.js';
 import { LocalPlatform } from './local/platform.js';
 import type { Placement, PlacementRequest } from './placement.js';
@@ -12,13 +12,6 @@ import { originalName } from './renamed.js';
 
 /** cdktf's hook for constructs that write files during synthesis; `cdktn` has the same. */
 const CUSTOM_SYNTHESIS = Symbol.for('cdktf/customSynthesis');
-
-/**
- * Whether to synthesize stacks for a local copy (`--local`) and not for their own platform.
- */
-export function isRehearsal(env: NodeJS.ProcessEnv = process.env): boolean {
-  return env[LOCAL_COPY] === '1';
-}
 
 /** Environment of a stack. A rehearsal has a separate environment, so that it never touches the real one. */
 export function environmentOf(stack: TerraformStack, rehearsal: boolean): string {

@@ -4,6 +4,16 @@ export const REHEARSAL_SUFFIX = '-rehearsal';
 /** Variable behind `--local`. With the value 1, stacks are synthesized as local copies. */
 export const LOCAL_COPY = 'QUORATE_REHEARSE';
 
+/** Whether stacks are synthesized as local copies (`--local`), and not for their own platform. */
+export function isRehearsal(env: NodeJS.ProcessEnv): boolean {
+  return env[LOCAL_COPY] === '1';
+}
+
+/** The environment that a plan of this stack is for. A local copy must never open the real one. */
+export function plannedEnvironment(stack: string, env: NodeJS.ProcessEnv): string {
+  return isRehearsal(env) ? `${stack}${REHEARSAL_SUFFIX}` : stack;
+}
+
 /** The command that deploys this environment. For a rehearsal it names the stack that is rehearsed. */
 export function deployCommand(environment: string): string {
   return commandOf('quorate deploy', environment);

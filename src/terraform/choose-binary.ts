@@ -3,6 +3,7 @@ import { deployedWith } from '../cluster/index.js';
 import { acquireOpenTofu, describeProgress, findPrograms, OPENTOFU } from '../engine/index.js';
 import { environmentOf } from '../environment/index.js';
 import { interruptible, processShell } from '../lib/index.js';
+import { plannedEnvironment } from '../schema/index.js';
 import { terraformBinary } from './run.js';
 
 const VARIABLE = 'TERRAFORM_BINARY_NAME';
@@ -38,7 +39,8 @@ async function lastTool(cwd: string, name: string) {
  */
 export async function chooseTerraform(cwd: string, name: string): Promise<boolean> {
   const before = terraformBinary();
-  const program = (await terraformFor(cwd, name, process.env)) ?? (await ownOpenTofu());
+  const environment = plannedEnvironment(name, process.env);
+  const program = (await terraformFor(cwd, environment, process.env)) ?? (await ownOpenTofu());
   if (program !== before) process.env[VARIABLE] = program;
   return program !== before;
 }

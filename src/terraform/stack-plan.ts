@@ -10,7 +10,7 @@ import {
 } from '../environment/index.js';
 import type { StoredObject } from '../platforms/index.js';
 import { parseJson, planMaskOf } from '../review/index.js';
-import { environmentName, hasCode } from '../schema/index.js';
+import { environmentName, hasCode, plannedEnvironment } from '../schema/index.js';
 import { chooseTerraform } from './choose-binary.js';
 import { toBeReviewed } from './large-plan.js';
 import { privateFolder } from './private-directory.js';
@@ -71,9 +71,10 @@ export async function planStack(name: string, options: PlanOptions): Promise<Sta
   // Without a project there is nothing to download a program for: synthesis says so.
   const { cwd } = options;
   if (hasStacks(cwd)) await chooseTerraform(cwd, name);
-  const isKnown = hasStacks(cwd) && environmentName.safeParse(name).success;
-  const paths = isKnown ? environmentPaths(projectFolder(cwd), originalName(cwd, name)) : undefined;
-  if (paths) await awaitOrphanedApply(paths, name, options.note);
+  const environment = plannedEnvironment(name, process.env);
+  const isKnown = hasStacks(cwd) && environmentName.safeParse(environment).success;
+  const paths = isKnown ? environmentPaths(projectFolder(cwd), originalName(cwd, environment)) : undefined;
+  if (paths) await awaitOrphanedApply(paths, environment, options.note);
   const plan = await withProvider((provider) => {
     startEarly(provider, cwd, name);
     return planProject(name, options, provider);

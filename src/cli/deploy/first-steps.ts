@@ -3,6 +3,7 @@ import { relative, resolve } from 'node:path';
 import * as z from 'zod';
 import { sharedStateOf } from '../../environment/index.js';
 import type { Shell } from '../../lib/index.js';
+import { isRehearsal } from '../../schema/index.js';
 import { DiskStore } from '../../state/index.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
 import { deployed } from '../day-two.js';
@@ -25,6 +26,9 @@ export async function firstSteps(
   const token = holding
     ? [...rootTokenRecipe(name, holding), 'It is a root token: set up your own logins with it, then revoke it.']
     : [`\`export VAULT_TOKEN=$(npx quorate login ${name})\``];
+  const login = ['\nGet the first admin token:', ...token.map((line) => `  ${line}`)];
+  // A local copy is thrown away.
+  if (isRehearsal(env)) return login;
   const stateFile = stateFileOf(plan);
   const state = stateFile ?? sharedStateOf(environment.name, environment.paths)?.location ?? "in the stack's backend";
   const isLocal = environment.store instanceof DiskStore;
@@ -36,8 +40,7 @@ export async function firstSteps(
     `snapshots    \`npx quorate snapshot take ${name}\`, \`npx quorate snapshot pull ${name} latest --to snapshots\``,
   ];
   return [
-    '\nGet the first admin token:',
-    ...token.map((line) => `  ${line}`),
+    ...login,
     '\nBack up (node_modules/quorate/docs/guides/restore.md):',
     ...backups.map((line) => `  ${line}`),
     ...(isLab || !(isLocal || stateFile) ? [] : sharing(name, isLocal ? 'store' : 'Terraform state')),

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod';
@@ -16,6 +16,7 @@ const drilled = z.object({
 describe.runIf(HAS_MACHINES)('the stack prod, rehearsed on this computer', () => {
   let lab: Lab;
   let rehearsal: string;
+  let deployed: Outcome;
   let before: StatusReport;
 
   const status = async (): Promise<StatusReport> =>
@@ -31,7 +32,8 @@ describe.runIf(HAS_MACHINES)('the stack prod, rehearsed on this computer', () =>
   beforeAll(async () => {
     ({ lab } = prodLab('prod'));
     rehearsal = `${lab.environment}-rehearsal`;
-    expect(await lab.quorate(['deploy', lab.environment, '--local', '--auto-approve'])).toMatchObject({ exitCode: 0 });
+    deployed = await lab.quorate(['deploy', lab.environment, '--local', '--auto-approve']);
+    expect(deployed.exitCode, deployed.text).toBe(0);
     before = await status();
   });
   afterAll(async () => {
@@ -53,6 +55,8 @@ describe.runIf(HAS_MACHINES)('the stack prod, rehearsed on this computer', () =>
   test('is a separate environment: the real one is unchanged', async () => {
     expect(existsSync(path.join(lab.folder, '.quorate', rehearsal, 'terraform.tfstate'))).toBe(true);
     expect(existsSync(lab.store)).toBe(false);
+    expect(deployed.text).toContain(`npx quorate keys root ${rehearsal}`);
+    expect(deployed.text).not.toContain('Back up');
   });
 
   test('survives a power loss of a whole zone by itself, without losing an acknowledged write', async () => {
@@ -70,5 +74,17 @@ describe.runIf(HAS_MACHINES)('the stack prod, rehearsed on this computer', () =>
     const after = await status();
     expect(after).toMatchObject({ healthy: true, voters: 5, cluster_id: before.cluster_id });
     expect(after.nodes.map(({ id }) => id)).toEqual(before.nodes.map(({ id }) => id));
+  });
+
+  test('is destroyed without opening the real environment', async () => {
+    const unreadable = path.join(lab.store, 'cluster/spec');
+    mkdirSync(path.dirname(unreadable), { recursive: true });
+    writeFileSync(unreadable, 'whoever reads this fails');
+    const destroyed = await lab.quorate(['destroy', lab.environment, '--local', '--auto-approve']);
+    const left = readdirSync(lab.store, { recursive: true });
+    rmSync(lab.store, { recursive: true });
+    expect(destroyed.exitCode, destroyed.text).toBe(0);
+    expect(left).toEqual(['cluster', 'cluster/spec']);
+    expect((await lab.quorate(['status', rehearsal])).text).toContain('QRT-NOT-DEPLOYED');
   });
 });
