@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { readPeerSeal } from '../../../src/cluster/index.js';
 import { masterKey } from '../../../src/custody/index.js';
 import { acquireEngine } from '../../../src/engine/index.js';
+import { deployersBelow, signal } from '../../support/crash/process-tree.js';
 import { Outside } from '../../support/labs/outside.js';
 import { RentedServers } from '../../support/platforms/hosts/rented.js';
 import { footprintOf, type Server } from '../../support/platforms/hosts/servers.js';
@@ -104,7 +105,10 @@ describe.runIf(HAS_RIG)('an upgrade of own servers by an operator without a sand
     const read = `pid=$(pgrep -f 'agent/tria[l].cjs') && test -e ${FILES}/copy/data/vault.db || exit 0
 cat /proc/$pid/root/keys/* ${FILES}/copy/copy.hcl /proc/$pid/environ`;
     const given = await until('the copy runs', async () => (await onAll(read)) || { not: 'yet' }, timeout / 3).finally(
-      () => process.kill(-deploy.pid, 'SIGKILL'),
+      () => {
+        // Terraform and the provider have process groups of their own, and would finish the upgrade.
+        for (const { pid } of deployersBelow(deploy.pid)) signal(pid, 'SIGKILL');
+      },
     );
     await deploy.ended;
 
