@@ -112,7 +112,7 @@ export function projectMembershipStep(observed: Observed, step: Step, context: P
     case 'reset':
       return step.member ? without(observed, step.node) : observed;
     case 'remove':
-      return without(observed, step.node);
+      return without(observed.cluster?.active === step.node ? newLeader(observed, [step.node]) : observed, step.node);
     case 'hold':
       return changeAutopilot(observed, { serverStabilizationTime: step.seconds, cleanupDeadServers: false });
     case 'release':

@@ -12,7 +12,7 @@ import {
   timingFor,
 } from '../../../src/cluster/model/index.js';
 import { decide } from '../../../src/cluster/plan/index.js';
-import { engineCapabilities } from '../../../src/engine/index.js';
+import { capabilitiesNow } from '../../../src/cluster/spec/desired.js';
 import { inShort } from '../../support/cluster/shorthand.js';
 
 /** The time of every look in these examples. The leader has been active for a quarter of an hour. */
@@ -181,7 +181,7 @@ export function withServers(
 
 /** What is decided, as one line: the steps in short, or the code of the problem. */
 export function decided(what: Desired, observed: Observed, now = NOW): string {
-  const decision = decide(what, observed, engineCapabilities(what.engine), now);
+  const decision = decide(what, observed, capabilitiesNow(what, observed), now);
   if (decision.kind === 'nothing') return 'nothing';
   if (decision.kind !== 'steps') return `${decision.kind} ${decision.problem.code}`;
   return decision.steps.map(({ step }) => inShort(step)).join(', ');

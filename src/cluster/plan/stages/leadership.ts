@@ -1,4 +1,5 @@
 import { type Decision, held, type Stage, step, waitFor } from '../decision.js';
+import { isLedByOther } from '../downgrade.js';
 import type { Situation } from '../situation.js';
 import { canLoseVote } from '../tally.js';
 import { hasFault } from './wake.js';
@@ -18,6 +19,11 @@ export const moveLeadership: Stage = (situation) => {
   }
   if (leader === null || !outgoing.includes(leader) || !canLoseVote(situation, leader)) return null;
   if (outgoing.some((id) => id !== leader && voters.includes(id))) return null;
+  // Vault panics on what OpenBao writes, and one of two voters is no quorum. A leader that is removed steps down.
+  if (voters.length === 2 && isLedByOther(situation)) {
+    const reason = `${leader} could not follow the new engine, which needs its vote until it is removed`;
+    return step('move-leadership', { type: 'remove', node: leader }, reason);
+  }
   return moveFrom(situation, leader, `${leader} is the last old voter and is the leader`);
 };
 

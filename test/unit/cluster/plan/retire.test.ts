@@ -135,6 +135,17 @@ describe('the leader', () => {
     expect(decided(leaving, { ...asked, facts })).toBe('wait new-leader a-1');
   });
 
+  test('of Vault is removed without stepping down if OpenBao would need its vote', () => {
+    const engine = { name: 'openbao', version: '2.7.2' } as const;
+    const beside = (ids: string[]) => {
+      const all = withdrawn(['a-1'], running(['a-1', ...ids], { release: engine, version: engine.version }));
+      const seen = withReport(all, 'a-1', { release: { name: 'vault', version: '1.21.4' }, version: '1.21.4' });
+      return decided(desired(ids, { engine }), seen);
+    };
+    expect(beside(['b-1'])).toBe('remove a-1');
+    expect(beside(['b-1', 'c-1', 'd-1'])).toBe('step-down a-1');
+  });
+
   test('of OpenBao steps down only after every old vote is taken, its own included', () => {
     const engine = { name: 'openbao', version: '2.5.5' } as const;
     const report = { release: engine, version: '2.5.5' };
