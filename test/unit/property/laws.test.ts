@@ -238,6 +238,14 @@ describe('the laws of the planner', () => {
     LONG,
   );
 
+  test('hold when the operator is killed at any point of moving a single node to OpenBao', () => {
+    const life: Scenario = { ...CALM, engine: 'vault', size: 1, changes: ['engine'] };
+    const points = countPauses(life);
+    for (let at = 1; at <= points; at += STRIDE) {
+      expect({ at, log: judged({ ...life, faults: storm(['operator-killed', at, 0]) }) }).toEqual({ at, log: [] });
+    }
+  });
+
   test.each(engines)(
     'hold when any old machine of %s, the leader included, is lost at any moment of a rollout',
     (engine) => {

@@ -96,6 +96,7 @@ export function judgeStep(
       return;
     case 'step-down':
       judgeMove(world, seen, step.node, capabilities);
+      if (wouldStrand(world, seen, step.node)) world.violated('6', `${step.node} steps down and its vote is needed`);
       return;
     case 'roll-back':
       if (hasLed(world, desired) && pairOf(world, desired) !== null) {
@@ -161,7 +162,15 @@ function judgeLossOfVote(world: World, seen: Truth, step: Extract<Step, { type: 
   const dead = voters.filter((id) => !live.includes(id) && id !== node);
   if (live.includes(node) && dead.length > 0)
     world.violated('3', `${step.type} ${node} before the dead ${dead.join()}`);
-  if (step.type === 'remove' && leader === node) world.violated('3', `removes ${node}, which leads`);
+  if (step.type === 'remove' && leader === node && !wouldStrand(world, seen, node))
+    world.violated('3', `removes ${node}, which leads`);
+}
+
+/** Whether OpenBao would take over from this Vault leader, and have no quorum once Vault panics on its log. */
+function wouldStrand(world: World, { voters }: Truth, leader: string): boolean {
+  const others = voters.filter((id) => id !== leader);
+  const isMigration = world.node(leader).engine === 'vault' && others.some((id) => world.node(id).engine === 'openbao');
+  return isMigration && others.length < quorumOf(voters.length);
 }
 
 function isDown(world: World, id: string): boolean {

@@ -107,6 +107,10 @@ export function removePeer(world: World, id: string): void {
   if (server === undefined) return;
   raft.servers.delete(id);
   world.lastRemoval = { id, at: world.now };
+  if (raft.leader === id) {
+    loseLeader(world, 2_000);
+    return;
+  }
   const fresh = server.voter && world.now - server.votedAt < RESURRECTION_WINDOW;
   if (fresh && world.random.chance(0.5)) raft.resurrections.push({ id, at: world.now + RECONCILE });
 }
