@@ -46,6 +46,13 @@ describe('with followers, the laws of the planner', () => {
     }
   });
 
+  test('hold when the data of a new node is damaged while it is rolled back', () => {
+    const faults = storm(['data-damaged', 48, 8], ['lease-lost', 1, 0], ['machine-gone', 8, 8]);
+    const life: Scenario = { ...THERE_AND_BACK, seed: 0, size: 5, changes: ['back'], hook: 'no', faults };
+    expect(judged(life)).toEqual([]);
+    expect(play(life).world.log.join('\n')).toMatch(/fault data-damaged (\S+)\n.*ROLLED-BACK.* reset \1\n/s);
+  });
+
   test('move leadership back once', () => {
     const { world } = play(THERE_AND_BACK);
     const back = world.log.slice(world.log.findIndex((line) => line.endsWith('the first place is to lead')));

@@ -1,5 +1,6 @@
 import type { NodeReport } from '../../model/index.js';
 import { factsOf, nodeOf, type Situation } from '../situation.js';
+import { isDamaged } from './wake.js';
 
 /** State of a wanted node that is not a member yet. */
 export type Outsider =
@@ -29,6 +30,8 @@ export function outsiderState(situation: Situation, id: string): Outsider {
   if (node.configuration === 'none' || node.configuration === 'outdated' || !report.enrolled) return 'unconfigured';
   const { joinAskedAt, removeAskedAt, startAskedAt, resetAskedAt } = factsOf(situation, id);
   if (report.process === 'stopped') return startAskedAt === null ? 'stopped' : 'silent';
+  // An engine with damaged data never answers, but a node that we removed has nothing worth keeping.
+  if (removeAskedAt !== null && resetAskedAt === null && isDamaged(situation, id)) return 'leftover';
   if (report.process !== 'running' || report.initialized === null) return 'silent';
   if (!report.hasData && !report.initialized) return 'ready';
   if (isPending(situation, id, report)) return 'pending';

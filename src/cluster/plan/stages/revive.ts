@@ -5,7 +5,7 @@ import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 import { mayRejoin } from '../tally.js';
 import { configureFallen, startFallen } from './configuration.js';
 import { unsealOrHold } from './unseal.js';
-import { hasFault, wakeDeaf } from './wake.js';
+import { isDamaged, wakeDeaf } from './wake.js';
 
 /** Starts or unseals members that need nothing else. A member that lost its data cannot come back. */
 export const reviveMembers: Stage = (situation) => {
@@ -43,12 +43,6 @@ function isUntried(situation: Situation, id: string): boolean {
 function isEmptied(situation: Situation, id: string): boolean {
   const { report } = nodeOf(situation, id);
   return report !== null && !report.hasData && (report.process === 'stopped' || report.initialized === false);
-}
-
-/** Whether its engine ends whenever it is started, because of its data. */
-function isDamaged(situation: Situation, id: string): boolean {
-  const { report } = nodeOf(situation, id);
-  return report?.hasData === true && report.healthCode === null && hasFault(situation, id, 'data');
 }
 
 function isOpenAndSealed(situation: Situation, id: string): boolean {

@@ -96,6 +96,12 @@ export function hasFault(situation: Situation, id: string, fault: FaultKind): bo
   return nodeOf(situation, id).report?.faults.some(({ kind }) => kind === fault) === true;
 }
 
+/** Whether its engine ends whenever it is started, because of its data. */
+export function isDamaged(situation: Situation, id: string): boolean {
+  const { report } = nodeOf(situation, id);
+  return report?.hasData === true && report.healthCode === null && hasFault(situation, id, 'data');
+}
+
 /** Whether an engine of the last known members runs and answers nothing. */
 export function memberHangs({ facts, observed }: Situation): boolean {
   return observed.nodes.some((node) => hangs(node) && facts.lastServers.some(({ id }) => id === node.id));
