@@ -12,7 +12,7 @@ import {
   render,
   toReview,
 } from '../review/index.js';
-import { LOCAL_COPY, plannedEnvironment, QuorateError, reasonOf } from '../schema/index.js';
+import { isRehearsal, LOCAL_COPY, plannedEnvironment, QuorateError, reasonOf } from '../schema/index.js';
 import { approval, who } from '../state/index.js';
 import { type Applied, type ApplyView, applyPlan, LinesView, outputsOf } from '../terraform/apply.js';
 import { DeletedServers } from '../terraform/generations.js';
@@ -116,7 +116,7 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
     },
     learn: (json) => deleted.assume(json),
     beforePlan: async (stack) => {
-      if (options.destroy || environment !== name) return;
+      if (options.destroy || isRehearsal(process.env)) return;
       await (await import('./deploy/shared-store.js')).checkSharedStore(shell, stack);
     },
   });

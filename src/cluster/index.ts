@@ -84,6 +84,7 @@ export {
   ensureLocalOrNewer,
   findStored,
   isDeleted,
+  newestStored,
   readStored,
   type StoredSnapshot,
   storedSnapshots,

@@ -64,6 +64,18 @@ export async function findStored(access: Access, id: string): Promise<StoredSnap
   );
 }
 
+/** The newest snapshot of a cluster with this type of seal that is not in escrow, wherever it is kept. */
+export async function newestStored(
+  access: Access,
+  clusterId: string,
+  seal: string,
+): Promise<SnapshotManifest | undefined> {
+  const { kept } = await storedSnapshots(access);
+  return kept
+    .map(({ manifest }) => manifest)
+    .find((one) => isOrdinary(one) && one.cluster_id === clusterId && one.seal.type === seal);
+}
+
 /** Whether a snapshot has been deleted since it was listed. False if its machine does not answer. */
 export async function isDeleted(access: Access, { manifest, machine }: StoredSnapshot): Promise<boolean> {
   const { kept, silent } = await storedSnapshots(access);
@@ -138,9 +150,7 @@ export async function ensureLocalOrNewer(access: Access, chosen: SnapshotManifes
     return chosen;
   } catch (error) {
     if (!hasCode(error, 'QRT-SNAPSHOT-UNKNOWN', 'QRT-SNAPSHOT-MISSING')) throw error;
-    const newest = (await storedSnapshots(access)).kept
-      .map(({ manifest }) => manifest)
-      .find((one) => isOrdinary(one) && one.cluster_id === chosen.cluster_id && one.seal.type === chosen.seal.type);
+    const newest = await newestStored(access, chosen.cluster_id, chosen.seal.type);
     if (newest === undefined || newest.id <= chosen.id) throw error;
     return await ensureLocalOrNewer(access, newest);
   }

@@ -7,15 +7,14 @@ import {
   confirmedKeys,
   ensureLocalOrNewer,
   type JobContext,
+  newestStored,
   situationNow,
   snapshot,
-  storedSnapshots,
 } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
 import { assertLinux, ClusterCopy, type CopyOrder, sharesForCopy } from '../../sandbox/index.js';
 import { CERTIFICATE_MOUNT, QuorateError, type SnapshotManifest } from '../../schema/index.js';
-import { isOrdinary } from '../../snapshots/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { placeOf } from '../secrets/stored.js';
@@ -35,11 +34,7 @@ export function restoreDrillJob(environment: Environment): Preparation<RestoreDr
     const { store } = environment;
     const entry = await confirmedKeys(access, spec);
     let canary = await plantedCanary(store, entry.cluster_id);
-    const { kept } = await storedSnapshots(access);
-    let manifest = kept
-      .map((one) => one.manifest)
-      .filter(isOrdinary)
-      .find(({ cluster_id, seal }) => cluster_id === entry.cluster_id && seal.type === entry.seal);
+    let manifest = await newestStored(access, entry.cluster_id, entry.seal);
     const isOld = manifest === undefined || canary === null || Date.parse(manifest.taken) < Date.parse(canary.planted);
     // Get the shares first: a drill that cannot unseal must not begin. An older snapshot needs the shares of that time.
     const shares = await sharesForCopy({ access, spec }, isOld ? undefined : manifest);
