@@ -22,7 +22,7 @@ const BETWEEN_WRITES_MS = 50;
 describe('machines and zones that lose their power again and again', () => {
   let lab: Lab;
   let access: LabAccess;
-  let heal: Started;
+  let heal: Started | undefined;
   const random = new Random(SEED);
 
   beforeAll(async () => {
@@ -33,11 +33,11 @@ describe('machines and zones that lose their power again and again', () => {
     heal = lab.start(process.execPath, ['bin/quorate.mjs', 'heal', lab.environment, ...rules]);
   });
   afterAll(async () => {
-    process.kill(heal.pid, 'SIGINT');
-    const { exitCode, text } = await heal.ended;
+    if (heal) process.kill(heal.pid, 'SIGINT');
+    const healed = await heal?.ended;
     await access.close();
     await lab.remove();
-    expect(exitCode, text).toBe(0);
+    if (healed) expect(healed.exitCode, healed.text).toBe(0);
   });
 
   /** One machine, or in half of the cases all machines of its zone. */

@@ -44,6 +44,11 @@ describe('the laws of the planner', () => {
     expect(judged({ ...life, faults: hanging })).toEqual([]);
   });
 
+  test('hold when a joiner wins an election before its listener is opened', () => {
+    const faults = storm(['operator-killed', 9, 0], ['election', 9, 1]);
+    expect(judged({ ...CALM, seal: 'shamir', seed: 11, faults })).toEqual([]);
+  });
+
   const engines = ['vault', 'openbao'] as const;
   const lives = engines.flatMap((engine) => (['transit', 'shamir'] as const).map((seal) => [engine, seal] as const));
 

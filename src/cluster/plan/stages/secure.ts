@@ -1,5 +1,7 @@
 import { type Decision, type DraftStep, held, type Stage, step, waitFor } from '../decision.js';
-import { nodeOf } from '../situation.js';
+import { isInSync } from '../gate.js';
+import { isProvenDead } from '../node-state.js';
+import { nodeOf, type Situation } from '../situation.js';
 import { joinStep } from './join.js';
 import { isReadyToJoin } from './non-member.js';
 
@@ -8,11 +10,9 @@ export const secure: Stage = (situation) => {
   const { observed, wanted } = situation;
   const { cluster } = observed;
   if (cluster === null) return null;
+  const { active } = cluster;
+  if (nodeOf(situation, active).report?.listener === 'closed') return openLeader(situation, active);
   if (!observed.secured) {
-    const { active } = cluster;
-    if (nodeOf(situation, active).report?.listener === 'closed') {
-      return step('initialize', { type: 'open', node: active }, `${active} is initialized and may serve`);
-    }
     const reason = 'audit comes first, then policies and logins; root is revoked as soon as it is not needed';
     const first: DraftStep = { step: { type: 'secure', node: active }, phase: 'secure', reason, parallel: 'found' };
     const joins = wanted
@@ -23,7 +23,22 @@ export const secure: Stage = (situation) => {
   return cluster.membership === null ? unreadable(situation) : null;
 };
 
-function unreadable(situation: Parameters<Stage>[0]): Decision {
+/**
+ * A closed listener refuses operators, so only a restart gets past this leader. It is the first node, or a joiner that
+ * got its vote and won an election before it was opened. If there are clients, the other nodes get time to catch up.
+ */
+function openLeader(situation: Situation, node: string): Decision {
+  const { observed, founding } = situation;
+  const open = () => step('initialize', { type: 'open', node }, `${node} is initialized and may serve`);
+  const behind = observed.nodes
+    .filter((other) => other.report?.hasData !== false && !isProvenDead(other, observed) && !isInSync(other, observed))
+    .map(({ id }) => id);
+  if (founding || !observed.secured || behind.length === 0) return open();
+  const reason = `${node} is the leader, and restarts when the other nodes are in sync`;
+  return waitFor(situation, { phase: 'join', until: 'live', nodes: behind, reason, late: open });
+}
+
+function unreadable(situation: Situation): Decision {
   return waitFor(situation, {
     phase: 'preflight',
     until: 'leader',

@@ -13,8 +13,10 @@ export function look(world: World): Observed {
     voter,
     healthy: world.serves(id),
   }));
+  // A closed listener refuses the operator's certificate, also on the leader.
+  const readable = world.secured && active !== null && world.node(active).listener === 'public';
   const membership =
-    raft !== null && world.secured ? { servers, autopilot: raft.settings, versionHistory: [...raft.versions] } : null;
+    raft !== null && readable ? { servers, autopilot: raft.settings, versionHistory: [...raft.versions] } : null;
   return {
     nodes,
     cluster:

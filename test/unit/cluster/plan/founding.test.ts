@@ -89,6 +89,16 @@ describe('founding a cluster', () => {
     expect(decided(WANTED, withReport(joined, 'b-1', { shares: 1 }))).toBe('open b-1');
   });
 
+  test('a joiner that became the leader while it was closed is opened, with clients once the others are in sync', () => {
+    const closed = withReport(leading(running(IDS)), 'a-1', { listener: 'closed' });
+    expect(decided(WANTED, closed)).toBe('open a-1');
+    const alone = withNode(closed, 'c-1', { report: null });
+    expect(decided(WANTED, alone)).toBe('wait live c-1');
+    expect(decided(WANTED, { ...alone, facts: { ...alone.facts, established: null } })).toBe('open a-1');
+    const waiting = { key: 'live c-1', since: NOW - 61_000 };
+    expect(decided(WANTED, { ...alone, facts: { ...alone.facts, waiting } })).toBe('open a-1');
+  });
+
   test('a joiner has time to load its first log, and more where the last snapshot took longer', () => {
     const loading = { ...EMPTY, initialized: true, hasData: true, shares: 0, healthCode: 503 };
     const joined = withReport(founded(), 'b-1', loading);
