@@ -3,13 +3,14 @@ import { isMutating, type Observed, type PlanProblem } from '../model/index.js';
 
 /**
  * How often a step may run while nothing changes; once if it is not listed. Autopilot can miss a promotion or a
- * demotion, so these are asked for again after its reconcile time, until the wait for them is given up.
+ * demotion, so these are asked for again after its reconcile time, until the wait for them is given up. An unseal
+ * waits up to ten seconds, so a cluster without a leader gets a minute.
  */
-const TIMES: Partial<Record<StepType, number>> = { promote: 4, demote: 4 };
+const TIMES: Partial<Record<StepType, number>> = { promote: 4, demote: 4, unseal: 6 };
 
 /**
- * Steps that are not counted, because they write nothing to the cluster and a deadline ends them. A node that stays
- * sealed, as it may until a new leader has migrated the seal, gets its shares again until its gate turns it down.
+ * Steps that are not counted while there is a leader, because a deadline ends them. A node that stays sealed, as it may
+ * until a new leader has migrated the seal, gets its shares again until it fails verification.
  */
 const ENDED_BY_TIME: readonly StepType[] = ['unseal'];
 
@@ -25,6 +26,7 @@ const PASSING = /^(appliedIndex|activeSince|snapshotTime|nearest|since|at|from|t
  */
 export class Repetition {
   #look = '';
+  #isLed = true;
   readonly #unchanged = new Map<string, number>();
   readonly #inAll = new Map<string, number>();
 
@@ -34,7 +36,8 @@ export class Repetition {
    * @returns why the convergence has to end here; null when it continues
    */
   judge(observed: Observed, steps: readonly Step[]): PlanProblem | null {
-    const counted = steps.filter(isCounted);
+    this.#isLed = observed.cluster !== null;
+    const counted = steps.filter((step) => this.#isCounted(step));
     if (counted.length === 0 && this.#unchanged.size === 0) return null;
     const look = pictureOf(observed);
     if (look !== this.#look) this.#unchanged.clear();
@@ -49,7 +52,7 @@ export class Repetition {
 
   /** Counts a step that was carried out. A step that failed may be tried again. */
   done(step: Step): void {
-    if (!isCounted(step)) return;
+    if (!this.#isCounted(step)) return;
     for (const [counts, key] of [
       [this.#unchanged, nameOf(step)],
       [this.#inAll, `${nameOf(step)} ${this.#look}`],
@@ -57,10 +60,10 @@ export class Repetition {
       counts.set(key, (counts.get(key) ?? 0) + 1);
     }
   }
-}
 
-function isCounted(step: Step): boolean {
-  return isMutating(step) && !ENDED_BY_TIME.includes(step.type);
+  #isCounted(step: Step): boolean {
+    return isMutating(step) && !(this.#isLed && ENDED_BY_TIME.includes(step.type));
+  }
 }
 
 function problemOf(step: Step): PlanProblem {

@@ -49,6 +49,11 @@ describe('the laws of the planner', () => {
     expect(judged({ ...CALM, seal: 'shamir', seed: 11, faults })).toEqual([]);
   });
 
+  test('hold when the only leader is lost while a joiner stays sealed', () => {
+    const life: Scenario = { ...CALM, seal: 'shamir', size: 1, changes: ['engine'], defect: 'no-unseal', defective: 1 };
+    expect(judged({ ...life, reaction: 'deploy-again', faults: storm(['machine-gone', 35, 0]) })).toEqual([]);
+  });
+
   const engines = ['vault', 'openbao'] as const;
   const lives = engines.flatMap((engine) => (['transit', 'shamir'] as const).map((seal) => [engine, seal] as const));
 

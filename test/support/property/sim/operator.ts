@@ -65,6 +65,9 @@ export function converge(world: World, desired: Desired, weather: Weather, stage
     }
     const steps = decision.steps.map(({ step }) => step);
     const repeated = repetition.judge(observed, steps);
+    // Only trying shows that shares do not unseal a node. Any other step without effect is the planner's mistake.
+    const isFutile = steps.some((step) => step.type === 'unseal' && world.node(step.node).defect === 'no-unseal');
+    if (repeated !== null && isFutile) return repeated.code;
     if (repeated !== null) world.violated('13', repeated.message);
     if (steps.some(isMutating) && weather.losesLease()) {
       converge(world, desired, CALM, stages);
