@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { namesCertificate, sealCredentials, staticSealKeys, storageCredentials } from '../../custody/index.js';
-import { asKeptBy, credentialsIdOf, type RuntimeConfiguration } from '../../schema/index.js';
+import { asKeptBy, credentialsIdOf, type EngineRelease, type RuntimeConfiguration } from '../../schema/index.js';
 import { FactsStore } from '../facts-store.js';
 import { NO_FACTS } from '../model/index.js';
 import type { Look } from '../observe/observe.js';
@@ -18,7 +18,7 @@ export async function configure({ access, spec }: Pick<StepContext, 'access' | '
   const { configuration, engine } = await agent.status();
   const needs = configuration.digest === null || (spec.seal.type === 'transit' && engine.seal_type !== 'transit');
   const token = needs ? await access.platform.sealToken(id) : undefined;
-  const wanted = await configurationOf({ access, spec }, id);
+  const wanted = await configurationOf({ access, spec }, id, engine.release);
   const fixed = [wanted.seal, wanted.former_seal].find((seal) => seal?.type === 'static');
   const keys = fixed && (await staticSealKeys(access.working, fixed.key_id));
   const credentialsId = credentialsIdOf(wanted);
@@ -42,9 +42,10 @@ export async function renewSealToken({ access, spec }: Pick<StepContext, 'access
   const token = await access.platform.sealToken(id).catch(() => undefined);
   if (token === undefined) return;
   const agent = await access.platform.agent(id);
-  const { format } = (await agent.status()).configuration;
+  const { configuration, engine } = await agent.status();
+  const wanted = await configurationOf({ access, spec }, id, engine.release);
   await agent.configure({
-    ...(await withStorage(access, await configurationOf({ access, spec }, id), format)),
+    ...(await withStorage(access, wanted, configuration.format)),
     seal_token: token,
   });
 }
@@ -56,8 +57,18 @@ async function withStorage(access: StepContext['access'], wanted: RuntimeConfigu
   return { configuration: { ...wanted, snapshots }, ...(credentials && { storage_credentials: credentials }) };
 }
 
-async function configurationOf({ access, spec }: Pick<StepContext, 'access' | 'spec'>, id: string) {
-  return nodeConfigurationOf(spec, id, spec.follower_reads ? await new FactsStore(access.store).read() : NO_FACTS);
+/** @param release what the node runs. During an upgrade the stack names another one, which an old node must not get. */
+async function configurationOf(
+  { access, spec }: Pick<StepContext, 'access' | 'spec'>,
+  id: string,
+  release: EngineRelease | null,
+) {
+  const isOld = release !== null && !membersOf(spec).some(({ machine_id }) => machine_id === id);
+  return nodeConfigurationOf(
+    isOld ? { ...spec, engine: release } : spec,
+    id,
+    spec.follower_reads ? await new FactsStore(access.store).read() : NO_FACTS,
+  );
 }
 
 /** Gives the certificate of the stack's own names to the nodes that were seen with another one. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { configure } from '../../../../src/cluster/steps/configure.js';
+import { configure, renewSealToken } from '../../../../src/cluster/steps/configure.js';
 import { confirmKeys, initialize } from '../../../../src/cluster/steps/initialize.js';
 import { migrateSeal, setAutopilot } from '../../../../src/cluster/steps/run-step.js';
 import { unseal } from '../../../../src/cluster/steps/unseal.js';
@@ -41,6 +41,23 @@ describe('configuration', () => {
     expect(configuration).toMatchObject({ cluster_name: 'vault' });
     expect(rest).toEqual(expected);
   });
+});
+
+it.each([configure, renewSealToken])('an old node keeps its release in %o', async (deliver) => {
+  const release = { name: 'openbao', version: '2.6.2' };
+  const asked: unknown[] = [];
+  const agent = {
+    status: async () => ({ configuration: { digest: 'sha256:before' }, engine: { seal_type: 'transit', release } }),
+    configure: async (body: unknown) => void asked.push(body),
+  };
+  const steps = context({ agents: { [A]: agent, 'a-old': agent }, sealToken: 'token' });
+  await deliver(steps, 'a-old');
+  await deliver(steps, A);
+  expect(steps.spec.engine).not.toEqual(release);
+  expect(asked).toMatchObject([
+    { configuration: { engine: release } },
+    { configuration: { engine: steps.spec.engine } },
+  ]);
 });
 
 it('a node gets the credentials that the stack names for its seal', async () => {
