@@ -3,6 +3,7 @@ import { request } from 'node:https';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { MOUNT } from '../../support/labs/lab-access.js';
+import { REAL } from '../../support/labs/platform.js';
 import type { SharedLab } from '../../support/labs/shared-lab.js';
 import { until } from '../../support/until.js';
 
@@ -17,7 +18,8 @@ export function routine({ lab, access, balancer, admin, put, get, succeeds, json
       for (const id of await ids()) expect(peers).toContain(id);
       expect(await json('plan')).toMatchObject({ steps: [] });
       const watched = await lab.quorate(['watch', lab.environment]);
-      expect(watched).toMatchObject({ exitCode: 0, text: expect.stringContaining('step-down') });
+      const last = REAL ? 'restore' : 'step-down';
+      expect(watched).toMatchObject({ exitCode: 0, text: expect.stringContaining(last) });
     });
 
     test('env, login and exec make a client', async () => {
