@@ -67,7 +67,7 @@ export {
   type Situation,
 } from './plan/index.js';
 export { noteBeforeStep } from './plan/memory-step.js';
-export { isProvenDead } from './plan/node-state.js';
+export { hasUsableData, isProvenDead, vaultBesideOpenBao } from './plan/node-state.js';
 export { nodeOf } from './plan/situation.js';
 export { canLoseVote, isRemovalConfirmed } from './plan/tally.js';
 export { awaitReplaced, RESTORED_MS } from './restore/await-replaced.js';

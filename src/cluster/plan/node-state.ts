@@ -42,6 +42,21 @@ export function isLive(node: ObservedNode, observed: Observed): boolean {
   return isServing(node, cluster.clusterId) ? healthy !== false : isAhead(node) && healthy === true;
 }
 
+/** Whether a node has data with which it can take part in an election. */
+export function hasUsableData({ report }: ObservedNode): boolean {
+  return report?.hasData === true && report.removed !== true && !report.faults.some(({ kind }) => kind === 'data');
+}
+
+/**
+ * The members that run Vault while others run OpenBao. Once OpenBao has been the leader, they crash at every start.
+ * Without a leader, only their logs show whether that has happened.
+ */
+export function vaultBesideOpenBao({ nodes, facts }: Observed): readonly string[] {
+  const members = nodes.filter(({ id }) => facts.lastServers.some((server) => server.id === id));
+  const running = (engine: string) => members.filter(({ report }) => report?.release?.name === engine);
+  return running('openbao').length === 0 ? [] : running('vault').map(({ id }) => id);
+}
+
 /** Whether a machine is verified to be down: by the platform, or because the operator declared it lost (law 9). */
 export function isProvenDead(node: ObservedNode, observed: Observed): boolean {
   return node.machine === 'gone' || node.machine === 'stopped' || observed.facts.declaredLost.includes(node.id);

@@ -1,5 +1,6 @@
 import { quorumOf } from '../model/index.js';
 import { faultProblem } from '../node-faults.js';
+import { hasUsableData, vaultBesideOpenBao } from './node-state.js';
 import { list, nodeOf, type Situation, verb } from './situation.js';
 
 /** What helps a cluster that has no leader. */
@@ -17,13 +18,19 @@ const SOON = 1 / 4;
  * for any other fix.
  */
 export function outageCause(situation: Situation): OutageCause {
+  const cause = usualCause(situation);
+  const vault = vaultBesideOpenBao(situation.observed);
+  if (vault.length === 0) return cause;
+  const { environment } = situation.desired;
+  const command = `npx quorate recover quorum ${environment} --lost ${vault.join(' ')}`;
+  const cure = `If \`npx quorate logs ${environment} ${vault[0]}\` shows "panic: failed to store data", OpenBao has been the leader and Vault cannot follow it: run \`${command}\`. Otherwise: ${cause.cure}`;
+  return { ...cause, cure };
+}
+
+function usualCause(situation: Situation): OutageCause {
   const { environment, timing } = situation.desired;
   const voters = situation.facts.lastServers.filter(({ voter }) => voter).map(({ id }) => nodeOf(situation, id));
-  const present = voters.flatMap(({ id, report }) =>
-    report?.hasData && report.removed !== true && !report.faults.some(({ kind }) => kind === 'data')
-      ? [{ id, ...report }]
-      : [],
-  );
+  const present = voters.filter(hasUsableData).flatMap(({ id, report }) => (report ? [{ id, ...report }] : []));
   const quorum = quorumOf(voters.length);
   if (present.length === 0 || present.length < quorum) return { cure: recovery(situation), patience: timing.patience };
   const patience = timing.patience * SOON;

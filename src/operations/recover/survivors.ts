@@ -1,4 +1,4 @@
-import { list, quorumOf, type Situation } from '../../cluster/index.js';
+import { hasUsableData, list, quorumOf, type Situation, vaultBesideOpenBao } from '../../cluster/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
 
 /** A cluster that has too few voters left to elect a leader. */
@@ -16,7 +16,8 @@ export interface LostQuorum {
 /**
  * Finds the surviving nodes, and what may be lost by going on with the newest of them. Pure.
  *
- * @param declaredLost voters that will not come back, as the operator says (law 9)
+ * @param declaredLost voters that will not come back, as the operator says (law 9). Of the nodes that answer, only those
+ * of Vault in an unfinished migration to OpenBao can be declared lost.
  * @throws QuorateError `QRT-QUORUM-THERE` while a majority could elect a leader by itself, `QRT-NODE-UNREACHABLE` while
  * a voter is neither gone nor declared lost, `QRT-NO-SURVIVOR` when no engine tells how far its log goes.
  */
@@ -25,10 +26,15 @@ export function lostQuorum(situation: Situation, declaredLost: readonly string[]
   const { environment } = desired;
   const voters = facts.lastServers.filter(({ voter }) => voter).map(({ id }) => id);
   const holders = observed.nodes.filter(({ report }) => report?.hasData === true && report.removed !== true);
-  const survivors = holders.filter(({ id }) => voters.includes(id));
+  const givenUp = vaultBesideOpenBao(observed).filter((id) => declaredLost.includes(id));
+  const usable = holders.filter((node) => hasUsableData(node) && !givenUp.includes(node.id));
+  const voting = usable.filter(({ id }) => voters.includes(id));
   const quorum = quorumOf(voters.length);
-  if (leader !== null || survivors.length >= quorum) throw stillThere(situation, survivors.length, quorum);
-  const lost = voters.filter((id) => !survivors.some((node) => node.id === id));
+  if (leader !== null || voting.length >= quorum) throw stillThere(situation, voting.length, quorum);
+  // Autopilot may have promoted the nodes of OpenBao after the membership was last read.
+  const survivors =
+    givenUp.length > 0 ? usable.filter(({ id }) => facts.lastServers.some((one) => one.id === id)) : voting;
+  const lost = voters.filter((id) => !holders.some((node) => node.id === id));
   const unclear = lost.filter(
     (id) => !declaredLost.includes(id) && observed.nodes.some((node) => node.id === id && node.machine !== 'gone'),
   );
@@ -51,16 +57,19 @@ export function lostQuorum(situation: Situation, declaredLost: readonly string[]
     );
   }
   const others = holders.filter(({ id }) => id !== newest.id).map(({ id }) => id);
-  return { node: newest.id, others, lost, text: statement(newest.id, newest.report?.appliedIndex ?? 0, others, lost) };
+  const loss = { node: newest.id, others, lost };
+  const failed = voters.filter((id) => !survivors.some((node) => node.id === id));
+  return { ...loss, text: statement(loss, newest.report?.appliedIndex ?? 0, failed) };
 }
 
-function statement(node: string, index: number, others: readonly string[], lost: readonly string[]): string {
+/** @param failed voters that are lost, or cannot use their data */
+function statement({ node, others, lost }: Omit<LostQuorum, 'text'>, index: number, failed: readonly string[]): string {
   return [
     `${node} continues alone with its log up to entry ${index}.`,
-    `Lost permanently: every write that was acknowledged by ${list(lost)} and had not reached ${node}; their number is unknown.`,
+    `Lost permanently: every write that was acknowledged by ${list(failed)} and had not reached ${node}; their number is unknown.`,
     'Writes that were answered with an error may turn out to have been kept.',
     others.length === 0 ? '' : `${list(others)} is wiped and joins again.`,
-    `${list(lost)} must never be started again with its data.`,
+    lost.length === 0 ? '' : `${list(lost)} must never be started again with its data.`,
   ]
     .filter((sentence) => sentence !== '')
     .join(' ');

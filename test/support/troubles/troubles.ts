@@ -40,9 +40,13 @@ export const TROUBLES: readonly Trouble[] = [
 
 const PAGE = 4_096;
 
-/** Overwrites every second page of a node's data, and waits until status says so. */
-export async function damageData(scene: Scene): Promise<void> {
-  const node = await scene.member();
+/**
+ * Overwrites every second page of a node's data, and waits until status says so.
+ *
+ * @param victim @default a random node
+ */
+export async function damageData(scene: Scene, victim?: Member): Promise<void> {
+  const node = victim ?? (await scene.member());
   await withoutEngine(scene, node, async () => {
     const file = path.join(agentHome(scene.access.machine(node.id)).data, 'vault.db');
     const content = readFileSync(file);

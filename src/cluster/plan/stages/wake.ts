@@ -111,6 +111,8 @@ function isUntriedHang(situation: Situation, node: ObservedNode): boolean {
   return hangs(node) && factsOf(situation, node.id).startAskedAt === null;
 }
 
+/** An engine with damaged data also runs without answering, for a moment after each start. */
 function hangs({ report }: ObservedNode): boolean {
-  return report?.process === 'running' && report.hasData && report.healthCode === null && !report.certificateExpired;
+  if (report?.process !== 'running' || report.faults.some(({ kind }) => kind === 'data')) return false;
+  return report.hasData && report.healthCode === null && !report.certificateExpired;
 }

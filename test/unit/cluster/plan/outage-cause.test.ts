@@ -33,9 +33,21 @@ test.each([
   expect(cureFor(restarted(leaderless(16_000, report)))).toMatch(/^a-1 and b-1 did not .* the seal is reachable/);
 });
 
+test('a migration to OpenBao also names the recovery from an early election', () => {
+  const crashing = restarted(leaderless(16_000, { ...SILENT, process: 'backing-off' }));
+  const mixed = withReport(crashing, 'c-1', { release: { name: 'openbao', version: '2.7.2' } });
+  expect(cureFor(mixed)).toMatch(/failed to store data.*recover quorum prod --lost a-1 b-1`\. Otherwise: .* the seal/);
+});
+
 test('expired certificates are named at once, and no engine is taken for hung', () => {
   const expired = { ...SILENT, certificateExpired: true };
   for (const waited of [1, 30_000]) expect(cureFor(leaderless(waited, expired))).toContain('certs renew prod');
+});
+
+test('an engine with damaged data is not taken for hung between its start and its crash', () => {
+  const faults = [{ kind: 'data', since: '', reason: 'invalid database' }] as const;
+  expect(decided(desired(IDS), leaderless(21_000, SILENT))).toBe('wake a-1');
+  expect(cureFor(leaderless(61_000, { ...SILENT, faults }))).toContain('recover quorum prod');
 });
 
 test('a firewall is named once when the voters run and find no leader', () => {

@@ -49,6 +49,28 @@ test('the survivor with the newest log goes on, the others are wiped, and the pl
   expect(text).toMatch(/e-1 continues alone with its log up to entry 501\. Lost permanently: .* a-1, b-1 and c-1/);
 });
 
+test('voters with damaged data do not count, and are wiped', () => {
+  const faults = [{ kind: 'data', since: '', reason: 'invalid database' }] as const;
+  const damaged = (ids: readonly string[]) =>
+    ids.reduce((seen, id) => withReport(seen, id, { faults, appliedIndex: null }), without([], 'gone'));
+  expect(refusal(damaged(['a-1', 'b-1']))).toBe('QRT-QUORUM-THERE');
+  const { text, ...loss } = judge(damaged(LOST));
+  expect(loss).toEqual({ node: 'd-1', others: [...LOST, 'e-1'], lost: [] });
+  expect(text).toMatch(/acknowledged by a-1, b-1 and c-1 .* joins again\.$/);
+});
+
+test('nodes that answer can be declared lost only if they run Vault beside OpenBao', () => {
+  const vault = without([], 'gone');
+  expect(refusal(vault, LOST)).toBe('QRT-QUORUM-THERE');
+  const release = { name: 'openbao', version: '2.7.2' } as const;
+  const mixed = ['d-1', 'e-1'].reduce((seen, id) => withReport(seen, id, { release }), vault);
+  expect(refusal(mixed)).toBe('QRT-QUORUM-THERE');
+  expect(refusal(mixed, ['c-1', 'd-1', 'e-1'])).toBe('QRT-QUORUM-THERE');
+  expect(judge(mixed, LOST)).toMatchObject({ node: 'd-1', others: [...LOST, 'e-1'], lost: [] });
+  const lastServers = mixed.facts.lastServers.map((server) => ({ ...server, voter: LOST.includes(server.id) }));
+  expect(judge({ ...mixed, facts: { ...mixed.facts, lastServers } }, LOST).node).toBe('d-1');
+});
+
 test('no survivor is chosen when no engine tells how far its log goes', () => {
   const sealed = ['d-1', 'e-1'].reduce(
     (seen, id) => withReport(seen, id, { appliedIndex: null, sealed: true }),
