@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { LabOptions } from './lab.js';
 import { mainOf } from './main-of.js';
+import { MACHINES } from './platform.js';
 
 /** Path of an OpenBao server binary to test instead of the release below. */
 const BAO = process.env['QUORATE_BAO'];
@@ -38,6 +39,7 @@ export const LAB_SEAL = `({
 export function openbaoMain(environment: string): string {
   return mainOf([{ environment }], {
     engine: engineOf('openbao'),
+    platform: `Platform.local({ machines: '${MACHINES}' })`,
     nodes: "Number(process.env['QUORATE_LAB_NODES'] || 3)",
     seal: LAB_SEAL,
   });
