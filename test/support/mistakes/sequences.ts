@@ -125,6 +125,11 @@ export async function playSequence(site: Site, seed: number): Promise<void> {
       story.push(`${name}: ${done.text}`, `status: ${status.text}`);
       expect(`${done.text} ${status.text}`).not.toMatch(HARMFUL);
       await site.serving();
+      if (name === 'terraform apply -target' && mistakes.includes('stack renamed with its state path')) {
+        // `-target` leaves out the cluster, whose plan would find the address in use. So the new stack gets empty servers.
+        expect(await site.machines()).toEqual(expect.arrayContaining([...before]));
+        story.push(`terraform destroy: ${(await site.terraform('destroy', '-refresh=false')).text}`);
+      }
       // A lab whose state is lost moves to new machines. Everywhere else nothing is created or destroyed.
       if (site.kind !== 'local') expect(await site.machines()).toEqual(before);
     }
