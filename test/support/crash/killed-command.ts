@@ -42,7 +42,8 @@ export async function killAtEveryStep(
     })) {
       last = placed;
       const { what, step, state } = placed.entry;
-      const moment = `${what ? inShort(what as AnyStep) : step} ${state}`;
+      // The length of a hold grows with the leader's age, so it would be a new moment in every run.
+      const moment = `${what ? inShort(what as AnyStep) : step} ${state}`.replace(/^hold \d+/, 'hold');
       if (step === 'operation' || killed.includes(moment)) continue;
       killed.push(moment);
       signal(-pid, 'SIGKILL');
