@@ -32,12 +32,15 @@ export function rejoinJob(node: string): Preparation<RejoinedMember> {
     assertOneVersion(situation);
     const { voters, live } = situation;
     const isIn = voters.includes(node) && live.has(node);
-    const hasComeAfresh = interrupted.some((step) => isStep(step, joining(node).step)) || !isBack(situation, node);
+    const out = removal(node, 'it comes back with another log, as another member');
+    const wasBegun = ({ step }: JobStep) => interrupted.some((record) => isStep(record, step));
+    // A removal begins by taking the node's traffic away, so it may be without traffic and still have its old data.
+    const hasComeAfresh = wasBegun(joining(node)) || (!isBack(situation, node) && !wasBegun(out));
     // An earlier run was interrupted after the node got its vote: at most its traffic is missing.
     if (isIn && hasComeAfresh) return { steps: [joining(node)], conclude: async (work) => await rejoined(work, node) };
     const report = assertMayRejoin(situation, node);
     const steps: JobStep[] = [];
-    if (situation.members.has(node)) steps.push(removal(node, 'it comes back with another log, as another member'));
+    if (situation.members.has(node)) steps.push(out);
     if (report.hasData) steps.push(wipe(node));
     return { steps: [...steps, joining(node)], conclude: async (work) => await rejoined(work, node) };
   };

@@ -75,7 +75,8 @@ describe.each(CLUSTERS)('commands on %s with %i nodes, killed at every step', (e
   test.runIf(nodes === 5)('rejoin removes the node and joins it again', async () => {
     const [, follower] = leaderAndFollower(before);
     const { result, killed: moments } = await killed('rejoin', lab.environment, follower, '--json');
-    expect(moments).toEqual(expect.arrayContaining([`remove ${follower} started`, `let-join ${follower} done`]));
+    const steps = [`remove ${follower} started`, `wipe ${follower} started`, `let-join ${follower} done`];
+    expect(moments).toEqual(expect.arrayContaining(steps));
     if (result) expect(result).toMatchObject({ node: follower, voters: expect.arrayContaining([follower]) });
     await isWhole();
   });
