@@ -103,16 +103,17 @@ export function isDamaged(situation: Situation, id: string): boolean {
 }
 
 /** Whether an engine of the last known members runs and answers nothing. */
-export function memberHangs({ facts, observed }: Situation): boolean {
-  return observed.nodes.some((node) => hangs(node) && facts.lastServers.some(({ id }) => id === node.id));
+export function memberHangs(situation: Situation): boolean {
+  const { facts, observed } = situation;
+  return observed.nodes.some((node) => hangs(situation, node) && facts.lastServers.some(({ id }) => id === node.id));
 }
 
 function isUntriedHang(situation: Situation, node: ObservedNode): boolean {
-  return hangs(node) && factsOf(situation, node.id).startAskedAt === null;
+  return hangs(situation, node) && factsOf(situation, node.id).startAskedAt === null;
 }
 
 /** An engine with damaged data also runs without answering, for a moment after each start. */
-function hangs({ report }: ObservedNode): boolean {
-  if (report?.process !== 'running' || report.faults.some(({ kind }) => kind === 'data')) return false;
-  return report.hasData && report.healthCode === null && !report.certificateExpired;
+function hangs(situation: Situation, { id, report }: ObservedNode): boolean {
+  const isSilent = report?.process === 'running' && report.hasData && report.healthCode === null;
+  return isSilent && !report.certificateExpired && !isDamaged(situation, id);
 }
