@@ -254,6 +254,8 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
         await reader.next(/3 machines replaced/, { code: 2 });
         await reader.next(/0 acknowledged writes lost/);
         await hasSecret();
+        // `long/engines/early-election` runs these on a cluster that needs them.
+        reader.skip('npx quorate recover quorum', 'npx quorate deploy');
       }));
   });
 
