@@ -83,8 +83,12 @@ export class ServicesNode extends HostedNode {
 mkdir -p ${root} && cd ${root}
 for agent in $(seq ${IDS.first} 2 ${IDS.last}); do
   engine=$((agent + 1))
-  [ -n "$(getent passwd $agent $engine; getent group $agent $engine; find ${SERVICES_HOME} -maxdepth 2 -uid $agent)" ] || break
+  # getent fails for an unknown ID, and dash applies -e inside a command substitution.
+  used=$(getent passwd $agent $engine || true; getent group $agent $engine || true
+    find ${SERVICES_HOME}/ -maxdepth 2 -name home -uid $agent ! -path ${home})
+  [ -n "$used" ] || break
 done
+[ -z "$used" ] || { echo 'all user IDs from ${IDS.first} to ${IDS.last + 1} are in use' >&2; exit 1; }
 make() { mkdir -p $1; chown +$2:+$3 $1; chmod $4 $1; }
 make ${home} $agent $agent 0755
 make ${home}/config $agent $agent 0700
