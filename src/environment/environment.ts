@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { AgentClient } from '../channel/index.js';
 import { type Signer, WorkingStore } from '../custody/index.js';
 import { LocalDriver, type MachineDriver } from '../drivers/index.js';
+import { ignoreDotQuorate } from '../lib/index.js';
 import type { Discovery } from '../monitoring/index.js';
 import { PLATFORMS, type Place, readPlatform, type Site, writePlace } from '../platforms/index.js';
 import { SnapshotFolder } from '../snapshots/index.js';
@@ -37,9 +38,11 @@ export interface Environment {
   operatorKey(): Promise<string>;
 }
 
-/** Opens an environment of the project in this directory. Creates nothing, and does not read the store yet. */
+/** Opens an environment of the project in this directory. Does not create or read the store yet. */
 export function openEnvironment(projectDir: string, name: string, platforms = PLATFORMS): Environment {
   const paths = environmentPaths(projectDir, name);
+  // Earlier releases left that to the project's .gitignore.
+  ignoreDotQuorate(paths.root);
   const store = storeOf(projectDir, name, paths);
   const working = new WorkingStore(store);
   const driver = new LocalDriver(paths.root, () => operatorKey(working));

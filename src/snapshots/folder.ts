@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { sha256Of, writeFileAtomically } from '../lib/index.js';
+import { ignoreDotQuorate, sha256Of, writeFileAtomically } from '../lib/index.js';
 import {
   hasCode,
   QuorateError,
@@ -33,6 +33,7 @@ export class SnapshotFolder {
    */
   async keep(archive: Readable, origin: SnapshotOrigin): Promise<SnapshotManifest> {
     await mkdir(this.folder, { recursive: true, mode: 0o700 });
+    ignoreDotQuorate(this.folder);
     await this.#sweepDrafts();
     // Read before the archive comes: a snapshot that somebody else takes meanwhile may end at a higher index than this
     // one.
@@ -109,6 +110,7 @@ export class SnapshotFolder {
    */
   async adopt(manifest: SnapshotManifest, archive: Readable, { hold = false } = {}): Promise<void> {
     await mkdir(this.folder, { recursive: true, mode: 0o700 });
+    ignoreDotQuorate(this.folder);
     const draft = this.draft();
     try {
       await pipeline(archive, createWriteStream(draft, { mode: 0o600, flush: true }));

@@ -1,6 +1,6 @@
 import { chmod, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { hexSha256, syncDirectory, writeFileAtomically } from '../lib/index.js';
+import { hexSha256, ignoreDotQuorate, syncDirectory, writeFileAtomically } from '../lib/index.js';
 import { hasCode, QuorateError } from '../schema/index.js';
 import { withGuard } from './disk-guard.js';
 import {
@@ -52,6 +52,7 @@ export class DiskStore implements EnvironmentStore {
     const { path, folder, guard, temporary } = this.place(key);
     try {
       await ensurePrivateFolder(this.location);
+      ignoreDotQuorate(this.location);
       await ensurePrivateFolder(folder);
       await withGuard(guard, async () => {
         if (condition !== undefined) {

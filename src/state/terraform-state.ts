@@ -1,7 +1,7 @@
 import { mkdir, readFile, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import * as z from 'zod';
-import { hexSha256, writeFileAtomically } from '../lib/index.js';
+import { hexSha256, ignoreDotQuorate, writeFileAtomically } from '../lib/index.js';
 import { hasCode, QuorateError, reasonOf } from '../schema/index.js';
 import { newOperationId } from './actor.js';
 import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from './environment-store.js';
@@ -79,6 +79,7 @@ export class SharedState {
     this.#known.push(checksumOf(state));
     const waiting = { schema: 1, replaces: this.#known, state: Buffer.from(state).toString() };
     await mkdir(dirname(this.unsentFile), { recursive: true, mode: 0o700 });
+    ignoreDotQuorate(this.unsentFile);
     await writeFileAtomically(this.unsentFile, encodeJson(waiting), { mode: 0o600 });
     try {
       // A lease runs out while the connection is down. If nobody has used that, the run continues.

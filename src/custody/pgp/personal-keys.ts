@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { createFileExclusively } from '../../lib/index.js';
+import { createFileExclusively, ignoreInGit } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { generateKeyPair, type PgpKeyPair } from './key-pair.js';
 import { loadOpenPgp } from './load.js';
@@ -42,6 +42,8 @@ export async function createPersonalKey(env: Variables, name: string) {
   const file = fileOf(env, pair.fingerprint);
   try {
     await mkdir(personalKeyDirectory(env), { recursive: true, mode: 0o700 });
+    // Many keep their configuration directory in a repository.
+    ignoreInGit(personalKeyDirectory(env), ['*']);
     if (!(await createFileExclusively(file, pair.private, { mode: 0o600 }))) throw new Error('it exists');
   } catch (error) {
     throw new QuorateError(
