@@ -4,16 +4,35 @@ import { MASKED, maskShapes, reasonOf } from '../schema/index.js';
 const QUOTED_LINES = 12;
 const LONGEST_LINE = 300;
 
-/** `password=…`, `"token": "…"`, `--pin …`; not the next field in `type=token path=…`. */
-const NAMED =
-  /((?:passw(?:or)?d|passphrase|secret|token|credentials?|\bpin|(?:api|access|private|unseal)[_-]?key)\w*["']?(\s*[=:]\s*|\s+(?![a-z_-]{1,20}=[^=\s])))("[^"]*"|'[^']*'|[^\s"',;]+)/gi;
+const NAME =
+  /(?:passw(?:or)?d|pwd|(?:bind|_)pass\b|passphrase|secret|token|credentials?|\bpin|(?:api|access|private|unseal)[_-]?key)\w{0,100}(?:\\*["'])?/;
+/** A space is no separator before the next field, as in `type=token path=…`. */
+const SEPARATOR = /\s*(?:=>|[=:])\s*|\s+(?![a-z_-]{1,20}=[^=\s])/;
+/** A backslash or quotation mark inside a string, whose own quotation marks follow the backslashes `depth`. */
+const ESCAPED = String.raw`\k<depth>\\\k<depth>[\\"]`;
+const VALUES = [
+  // Logs quote errors that quote requests: "x", \"x\", \\\"x\\\".
+  String.raw`(?<depth>\\*)"(?:${ESCAPED}|(?!${ESCAPED}).)*?\k<depth>"`,
+  /"[^"]*"|\\*'(?:''|\\+'(?=\S)|[^'])*'/.source,
+  // The line was cut off.
+  /\\*["'].+/.source,
+  // In connection strings: `Pwd={a;b}`, `;Pwd=a b;`.
+  /(?<==)\{(?:\}\}|[^}\n]){0,200}\}|(?<=;\w{1,20}=)[^;"\n]{1,200}(?=;)/.source,
+  /[^\s"',;]+/.source,
+];
+/** `password=…`, `"token": "…"`, `--pin …`. */
+const NAMED = new RegExp(`(${NAME.source}(${SEPARATOR.source}))(${VALUES.join('|')})`, 'gi');
+/** Outside HTTP, a password that looks like a port and a path, or has an apostrophe. Plans show such URLs. */
+const URL_CREDENTIALS = /(?<=\w:\/\/)(?<!https?:\/\/)[^\s/:"]{0,200}:(?!\{\{password\}\}@)[^\s"]{1,200}(?=@)/g;
 /** After a name without an equals sign, for example in "token: expired": such a word is not a secret. */
 const WORD = /^[a-z]{1,12}[.,:;]?$/;
 
 /** Masks what is known to be secret by its form or its name. */
 export function maskSecrets(text: string): string {
-  return maskShapes(text).replace(NAMED, (all, name: string, between: string, value: string) =>
-    !between.includes('=') && WORD.test(value) ? all : `${name}${MASKED}`,
+  return maskShapes(text.replace(URL_CREDENTIALS, MASKED)).replace(
+    NAMED,
+    (all, name: string, between: string, value: string) =>
+      !between.includes('=') && WORD.test(value) ? all : `${name}${MASKED}`,
   );
 }
 

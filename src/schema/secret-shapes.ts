@@ -27,14 +27,17 @@ const SHAPES: readonly RegExp[] = [
   /(?<=\b(?:Bearer|Basic)\s{1,4})(?=[A-Za-z._~+/-]*[0-9=]|[A-Z]*[a-z]+[A-Z])[A-Za-z0-9._~+/=-]{8,}/,
   /(?<=\bhooks\.slack\.com\/(?:services|workflows)\/)[A-Za-z0-9/]{20,}/,
   // The database engine puts the password in place of `{{password}}`.
-  /(?<=[a-z][a-z0-9+.-]{1,20}:\/\/)[^\s/:@"']{0,200}:(?!\{\{password\}\}@)[^\s/@"']{1,200}(?=@)/,
+  // Passwords are often not encoded, so one ends at the URL's last `@`. In `host:8200/a@b` there is none.
+  /(?<=[a-z][a-z0-9+.-]{1,20}:\/\/)(?!\[|git@)[^\s/:"']{0,200}:(?!\{\{password\}\}@|(?:\d{1,5}|\$\{[\w.]+\})(?:,[\w.:-]{1,200}){0,9}\/)(?:(?!:\/\/)[^\s"']){1,200}(?=@)/,
+  // MySQL's data source names have no scheme: `user:password@tcp(host)/`.
+  /(?<=[\w}]:)(?!\/\/|\{\{password\}\}@)[^\s"]{1,200}(?=@(?:tcp[46]?|unix)\()/,
 ];
 
 const ANY = new RegExp(SHAPES.map((shape) => `(?:${shape.source})`).join('|'), 'g');
 
 /** Quick first check: a text that matches a pattern above also matches this one. Most texts match neither. */
 const HINT =
-  /hv[sbr]\.|\b[sbr]\.[A-Za-z0-9]{24}|-----BEGIN|A(?:KIA|SIA|BIA|CCA|Iza)|ya29\.|gh[pousr]_|_pat_|glpat-|xox|k_(?:live|test)_|npm_|eyJ|Key=|wc[BDF]MA|hQ[EIG]MA|wV4D|hF4D|Bearer|Basic|hooks\.|:\/\//;
+  /hv[sbr]\.|\b[sbr]\.[A-Za-z0-9]{24}|-----BEGIN|A(?:KIA|SIA|BIA|CCA|Iza)|ya29\.|gh[pousr]_|_pat_|glpat-|xox|k_(?:live|test)_|npm_|eyJ|Key=|wc[BDF]MA|hQ[EIG]MA|wV4D|hF4D|Bearer|Basic|hooks\.|:\/\/|@tcp|@unix/;
 
 /** Masks everything that looks like a secret. */
 export function maskShapes(text: string): string {

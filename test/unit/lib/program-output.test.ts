@@ -1,6 +1,7 @@
 import { execa } from 'execa';
+import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { endOfOutput, howItFailed } from '../../../src/lib/index.js';
+import { endOfOutput, howItFailed, maskSecrets } from '../../../src/lib/index.js';
 
 describe('the end of a program’s output', () => {
   test.each([
@@ -20,6 +21,50 @@ describe('the end of a program’s output', () => {
     const lines = Array.from({ length: 30 }, (_, index) => `line ${index}\n`);
     expect(endOfOutput(lines.join('\n'), 2)).toBe('line 28\nline 29');
     expect(endOfOutput('x'.repeat(9_000)).length).toBeLessThan(400);
+  });
+});
+
+describe('masking', () => {
+  test.each([
+    [String.raw`body="{\"password\":\"x\",\"a\":1}"`, String.raw`body="{\"password\":(masked),\"a\":1}"`],
+    [String.raw`error="password=\"x\" host=db"`, 'error="password=(masked) host=db"'],
+    ['dial user:x@tcp(db)/app', 'dial user:(masked)@tcp(db)/app'],
+    ['Server=db;Pwd=x;Uid=sa', 'Server=db;Pwd=(masked);Uid=sa'],
+    ['Server=db;Pwd={x;y};Uid=sa', 'Server=db;Pwd=(masked);Uid=sa'],
+    ['Server=db;Password=x, y;Uid=sa', 'Server=db;Password=(masked);Uid=sa'],
+    ['https://ci:a/b@mirror/simple', 'https://(masked)@mirror/simple'],
+    ['https://ci@acme:a@b@mirror/simple', 'https://(masked)@mirror/simple'],
+    ['postgres://app:12/b@db:5432/app', 'postgres://(masked)@db:5432/app'],
+    ["WITH PASSWORD 'a''b' VALID", 'WITH PASSWORD (masked) VALID'],
+    ['bindpass="cut of\nnext line', 'bindpass=(masked)\nnext line'],
+  ])('%s', (text, expected) => {
+    expect(maskSecrets(text)).toBe(expected);
+  });
+
+  test.each([
+    'https://10.0.0.1:8200/v1/auth/ldap/login/ann@example.com',
+    '{{username}}:{{password}}@tcp(db:3306)/',
+    'postgres://{{username}}:{{password}}@db:5432/app',
+    'type=token path=token/',
+  ])('leaves %s', (text) => {
+    expect(maskSecrets(text)).toBe(text);
+  });
+
+  test('hides all of a password and keeps what follows, however often the text was quoted', () => {
+    const form = (characters: string, write: (password: string) => string) =>
+      fc.string({ unit: fc.constantFrom('Z', ...characters) }).map((rest) => write(`Z${rest}`));
+    const text = fc.oneof(
+      form(`"\\' ,;}`, (password) => JSON.stringify({ password, token: password, host: 'kept' })),
+      form(`"\\' ,;}`, (password) => `password=${JSON.stringify(password)} pin=${JSON.stringify(password)} kept`),
+      form("/@:#?'1", (password) => `postgres://app:${password}@kept/app`),
+      form('/@#?1', (password) => `https://app:${password}@kept/app`),
+      form("/@:#?'1", (password) => `app:${password}@tcp(kept)/app`),
+    );
+    const quoted = (line: string, times: number): string => (times ? quoted(JSON.stringify(line), times - 1) : line);
+    const property = fc.property(text, fc.nat(3), (line, times) => {
+      expect(maskSecrets(quoted(line, times))).toMatch(/^[^Z]*kept[^Z]*$/);
+    });
+    fc.assert(property, { seed: 18, numRuns: 1000 });
   });
 });
 
