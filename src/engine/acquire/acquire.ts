@@ -16,7 +16,7 @@ import type { SourceContext } from './sources/source.js';
 /**
  * Returns a verified engine of this release. Uses the cache if the engine is there, which takes milliseconds. Otherwise
  * it tries the sources that the lock names for the release (the vendor's signed release, a package of the Python
- * registry or of conda-forge, a build from the Go module), then a program on PATH whose checksum is in the lock.
+ * registry or of conda-forge, a build from the Go module), then a program on PATH whose checksum the package knows.
  *
  * Concurrent callers for the same release, also in other processes, wait for a single download or build. An incomplete
  * one is never used.

@@ -6,8 +6,9 @@ import { findCached } from './cache/find-cached.js';
 import { publish } from './cache/publish.js';
 import type { CacheOptions } from './list.js';
 import { knownEnginesDir } from './lock/engines-dir.js';
-import { type Artefact, type LockEntry, programSum } from './lock/lock-file.js';
+import type { Artefact, LockEntry } from './lock/lock-file.js';
 import { acceptedEntries, projectLockPath } from './lock/project-lock.js';
+import { isBinaryTrusted } from './lock/resolve.js';
 import type { AcquiredEngine } from './options.js';
 
 /** Name under which another cache takes in an engine of this one: it says release, platform and source. */
@@ -15,9 +16,10 @@ export function carriedName({ path }: Pick<AcquiredEngine, 'path'>): string {
   return basename(dirname(path));
 }
 
-/** Whether the lock has the checksum of this program, and not only that of the archive that it came in. */
+/** Whether the package's lock has the checksum of this program, and not only that of the archive that it came in. */
 export function isProgramLocked(name: string, options: CacheOptions): boolean {
-  return programSum(artefactNamed(name, options).artefact) !== undefined;
+  const { entry, artefact } = artefactNamed(name, options);
+  return isBinaryTrusted(entry, artefact, options.enginesDir ?? knownEnginesDir());
 }
 
 /**

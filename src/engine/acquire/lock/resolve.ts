@@ -63,6 +63,16 @@ export function findEntry(
 }
 
 /**
+ * Whether the package's lock has the checksum of this artifact's binary. Vendors sign archives, so that checksum in a
+ * project's lock can reject a binary, but cannot admit one: anybody can edit it, and no plan shows the edit.
+ */
+export function isBinaryTrusted(entry: LockEntry, artefact: Artefact, enginesDir: string): boolean {
+  const sum = programSum(artefact);
+  const shipped = findEntry(readLock(enginesDir).engines, entry, entry.platform)?.artefacts ?? [];
+  return sum !== undefined && shipped.some((one) => one.source === artefact.source && programSum(one) === sum);
+}
+
+/**
  * The error for releases that a stack names and no lock has.
  *
  * @param names of engines and plugins, as `name@version`

@@ -6,6 +6,7 @@ import type { CachePlace } from '../cache/cache-dir.js';
 import { publish } from '../cache/publish.js';
 import { orDiskFull, SourceUnavailable } from '../failures.js';
 import { type Artefact, programSum } from '../lock/lock-file.js';
+import { isBinaryTrusted } from '../lock/resolve.js';
 import type { AcquiredEngine } from '../options.js';
 import type { EngineSource } from '../progress.js';
 import { programName, releaseName } from '../release.js';
@@ -81,17 +82,26 @@ function unavailable(name: string, failures: readonly (readonly [EngineSource, S
   );
 }
 
-/** Finds a program on PATH that is identical to one of the lock's artifacts. */
+/** Finds a program on PATH that is identical to an artifact in the package's lock. */
 async function findOnPath({
   entry,
+  enginesDir,
   env,
   signal,
 }: SourceContext): Promise<{ readonly path: string; readonly artefact: Artefact }> {
   const name = programName(entry.name);
+  const trusted = entry.artefacts.filter((artefact) => isBinaryTrusted(entry, artefact, enginesDir));
+  if (trusted.length === 0) {
+    throw new SourceUnavailable(
+      'QRT-ENGINE-UNAVAILABLE',
+      `a ${name} on PATH cannot be verified: the vendor signs only the archive, and this version of Quorate does not know the binary`,
+      `Without a network, run \`npx quorate engine export ${releaseName(entry)} --out FILE\` on another host, and import that file here.`,
+    );
+  }
   const found = await findPrograms(name, env);
   for (const path of found) {
     const sha256 = await sha256Of(path, signal);
-    const artefact = entry.artefacts.find((candidate) => programSum(candidate) === sha256);
+    const artefact = trusted.find((candidate) => programSum(candidate) === sha256);
     if (artefact !== undefined) return { path, artefact };
   }
   const what = found.length === 0 ? `there is no ${name} on PATH` : `${found.join(', ')} is not the one in the lock`;

@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { acquireEngine } from '../../../../src/engine/index.js';
+import { acquireEngine, enginePlatform, isProgramLocked } from '../../../../src/engine/index.js';
 import { sha256 } from '../../../support/engine/acquire/release-site.js';
 import { Workspace } from '../../../support/engine/acquire/workspace.js';
 
@@ -35,4 +36,23 @@ test('a program on PATH is not used if its checksum is not in the lock, and the 
     message: expect.stringContaining(`${program} is not the one in the lock`),
   });
   expect(await workspace.cached()).toEqual([]);
+});
+
+test.each([
+  ['does not know the release', null, false],
+  ['has that checksum for a third-party build', 'conda-forge', false],
+  ["has that checksum for the vendor's binary", 'vendor', true],
+] as const)("a binary's checksum in the project's lock, when the package %s", async (_, source, admitted) => {
+  const sum = sha256(await readFile(await workspace.program('vault', 'echo engine')));
+  const edited = { source: 'vendor', file: 'vault.zip', sha256: 'c'.repeat(64), engine_sha256: sum } as const;
+  await workspace.lock(source === null ? [] : [source === 'vendor' ? edited : { source, build: 'b', sha256: sum }]);
+  const engines = [{ ...RELEASE, platform: enginePlatform(), artefacts: [edited] }];
+  await writeFile(join(workspace.root, 'quorate.lock.json'), JSON.stringify({ schema: 1, engines }));
+  const options = { ...workspace.options, policy: 'vendor', projectDir: workspace.root } as const;
+
+  const result = await acquireEngine(RELEASE, options).then((engine) => engine.sha256, String);
+  expect(result).toContain(admitted ? sum : 'a vault on PATH cannot be verified');
+  expect(await workspace.cached()).toHaveLength(Number(admitted));
+  // Otherwise `engine import` requires --checksum.
+  expect(isProgramLocked(`vault-1.2.3-${enginePlatform()}-vendor`, options)).toBe(admitted);
 });
