@@ -53,6 +53,8 @@ export { wrappingProblem, wrappingProblems } from './peer-seal/wrapping.js';
 export { isInSync } from './plan/gate.js';
 export {
   askRollback,
+  beginOperation,
+  custodyRefusal,
   joiningProblem,
   list,
   mayStop,
@@ -65,6 +67,8 @@ export {
   problemAtPlanTime,
   type RollbackRequest,
   type Situation,
+  situationOf,
+  stackRefusal,
 } from './plan/index.js';
 export { noteBeforeStep } from './plan/memory-step.js';
 export { hasUsableData, isProvenDead, unseenVoters, vaultBesideOpenBao } from './plan/node-state.js';

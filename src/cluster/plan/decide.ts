@@ -2,6 +2,7 @@ import type { EngineCapabilities } from '../../engine/index.js';
 import { describeStep } from '../../schema/index.js';
 import { type Desired, isMutating, type Observed } from '../model/index.js';
 import { type Decision, held, type Stage } from './decision.js';
+import { checkChange } from './refusal.js';
 import { type Situation, situationOf } from './situation.js';
 import { admit } from './stages/admit.js';
 import { awaitAudit } from './stages/audit.js';
@@ -43,6 +44,7 @@ import { checkVersions, tryVersion } from './stages/versions.js';
 export const STAGES: readonly Stage[] = [
   checkPlaces,
   checkRequest,
+  checkChange,
   wipeStale,
   checkConsistency,
   giveSealKey,

@@ -7,6 +7,7 @@ export { noteAfterStep, noteBeforeStep, type StepOutcome } from './memory-step.j
 export { plan, planned } from './plan.js';
 export { planAtPlanTime, problemAtPlanTime } from './plan-time.js';
 export type { PlannedMember, PlanTimeSettings, PriorMember } from './plan-time-observation.js';
+export { custodyRefusal, stackRefusal } from './refusal.js';
 export { Repetition } from './repetition.js';
 export { list, type Situation, situationOf } from './situation.js';
 export { mayStop } from './tally.js';

@@ -85,7 +85,10 @@ export function problemAtPlanTime(
   capabilities: EngineCapabilities,
 ): PlanProblem | null {
   const { foreseen } = foresee(prior, members, settings, capabilities);
-  return foreseen.kind === 'refused' || foreseen.kind === 'held' ? foreseen.problem : null;
+  if (foreseen.kind === 'nothing') return null;
+  if (foreseen.kind !== 'steps') return foreseen.problem;
+  // With a peer seal, every plan with a new node begins with its key.
+  return foreseen.steps.every(({ step }) => step.type === 'give-seal-key') ? foreseen.outlook : null;
 }
 
 function foresee(

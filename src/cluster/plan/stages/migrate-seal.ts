@@ -1,5 +1,7 @@
+import { quorumOf } from '../../model/index.js';
 import { compareVersions } from '../../versions.js';
 import { type Decision, held, refused, type Stage, step, waitFor } from '../decision.js';
+import { isProvenDead } from '../node-state.js';
 import { sealBehind, sealGap, sealInForce } from '../seal-change.js';
 import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 import { moveFrom } from './leadership.js';
@@ -31,6 +33,22 @@ export const migrateSeal: Stage = (situation) => {
   // Members that are not wanted are removed first. If the leader is one of them, leadership moves then (law 6).
   if (situation.retirees.length > 0 || !behind.includes(leader) || !mayRestart(situation, leader)) return null;
   return moveFrom(situation, leader, `${leader} is the leader with the previous seal, and ${sealed}`);
+};
+
+/** Why a migration is certain to be held: an upgrade is unfinished, or too few voters are left for one to restart. */
+export const migrationObstacle: Stage = (situation) => {
+  const { desired, voters, wanted, observed } = situation;
+  const before = sealInForce(situation);
+  if (before === null || before === desired.seal) return null;
+  const versions = versionsOf(situation);
+  if (versions.length > 1) return finishFirst(before, versions);
+  const lost = voters.filter((id) => !wanted.includes(id) && isProvenDead(nodeOf(situation, id), observed));
+  if (lost.length === 0 || voters.length - lost.length > quorumOf(voters.length)) return null;
+  return held(
+    'QRT-RESTART-HELD',
+    `No voter can restart with another seal: without ${list(lost)}, the others would not be a quorum.`,
+    `First deploy with the previous seal (${before}), which replaces what is lost; then change the seal.`,
+  );
 };
 
 /** Refuses migrations that cannot work, before anything is changed. */

@@ -157,6 +157,21 @@ describe('a problem that would stop the deploy', () => {
     expect(plan(prior('one', '1.22.0'), members('two'))).toBe('unknown');
   });
 
+  describe.for(['peers', 'transit', 'shamir'] as const)('with the seal %s', (seal) => {
+    const gone = prior('one').map((member) => ({ ...member, machine: 'gone' as const }));
+    test.each([
+      ['QRT-DOWNGRADE', prior('one', '1.22.0'), {}],
+      ['QRT-DOWNGRADE', prior('one', '1.22.0'), { sealBefore: 'shamir' }],
+      ['QRT-VERSION-PAIR', prior('one', '2.4.1'), { engineBefore: 'openbao' }],
+      [seal === 'shamir' ? 'QRT-SEAL-FORMER' : 'QRT-SEAL-ROUTE', prior('one'), { sealBefore: 'awskms' }],
+      ['QRT-KEYS-WITHOUT-CLUSTER', gone, {}],
+      [undefined, prior('one'), {}],
+    ] as const)('is %s, whatever steps would come first (%#)', (code, before, change) => {
+      const settings = { ...SETTINGS, unattendedUnseal: false, seal, sealBefore: seal, ...change };
+      expect(problemAtPlanTime(before, members('two'), settings, engineCapabilities(settings.engine))?.code).toBe(code);
+    });
+  });
+
   test('is null if there is none', () => {
     expect(problemAtPlanTime(prior('one'), members('two'), SETTINGS, engineCapabilities(SETTINGS.engine))).toBeNull();
   });

@@ -13,6 +13,12 @@ describe('settings of the engine that differ', () => {
     expect(decision).toMatchObject({ kind: 'steps', steps: [{ step: { type: 'keep-settings', differences } }] });
   });
 
+  it('are left alone for a stack that is refused', () => {
+    const older = { ...desired(['a-2', 'b-2', 'c-2']), engine: { name: 'vault', version: '1.20.0' } } as const;
+    const decision = decide(older, { ...running(THREE), differences: ['policy app is missing'] }, capabilities, NOW);
+    expect(decision).toMatchObject({ kind: 'refused', problem: { code: 'QRT-DOWNGRADE' } });
+  });
+
   it('are named in the reason, but only the first three of many', () => {
     const differences = ['one', 'two', 'three', 'four', 'five'];
     const decision = decide(desired(THREE), { ...running(THREE), differences }, capabilities, NOW);
