@@ -15,24 +15,31 @@ const record = z.object({ terraform: processIdentity, command: processIdentity }
 const fileOf = ({ home }: Paths) => `${home}.apply.json`;
 
 /** Records that this process has started `terraform apply`. @returns a function that deletes the record */
-export function recordApply(paths: Paths, terraform: number): () => void {
+export function recordApply(paths: Paths, pid: number): () => void {
   const file = fileOf(paths);
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  writeFileSync(file, JSON.stringify({ terraform: identityOf(terraform), command: identityOf(process.pid) }), {
-    mode: 0o600,
-  });
-  return () => rmSync(file, { force: true });
+  let isOver = false;
+  Promise.all([identityOf(pid), identityOf()])
+    .then(([terraform, command]) => {
+      if (!isOver) writeFileSync(file, JSON.stringify({ terraform, command }), { mode: 0o600 });
+    })
+    // Without the record, Terraform's own lock still keeps the next deploy out.
+    .catch(() => undefined);
+  return () => {
+    isOver = true;
+    rmSync(file, { force: true });
+  };
 }
 
 /** Names a Terraform on this host that still applies a plan although its command has ended; null for none. */
-export function orphanedApply(paths: Paths, environment: string): QuorateError | null {
+export async function orphanedApply(paths: Paths, environment: string): Promise<QuorateError | null> {
   let recorded: z.infer<typeof record>;
   try {
     recorded = record.parse(JSON.parse(readFileSync(fileOf(paths), 'utf8')));
   } catch {
     return null;
   }
-  if (isAlive(recorded.command) || !isAlive(recorded.terraform)) return null;
+  if ((await isAlive(recorded.command)) || !(await isAlive(recorded.terraform))) return null;
   const { pid } = recorded.terraform;
   return new QuorateError(
     'QRT-LOCKED',
@@ -51,9 +58,9 @@ export async function awaitOrphanedApply(
   environment: string,
   note?: (line: string) => void,
 ): Promise<void> {
-  const found = orphanedApply(paths, environment);
+  const found = await orphanedApply(paths, environment);
   if (found === null) return;
-  const hasEnded = async () => orphanedApply(paths, environment) === null || undefined;
+  const hasEnded = async () => (await orphanedApply(paths, environment)) === null || undefined;
   for (let minutes = WAIT_MINUTES; minutes > 0; minutes -= 1) {
     note?.(`${found.message}; waiting up to ${minutes} min for it`);
     if (await waitUntil(hasEnded, { deadlineMs: 60_000, intervalMs: 500 })) return;

@@ -15,7 +15,7 @@ const LONGEST_PAUSE_MS = 500;
  * @throws Error when another process keeps its claim for a minute
  */
 export async function exclusively<T>(path: string, work: () => Promise<T>): Promise<T> {
-  const { pid, startTime, bootId } = identityOf() ?? {};
+  const { pid, startTime, bootId } = (await identityOf()) ?? {};
   const [folder, prefix] = [dirname(path), `.${basename(path)}.claim_`];
   const own = `${prefix}${[pid, startTime, bootId, randomBytes(4).toString('hex')].join('_')}`;
   const deadline = performance.now() + DEADLINE_MS;
@@ -36,7 +36,7 @@ async function rivalOf(folder: string, prefix: string, own: string): Promise<num
   for (const name of await readdir(folder)) {
     if (!name.startsWith(prefix) || name === own) continue;
     const [pid, startTime, bootId = ''] = name.slice(prefix.length).split('_');
-    if (isAlive({ pid: Number(pid), startTime: Number(startTime), bootId })) return Number(pid);
+    if (await isAlive({ pid: Number(pid), startTime: Number(startTime), bootId })) return Number(pid);
     await rm(join(folder, name), { force: true });
   }
   return null;

@@ -5,7 +5,7 @@ import { identityOf, isAlive, type ProcessIdentity } from './process-identity.js
 
 /** Writes the pid file of a running process, this one by default. */
 export async function writePidFile(path: string, pid: number = process.pid): Promise<ProcessIdentity> {
-  const identity = identityOf(pid);
+  const identity = await identityOf(pid);
   if (identity === null) throw new Error(`no pid file ${path} can be written: no process ${pid} is running`);
   await writeFileAtomically(path, `${JSON.stringify(identity)}\n`);
   return identity;
@@ -24,7 +24,7 @@ export async function readPidFile(path: string): Promise<ProcessIdentity | null>
 /** The process that a pid file names, if exactly that process still runs. */
 export async function readLivePid(path: string): Promise<ProcessIdentity | null> {
   const identity = await readPidFile(path);
-  return identity !== null && isAlive(identity) ? identity : null;
+  return identity !== null && (await isAlive(identity)) ? identity : null;
 }
 
 /** A {@link ProcessIdentity} as it is kept in files. */

@@ -12,26 +12,38 @@ export interface ProcessIdentity {
 }
 
 /** The identity of a running process (this one by default), or null when no such process runs. */
-export function identityOf(pid: number = process.pid): ProcessIdentity | null {
-  const startTime = startTimeOf(pid);
-  return startTime === null ? null : { pid, startTime, bootId: bootId() };
+export async function identityOf(pid: number = process.pid): Promise<ProcessIdentity | null> {
+  const startTime = await startTimeOf(pid);
+  return startTime === null ? null : { pid, startTime, bootId: await bootId() };
 }
 
 /** Whether exactly this process still runs. Zombies, and others that got the same pid, do not count. */
-export function isAlive(identity: ProcessIdentity): boolean {
-  return identity.bootId === bootId() && startTimeOf(identity.pid) === identity.startTime;
+export async function isAlive(identity: ProcessIdentity): Promise<boolean> {
+  return identity.bootId === (await bootId()) && (await startTimeOf(identity.pid)) === identity.startTime;
+}
+
+/** The identities of those of these processes that still run. */
+export async function identitiesOf(pids: readonly number[]): Promise<ProcessIdentity[]> {
+  return (await Promise.all(pids.map((pid) => identityOf(pid)))).filter((identity) => identity !== null);
+}
+
+/** What is left of the process group of a process that has ended, as far as its command lines contain `text`. */
+export async function orphansOf(leader: ProcessIdentity, text: string): Promise<ProcessIdentity[]> {
+  // A pid is not used again while its group has members.
+  if (leader.bootId !== (await bootId()) || (await startTimeOf(leader.pid)) !== null) return [];
+  return await identitiesOf(await os.processesInGroup(leader.pid, text));
 }
 
 let ownStartTime: number | null = null;
 let cachedBootId: string | undefined;
 
-function startTimeOf(pid: number): number | null {
-  if (pid !== process.pid) return os.startTimeOf(pid);
-  ownStartTime ??= os.startTimeOf(pid);
+async function startTimeOf(pid: number): Promise<number | null> {
+  if (pid !== process.pid) return await os.startTimeOf(pid);
+  ownStartTime ??= await os.startTimeOf(pid);
   return ownStartTime;
 }
 
-function bootId(): string {
-  cachedBootId ??= os.bootId();
+async function bootId(): Promise<string> {
+  cachedBootId ??= await os.bootId();
   return cachedBootId;
 }

@@ -1,6 +1,6 @@
 import { hasCode, QuorateError } from '../schema/index.js';
-import { readLivePid } from './pid-file.js';
-import { isAlive, type ProcessIdentity } from './process-identity.js';
+import { readLivePid, readPidFile } from './pid-file.js';
+import { isAlive, orphansOf, type ProcessIdentity } from './process-identity.js';
 import { waitUntil } from './wait-until.js';
 
 /** How a process is ended. */
@@ -27,19 +27,27 @@ export async function terminate(pidFile: string, { graceMs, signal }: TerminateO
   return identity === null ? 'not-running' : terminateProcess(identity, { graceMs, signal });
 }
 
+/** Like {@link terminate}, and then kills the plugins that the engine has left behind, now or when it was killed earlier. */
+export async function terminateEngine(pidFile: string, options: TerminateOptions): Promise<void> {
+  const engine = await readPidFile(pidFile);
+  if (engine === null) return;
+  await terminateProcess(engine, options);
+  for (const plugin of await orphansOf(engine, '/plugins/')) await terminateProcess(plugin, { ...options, graceMs: 0 });
+}
+
 /** Like {@link terminate}, for a process that the caller has identified. */
 export async function terminateProcess(
   identity: ProcessIdentity,
   { graceMs, signal }: TerminateOptions,
 ): Promise<Termination> {
-  if (!isAlive(identity)) return 'not-running';
-  const gone = () => (isAlive(identity) ? undefined : true);
+  if (!(await isAlive(identity))) return 'not-running';
+  const gone = async () => ((await isAlive(identity)) ? undefined : true);
 
   if (graceMs > 0) {
-    send(identity, 'SIGTERM');
+    await send(identity, 'SIGTERM');
     if (await waitUntil(gone, { deadlineMs: graceMs, signal })) return 'terminated';
   }
-  send(identity, 'SIGKILL');
+  await send(identity, 'SIGKILL');
   if (await waitUntil(gone, { deadlineMs: KILL_DEADLINE_MS, signal })) return 'killed';
   throw new QuorateError(
     'QRT-PROCESS-STUCK',
@@ -48,8 +56,8 @@ export async function terminateProcess(
   );
 }
 
-function send(identity: ProcessIdentity, name: NodeJS.Signals): void {
-  if (!isAlive(identity)) return;
+async function send(identity: ProcessIdentity, name: NodeJS.Signals): Promise<void> {
+  if (!(await isAlive(identity))) return;
   try {
     process.kill(identity.pid, name);
   } catch (error) {

@@ -36,16 +36,16 @@ export type ProcessState = 'running' | 'gone' | 'elsewhere';
 let self: SharedIdentity | undefined;
 
 /** Identity of this process. */
-export function ownProcess(): SharedIdentity {
-  self ??= { ...processIdentity.parse(identityOf()), pidNamespace: os.pidNamespace() };
+export async function ownProcess(): Promise<SharedIdentity> {
+  self ??= { ...processIdentity.parse(await identityOf()), pidNamespace: os.pidNamespace() };
   return self;
 }
 
 /** Whether that process still runs. A zombie counts as gone: it will never take another step. */
-export function processState(identity: SharedIdentity): ProcessState {
-  const { bootId, pidNamespace } = ownProcess();
+export async function processState(identity: SharedIdentity): Promise<ProcessState> {
+  const { bootId, pidNamespace } = await ownProcess();
   if (identity.bootId !== bootId || identity.pidNamespace !== pidNamespace) return 'elsewhere';
-  return isAlive(identity) ? 'running' : 'gone';
+  return (await isAlive(identity)) ? 'running' : 'gone';
 }
 
 /** Id of one operation: `<kind>-<8 random>`, for example `deploy-5f0c92ab`. Ids are never used again. */

@@ -25,13 +25,13 @@ interface Holder {
  * only a dead guard is ever removed.
  */
 export async function withGuard<T>(path: string, work: () => Promise<T>): Promise<T> {
-  const target = encode({ process: ownProcess(), nonce: randomBytes(8).toString('hex'), taken: Date.now() });
+  const target = encode({ process: await ownProcess(), nonce: randomBytes(8).toString('hex'), taken: Date.now() });
   const deadline = performance.now() + PATIENCE;
   while (!(await create(path, target))) {
     const seen = await targetOf(path);
     if (seen === undefined) continue;
     const holder = decode(seen);
-    if (holder !== undefined && isAbandoned(holder)) {
+    if (holder !== undefined && (await isAbandoned(holder))) {
       await withGuard(`${path}.${holder.nonce}`, async () => {
         if ((await targetOf(path)) === seen) await remove(path);
       });
@@ -47,8 +47,8 @@ export async function withGuard<T>(path: string, work: () => Promise<T>): Promis
   }
 }
 
-function isAbandoned({ process, taken }: Holder): boolean {
-  const state = processState(process);
+async function isAbandoned({ process, taken }: Holder): Promise<boolean> {
+  const state = await processState(process);
   return state === 'gone' || (state === 'elsewhere' && Date.now() - taken > ABANDONED);
 }
 

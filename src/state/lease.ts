@@ -39,17 +39,13 @@ export type LeaseRecord = z.infer<typeof leaseRecord>;
 type LeaseState = 'free' | 'dead' | 'expired' | 'held';
 
 /**
- * The state of a lease for somebody who wants to take it. Pure, except that it looks up the holder's process.
+ * The state of a lease for somebody who wants to take it.
  *
  * @param unchanged for how long the reader has seen the same record, in milliseconds of the reader's own clock
  */
-export function stateOf(
-  record: LeaseRecord | undefined,
-  unchanged: number,
-  processOfHolder: (holder: LockHolder) => ProcessState = ({ process }) => processState(process),
-): LeaseState {
+export function stateOf(record: LeaseRecord | undefined, unchanged: number, processOfHolder: ProcessState): LeaseState {
   if (record?.holder == null) return 'free';
-  if (processOfHolder(record.holder) === 'gone') return 'dead';
+  if (processOfHolder === 'gone') return 'dead';
   return unchanged > record.ttl_ms ? 'expired' : 'held';
 }
 
@@ -118,14 +114,15 @@ export class LeaseWatch {
   constructor(private readonly uptime: () => number = () => performance.now()) {}
 
   /** The current state of the lease. It is `held` also while it is not known yet whether the holder is alive. */
-  judge(lease: StoredLease | undefined): LeaseState {
+  async judge(lease: StoredLease | undefined): Promise<LeaseState> {
     const now = this.uptime();
     if (lease === undefined || this.#seen?.etag !== lease.etag) {
       this.#renewed = this.#seen !== undefined;
       this.#seen = lease && { etag: lease.etag, since: now };
     }
     const unchanged = this.#seen === undefined ? 0 : now - this.#seen.since;
-    return stateOf(lease?.record, unchanged);
+    const holder = lease?.record.holder;
+    return stateOf(lease?.record, unchanged, holder ? await processState(holder.process) : 'gone');
   }
 
   /** Whether the record was seen to change, which proves that its holder is alive, whatever the clocks say. */

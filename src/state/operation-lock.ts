@@ -103,9 +103,9 @@ export class OperationLock {
     let told = false;
     for (;;) {
       const present = await readLease(store);
-      const state = watch.judge(present);
+      const state = await watch.judge(present);
       if (state !== 'held') {
-        const holder = newHolder(operation, clock());
+        const holder = await newHolder(operation, clock());
         const record = firstRecord(holder, (present?.record.token ?? 0) + 1, ttl);
         const begun = performance.now();
         const lease = await replaceLease(store, present, record);
@@ -250,7 +250,7 @@ export async function currentHolder(
   watch: LeaseWatch = new LeaseWatch(),
 ): Promise<LockHolder | undefined> {
   const lease = await readLease(store);
-  if (watch.judge(lease) !== 'held' || !lease?.record.holder) return undefined;
+  if ((await watch.judge(lease)) !== 'held' || !lease?.record.holder) return undefined;
   return looksAbandoned(lease.record, Date.now(), CLOCK_ALLOWANCE) ? undefined : lease.record.holder;
 }
 
@@ -258,7 +258,7 @@ function watchingLine({ ttl_ms }: LeaseRecord, { who, operation }: LockHolder): 
   return `the lock of ${who} (operation ${operation}) looks abandoned: it is watched for ${ttl_ms / 1000} s before it is taken over`;
 }
 
-function newHolder(operation: string, now: number): LockHolder {
+async function newHolder(operation: string, now: number): Promise<LockHolder> {
   return {
     nonce: randomBytes(8).toString('hex'),
     who: who(),
@@ -266,7 +266,7 @@ function newHolder(operation: string, now: number): LockHolder {
     pid: process.pid,
     since: new Date(now).toISOString(),
     operation,
-    process: ownProcess(),
+    process: await ownProcess(),
   };
 }
 

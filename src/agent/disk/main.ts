@@ -67,5 +67,5 @@ async function end(): Promise<void> {
   const engine = ward?.engine;
   if (engine === undefined) return;
   if (engine === null) await askMachine(verbs, 'restart-at-once');
-  else if (isAlive(engine)) process.kill(engine.pid, 'SIGKILL');
+  else if (await isAlive(engine)) process.kill(engine.pid, 'SIGKILL');
 }

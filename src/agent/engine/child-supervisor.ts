@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
-import { identityOf, type ProcessIdentity, terminate, writePidFile } from '../../lib/index.js';
+import { identityOf, type ProcessIdentity, terminateEngine, writePidFile } from '../../lib/index.js';
 import { reasonOf } from '../../schema/index.js';
 import type { AgentHome } from '../home.js';
 import type { AgentLog } from '../log.js';
@@ -34,6 +34,7 @@ const LOG_CHECK_MS = 60_000;
 /** Runs the engine as a child process of the agent, and restarts it with growing delays when it exits by itself. */
 export class ChildSupervisor implements EngineSupervisor {
   private running: ChildProcess | undefined;
+  private identity: ProcessIdentity | null = null;
   private retry: NodeJS.Timeout | undefined;
   private readonly backOff = new BackOff();
   private starting: Promise<void> | undefined;
@@ -63,7 +64,7 @@ export class ChildSupervisor implements EngineSupervisor {
   }
 
   get child(): ProcessIdentity | null {
-    return this.pid === null ? null : identityOf(this.pid);
+    return this.identity?.pid === this.pid ? this.identity : null;
   }
 
   get startedWith(): string | null {
@@ -140,6 +141,8 @@ export class ChildSupervisor implements EngineSupervisor {
       cwd: this.home.root,
       env: { HOME: this.home.root, PATH: '/usr/bin:/bin', ...this.variables() },
       stdio: ['ignore', output, output],
+      // In a process group of its own, which its plugins inherit.
+      detached: true,
     });
     closeSync(output);
     this.starts += 1;
@@ -153,14 +156,18 @@ export class ChildSupervisor implements EngineSupervisor {
 
   /** A failure is only logged: if the engine has already exited, it needs no pid file. */
   private async recordPid(pid: number): Promise<void> {
-    await writePidFile(this.home.enginePid, pid).catch((error: unknown) =>
-      this.log.warn({ reason: reasonOf(error) }, 'no pid file'),
-    );
+    try {
+      this.identity = await identityOf(pid);
+      await writePidFile(this.home.enginePid, pid);
+    } catch (error) {
+      this.log.warn({ reason: reasonOf(error) }, 'no pid file');
+    }
   }
 
   private ended(child: ChildProcess, startedAt: number, how: string): void {
     if (this.running !== child) return;
     this.running = undefined;
+    killPlugins(child);
     // On a disk that hangs, this call would never end. The file is no danger: it also names when its process started.
     if (this.mayStart()) rmSync(this.home.enginePid, { force: true });
     this.log.info({ how }, 'engine ended');
@@ -176,8 +183,17 @@ export class ChildSupervisor implements EngineSupervisor {
   }
 
   private async stopLeftover(): Promise<void> {
-    await terminate(this.home.enginePid, { graceMs: STOP_GRACE_MS });
+    await terminateEngine(this.home.enginePid, { graceMs: STOP_GRACE_MS });
     rmSync(this.home.enginePid, { force: true });
+  }
+}
+
+/** An engine that was killed, or has crashed, has not stopped its plugins. */
+function killPlugins({ pid }: ChildProcess): void {
+  try {
+    if (pid !== undefined) process.kill(-pid, 'SIGKILL');
+  } catch {
+    // It has left none.
   }
 }
 

@@ -21,7 +21,7 @@ export async function join(node: Node, request: JoinRequest): Promise<void> {
     node.memory.update({
       used: true,
       takeovers: request.takeovers ?? 0,
-      joiner: pid === null ? null : identityOf(pid),
+      joiner: pid === null ? null : await identityOf(pid),
     });
     await engine.raft.join({
       leader_api_addr: request.outside?.api_addr ?? `https://${hostPortOf(request.leader.address, 'api')}`,

@@ -88,7 +88,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
       process: supervisor.process,
       pid: supervisor.pid,
       restarts: supervisor.restarts,
-      restarted: state.joiner !== null && !isAlive(state.joiner),
+      restarted: state.joiner !== null && !(await isAlive(state.joiner)),
       has_data: answers.initialized ?? state.used,
       last_error: supervisor.lastError,
     },

@@ -83,7 +83,7 @@ export const checkGo: Check = async (surroundings) => {
 export const checkPlatform: Check = async () => {
   try {
     const platform = enginePlatform();
-    identityOf();
+    await identityOf();
     return ok('platform', platform);
   } catch (error) {
     if (error instanceof QuorateError) return fail('platform', error.message, error.cure);

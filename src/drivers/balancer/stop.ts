@@ -34,7 +34,7 @@ export async function removeBalancer(root: string, environment: string, signal?:
 /** Stops a balancer whose directory was removed manually: the pid file is gone, but the balancer still reports its pid. */
 async function haltHomeless(socket: string, signal?: AbortSignal): Promise<void> {
   const status = await new BalancerClient(socket).status(signal).catch(() => null);
-  const identity = status && identityOf(status.pid);
+  const identity = status && (await identityOf(status.pid));
   if (identity) await terminateProcess(identity, { graceMs: GRACE_MS, signal });
 }
 

@@ -164,7 +164,7 @@ export class NspawnDriver implements MachineDriver {
         await mkdir(home, { recursive: true, mode: 0o700 });
         const network = this.#network(environment);
         address = await network.plug(id, zone);
-        const created = { created_at: new Date().toISOString(), created_by: identityOf(), claimed: false };
+        const created = { created_at: new Date().toISOString(), created_by: await identityOf(), claimed: false };
         const place = { address, socket: AGENT_SOCKET, home };
         const record = machineRecord.parse({
           id,
@@ -197,8 +197,8 @@ export class NspawnDriver implements MachineDriver {
     const same = ['role', 'slot', 'zone', ...(spec.role === 'seal' ? [] : (['image'] as const))] as const;
     for (const record of await this.list(spec.environment)) {
       if (record.claimed || same.some((key) => record[key] !== spec[key]) || inFlight.has(record.id)) continue;
-      if (record.created_by.pid !== process.pid && isAlive(record.created_by)) continue;
-      const mine = { ...record, created_by: identityOf() ?? record.created_by };
+      if (record.created_by.pid !== process.pid && (await isAlive(record.created_by))) continue;
+      const mine = { ...record, created_by: (await identityOf()) ?? record.created_by };
       await write(mine);
       const adopted = await inFlight.during(record.id, signal, () =>
         this.#bringUp(mine, spec.imagePath, signal).catch(() => null),

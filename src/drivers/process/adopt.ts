@@ -40,15 +40,15 @@ function isSame(record: MachineRecord, spec: MachineSpec): boolean {
 }
 
 async function adoptOne(candidate: FoundMachine, adoption: Adoption): Promise<MachineRecord | null> {
-  const record = { ...candidate.record, created_by: identityOf() ?? candidate.record.created_by };
+  const record = { ...candidate.record, created_by: (await identityOf()) ?? candidate.record.created_by };
   await writeMachine({ ...candidate, record });
   return (await comesUp(record, adoption)) ? record : null;
 }
 
 /** A creator whose Terraform was killed ends soon. If it keeps running, the machine still belongs to it. */
 async function creatorHasLeft({ id, created_by }: MachineRecord, { inFlight, timings, signal }: Adoption) {
-  const busy = () => (created_by.pid === process.pid ? inFlight.has(id) : isAlive(created_by));
-  const left = () => (busy() ? undefined : true);
+  const busy = async () => (created_by.pid === process.pid ? inFlight.has(id) : await isAlive(created_by));
+  const left = async () => ((await busy()) ? undefined : true);
   return (await waitUntil(left, { deadlineMs: timings.creatorMs, signal })) === true;
 }
 

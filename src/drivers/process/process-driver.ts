@@ -207,7 +207,7 @@ export async function removeLeftovers(machines: string): Promise<void> {
   const reservations = await reservationsOf(machines);
   for (const id of new Set([...folders, ...reservations.map(({ machine }) => machine)])) {
     const own = reservations.filter(({ machine }) => machine === id);
-    if (own.some(({ creator }) => isAlive(creator))) continue;
+    if ((await Promise.all(own.map(({ creator }) => isAlive(creator)))).includes(true)) continue;
     if ((await readMachine(join(machines, id))) !== null) continue;
     await wipe(join(machines, id));
     for (const { release } of own) await release();
@@ -224,8 +224,8 @@ async function awaitCreator(
   { creatorMs }: DriverTimings,
   signal?: AbortSignal,
 ): Promise<void> {
-  const idle = () => (created_by.pid === process.pid ? !inFlight.has(id) : !isAlive(created_by));
+  const idle = async () => (created_by.pid === process.pid ? !inFlight.has(id) : !(await isAlive(created_by)));
   const started = async () => (await readLivePid(machineFiles(home).agentPid)) !== null;
-  const isOver = async () => (idle() || (await started()) ? true : undefined);
+  const isOver = async () => ((await idle()) || (await started()) ? true : undefined);
   await waitUntil(isOver, { deadlineMs: creatorMs, intervalMs: 5, signal });
 }

@@ -44,7 +44,7 @@ export async function recordNewMachine(
       socket,
       home,
       created_at: new Date().toISOString(),
-      created_by: identityOf(),
+      created_by: await identityOf(),
       claimed: false,
     });
     await writeMachine({ record, folder: home });

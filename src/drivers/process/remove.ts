@@ -1,6 +1,6 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type ProcessIdentity, readLivePid, terminate, terminateProcess } from '../../lib/index.js';
+import { type ProcessIdentity, readLivePid, terminate, terminateEngine, terminateProcess } from '../../lib/index.js';
 import { machineFiles } from '../machine-record.js';
 import { agentRunningIn, childrenOf } from './processes.js';
 import { type FoundMachine, ownFolders } from './record-files.js';
@@ -17,7 +17,7 @@ export async function stopMachine(
   const engines = await Promise.all(files.map(({ enginePid }) => readLivePid(enginePid)));
   await withPlugins(engines, signal, async () => {
     for (const { agentPid } of files) await terminate(agentPid, { graceMs: timings.agentGraceMs, signal });
-    for (const { enginePid } of files) await terminate(enginePid, { graceMs: timings.engineGraceMs, signal });
+    for (const { enginePid } of files) await terminateEngine(enginePid, { graceMs: timings.engineGraceMs, signal });
   });
 }
 
@@ -27,16 +27,16 @@ export async function withPlugins(
   signal: AbortSignal | undefined,
   stop: () => Promise<void>,
 ): Promise<void> {
-  const plugins = engines.flatMap((engine) => (engine ? childrenOf(engine) : []));
+  const plugins = (await Promise.all(engines.map((engine) => (engine ? childrenOf(engine) : [])))).flat();
   await stop();
   for (const plugin of plugins) await terminateProcess(plugin, { graceMs: 0, signal });
 }
 
 /** Stops a machine whose directory, with its pid files, was removed manually while it ran. */
 export async function stopHomeless(home: string, timings: DriverTimings, signal?: AbortSignal): Promise<void> {
-  const agent = agentRunningIn(home);
+  const agent = await agentRunningIn(home);
   if (agent === undefined) return;
-  await withPlugins([agent, ...childrenOf(agent)], signal, () =>
+  await withPlugins([agent, ...(await childrenOf(agent))], signal, () =>
     terminateProcess(agent, { graceMs: timings.agentGraceMs, signal }).then(() => undefined),
   );
 }

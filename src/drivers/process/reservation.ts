@@ -46,7 +46,7 @@ export async function reserveAddress(
     address = draw();
     if (taken.has(address)) continue;
     const file = join(await folder(), address);
-    if (!(await createFileExclusively(file, JSON.stringify({ machine, home, creator: identityOf() })))) continue;
+    if (!(await createFileExclusively(file, JSON.stringify({ machine, home, creator: await identityOf() })))) continue;
     if (await isBindable(ipOf(address), portsOf(address))) return address;
     await rm(file, { force: true });
   }
@@ -95,9 +95,11 @@ export async function reservationsOf(machines: string): Promise<Reservation[]> {
 /** Machines of an environment that still run, although their directories were removed or replaced by a backup. */
 export async function unrecordedMachines(root: string, environment: string): Promise<readonly string[]> {
   const machines = machinesFolder(resolve(root), environment);
-  const isUnrecorded = (home: string) => !existsSync(machineFiles(home).record) && agentRunningIn(home) !== undefined;
+  const isUnrecorded = async (home: string) =>
+    !existsSync(machineFiles(home).record) && (await agentRunningIn(home)) !== undefined;
   const ids = (await reservationsOf(machines)).map(({ machine }) => machine);
-  return ids.filter((id) => isUnrecorded(join(machines, id))).sort();
+  const unrecorded = await Promise.all(ids.map((id) => isUnrecorded(join(machines, id))));
+  return ids.filter((_, index) => unrecorded[index]).sort();
 }
 
 async function read(file: string) {

@@ -90,7 +90,7 @@ export async function bakeMachineImage(bake: MachineBake): Promise<{ digest: str
   const path = imageFolder(images, digest);
   if ((await inspectImage(path)).condition === 'intact') return { digest, path, baked: false };
   await removeAbandonedDrafts(images, (draft) => builders.remove(join(draft, BUILDER)));
-  const draft = draftOf(path);
+  const draft = await draftOf(path);
   await runSteps(new Bake(bake, digest, draft, path).steps(), signal, progress);
   return { digest, path, baked: true };
 }

@@ -73,7 +73,7 @@ export async function bakeDisk({ file, cache, signal, progress, ...order }: Disk
   await assertInstalled(['mmdebstrap', 'sfdisk', 'mkfs.ext4', 'mformat', 'qemu-img']);
   const programs = await order.programs();
   await removeAbandonedDrafts(join(cache, 'disks'));
-  const work = draftOf(join(cache, 'disks', 'disk'));
+  const work = await draftOf(join(cache, 'disks', 'disk'));
   const [raw, unfinished] = [join(work, 'disk.raw'), `${file}.unfinished`];
   const sizes = await Promise.all(programs.map(async ({ from }) => (await stat(from)).size / MIB));
   const mebibytes = 1024 * Math.ceil(sizes.reduce((sum, size) => sum + size, SYSTEM) / 1024);

@@ -92,7 +92,7 @@ export async function importCaches(
 /** Runs `work` with an empty directory on the disk of the caches, from which files can be moved into them. */
 async function withScratch<T>(cache: string, work: (scratch: string) => Promise<T>): Promise<T> {
   await removeAbandonedDrafts(cache);
-  const scratch = draftOf(join(cache, 'carried'));
+  const scratch = await draftOf(join(cache, 'carried'));
   await mkdir(scratch, { recursive: true });
   try {
     return await work(scratch);

@@ -48,7 +48,7 @@ export async function bakeProcessImage(bake: ProcessBake): Promise<{ digest: str
   const present = await inspectImage(path, { thorough: false });
   if (present.condition === 'intact') return { digest, path, baked: false };
   await removeAbandonedDrafts(bake.images);
-  const draft = draftOf(path);
+  const draft = await draftOf(path);
   try {
     await fill(draft, digest, bake);
     // Check again: another deploy may have repaired it meanwhile.

@@ -6,8 +6,8 @@ import { identityOf, isAlive, processIdentity } from '../../lib/index.js';
 const DRAFT = /\.draft-(?<pid>\d+)-(?<startTime>\d+)-(?<bootId>[0-9a-f-]{36})-[0-9a-f]{8}$/;
 
 /** Directory where this process prepares the image for `path`. Its name identifies the process. */
-export function draftOf(path: string): string {
-  const owner = identityOf();
+export async function draftOf(path: string): Promise<string> {
+  const owner = await identityOf();
   if (owner === null) throw new Error('a process that runs has an identity');
   const { pid, startTime, bootId } = owner;
   return `${path}.draft-${pid}-${startTime}-${bootId}-${randomBytes(4).toString('hex')}`;
@@ -24,15 +24,16 @@ export async function removeAbandonedDrafts(
 ): Promise<void> {
   const names = await readdir(images).catch(() => []);
   await Promise.all(
-    names.filter(isAbandoned).map(async (name) => {
+    names.map(async (name) => {
+      if (!(await isAbandoned(name))) return;
       await before(join(images, name));
       await rm(join(images, name), { recursive: true, force: true, maxRetries: 3 });
     }),
   );
 }
 
-function isAbandoned(name: string): boolean {
+async function isAbandoned(name: string): Promise<boolean> {
   const { pid, startTime, bootId } = DRAFT.exec(name)?.groups ?? {};
   const owner = processIdentity.safeParse({ pid: Number(pid), startTime: Number(startTime), bootId });
-  return owner.success && !isAlive(owner.data);
+  return owner.success && !(await isAlive(owner.data));
 }

@@ -10,19 +10,20 @@ export const linux: OperatingSystem = {
   hasLoopbackNetwork: true,
   runtimeParent: tmpdir,
   listenerCommand: (port) => `ss -ltnp 'sport = :${port}'`,
-  bootId: () => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(),
+  bootId: async () => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(),
   pidNamespace: () => readlinkSync('/proc/self/ns/pid'),
 
   /** Field 22 of /proc/PID/stat: clock ticks since boot. */
-  startTimeOf(pid) {
-    const stat = textOf(`/proc/${pid}/stat`);
-    // Field 2, the command's name, may itself contain spaces and parentheses.
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return stat === '' || fields[0] === 'Z' || fields[0] === 'X' ? null : Number(fields[19]);
+  async startTimeOf(pid) {
+    const fields = statOf(pid);
+    return ['', 'Z', 'X'].includes(fields[0] ?? '') ? null : Number(fields[19]);
   },
 
-  childrenOf: (pid) => processesWith('status', (text) => Number(/^PPid:\t(\d+)/m.exec(text)?.[1]) === pid),
-  processesEndingWith: (end) => processesWith('cmdline', (text) => text.replaceAll('\0', ' ').endsWith(`${end} `)),
+  childrenOf: async (pid) => processesWith('status', (text) => Number(/^PPid:\t(\d+)/m.exec(text)?.[1]) === pid),
+  processesEndingWith: async (end) =>
+    processesWith('cmdline', (text) => text.replaceAll('\0', ' ').endsWith(`${end} `)),
+  processesInGroup: async (group, text) =>
+    processesWith('cmdline', (line) => line.includes(text)).filter((pid) => Number(statOf(pid)[2]) === group),
 
   async lockHolderOf(path) {
     // `1: POSIX  ADVISORY  WRITE 4711 08:01:1234 0 EOF`; the file's numbers are those of the underlying file system.
@@ -34,6 +35,12 @@ export const linux: OperatingSystem = {
     return null;
   },
 };
+
+/** The fields of /proc/PID/stat from the third on. The second, the command's name, may contain spaces and parentheses. */
+function statOf(pid: number): readonly string[] {
+  const stat = textOf(`/proc/${pid}/stat`);
+  return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+}
 
 function processesWith(file: string, matches: (text: string) => boolean): number[] {
   return readdirSync('/proc')

@@ -9,14 +9,16 @@ export interface OperatingSystem {
   /** The command with which a user sees what listens on a TCP port. */
   listenerCommand(port: number): string;
   /** A UUID in lower case that changes with every boot. */
-  bootId(): string;
+  bootId(): Promise<string>;
   /** Processes of one boot can look up each other's pids only if this is the same for them. */
   pidNamespace(): string;
   /** When a process started, in a unit of this system; `exec` keeps it. Null for a zombie, and for a free pid. */
-  startTimeOf(pid: number): number | null;
-  childrenOf(pid: number): readonly number[];
+  startTimeOf(pid: number): Promise<number | null>;
+  childrenOf(pid: number): Promise<readonly number[]>;
   /** The processes whose command line, with a space between its words, ends with this text. */
-  processesEndingWith(text: string): readonly number[];
+  processesEndingWith(text: string): Promise<readonly number[]>;
+  /** The processes of a process group whose command line contains this text. */
+  processesInGroup(group: number, text: string): Promise<readonly number[]>;
   /** A process that has locked this file, or null. @param path - without symbolic links */
   lockHolderOf(path: string): Promise<number | null>;
 }

@@ -35,7 +35,7 @@ export async function readStatus(environment: Environment): Promise<Status | und
   const restoreDrill = drill && { when: drill.when, snapshot: drill.snapshot };
   if (!seen) return undefined;
   const ofCluster = statusOf(seen.spec, seen.look, balancer, sealServer);
-  const orphan = orphanedApply(environment.paths, environment.name);
+  const orphan = await orphanedApply(environment.paths, environment.name);
   const cause = orphan && { code: orphan.code, message: orphan.message, fix: orphan.cure };
   // While that deploy runs, another one is no fix for anything.
   const ofNodes = cause

@@ -44,17 +44,19 @@ async function serveTerraform(service: ProviderService, { clientCertificatePem }
   const { certificatePem, privateKeyPem, handshake } = await createServerIdentity();
   const own = { cert_chain: Buffer.from(certificatePem), private_key: Buffer.from(privateKeyPem) };
   const credentials = ServerCredentials.createSsl(Buffer.from(clientCertificatePem), [own], true);
-  process.stdout.write(handshakeLine(await serve(service, credentials, () => process.ppid === parent), handshake));
+  process.stdout.write(
+    handshakeLine(await serve(service, credentials, async () => process.ppid === parent), handshake),
+  );
 }
 
 /** Terraform speaks no TLS to a provider that runs already. The socket is in a directory that only this user can open. */
 async function serveCommand(service: ProviderService, command: number): Promise<void> {
-  let isNeeded = () => process.ppid === command;
+  let isNeeded = async () => process.ppid === command;
   createInterface({ input: process.stdin }).once('line', (line) => {
     const { terraform, variables } = JSON.parse(line) as HandOver;
     Object.assign(process.env, variables);
     const applying = identityOf(terraform);
-    isNeeded = () => applying !== null && isAlive(applying);
+    isNeeded = () => applying.then((identity) => identity !== null && isAlive(identity));
   });
   process.stdout.write(`${await serve(service, ServerCredentials.createInsecure(), () => isNeeded())}\n`);
 }
@@ -63,7 +65,7 @@ async function serveCommand(service: ProviderService, command: number): Promise<
 async function serve(
   service: ProviderService,
   credentials: ServerCredentials,
-  isNeeded: () => boolean,
+  isNeeded: () => Promise<boolean>,
 ): Promise<string> {
   const folder = mkdtempSync(path.join(process.env['PLUGIN_UNIX_SOCKET_DIR'] ?? tmpdir(), 'tfp-'));
   const inFlight = new InFlight();
@@ -167,7 +169,7 @@ const WIND_DOWN_MS = 20_000;
  *
  * SIGHUP and broken pipes do not end it: they arrive when Terraform dies, and the work still has to write its journal.
  */
-function followParent(isNeeded: () => boolean, inFlight: InFlight, exit: () => void): void {
+function followParent(isNeeded: () => Promise<boolean>, inFlight: InFlight, exit: () => void): void {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.on(signal, () => {
       inFlight.interrupt(signal);
@@ -176,8 +178,8 @@ function followParent(isNeeded: () => boolean, inFlight: InFlight, exit: () => v
   }
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 
-  const watch = setInterval(() => {
-    if (isNeeded()) return;
+  const watch = setInterval(async () => {
+    if (await isNeeded()) return;
     clearInterval(watch);
     inFlight.interrupt('Terraform is gone');
     void leave(inFlight, exit);

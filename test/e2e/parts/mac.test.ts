@@ -67,13 +67,13 @@ describe.skipIf(!HAS_MAC)('on macOS', () => {
       const spec = { command: 'sh', args, cwd: '/', env: lib.minimalEnvironment(), stdoutFile: log, stderrFile: log, pidFile };
       const started = await Promise.all([1, 2, 3, 4].map(() => lib.spawnDetached(spec)));
       const [{ pid }] = started;
-      const child = await lib.waitUntil(() => lib.os.childrenOf(pid)[0], { deadlineMs: 10000 });
+      const child = await lib.waitUntil(async () => (await lib.os.childrenOf(pid))[0], { deadlineMs: 10000 });
       const named = () => lib.os.processesEndingWith('${folder}/a b');
-      const once = await lib.waitUntil(() => named().join() === String(pid) || undefined, { deadlineMs: 10000 });
-      const reused = lib.isAlive({ ...started[0], startTime: started[0].startTime - 1 });
+      const once = await lib.waitUntil(async () => (await named()).join() === String(pid) || undefined, { deadlineMs: 10000 });
+      const reused = await lib.isAlive({ ...started[0], startTime: started[0].startTime - 1 });
       const ended = await lib.terminate(pidFile, { graceMs: 5000 });
       process.kill(child);
-      return { pids: new Set(started.map((one) => one.pid)).size, once, reused, ended, alive: lib.isAlive(started[0]) };`);
+      return { pids: new Set(started.map((one) => one.pid)).size, once, reused, ended, alive: await lib.isAlive(started[0]) };`);
     expect(found).toEqual({ pids: 1, once: true, reused: false, ended: 'terminated', alive: false });
   });
 

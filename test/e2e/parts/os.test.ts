@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../support/lib/helpers.js';
 
 /** Runs a script until the test ends, and returns once it has printed a line. */
 async function started(script: string, ...args: string[]) {
-  const child = spawn('/bin/sh', ['-c', script, ...args]);
+  const child = spawn('/bin/sh', ['-c', script, ...args], { detached: true });
   onTestFinished(() => void child.stdin.end());
   const [line] = await once(child.stdout, 'data');
   return { child, pid: Number(child.pid), said: Number(String(line)) };
@@ -20,15 +20,15 @@ const SYSTEMS = Object.entries(process.platform === 'linux' ? { linux, portable 
 describe.each(SYSTEMS)('%s', (_, os) => {
   test('a process has a start time until it ends', async () => {
     const { child, pid } = await started('echo; read -r _');
-    expect(os.startTimeOf(pid)).toBeGreaterThanOrEqual(os.startTimeOf(process.pid) ?? Number.NaN);
+    expect(await os.startTimeOf(pid)).toBeGreaterThanOrEqual((await os.startTimeOf(process.pid)) ?? Number.NaN);
     child.stdin.end();
     await once(child, 'exit');
-    expect(os.startTimeOf(pid)).toBeNull();
+    expect(await os.startTimeOf(pid)).toBeNull();
   });
 
   test('a child is found by its parent, and has no start time as a zombie', async () => {
     const { pid, said } = await started('sleep 60 & echo $!; exec cat');
-    expect(os.childrenOf(pid)).toEqual([said]);
+    expect(await os.childrenOf(pid)).toEqual([said]);
     // Unlike the shell, cat never waits for a child.
     await expect.poll(() => os.processesEndingWith('cat')).toContain(pid);
     process.kill(said, 'SIGKILL');
@@ -39,8 +39,15 @@ describe.each(SYSTEMS)('%s', (_, os) => {
   test('a process is found by the end of a long command line with spaces', async () => {
     const last = join(await temporaryFolder(), 'my project', 'x'.repeat(200));
     const { pid } = await started('echo; read -r _', 'agent', last);
-    expect(os.processesEndingWith(`agent ${last}`)).toEqual([pid]);
-    expect(os.processesEndingWith(`agent ${last.slice(0, -1)}`)).toEqual([]);
+    expect(await os.processesEndingWith(`agent ${last}`)).toEqual([pid]);
+    expect(await os.processesEndingWith(`agent ${last.slice(0, -1)}`)).toEqual([]);
+  });
+
+  test('a process is found by its group and a part of its command line', async () => {
+    const { pid } = await started('echo; read -r _', '/image/plugins/kms');
+    const other = await started('echo; read -r _');
+    expect(await os.processesInGroup(pid, '/plugins/')).toEqual([pid]);
+    expect(await os.processesInGroup(other.pid, '/plugins/')).toEqual([]);
   });
 
   test('a process that locks a file holds it, and one that reads it does not', async () => {
@@ -54,7 +61,14 @@ describe.each(SYSTEMS)('%s', (_, os) => {
   });
 });
 
-test('the portable start time is in seconds since the epoch', () => {
-  const ago = Date.now() / 1_000 - (portable.startTimeOf(process.pid) ?? 0);
+test('the portable start time is in seconds since the epoch', async () => {
+  const ago = Date.now() / 1_000 - ((await portable.startTimeOf(process.pid)) ?? 0);
   expect(Math.abs(ago - process.uptime())).toBeLessThan(60);
+});
+
+test('the event loop continues while `ps` runs', async () => {
+  let hasContinued = false;
+  setImmediate(() => (hasContinued = true));
+  await portable.startTimeOf(process.pid);
+  expect(hasContinued).toBe(true);
 });

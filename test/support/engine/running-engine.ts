@@ -99,7 +99,7 @@ export class RunningEngine {
     const { child } = this;
     if (!child || child.exitCode !== null || child.signalCode !== null) return;
     const exited = once(child, 'exit');
-    await withPlugins([child.pid === undefined ? null : identityOf(child.pid)], undefined, async () => {
+    await withPlugins([child.pid === undefined ? null : await identityOf(child.pid)], undefined, async () => {
       child.kill('SIGKILL');
       await exited;
     });

@@ -19,7 +19,10 @@ export async function killByPidFiles(folder: string, ...names: readonly string[]
     process.kill(identity.pid, 'SIGKILL');
     found.push(identity);
   }
-  await until(`${names.join(' and ')} of ${folder} are gone`, async () => found.every((one) => !isAlive(one)) || ALIVE);
+  await until(
+    `${names.join(' and ')} of ${folder} are gone`,
+    async () => !(await Promise.all(found.map(isAlive))).includes(true) || ALIVE,
+  );
 }
 
 const ALIVE = { not: 'still alive' };
@@ -33,7 +36,7 @@ export async function freezeByPidFile<T>(folder: string, name: string, meanwhile
     return await meanwhile();
   } finally {
     // Another process may have killed it because it did not answer.
-    if (isAlive(identity)) process.kill(identity.pid, 'SIGCONT');
+    if (await isAlive(identity)) process.kill(identity.pid, 'SIGCONT');
   }
 }
 

@@ -36,7 +36,7 @@ while (defined(my $option = shift @ARGV)) {
   if ($option eq '-A') { @pids = pids() }
   elsif ($option eq '-ww') { $wide = 1 }
   elsif ($option eq '-p') { push @pids, shift @ARGV }
-  elsif ($option eq '-o' && shift(@ARGV) =~ /^(pid|ppid|state|lstart|command)=$/) { push @columns, $1 }
+  elsif ($option eq '-o' && shift(@ARGV) =~ /^(pid|ppid|pgid|state|lstart|command)=$/) { push @columns, $1 }
   else { refuse($option) }
 }
 for my $pid (@pids) {
@@ -44,6 +44,7 @@ for my $pid (@pids) {
   my %value = (
     pid => sprintf('%5d', $pid),
     ppid => sprintf('%5d', $stat[1]),
+    pgid => sprintf('%5d', $stat[2]),
     state => sprintf('%-4s', $stat[0] . ($stat[3] == $pid ? 's' : '')),
     lstart => localtime($booted + int($stat[19] / 100)) . '    ',
     command => grep({ $_ eq 'command' } @columns) ? text("$pid/cmdline") =~ s/\0$//r =~ tr/\0\n/ ?/r : '',

@@ -51,7 +51,7 @@ export async function debianDisk(flavour: Flavour): Promise<BootDisk> {
   process.stdout.write("Making a disk of Debian's cloud image (some minutes, once)\n");
   await mkdir(disks, { recursive: true });
   await removeAbandonedDrafts(disks);
-  const draft = draftOf(folder);
+  const draft = await draftOf(folder);
   const root = join(draft, 'root');
   await mkdir(root, { recursive: true });
   await install(root, flavour);

@@ -59,8 +59,8 @@ export async function stockRoot(image: Image): Promise<string> {
   process.stdout.write(`Making a stock ${image} (a minute or two, once)\n`);
   await mkdir(roots, { recursive: true });
   await removeAbandonedDrafts(roots);
-  const draft = draftOf(root);
-  const keys = image === 'ubuntu-24.04' ? [`--keyring=${await ubuntuKeyring(draftOf(root))}`] : [];
+  const draft = await draftOf(root);
+  const keys = image === 'ubuntu-24.04' ? [`--keyring=${await ubuntuKeyring(await draftOf(root))}`] : [];
   // With mounts of its own, so that a killed run leaves no /dev or /proc mounted in its draft.
   await execa('unshare', [
     ...['--mount', 'mmdebstrap', '--variant=minbase', '--format=directory', `--include=${made.PACKAGES.join(',')}`],

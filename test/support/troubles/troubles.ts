@@ -154,7 +154,7 @@ async function killedRepair(scene: Scene): Promise<void> {
   const engine = await readLivePid(agentHome(access.machine(node.id)).enginePid);
   if (!engine) throw new Error(`${node.id} has no engine`);
   await killAgent(access, node.id);
-  await freezeEngine(access, node.id, () => killDeployWhen(scene, () => !isAlive(engine)));
+  await freezeEngine(access, node.id, () => killDeployWhen(scene, async () => !(await isAlive(engine))));
   await expectToGo(scene, [node]);
 }
 
@@ -164,15 +164,17 @@ export async function killedRollout(scene: Scene): Promise<void> {
   const { nodes: old } = await lab.status();
   const agents = await Promise.all(old.map(({ id }) => readLivePid(path.join(access.machine(id), 'agent.pid'))));
   changeImage(lab);
-  await killDeployWhen(scene, () => agents.some((agent) => agent !== null && !isAlive(agent)));
+  await killDeployWhen(scene, async () =>
+    (await Promise.all(agents.map((agent) => agent && isAlive(agent)))).includes(false),
+  );
   await expectToGo(scene, old);
 }
 
-async function killDeployWhen({ lab }: Scene, isDestroying: () => boolean): Promise<void> {
+async function killDeployWhen({ lab }: Scene, isDestroying: () => Promise<boolean>): Promise<void> {
   const deploy = RunningDeploy.start(lab);
   const look = async () => {
     if (deploy.outcome) throw new Error(`the deploy ended before it was killed:\n${deploy.outcome.text}`);
-    return isDestroying() || { not: 'yet' };
+    return (await isDestroying()) || { not: 'yet' };
   };
   await until('an old machine is being destroyed', look, 900_000).finally(() => deploy.kill());
 }

@@ -10,8 +10,8 @@ test.for([
   ['has left it behind', 'sleep 100 & echo $!'],
 ] as const)('a script that %s ends in time, although its child holds the output open', async ([, script]) => {
   const { timedOut, stdout } = await run(script, 2_000);
-  const child = identityOf(Number(stdout));
-  expect(child !== null && isAlive(child)).toBe(true);
+  const child = await identityOf(Number(stdout));
+  expect(child !== null && (await isAlive(child))).toBe(true);
   process.kill(Number(stdout));
   expect(timedOut).toBe(true);
 });

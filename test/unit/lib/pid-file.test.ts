@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../support/lib/helpers.js';
 test('a pid file gives back the process that it was written for', async () => {
   const path = join(await temporaryFolder(), 'agent.pid');
   await writePidFile(path);
-  expect(await readLivePid(path)).toEqual(identityOf());
+  expect(await readLivePid(path)).toEqual(await identityOf());
   expect((await stat(path)).mode & 0o777).toBe(0o600);
 });
 

@@ -14,7 +14,7 @@ test('the child is its own session, and its pid file names it', async () => {
   const { spec, identity } = await startScript(await temporaryFolder(), IDLE);
   expect(await readLivePid(spec.pidFile)).toEqual(identity);
   await output(spec.stdoutFile, 'up');
-  expect(isAlive(identity)).toBe(true);
+  expect(await isAlive(identity)).toBe(true);
   const fields = (await readFile(`/proc/${identity.pid}/stat`, 'utf8')).split(') ')[1]?.split(' ');
   expect(fields?.[3]).toBe(String(identity.pid));
 });
@@ -85,7 +85,7 @@ test('when several callers start it at once, one process runs, and all are told 
 
 test('the claim of a caller that was killed blocks nobody, and no claim stays', async () => {
   const folder = await temporaryFolder();
-  const { pid, startTime = 0, bootId } = identityOf() ?? {};
+  const { pid, startTime = 0, bootId } = (await identityOf()) ?? {};
   await writeFile(join(folder, `.child.pid.claim_${pid}_${startTime - 1}_${bootId}_0`), '');
   await startScript(folder, IDLE);
   expect((await readdir(folder)).toSorted()).toEqual(['child.pid', 'err.log', 'out.log']);

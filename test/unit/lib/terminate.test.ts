@@ -11,14 +11,14 @@ const STUBBORN = "process.on('SIGTERM', () => console.log('no')); console.log('u
 test('a process that obeys SIGTERM is terminated', async () => {
   const { spec, identity } = await startScript(await temporaryFolder(), 'setInterval(() => {}, 1000)');
   expect(await terminate(spec.pidFile, { graceMs: 10_000 })).toBe('terminated');
-  expect(isAlive(identity)).toBe(false);
+  expect(await isAlive(identity)).toBe(false);
 });
 
 test('a process that ignores SIGTERM is killed after the grace period', async () => {
   const { spec, identity } = await startScript(await temporaryFolder(), STUBBORN);
   await output(spec.stdoutFile, 'up');
   expect(await terminate(spec.pidFile, { graceMs: 50 })).toBe('killed');
-  expect(isAlive(identity)).toBe(false);
+  expect(await isAlive(identity)).toBe(false);
 });
 
 test('without a grace period a process is killed at once and gets no SIGTERM', async () => {
@@ -39,7 +39,7 @@ test('never signals a process that got the pid later', async () => {
   const stale = join(spec.cwd, 'stale.pid');
   await writeFile(stale, JSON.stringify({ ...identity, startTime: identity.startTime - 1 }));
   expect(await terminate(stale, { graceMs: 0 })).toBe('not-running');
-  expect(isAlive(identity)).toBe(true);
+  expect(await isAlive(identity)).toBe(true);
 });
 
 test('an abort stops the waiting at once, and a second call finishes the work', async () => {

@@ -39,7 +39,7 @@ test('without node_modules and bundles, down ends the processes in pid files and
   const agent = await idle(folder, join(lab, 'machines', 'a-00000001', 'agent.pid'));
   const { exitCode, all } = await down(folder);
   expect({ exitCode, all }).toEqual({ exitCode: 0, all: 'lab is gone' });
-  expect(isAlive(agent)).toBe(false);
+  expect(await isAlive(agent)).toBe(false);
   expect(existsSync(lab)).toBe(false);
   expect(await down(folder)).toMatchObject({ exitCode: 0 });
 });
@@ -50,7 +50,7 @@ test('a process that only has the same pid is left alone', async () => {
   const other = await idle(folder, file);
   await writeFile(file, JSON.stringify({ ...other, startTime: other.startTime + 1 }));
   expect(await down(folder)).toMatchObject({ exitCode: 0 });
-  expect(isAlive(other)).toBe(true);
+  expect(await isAlive(other)).toBe(true);
   process.kill(other.pid);
 });
 

@@ -53,7 +53,7 @@ test('a writer killed at any moment leaves a whole value, and the next writer ne
 
 test('removes the guard of a dead process exactly once, however many processes find it', async () => {
   const root = await temporaryFolder();
-  const { bootId, pidNamespace } = ownProcess();
+  const { bootId, pidNamespace } = await ownProcess();
   const guard = join(root, '.key.guard');
   await symlink(['4194000', '1', bootId, pidNamespace, 'c0ffee', Date.now()].join(','), guard);
   const store = new DiskStore(root);
@@ -63,7 +63,7 @@ test('removes the guard of a dead process exactly once, however many processes f
 
 test('waits for the guard of a process that is alive', async () => {
   const root = await temporaryFolder();
-  const { pid, startTime, bootId, pidNamespace } = ownProcess();
+  const { pid, startTime, bootId, pidNamespace } = await ownProcess();
   const guard = join(root, '.key.guard');
   const target = [pid, startTime, bootId, pidNamespace, 'c0ffee', 0].join(',');
   await symlink(target, guard);

@@ -13,35 +13,35 @@ const ttl = fc.integer({ min: 1, max: 600_000 });
 const unchanged = fc.integer({ min: 0, max: 1_200_000 });
 
 test('no record and a released record are free, however long they have been so', () => {
-  expect(stateOf(undefined, 0, () => 'running')).toBe('free');
-  expect(stateOf({ ...lease(1), holder: null }, 99, () => 'gone')).toBe('free');
+  expect(stateOf(undefined, 0, 'running')).toBe('free');
+  expect(stateOf({ ...lease(1), holder: null }, 99, 'gone')).toBe('free');
 });
 
 test('a lease is dead at once when its holder’s process is gone, and otherwise expires without a renewal', () => {
   fc.assert(
     fc.property(ttl, unchanged, fc.constantFrom('running' as const, 'elsewhere' as const), (ms, since, process) => {
-      expect(stateOf(lease(ms), since, () => 'gone')).toBe('dead');
-      expect(stateOf(lease(ms), since, () => process)).toBe(since > ms ? 'expired' : 'held');
+      expect(stateOf(lease(ms), since, 'gone')).toBe('dead');
+      expect(stateOf(lease(ms), since, process)).toBe(since > ms ? 'expired' : 'held');
     }),
   );
 });
 
-test('whatever the clocks say, a lease is taken over only after it was not renewed in time', () => {
+test('whatever the clocks say, a lease is taken over only after it was not renewed in time', async () => {
   const looks = fc.array(fc.record({ after: fc.integer({ min: 1, max: 9_000 }), renewal: fc.boolean() }), {
     minLength: 1,
   });
   const time = fc.date({ min: new Date(0), max: new Date('2200-01-01'), noInvalidDate: true });
-  fc.assert(
-    fc.property(looks, time, (all, renewed) => {
+  await fc.assert(
+    fc.asyncProperty(looks, time, async (all, renewed) => {
       let [now, since, renewals] = [0, 0, 0];
       const watch = new LeaseWatch(() => now);
       const judge = () =>
         watch.judge({ record: lease(30_000, renewals, renewed.toISOString()), etag: String(renewals) });
-      expect(judge()).toBe('held');
+      expect(await judge()).toBe('held');
       for (const { after, renewal } of all) {
         now += after;
         if (renewal) [renewals, since] = [renewals + 1, now];
-        expect(judge()).toBe(now - since > 30_000 ? 'expired' : 'held');
+        expect(await judge()).toBe(now - since > 30_000 ? 'expired' : 'held');
       }
     }),
     { seed: 3 },

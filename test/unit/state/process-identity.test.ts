@@ -11,26 +11,26 @@ test('a process is running, and counts as gone once it was killed, even while it
     const pid = Number(String(chunk));
     const { readFileSync } = await import('node:fs');
     const fields = () => readFileSync(`/proc/${pid}/stat`, 'utf8').split(' ');
-    const identity = { ...ownProcess(), pid, startTime: Number(fields()[21]) };
-    expect(processState(identity)).toBe('running');
+    const identity = { ...(await ownProcess()), pid, startTime: Number(fields()[21]) };
+    expect(await processState(identity)).toBe('running');
     // Until it has become `sleep`, the shell would wait for its child.
     await expect.poll(() => readFileSync(`/proc/${shell.pid}/comm`, 'utf8')).toBe('sleep\n');
     process.kill(pid, 'SIGKILL');
     const deadline = performance.now() + 60_000;
     while (fields()[2] !== 'Z') expect(performance.now(), fields()[2]).toBeLessThan(deadline);
-    expect(processState(identity)).toBe('gone');
+    expect(await processState(identity)).toBe('gone');
   } finally {
     shell.kill('SIGKILL');
   }
 });
 
-test('a process that got the same pid later is not taken for the earlier one', () => {
-  expect(processState(ownProcess())).toBe('running');
-  expect(processState({ ...ownProcess(), startTime: 1 })).toBe('gone');
-  expect(processState({ ...ownProcess(), pid: 4_194_303 })).toBe('gone');
+test('a process that got the same pid later is not taken for the earlier one', async () => {
+  expect(await processState(await ownProcess())).toBe('running');
+  expect(await processState({ ...(await ownProcess()), startTime: 1 })).toBe('gone');
+  expect(await processState({ ...(await ownProcess()), pid: 4_194_303 })).toBe('gone');
 });
 
-test('the state of processes of another boot or container is unknown', () => {
-  expect(processState({ ...ownProcess(), bootId: 'other' })).toBe('elsewhere');
-  expect(processState({ ...ownProcess(), pidNamespace: 'pid:[1]' })).toBe('elsewhere');
+test('the state of processes of another boot or container is unknown', async () => {
+  expect(await processState({ ...(await ownProcess()), bootId: 'other' })).toBe('elsewhere');
+  expect(await processState({ ...(await ownProcess()), pidNamespace: 'pid:[1]' })).toBe('elsewhere');
 });

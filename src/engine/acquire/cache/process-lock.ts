@@ -32,7 +32,7 @@ async function take(
   path: string,
   { onProgress, signal }: { readonly onProgress?: OnProgress | undefined; readonly signal?: AbortSignal | undefined },
 ): Promise<string> {
-  const identity = identityOf();
+  const identity = await identityOf();
   if (identity === null) throw new Error('a process that runs has an identity');
   let shown: string | null = null;
   for (;;) {
@@ -43,7 +43,7 @@ async function take(
     const found = await read(path);
     if (found === null) continue;
     const holder = parse(found);
-    if (holder === null || !isAlive(holder)) {
+    if (holder === null || !(await isAlive(holder))) {
       await discard(path, found);
       continue;
     }

@@ -43,7 +43,7 @@ export async function bakeOnEc2(bake: Ec2Bake): Promise<BakedOnEc2> {
 async function bakeAnew(bake: Ec2Bake, digest: string, time: Time): Promise<Ec2Image> {
   const { images, signal, progress } = bake;
   // The name of a draft is also the name of its run, and identifies its process.
-  const draft = draftOf(join(images, digest.slice(-16)));
+  const draft = await draftOf(join(images, digest.slice(-16)));
   const work = new BuilderBake({ ...bake, time }, digest, draft);
   const room = {
     name: 'make room',

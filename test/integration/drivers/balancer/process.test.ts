@@ -226,7 +226,7 @@ test('a balancer whose project was moved while it ran starts there, with its tar
   const found = await findBalancer(root, 'lab');
   expect(found).toMatchObject({ state: 'running', record: { home: join(root, 'lab', 'balancer') } });
   expect((await found?.client.status())?.targets).toMatchObject([{ id: A, address }]);
-  expect(isAlive(old)).toBe(false);
+  expect(await isAlive(old)).toBe(false);
 });
 
 test('a balancer whose folder was removed by hand while it ran can still be stopped', async () => {

@@ -14,7 +14,7 @@ test('a created machine runs, answers, and has an address of its own in the loop
   expect(machine.id).toMatch(/^a-[0-9a-z]{8}$/);
   expect(machine.address).toMatch(/^127\.(6[4-9]|[78]\d|9[0-5])\.\d+\.\d+$/);
   expect(await driver.state(machine.id)).toBe('running');
-  expect(isAlive((await processes(machine)).agent)).toBe(true);
+  expect(await isAlive((await processes(machine)).agent)).toBe(true);
 });
 
 test('the identity document says what the record says, and nothing secret', async () => {

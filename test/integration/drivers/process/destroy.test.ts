@@ -3,7 +3,7 @@ import { cp, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/pro
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ProcessDriver } from '../../../../src/drivers/process/process-driver.js';
-import { identityOf, isAlive } from '../../../../src/lib/index.js';
+import { identitiesOf, identityOf, isAlive } from '../../../../src/lib/index.js';
 import { checkout, eventually, exists, processes } from '../../../support/drivers/checkout.js';
 import { processesOf } from '../../../support/drivers/processes-of.js';
 
@@ -12,7 +12,7 @@ test('a destroyed machine leaves no process, folder, socket or reservation', asy
   const machine = await driver.create(await spec());
   const { agent, engine } = await processes(machine);
   await driver.destroy(machine.id);
-  expect([agent, engine].filter(isAlive)).toEqual([]);
+  expect(await Promise.all([agent, engine].map(isAlive))).toEqual([false, false]);
   expect(await exists(machine.home)).toBe(false);
   expect(await exists(machine.socket)).toBe(false);
   expect(await readdir(join(runtime, 'addresses'))).toEqual([]);
@@ -32,7 +32,7 @@ test('an agent and an engine that ignore SIGTERM are killed', async () => {
   const machine = await driver.create(await spec('a', 'stubborn'));
   const { agent, engine } = await processes(machine);
   await driver.destroy(machine.id);
-  expect([agent, engine].filter(isAlive)).toEqual([]);
+  expect(await Promise.all([agent, engine].map(isAlive))).toEqual([false, false]);
 });
 
 test('an engine whose agent was killed is stopped, too', async () => {
@@ -40,21 +40,21 @@ test('an engine whose agent was killed is stopped, too', async () => {
   const machine = await driver.create(await spec());
   const { agent, engine } = await processes(machine);
   process.kill(agent.pid, 'SIGKILL');
-  await eventually('the agent is gone', () => !isAlive(agent));
-  expect(isAlive(engine)).toBe(true);
+  await eventually('the agent is gone', async () => !(await isAlive(agent)));
+  expect(await isAlive(engine)).toBe(true);
   await driver.destroy(machine.id);
-  expect(isAlive(engine)).toBe(false);
+  expect(await isAlive(engine)).toBe(false);
 });
 
 test('a plugin that outlives its engine is stopped, too', async () => {
   const { driver, spec } = await checkout();
   const machine = await driver.create(await spec());
   const file = join(machine.home, 'plugin.pid');
-  const pluginOf = async () => identityOf(Number(await readFile(file, 'utf8').catch(() => '0')));
+  const pluginOf = async () => await identityOf(Number(await readFile(file, 'utf8').catch(() => '0')));
   await eventually('the engine has a plugin', async () => (await pluginOf()) !== null);
   const plugin = await pluginOf();
   await driver.destroy(machine.id);
-  expect(plugin && isAlive(plugin)).toBe(false);
+  expect(plugin && (await isAlive(plugin))).toBe(false);
 });
 
 test('what runs beside an engine that somebody started by hand goes on', async () => {
@@ -62,10 +62,10 @@ test('what runs beside an engine that somebody started by hand goes on', async (
   const machine = await driver.create(await spec());
   await driver.stop(machine.id);
   const [engine, beside] = [0, 1].map(() => spawn(process.execPath, ['-e', 'setTimeout(() => {}, 60_000)']));
-  const identities = [engine, beside].map((child) => identityOf(child?.pid));
+  const identities = await identitiesOf([engine, beside].map((child) => Number(child?.pid)));
   await writeFile(join(machine.home, 'engine.pid'), JSON.stringify(identities[0]));
   await driver.destroy(machine.id);
-  expect(identities.map((identity) => identity && isAlive(identity))).toEqual([false, true]);
+  expect(await Promise.all(identities.map(isAlive))).toEqual([false, true]);
   beside?.kill();
 });
 
@@ -146,7 +146,7 @@ test('a sweep also stops a machine whose folder was removed by hand while it ran
   const { agent, engine } = await processes(machine);
   await rm(root, { recursive: true });
   await driver.sweep('lab');
-  expect([agent, engine].filter(isAlive)).toEqual([]);
+  expect(await Promise.all([agent, engine].map(isAlive))).toEqual([false, false]);
   expect(processesOf(folder)).toEqual([]);
   expect(await readdir(join(runtime, 'addresses'))).toEqual([]);
 });
@@ -158,7 +158,7 @@ test('a sweep removes every machine, and what killed creates have left', async (
   const unreadable = await driver.create(await spec('c'));
   await writeFile(join(unreadable.home, 'machine.json'), '{"schema":2}');
   await mkdir(join(root, 'lab', 'machines', 'd-00000000', 'data'), { recursive: true });
-  const creator = identityOf();
+  const creator = await identityOf();
   await writeFile(
     join(runtime, 'addresses', '127.64.1.1'),
     JSON.stringify({ machine: 'd-00000000', home: join(root, 'lab', 'machines', 'd-00000000'), creator }),

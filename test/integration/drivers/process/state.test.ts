@@ -27,7 +27,7 @@ test('a machine whose agent was killed is stopped', async () => {
   const machine = await driver.create(await spec());
   const { agent } = await processes(machine);
   process.kill(agent.pid, 'SIGKILL');
-  await eventually('the agent is gone', () => !isAlive(agent));
+  await eventually('the agent is gone', async () => !(await isAlive(agent)));
   expect(await driver.state(machine.id)).toBe('stopped');
 });
 
@@ -55,7 +55,7 @@ test('a stopped machine keeps its data', async () => {
   const machine = await driver.create(await spec());
   const { agent, engine } = await processes(machine);
   await driver.stop(machine.id);
-  expect([agent, engine].filter(isAlive)).toEqual([]);
+  expect(await Promise.all([agent, engine].map(isAlive))).toEqual([false, false]);
   expect(await driver.state(machine.id)).toBe('stopped');
   expect(await readFile(join(machine.home, 'data', 'raft.db'), 'utf8')).toBe('data');
 });
@@ -72,7 +72,7 @@ test.each([false, true])('a machine starts where its project is now (moved while
   onTestFinished(() => moved.sweep('lab'));
   expect(await moved.state(id)).toBe('stopped');
   await moved.start(id, wanted.imagePath);
-  expect([agent, engine].filter(isAlive)).toEqual([]);
+  expect(await Promise.all([agent, engine].map(isAlive))).toEqual([false, false]);
   expect(await moved.state(id)).toBe('running');
   const home = join(folder, 'moved', '.quorate', 'lab', 'machines', id);
   expect(await moved.get(id)).toMatchObject({ home });

@@ -49,7 +49,7 @@ describe.runIf(HAS_GO)('a build with Go', () => {
     await workspace.countedGo();
     const engine = await acquireEngine(RELEASE, workspace.options);
     expect(engine.sha256).toBe(recipe.sha256);
-    expect(identityOf(buildPid)).toBeNull();
+    expect(await identityOf(buildPid)).toBeNull();
     expect(await workspace.cached()).toEqual([expect.stringMatching(/^vault-1\.2\.3-.*-go-module$/)]);
   }, 60_000);
 

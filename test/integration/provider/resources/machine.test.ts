@@ -38,7 +38,7 @@ async function project() {
     if (!record) throw new Error(`there is no ${id}`);
     const { agent, engine } = await processes(record);
     for (const one of [agent, engine]) process.kill(one.pid, 'SIGKILL');
-    await eventually(`${id} is dead`, () => !isAlive(agent) && !isAlive(engine));
+    await eventually(`${id} is dead`, async () => !(await isAlive(agent)) && !(await isAlive(engine)));
   };
   return { ...place, resource, make, kill };
 }

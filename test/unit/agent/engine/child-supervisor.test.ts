@@ -2,6 +2,14 @@ import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ChildSupervisor } from '../../../../src/agent/engine/child-supervisor.js';
+import {
+  identityOf,
+  isAlive,
+  os,
+  processIdentity,
+  spawnDetached,
+  terminateProcess,
+} from '../../../../src/lib/index.js';
 import { home } from '../../../support/agent/folder.js';
 import { silent } from '../../../support/agent/silent.js';
 import { until } from '../../../support/until.js';
@@ -111,5 +119,33 @@ describe('a supervisor', () => {
     await supervisor.start();
     await running(runs, 2);
     expect(readFileSync(join(place.root, 'environment'), 'utf8')).not.toContain('canary');
+  });
+});
+
+describe('the plugin of an engine', () => {
+  const WITH_PLUGIN = `'${process.execPath}' -e 'setTimeout(() => {}, 60_000)' /image/plugins/kms & echo $! > plugin; echo run >> runs; ${FOREVER}`;
+  const pluginIn = async (root: string) =>
+    processIdentity.parse(await identityOf(Number(readFileSync(join(root, 'plugin'), 'utf8'))));
+
+  it('ends when the engine is killed', async () => {
+    const { supervisor, place, runs } = supervise(WITH_PLUGIN);
+    await supervisor.start();
+    await running(runs, 2);
+    const plugin = await pluginIn(place.root);
+    await supervisor.restartAtOnce();
+    await expect.poll(() => isAlive(plugin), { timeout: 20_000 }).toBe(false);
+  });
+
+  it('is ended by the next agent, if agent and engine were both killed', async () => {
+    const { supervisor, place, runs } = supervise(WITH_PLUGIN);
+    const { root: cwd, engineLog, enginePid: pidFile } = place;
+    const files = { cwd, pidFile, stdoutFile: engineLog, stderrFile: engineLog };
+    const engine = await spawnDetached({ ...files, command: join(cwd, 'engine'), args: [], env: {} });
+    await running(runs, 2);
+    await terminateProcess(engine, { graceMs: 0 });
+    const plugin = await pluginIn(cwd);
+    await expect.poll(() => os.processesEndingWith('/plugins/kms'), { timeout: 20_000 }).toContain(plugin.pid);
+    await supervisor.stop();
+    expect(await isAlive(plugin)).toBe(false);
   });
 });

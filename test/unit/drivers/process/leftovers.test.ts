@@ -20,7 +20,7 @@ async function halfMade(creator: ProcessIdentity | null) {
   return { ...project, machines, left: async () => [...(await readdir(machines)), ...(await readdir(addresses))] };
 }
 
-const alive = identityOf();
+const alive = await identityOf();
 const dead = alive && { ...alive, startTime: alive.startTime - 1 };
 
 test('the next create removes what is left of one that was killed before it wrote a record', async () => {

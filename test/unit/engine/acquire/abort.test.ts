@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { acquireEngine } from '../../../../src/engine/index.js';
-import { identityOf } from '../../../../src/lib/index.js';
+import { identitiesOf } from '../../../../src/lib/index.js';
 import { writeRecipe } from '../../../support/engine/acquire/recipe.js';
 import { Workspace } from '../../../support/engine/acquire/workspace.js';
 import { until } from '../../../support/until.js';
@@ -29,7 +29,7 @@ const buildPids = () =>
 
 const allGone = (pids: readonly number[]) =>
   until('the build is gone', async () => {
-    const alive = pids.filter((pid) => identityOf(pid) !== null);
+    const alive = await identitiesOf(pids);
     return alive.length === 0 ? true : { not: alive };
   });
 
@@ -55,7 +55,7 @@ test("an abort ends the wait for another caller's build, and that build continue
     onProgress: ({ type }) => type === 'waiting' && second.abort(new Error('no patience')),
   });
   await expect(waiting).rejects.toThrow('no patience');
-  expect(pids.map((pid) => identityOf(pid) !== null)).toEqual([true, true]);
+  expect(await identitiesOf(pids)).toHaveLength(2);
   first.abort(new Error('done'));
   expect(await settled).toMatchObject({ message: 'done' });
   await allGone(pids);

@@ -93,7 +93,7 @@ describe('a bake', () => {
 
   it('removes the drafts of killed bakes, and none that is still being filled', async () => {
     const { bake, images, path } = kitchen();
-    const { pid, startTime, bootId } = identityOf() ?? none();
+    const { pid, startTime, bootId } = (await identityOf()) ?? none();
     const killed = `${path}.draft-${pid}-${startTime - 1}-${bootId}-0a1b2c3d`;
     const ofAnotherBoot = `${path}.draft-${pid}-${startTime}-${randomUUID()}-0a1b2c3d`;
     const inHand = `${path}.draft-${pid}-${startTime}-${bootId}-0a1b2c3d`;

@@ -10,9 +10,9 @@ vi.mock('../../../../src/lib/index.js', async () => {
   const { setTimeout: delay } = await import('node:timers/promises');
   return {
     async writePidFile(_: string, pid: number) {
-      const identity = identityOf(pid);
+      const identity = await identityOf(pid);
       do await delay(100);
-      while (identity && isAlive(identity));
+      while (identity && (await isAlive(identity)));
       await delay(100);
     },
   };

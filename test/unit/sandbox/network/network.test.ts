@@ -163,7 +163,7 @@ describe.runIf(ROOT)('a fence', () => {
     const left = await readLivePid(join(sockets, 'fence.pid'));
     child.kill('SIGKILL');
     await until('it has cleaned up', async () => {
-      const [hasFiles, runs] = [existsSync(home) || existsSync(sockets), left !== null && isAlive(left)];
+      const [hasFiles, runs] = [existsSync(home) || existsSync(sockets), left !== null && (await isAlive(left))];
       return (left !== null && !hasFiles && !runs) || { not: { left, hasFiles, runs } };
     });
   });
