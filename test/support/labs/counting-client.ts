@@ -76,9 +76,9 @@ export class CountingClient {
     return new CountingClient(await entryOf(access, balancer), MOUNT, await logIn(), logIn, pauseMs);
   }
 
-  /** For a cluster that Quorate did not make. */
-  static withToken(entry: Entry, mount: string, token: string): CountingClient {
-    return new CountingClient(entry, mount, token, async () => token, CALM_MS);
+  /** For a cluster without an admin certificate. */
+  static withToken(entry: Entry, mount: string, token: string, pauseMs = CALM_MS): CountingClient {
+    return new CountingClient(entry, mount, token, async () => token, pauseMs);
   }
 
   private constructor(

@@ -107,6 +107,23 @@ export class Lab {
     return lab;
   }
 
+  /** An empty project in which the built package is installed, as users have it. */
+  static installed(environment: string): Lab {
+    const root = mkdtempSync(path.join(tmpdir(), 'installed-'));
+    const lab = new Lab(root, path.join(root, 'project'), environment, { CI: '' }, labStack);
+    const modules = path.join(lab.folder, 'node_modules');
+    for (const folder of [lab.home, path.join(modules, '.bin')]) mkdirSync(folder, { recursive: true });
+    for (const name of ['bin', 'dist', 'package.json'])
+      cpSync(path.join(CHECKOUT, name), path.join(modules, 'quorate', name), { recursive: true });
+    for (const name of ['cdktf', 'constructs', 'tsx'])
+      symlinkSync(path.join(CHECKOUT, 'node_modules', name), path.join(modules, name));
+    symlinkSync('../quorate/bin/quorate.mjs', path.join(modules, '.bin/quorate'));
+    lab.#command = 'node_modules/quorate/bin/quorate.mjs';
+    return lab;
+  }
+
+  #command = 'bin/quorate.mjs';
+
   private constructor(
     private readonly root: string,
     /** The project's folder. */
@@ -173,7 +190,7 @@ export class Lab {
   }
 
   quorate(args: readonly string[], options: RunOptions = {}): Promise<Outcome> {
-    return this.run(process.execPath, [path.join(this.folder, 'bin/quorate.mjs'), ...args], options);
+    return this.run(process.execPath, [path.join(this.folder, this.#command), ...args], options);
   }
 
   async status(environment = this.environment): Promise<StatusReport> {
