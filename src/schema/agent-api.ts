@@ -283,6 +283,8 @@ export const agentStatus = z.object({
   snapshots: snapshotState.nullable().default(null),
   /** The newest snapshot on the disk of a node that does not lead; left out when it has none. */
   kept_snapshot: z.object({ cluster_id: z.string(), taken: z.string(), size: z.number() }).optional(),
+  /** Retained snapshots that no other member has fetched for ten minutes; left out for none. */
+  unreplicated_snapshots: z.object({ count: z.number(), reason: z.string().nullable() }).optional(),
   /** State of the shipping of the audit log; null when it is not shipped. */
   audit: auditState.nullable().default(null),
   /** What keeps the node from taking part; agents of earlier versions do not look. */
@@ -340,10 +342,7 @@ export const operatorsRequest = z.object({
   keys: z.array(z.string().regex(/^ssh-ed25519 [\w+/=]+( [\w.@-]*)?$/)).min(1),
 });
 
-/** `GET /v1/snapshots`: the snapshots on the node's disk, newest first. */
-export const snapshotList = z.object({ snapshots: z.array(snapshotManifest) });
-
-/** `POST /v1/snapshots/verify` and `POST /v1/snapshots/hold`. */
+/** `POST /v1/snapshots/verify`, `…/hold` and `…/delete`. */
 export const snapshotRequest = z.object({ id: snapshotId });
 
 /** `GET /v1/snapshots/piece?id=…&offset=…`, where the offset is in bytes. */

@@ -32,6 +32,7 @@ export * from './seconds.js';
 export * from './secret-shapes.js';
 export * from './site.js';
 export * from './slowness.js';
+export * from './snapshot-replicas.js';
 export * from './snapshots.js';
 export * from './status-report.js';
 export type { CommandStep } from './steps/commands.js';

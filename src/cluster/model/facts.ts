@@ -168,6 +168,10 @@ export interface OperationFacts {
   readonly stale: readonly string[];
   /** The last failover to a follower. */
   readonly takeover: TakeoverFact | null;
+  /** Snapshots on former members for which no member has disk space. The next plan asks to delete them (law 18). */
+  readonly strandedSnapshots: readonly string[];
+  /** Those of them whose deletion was in a plan that has been applied. */
+  readonly discardedSnapshots: readonly string[];
 }
 
 /** What is remembered of a node before anything has happened to it. */
@@ -215,6 +219,8 @@ export const NO_FACTS: OperationFacts = {
   secondLeads: false,
   stale: [],
   takeover: null,
+  strandedSnapshots: [],
+  discardedSnapshots: [],
 };
 
 /** An operator's request that nothing changes until somebody resumes the environment. */

@@ -3,6 +3,7 @@ import {
   deployCommand,
   duration,
   freeBytesNeeded,
+  listenerOf,
   type Problem,
   type SnapshotState,
   type StatusReport,
@@ -247,6 +248,19 @@ function uncopied({ uncopied: count, copy_failure: failure }: SnapshotState): Pr
       fix: 'Fix the cause. The snapshots stay on the machine while its disk has space, and are copied as soon as that works.',
     },
   ];
+}
+
+/** Nodes with retained snapshots that would be lost with their disk. */
+export function unreplicatedSnapshots({ nodes }: Look, environment: string): Problem[] {
+  return nodes.flatMap(({ machine, status }) => {
+    if (status?.unreplicated_snapshots === undefined) return [];
+    const { count, reason } = status.unreplicated_snapshots;
+    return {
+      code: 'QRT-SNAPSHOT-UNREPLICATED',
+      message: `only ${machine.id} has ${count} of the retained snapshots${reason === null ? '' : ` (${reason})`}`,
+      fix: `The other nodes need free disk space, and access to its TCP port ${listenerOf(machine.address, 'peers').port}. \`quorate logs ${environment}\` shows their attempts.`,
+    };
+  });
 }
 
 /** With more than this to ship, the destination takes less than the engine writes, even if it refuses nothing. */

@@ -37,6 +37,7 @@ import {
   removed,
   type SealServerView,
   staleSnapshots,
+  unreplicatedSnapshots,
   unshippedAudit,
   wrongClocks,
 } from './problems.js';
@@ -114,6 +115,7 @@ export function statusOf(
     ...fullDisks(look),
     ...wrongClocks(look),
     ...unshippedAudit(look),
+    ...unreplicatedSnapshots(look, spec.environment),
     ...staleSnapshots(spec, report.snapshots, Date.now()),
   ]);
   if (problems.length === 0) problems.push(...unfinished(spec, look));
