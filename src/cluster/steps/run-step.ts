@@ -6,7 +6,7 @@ import { formerSharesFor } from '../keys/shares.js';
 import { namespaceWarning } from '../namespaces.js';
 import { giveSealKey, rotateSealKey } from '../peer-seal/give.js';
 import { restoreSnapshot } from '../restore/restore-snapshot.js';
-import { findStored } from '../snapshots/stored.js';
+import { ensureLocal, findStored } from '../snapshots/stored.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import { configure, renewSealToken } from './configure.js';
 import { activeEngine, addressOf, type Convergence, type StepContext } from './context.js';
@@ -123,7 +123,8 @@ async function tryVersion(context: HookContext, from: string | undefined): Promi
 }
 
 async function restore(context: HookContext, snapshotId: string): Promise<void> {
-  const manifest = await context.access.snapshots.find(snapshotId);
+  const { manifest } = await findStored(context.access, snapshotId);
+  await ensureLocal(context.access, manifest);
   await restoreSnapshot(context, { manifest, former: await formerSharesFor(context.access, manifest) });
 }
 

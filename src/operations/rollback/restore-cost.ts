@@ -6,6 +6,7 @@ import {
   leaderOf,
   observe,
   type ReturnFact,
+  storedSnapshots,
 } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import { type Environment, withCluster } from '../../environment/index.js';
@@ -32,7 +33,8 @@ export async function restoreCost(environment: Environment, spec: ClusterSpec): 
     const look = await observe(access, spec, facts);
     const { observed } = look;
     const clusterId = observed.cluster?.clusterId;
-    const snapshot = (await access.snapshots.list())
+    const snapshot = (await storedSnapshots(access)).kept
+      .map(({ manifest }) => manifest)
       .filter(({ cluster_id }) => clusterId === undefined || cluster_id === clusterId)
       .find(({ kind, engine }) => kind === 'upgrade' && isBefore(engine, spec.engine));
     if (snapshot === undefined) return null;
