@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { originalName } from '../environment/index.js';
 import { drawsLists, processShell, type Shell, wrap } from '../lib/index.js';
+import { ALLOW_OLDER, DEPLOYING, REBUILD_STATE } from '../platforms/index.js';
 import {
   githubContext,
   isReviewJson,
@@ -39,6 +40,7 @@ interface Options {
   readonly destroy?: boolean;
   readonly local?: boolean;
   readonly rebuildState?: boolean;
+  readonly allowOlder?: boolean;
 }
 
 const HELP = `
@@ -60,6 +62,7 @@ export function deployCommand(shell: Shell = processShell): Command {
     .option('--approved <file>', 'apply only if the changes are those of this approved review (JSON)')
     .option('--ack <file>', 'acknowledged findings (default: review-acknowledgements.json, where there is one)')
     .option('--rebuild-state', "Terraform's state is lost permanently: move the cluster to new machines", false)
+    .option('--allow-older', 'deploy although a newer Quorate made the last deploy', false)
     .addOption(localOption())
     .addOption(new Option('--post <where>', 'post the result to the pull request').choices(['github']))
     .option('--json', 'print the result as JSON; needs --auto-approve or --approved', false)
@@ -101,10 +104,9 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
   }
   const { ack } = options;
   const report = { securityOnly: false, fail: false, verbose: false, ...(ack !== undefined && { ack }) };
-  if (options.rebuildState) {
-    const { REBUILD_STATE } = await import('../platforms/index.js');
-    process.env[REBUILD_STATE] = originalName(shell.cwd, environment);
-  }
+  if (options.rebuildState) process.env[REBUILD_STATE] = originalName(shell.cwd, environment);
+  if (options.allowOlder) process.env[ALLOW_OLDER] = originalName(shell.cwd, environment);
+  process.env[DEPLOYING] = options.destroy ? '0' : '1';
   const deleted = new DeletedServers(shell);
   const { plan, review } = await reviewDeploy(name, report, {
     ...shell,

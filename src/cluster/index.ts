@@ -94,10 +94,19 @@ export {
   storedSnapshots,
   verifyStored,
 } from './snapshots/stored.js';
+export { type Build, isOlderBuild, THIS_BUILD } from './spec/build.js';
 export { type ClusterMember, type ClusterSpec, identityOf, membersOf } from './spec/cluster-spec.js';
 export { capabilitiesNow, desiredOf } from './spec/desired.js';
 export { AUTOPILOT_INTERVAL_MS, nodeConfigurationOf, runtimeConfigurationOf } from './spec/runtime.js';
-export { deleteSpec, deployedBefore, deployedWith, hasOlderPolicies, readSpec, writeSpec } from './spec/spec-store.js';
+export {
+  deleteSpec,
+  deployedBefore,
+  deployedBy,
+  deployedWith,
+  hasOlderPolicies,
+  readSpec,
+  writeSpec,
+} from './spec/spec-store.js';
 export { quorumLost } from './status/cause.js';
 export { lostSlots } from './status/lost-slots.js';
 export type { SealServerView } from './status/problems.js';

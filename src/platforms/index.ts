@@ -11,4 +11,4 @@ export {
 export { hasRecordOf } from './pins.js';
 export type * from './platform.js';
 export type { Faults, Hosting, ListedMachine, Machine, Site } from './site.js';
-export { DELETED_SERVERS, REBUILD_STATE } from './variables.js';
+export { ALLOW_OLDER, DELETED_SERVERS, DEPLOYING, REBUILD_STATE } from './variables.js';

@@ -2,6 +2,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { type Environment, endRefusal, environmentPaths, noteRefusal, openEnvironment } from '../environment/index.js';
+import type { PlanObservation } from '../operations/deploy/plan-observation.js';
 import { useLocalHost } from '../operations/deploy/unchangeable.js';
 import { environmentName } from '../schema/index.js';
 import { type Identity, readIdentity } from '../state/index.js';
@@ -20,6 +21,8 @@ class Run {
    * older half of a replacement, and the machine has to stay.
    */
   readonly created = new Set<string>();
+  /** What the refresh has seen of each environment's cluster. */
+  readonly observations = new Map<string, PlanObservation>();
   /** The environment's ID in the state. */
   mark: string | undefined;
   hasRefreshed = false;

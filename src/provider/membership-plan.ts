@@ -29,6 +29,8 @@ type Members = StateOf<ClusterAttributes>['members'];
 interface Request {
   readonly members: readonly PlannedMember[];
   readonly settings: PlanTimeSettings;
+  /** False if a part is only known after apply. The request then shows what is refused, but not the steps. */
+  readonly isComplete: boolean;
 }
 
 /**
@@ -50,7 +52,7 @@ export function planMembership(
   secondLeads = false,
 ): boolean {
   const { prior, config } = work;
-  if (prior?.converged && isUnchanged(prior, config)) return false;
+  if (!needsDeploy(work)) return false;
   work.set('converged', true);
   work.set('down', []);
   work.set('drift', []);
@@ -70,7 +72,7 @@ export function planMembership(
   const inTurn =
     hosts && prior && request && planInTurn({ hosts, members: prior.members, before, wanted: request.members });
   const usual =
-    request && capabilities
+    request?.isComplete && capabilities
       ? planAtPlanTime(before, request.members, request.settings, capabilities, holders)
       : 'unknown';
   const foreseen = inTurn && usual !== 'unknown' ? [...inTurn, ...afterRemovals(usual)] : usual;
@@ -95,47 +97,45 @@ function starting(before: readonly PriorMember[], secondLeads: boolean) {
   return [{ step, reason: 'a stopped machine returns with its data', voters, quorum, tolerance: voters - quorum }];
 }
 
-/** The desired members and settings for the planner; undefined while a part of them is only known after apply. */
+/** The desired members and settings for the planner; undefined while engine or seal type is only known after apply. */
 function requestOf(
   { prior, config }: Work,
   returnTo: PlanTimeSettings['returnTo'],
   secondLeads: boolean,
 ): Request | undefined {
   const { engine, seal, former_seal: former, custody, members } = config;
-  if (isUnknown(members) || isUnknown(engine) || isUnknown(seal) || isUnknown(former) || isUnknown(custody))
-    return undefined;
+  if (isUnknown(engine) || isUnknown(seal) || isUnknown(former)) return undefined;
   const { name, version } = engine;
-  if (
-    isUnknown(name) ||
-    isUnknown(version) ||
-    isUnknown(seal.type) ||
-    isUnknown(former?.type) ||
-    isUnknown(custody.type)
-  ) {
+  if (isUnknown(name) || isUnknown(version) || isUnknown(seal.type) || isUnknown(former?.type)) {
     return undefined;
   }
-  const wanted = Object.entries(members).map(([slot, member]) => plannedMember(prior?.members ?? {}, slot, member));
-  if (!wanted.every((member) => member !== undefined)) return undefined;
+  const slots = Object.keys(isUnknown(members) ? (prior?.members ?? {}) : members);
+  if (isUnknown(members) && slots.length === 0) return undefined;
+  const known = isUnknown(members)
+    ? []
+    : Object.entries(members).flatMap(([slot, member]) => plannedMember(prior?.members ?? {}, slot, member) ?? []);
+  const wanted = slots.map((slot) => known.find((one) => one.slot === slot) ?? { slot, image: '', replaced: true });
+  const custodyType = isUnknown(custody) ? custody : custody.type;
   const restarts = prior !== null && prior.seal.type === seal.type && restartsFor(prior, config);
-  if (restarts === undefined) return undefined;
+  const isComplete = known.length === slots.length && restarts !== undefined && !isUnknown(custodyType);
   const settings: PlanTimeSettings = {
     engine: { name, version },
     engineBefore: prior?.engine.name ?? name,
     seal: seal.type,
     formerSeal: former?.type ?? null,
     sealBefore: prior?.seal.type ?? null,
-    unattendedUnseal: custody.type === 'lab',
+    unattendedUnseal: custodyType === 'lab',
     allowUnknownVersionPair: config.allow_unknown_version_pair === true,
     unknownRelease: isUnknownRelease({ name, version }),
     hook: config.hook !== null,
     standby: config.standby_of !== null,
     balancer: config.balancer_address !== null,
     returnTo,
-    restarts,
+    restarts: restarts ?? false,
     secondLeads,
   };
   const hosts = hostsOf(config);
-  return { members: wanted.map((one) => ({ ...one, host: hosts?.[one.slot]?.address })), settings };
+  return { members: wanted.map((one) => ({ ...one, host: hosts?.[one.slot]?.address })), settings, isComplete };
 }
 
 function hostsOf({ hosts }: Work['config']): ClusterSpec['hosts'] {
@@ -171,8 +171,10 @@ function planNoQuorum(
   else work.set('membership_plan', [step]);
 }
 
-function isUnchanged(prior: StateOf<ClusterAttributes>, config: Work['config']): boolean {
-  return Object.entries(config).every(([name, value]) => isDeepStrictEqual(value, prior[name as keyof typeof prior]));
+/** Whether the configuration has changed, or the cluster differs from it. */
+export function needsDeploy({ prior, config }: Work): boolean {
+  if (!prior?.converged) return true;
+  return Object.entries(config).some(([name, value]) => !isDeepStrictEqual(value, prior[name as keyof typeof prior]));
 }
 
 /** After a total loss only warns: a restore begins with new machines, so this deploy creates them and ends there. */

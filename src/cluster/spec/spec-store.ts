@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { type Attributes, quorateCluster, type TerraformTool } from '../../schema/resources/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+import { type Build, build, THIS_BUILD } from './build.js';
 import type { ClusterSpec } from './cluster-spec.js';
 
 const KEY = 'cluster/spec';
@@ -51,8 +52,16 @@ export async function deployedWith(store: EnvironmentStore): Promise<TerraformTo
   return value && decodeJson(recordedTool, value.body, KEY).tool;
 }
 
+const recordedBuild = z.object({ deployed_by: build.optional() });
+
+/** The Quorate of the last deploy; undefined before the first one, and for releases that did not record it. */
+export async function deployedBy(store: EnvironmentStore): Promise<Build | undefined> {
+  const value = await store.get(KEY);
+  return value && decodeJson(recordedBuild, value.body, KEY).deployed_by;
+}
+
 export async function writeSpec(store: EnvironmentStore, spec: ClusterSpec, tool?: TerraformTool): Promise<void> {
-  await store.put(KEY, encodeJson({ ...spec, tool, policy_revision: POLICY_REVISION }));
+  await store.put(KEY, encodeJson({ ...spec, tool, policy_revision: POLICY_REVISION, deployed_by: THIS_BUILD }));
 }
 
 export async function deleteSpec(store: EnvironmentStore): Promise<void> {

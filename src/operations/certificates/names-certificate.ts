@@ -16,7 +16,7 @@ import {
   requestForNames,
 } from '../../custody/index.js';
 import { certifiedBy, type Environment } from '../../environment/index.js';
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 import { decodeJson, encodeJson } from '../../state/index.js';
 
 /** Time for the command to answer. A CA may first look for a record in the DNS. */
@@ -67,6 +67,26 @@ export async function renewNamesCertificate(
     await forgetFormerNamesKeys(working).catch((error: unknown) => progress(reasonOf(error)));
   }
   return kept;
+}
+
+/**
+ * Checks the files of a certificate that the next deploy cannot do without. Changes nothing.
+ *
+ * @param mustExist false for a plan that another computer may apply
+ * @throws QuorateError `QRT-NAMES-CERTIFICATE`
+ */
+export async function checkNamesFiles(
+  { paths, working }: Environment,
+  spec: Wanted,
+  mustExist: boolean,
+): Promise<void> {
+  const { names_certificate: source, names } = spec;
+  if (source === null || source.command !== null || names === null) return;
+  const present = await namesCertificate(working);
+  if (present && stateOf(present.certificate, names, Date.now()) !== 'unusable') return;
+  await obtained(dirname(paths.root), spec.environment, source, names).catch((error: unknown) => {
+    if (mustExist || !hasCode(error, 'ENOENT')) throw refused(names, source, error);
+  });
 }
 
 /** Why the next deploy has something to do for this certificate, as a plan says it; null when it has not. */

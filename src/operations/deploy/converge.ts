@@ -18,6 +18,7 @@ import { credentialsIdOf, terraformToolOf } from '../../schema/index.js';
 import { renewNamesCertificate } from '../certificates/names-certificate.js';
 import { operate } from '../job/operate.js';
 import { measured } from '../measure/measured.js';
+import { assertStackAccepted } from './refusal.js';
 
 /**
  * Converges the cluster to what the stack declares, under the environment's lock.
@@ -38,6 +39,7 @@ export async function convergeCluster(
   if (credentialsId !== undefined) await sealCredentials(environment.working, credentialsId);
   await storageCredentials(environment.working, spec.snapshots?.storage);
   const look = await operate(environment, 'deploy', signal, async (operation) => {
+    await assertStackAccepted(environment, spec);
     await renewNamesCertificate(environment, spec, progress);
     await writeSpec(environment.store, spec, terraformToolOf(process.env));
     const { seal } = wanted;

@@ -1,7 +1,13 @@
 import { realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Environment } from '../../environment/index.js';
-import { assertCurrentStore, assertOwnStore, leavePlanningAccess, updateMonitoring } from '../../environment/index.js';
+import {
+  assertCurrentStore,
+  assertNotOlder,
+  assertOwnStore,
+  leavePlanningAccess,
+  updateMonitoring,
+} from '../../environment/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import {
   approval,
@@ -31,7 +37,8 @@ const HAND_OVER_MS = 1_000;
  * Runs `work` under the environment's lock, and records its start and its end in the journal.
  *
  * @throws QuorateError `QRT-LOCKED` naming who holds the lock and since when, `QRT-LOCK-LOST` when it was lost, and
- * `QRT-FOREIGN-STORE` or `QRT-STORE-OUTDATED` when the store does not describe this environment's machines.
+ * `QRT-FOREIGN-STORE` or `QRT-STORE-OUTDATED` when the store does not describe this environment's machines;
+ * `QRT-OLDER-QUORATE` when a newer Quorate has deployed it.
  */
 export async function operate<T>(
   environment: Environment,
@@ -40,6 +47,7 @@ export async function operate<T>(
   work: (operation: Operation) => Promise<T>,
   { wait = HAND_OVER_MS }: { readonly wait?: number } = {},
 ): Promise<T> {
+  await assertNotOlder(environment);
   await assertOwnStore(environment);
   await assertCurrentStore(environment);
   const id = newOperationId(kind);

@@ -23,9 +23,10 @@ import { refuseOptions, refuseOtherTransit } from '../engine-options.js';
 import { checkFirstDeploy } from '../first-deploy.js';
 import type { Work } from '../framework/index.js';
 import { checkStateIsCurrent, claimMembers, disownLost, identify } from '../lost-state.js';
-import { planMembership } from '../membership-plan.js';
+import { needsDeploy, planMembership } from '../membership-plan.js';
 import { readVoters } from '../outage.js';
 import { pauseNotice } from '../pause.js';
+import { refuseEarly } from '../plan-refusal.js';
 import { refuseLackingPlugins } from '../plugin-plan.js';
 import { isUnknown, isWhollyKnown } from '../protocol/index.js';
 import { replaceInTurn } from '../rolling-replacement.js';
@@ -53,6 +54,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     const returnTo = await returnOf(work);
     refuseLackingPlugins(work, returnTo?.done === false);
     checkStrictness(work);
+    if (needsDeploy(work) && (await refuseEarly(work))) return;
     const holders = holdersOf(work.config.custody);
     const voters =
       work.prior?.converged === false ? await readVoters(work.provider.environment(work.prior.environment)) : null;
@@ -69,6 +71,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
   update: async (work) => await apply(work, work.prior),
   read: async ({ provider, prior, warn }) => {
     const seen = await observeForPlan(provider.environment(prior.environment));
+    if (seen) provider.run.observations.set(prior.environment, seen);
     await assertCurrentStore(provider.environment(prior.environment), seen?.look ?? undefined);
     // A state from before the protection was switched on must not get around it.
     const protection = seen?.spec.deletion_protection ? { deletion_protection: true } : {};

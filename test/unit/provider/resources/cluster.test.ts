@@ -119,6 +119,17 @@ describe('the plan of a cluster', () => {
     expect(diagnostics).toMatchObject([{ severity: 'WARNING', summary: 'the membership plan cannot be known yet' }]);
   });
 
+  test.each([{}, { settings: UNKNOWN }, { custody: UNKNOWN }, { members: UNKNOWN }, { follower_reads: true }])(
+    'refuses a downgrade with a peer seal, also if its steps are unknown (%#)',
+    async (unknown) => {
+      const seal = { type: 'peers', options: {} };
+      const { members } = spec(['a-00000004', 'b-00000005', 'c-00000006']);
+      const older = { ...CONFIG, seal, members, engine: { name: 'vault', version: '1.20.0' }, ...unknown };
+      const { diagnostics } = await project().plan({ ...STATE, seal }, older);
+      expect(diagnostics[0]).toMatchObject({ severity: 'ERROR', summary: expect.stringContaining('QRT-DOWNGRADE') });
+    },
+  );
+
   test('starts a stopped machine that the stack keeps', async () => {
     const { planned, diagnostics } = await project().plan({ ...STATE, converged: false, down: ['b'] }, CONFIG);
     expect(planned).toMatchObject({ membership_plan: [{ step: 'start b', voters: 3, quorum: 2, tolerance: 1 }] });

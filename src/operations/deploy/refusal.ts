@@ -1,0 +1,90 @@
+// What the convergence would reject, found before Terraform or the convergence changes anything.
+import { isDeepStrictEqual } from 'node:util';
+import {
+  beginOperation,
+  type ClusterSpec,
+  capabilitiesNow,
+  custodyRefusal,
+  type Desired,
+  desiredOf,
+  FactsStore,
+  findPeerSeal,
+  namedRecipients,
+  type Observed,
+  observe,
+  type PlanProblem,
+  problemError,
+  readSpec,
+  runtimeConfigurationOf,
+  situationOf,
+  stackRefusal,
+} from '../../cluster/index.js';
+import { masterKey, sealCredentials, storageCredentials } from '../../custody/index.js';
+import { type Environment, withCluster } from '../../environment/index.js';
+import { credentialsIdOf, hasPeerSeal } from '../../schema/index.js';
+import { checkNamesFiles } from '../certificates/names-certificate.js';
+
+/** A reason not to deploy. */
+export interface Refusal extends PlanProblem {
+  /** `stack`: undoing the edit ends it. `environment`: every stack is refused, and the fix may be a destroy. */
+  readonly cause: 'stack' | 'environment';
+}
+
+const OTHER_OPERATION = ['QRT-RECOVERY-UNDERWAY', 'QRT-FAILOVER-UNDERWAY', 'QRT-JOINING', 'QRT-MOVED'];
+
+/** @param fromAgents whether the observation has the agents' own reports and the current state of custody */
+export function deployRefusal(desired: Desired, observed: Observed, fromAgents: boolean): Refusal | null {
+  const begun = { ...observed, facts: beginOperation(observed.facts) };
+  const situation = situationOf(desired, begun, capabilitiesNow(desired, observed), Date.now());
+  const problem = stackRefusal(situation);
+  if (problem) return { ...problem, cause: OTHER_OPERATION.includes(problem.code) ? 'environment' : 'stack' };
+  // The apply may start a stopped machine, and only its agent knows what it has.
+  const isComplete = fromAgents && observed.nodes.every(({ machine }) => machine !== 'stopped');
+  const mismatch = isComplete ? custodyRefusal(situation) : null;
+  return mismatch && { ...mismatch, cause: 'environment' };
+}
+
+/**
+ * Keeps a rejected stack out of the store, from which other commands read it. A saved plan may be older than what is
+ * observed now.
+ *
+ * @throws QuorateError with the planner's code
+ */
+export async function assertStackAccepted(environment: Environment, spec: ClusterSpec): Promise<void> {
+  const deployed = await readSpec(environment.store);
+  const judged = (one: ClusterSpec) => [one.engine, one.seal.type, one.former_seal?.type, Object.keys(one.members)];
+  if (!deployed || isDeepStrictEqual(judged(deployed), judged(spec))) return;
+  const facts = await new FactsStore(environment.store).read();
+  const { observed } = await withCluster(environment, spec, (access) => observe(access, spec, facts));
+  const refusal = deployRefusal(desiredOf(spec), observed, true);
+  if (refusal?.cause === 'stack') throw problemError(refusal);
+}
+
+/**
+ * Checks the credentials, keys and files that a stack refers to. Changes nothing.
+ *
+ * @param deploys whether this workstation is about to deploy. If not, only what was edited is checked: most plans must
+ * not need the deploy credentials.
+ * @throws QuorateError `QRT-SEAL-CREDENTIALS`, `QRT-STORAGE-CREDENTIALS`, `QRT-PGP-KEY`, `QRT-SEAL-KEY-LOST` or
+ * `QRT-NAMES-CERTIFICATE`
+ */
+export async function assertInputsUsable(
+  environment: Environment,
+  prior: ClusterSpec,
+  spec: ClusterSpec,
+  deploys: boolean,
+): Promise<void> {
+  const { working, store } = environment;
+  const isEdited = (...names: (keyof ClusterSpec)[]) =>
+    names.some((name) => !isDeepStrictEqual(prior[name], spec[name]));
+  if (deploys || isEdited('seal', 'former_seal')) {
+    const id = credentialsIdOf(runtimeConfigurationOf(spec));
+    if (id !== undefined) await sealCredentials(working, id);
+  }
+  if (deploys || isEdited('snapshots')) await storageCredentials(working, spec.snapshots?.storage);
+  if (deploys || isEdited('names', 'names_certificate')) await checkNamesFiles(environment, spec, deploys);
+  if (!hasPeerSeal(spec)) return;
+  if (spec.custody.type === 'pgp' && (isEdited('custody') || !hasPeerSeal(prior))) await namedRecipients(spec);
+  const record = deploys ? await findPeerSeal(store) : undefined;
+  if (record) await masterKey(working, record.fingerprint);
+}

@@ -1,0 +1,84 @@
+// Refuses a plan for what the cluster and its store show. Terraform's state is not enough: after a failed deploy it
+// describes the cluster as it was before.
+import { type ClusterSpec, type Desired, desiredOf, type Observed } from '../cluster/index.js';
+import { observeForPlan } from '../operations/deploy/plan-observation.js';
+import { assertInputsUsable, deployRefusal, type Refusal } from '../operations/deploy/refusal.js';
+import { DEPLOYING } from '../platforms/index.js';
+import type { EngineRelease } from '../schema/index.js';
+import { isDenied } from '../state/index.js';
+import type { planMembership } from './membership-plan.js';
+import { isUnknown, isWhollyKnown } from './protocol/index.js';
+
+type Work = Parameters<typeof planMembership>[0];
+
+/**
+ * Reports what the convergence would reject. An attribute that is unknown until apply counts as unchanged, so that it
+ * hides no refusal of another.
+ *
+ * @returns whether the plan was refused
+ * @throws QuorateError when credentials, keys or files of the stack cannot be used
+ */
+export async function refuseEarly(work: Work): Promise<boolean> {
+  const { prior, config, provider } = work;
+  // Terraform plans again during the apply. From then on the convergence decides.
+  if (typeof config.environment !== 'string' || provider.run.hasApplied) return false;
+  const environment = provider.environment(config.environment);
+  // Without a refresh nothing was observed yet. A platform that cannot be asked refuses nothing.
+  const seen =
+    provider.run.observations.get(environment.name) ?? (await observeForPlan(environment).catch(() => undefined));
+  if (!seen) return false;
+  const spec = knownSpec(config, prior ?? seen.spec);
+  const deploys = process.env[DEPLOYING] === '1';
+  if (seen.look) {
+    const desired = plannedDesired(config, spec);
+    const observed = withReleases(seen.look.observed, [(prior ?? spec).engine, seen.spec.engine, spec.engine]);
+    const refusal = deployRefusal(desired, observed, seen.as === 'deployer');
+    const isError = refusal !== null && (refusal.cause === 'stack' || mayFailPlan(work, refusal, desired, deploys));
+    if (refusal) work[isError ? 'error' : 'warn'](`${refusal.code}: ${refusal.message}`, refusal.cure);
+    if (isError) return true;
+  }
+  if (prior === null) return false;
+  await assertInputsUsable(environment, prior, spec, deploys).catch((error: unknown) => {
+    if (!isDenied(error)) throw error;
+  });
+  return false;
+}
+
+/** Whether a refusal that no edit of the stack ends can be an error without blocking its own fix. */
+function mayFailPlan({ prior, config }: Work, { code }: Refusal, desired: Desired, deploys: boolean): boolean {
+  if (prior === null) return deploys;
+  if (prior.deletion_protection && config.deletion_protection === false) return false;
+  // A recovery needs its machines, and only a deploy brings them back.
+  const keepsRunningNodes = Object.values(prior.members).every(
+    ({ slot, machine_id }) => prior.down.includes(slot) || desired.nodes.some(({ id }) => id === machine_id),
+  );
+  if (code !== 'QRT-MOVED' && prior.down.length > 0 && keepsRunningNodes) return false;
+  // A destroy begins with an ordinary plan, and Terraform does not tell providers which it is.
+  return deploys || prior.deletion_protection;
+}
+
+function knownSpec(config: Work['config'], before: ClusterSpec): ClusterSpec {
+  return { ...before, ...Object.fromEntries(Object.entries(config).filter(([, value]) => isWhollyKnown(value))) };
+}
+
+/** A machine without an id is a new one. The type of a seal is known even if its key is created by the same apply. */
+function plannedDesired({ members, seal, former_seal: former }: Work['config'], spec: ClusterSpec): Desired {
+  const nodes = Object.keys(isUnknown(members) ? spec.members : members).map((slot) => {
+    const member = isUnknown(members) ? undefined : members[slot];
+    const id = isUnknown(member) ? undefined : member?.machine_id;
+    return { id: typeof id === 'string' ? id : `${slot}-new`, slot, zone: '', address: '', image: '' };
+  });
+  const known = { ...desiredOf(spec), nodes };
+  if (isUnknown(seal) || isUnknown(seal.type)) return known;
+  if (isUnknown(former) || isUnknown(former?.type)) return known;
+  return { ...known, seal: seal.type, formerSeal: former?.type ?? null };
+}
+
+/** Without its agent a node shows only its version. Between Vault and OpenBao, the last deploy's name may be wrong. */
+function withReleases(observed: Observed, releases: readonly EngineRelease[]): Observed {
+  const nodes = observed.nodes.map((node) => {
+    const release = releases.find(({ version }) => version === node.report?.version);
+    return node.report && release ? { ...node, report: { ...node.report, release } } : node;
+  });
+  return { ...observed, nodes };
+}
