@@ -10,4 +10,5 @@ export { isOrdinary, superfluous } from './retention.js';
 export { sealInUse, sealKeyOf } from './seal-key.js';
 export { readArchive, type SnapshotFacts, verifyArchive } from './verify/archive.js';
 export { assertFits } from './verify/compatibility.js';
+export { decrypted, opensKeyring, type SealedKeys, sealedValue } from './verify/sealed-keys.js';
 export type { StoredEngine } from './verify/versioned-secrets.js';

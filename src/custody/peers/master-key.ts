@@ -52,7 +52,7 @@ export async function masterKey(working: WorkingStore, fingerprint: string): Pro
   throw new QuorateError(
     'QRT-SEAL-KEY-LOST',
     `the key ${fingerprint} of the peer seal is not in ${working.location}`,
-    'Its share holders bring it back: `quorate unseal ENV --shares`.',
+    'Its share holders bring it back: `quorate unseal ENV --shares`. Restart no node until then.',
   );
 }
 

@@ -1,7 +1,8 @@
-import { combine, split } from 'shamir-secret-sharing';
+import { split } from 'shamir-secret-sharing';
 import * as z from 'zod';
 import { QuorateError } from '../../schema/index.js';
 import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
+import { combineShares, findKey } from '../find-key.js';
 import { encryptMessage } from '../pgp/key-pair.js';
 import type { Recipient } from '../pgp/recipient.js';
 import { MasterKey } from './master-key.js';
@@ -74,35 +75,17 @@ export async function masterKeyFrom(shares: readonly string[], fingerprint: stri
   );
 }
 
-/** Every selection of this many shares is tried, which takes a few seconds at most. */
-const SEARCHED = 16;
-
-/**
- * Finds the key with this fingerprint among shares of several kinds, in any order, without knowing its threshold.
- *
- * @param shares hexadecimal; a threshold of the key's shares has to be among the first 16
- * @returns the key, if some of the shares make it, and the shares that are not shares of it
- */
+/** {@link findKey} for the master key with this fingerprint. */
 export async function findKeyInShares(
   shares: readonly string[],
   fingerprint: string,
 ): Promise<{ readonly key: MasterKey | undefined; readonly others: readonly string[] }> {
-  const searched = shares.slice(0, SEARCHED);
-  for (let selection = 1; selection < 2 ** searched.length; selection += 1) {
-    const selected = searched.filter((_, index) => selection & (1 << index));
-    const key = await combined(selected, fingerprint);
-    if (!key) continue;
-    // One more share of the same key leaves the result unchanged.
-    const rest = shares.filter((share) => !selected.includes(share));
-    const keys = await Promise.all(rest.map((share) => combined([...selected, share], fingerprint)));
-    return { key, others: rest.filter((_, index) => !keys[index]) };
-  }
-  return { key: undefined, others: shares };
+  const { key, others } = await findKey(shares, (bytes) => new MasterKey(bytes).fingerprint === fingerprint);
+  return { key: key && new MasterKey(key), others };
 }
 
 async function combined(shares: readonly string[], fingerprint: string): Promise<MasterKey | undefined> {
-  const parts = shares.map((share) => Uint8Array.from(Buffer.from(share, 'hex')));
-  const bytes = parts.length === 1 ? parts[0] : await combine(parts).catch(() => undefined);
+  const bytes = await combineShares(shares);
   const key = bytes && new MasterKey(bytes);
   return key?.fingerprint === fingerprint ? key : undefined;
 }

@@ -5,6 +5,8 @@ import { createGunzip } from 'node:zlib';
 import { extract } from 'tar-stream';
 import * as z from 'zod';
 import { QuorateError, reasonOf } from '../../schema/index.js';
+import { field, LONGEST_VARINT, varint } from './protobuf.js';
+import { KEY_ENTRIES, type SealedKeys } from './sealed-keys.js';
 import { type StoredEngine, VersionedSecrets } from './versioned-secrets.js';
 
 /** The fields of a snapshot's `meta.json` that are needed here. */
@@ -47,12 +49,17 @@ export async function verifyArchive(source: Readable): Promise<SnapshotFacts> {
  *
  * @param streams lead to the plain tar archive when they are piped into each other
  * @param seen called with the name and the bytes of every entry of the storage
- * @returns also its `meta.json`, and the size of its storage in bytes
+ * @returns also its `meta.json`, the size of its storage in bytes, and its encrypted keys
  */
 export async function readArchive(
   streams: readonly (Readable | NodeJS.ReadWriteStream)[],
   seen: (key: string, bytes: number) => void,
-): Promise<{ readonly facts: SnapshotFacts; readonly meta: unknown; readonly bytes: number }> {
+): Promise<{
+  readonly facts: SnapshotFacts;
+  readonly meta: unknown;
+  readonly bytes: number;
+  readonly keys: SealedKeys;
+}> {
   let bytes = 0;
   const sums = new Map<string, string>();
   const texts = new Map<string, string>();
@@ -87,7 +94,9 @@ export async function readArchive(
     seal: sealIn(storage),
     unreadable: secrets.unreadable,
   };
-  return { facts, meta: parse(texts.get('meta.json') ?? ''), bytes };
+  const { rootKey, recoveryKey, keyring } = KEY_ENTRIES;
+  const keys = { rootKey: storage.get(rootKey), recoveryKey: storage.get(recoveryKey), keyring: storage.get(keyring) };
+  return { facts, meta: parse(texts.get('meta.json') ?? ''), bytes, keys };
 }
 
 function judge(
@@ -142,7 +151,7 @@ const document = z.object({
 
 /** A scan for {@link generationIn}. @param seen called with the name of every entry */
 export function generationScan(seen: (key: string, bytes: number) => void = () => undefined): StorageScan {
-  return new StorageScan(new Set([SEAL, RECOVERY]), seen);
+  return new StorageScan(new Set([SEAL, RECOVERY, ...Object.values(KEY_ENTRIES)]), seen);
 }
 
 /** Which generation of shares the storage belongs to; null when it does not tell. */
@@ -165,20 +174,18 @@ function sharesOf(scan: StorageScan, seal: ReturnType<typeof read>): ReturnType<
 
 function read(scan: StorageScan, key: string): z.infer<typeof document> | null {
   try {
-    return document.parse(JSON.parse(scan.get(key) ?? ''));
+    return document.parse(JSON.parse(scan.get(key)?.toString('utf8') ?? ''));
   } catch {
     return null;
   }
 }
 
-/** Of larger entries only the beginning is looked at, with the name: those that are looked for are small. */
+/** Of larger entries only the beginning is looked at, with the name. */
 const LARGEST_ENTRY_BYTES = 64 * 1024;
+/** The limit for those that are looked for: the keyring grows with every rotation. */
+const LARGEST_WANTED_BYTES = 1024 * 1024;
 const KEY = 0x0a;
 const VALUE = 0x12;
-/** How many bits of a length one byte carries, and the bit that says that another byte follows. */
-const BITS = 7;
-const MORE = 0x80;
-const LONGEST_VARINT = 6;
 
 /**
  * Finds entries in the `state.bin` of a snapshot while it streams by. Each entry is a length and a protobuf message
@@ -186,7 +193,7 @@ const LONGEST_VARINT = 6;
  * without an error.
  */
 class StorageScan {
-  private readonly found = new Map<string, string>();
+  private readonly found = new Map<string, Buffer>();
   private rest: Buffer = Buffer.alloc(0);
   private skip = 0;
   private isLost = false;
@@ -197,7 +204,7 @@ class StorageScan {
   ) {}
 
   /** The value that was found under this key. */
-  get(key: string): string | undefined {
+  get(key: string): Buffer | undefined {
     return this.found.get(key);
   }
 
@@ -212,14 +219,15 @@ class StorageScan {
       const size = varint(bytes, at);
       if (size === null) break;
       const end = size.end + size.value;
-      const looked = size.end + Math.min(size.value, LARGEST_ENTRY_BYTES);
+      const isWanted = size.value > LARGEST_ENTRY_BYTES && this.wanted.has(`${field(bytes, size.end, KEY)?.bytes}`);
+      const looked = size.end + Math.min(size.value, isWanted ? LARGEST_WANTED_BYTES : LARGEST_ENTRY_BYTES);
       if (looked > bytes.length) break;
       this.note(bytes.subarray(size.end, looked), size.value);
       this.skip = Math.max(0, end - bytes.length);
       at = Math.min(end, bytes.length);
     }
     this.rest = Buffer.from(bytes.subarray(at));
-    if (this.rest.length > LARGEST_ENTRY_BYTES + LONGEST_VARINT) this.isLost = true;
+    if (this.rest.length > LARGEST_WANTED_BYTES + LONGEST_VARINT) this.isLost = true;
   }
 
   private note(message: Buffer, bytes: number): void {
@@ -232,25 +240,6 @@ class StorageScan {
     this.seen(name, bytes);
     if (!this.wanted.has(name)) return;
     const value = field(message, key.end, VALUE);
-    if (value !== null) this.found.set(name, value.bytes.toString('utf8'));
+    if (value !== null) this.found.set(name, Buffer.from(value.bytes));
   }
-}
-
-function field(message: Buffer, at: number, tag: number): { readonly bytes: Buffer; readonly end: number } | null {
-  const size = message[at] === tag ? varint(message, at + 1) : null;
-  if (size === null || size.end + size.value > message.length) return null;
-  const end = size.end + size.value;
-  return { bytes: message.subarray(size.end, end), end };
-}
-
-/** Null when the number continues after these bytes. */
-function varint(bytes: Buffer, at: number): { readonly value: number; readonly end: number } | null {
-  let value = 0;
-  for (let index = 0; index < LONGEST_VARINT; index += 1) {
-    const byte = bytes[at + index];
-    if (byte === undefined) return null;
-    value += (byte & (MORE - 1)) * 2 ** (BITS * index);
-    if (byte < MORE) return { value, end: at + index + 1 };
-  }
-  return { value, end: at + LONGEST_VARINT };
 }

@@ -1,0 +1,155 @@
+// Checks shares against a snapshot file by decrypting its keys in memory: without store, cluster, engine or network.
+import { createReadStream } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
+import { basename } from 'node:path';
+import { createGunzip } from 'node:zlib';
+import * as z from 'zod';
+import { findKey, findKeyInShares } from '../../custody/index.js';
+import { textOf } from '../../lib/index.js';
+import { hasCode, QuorateError, type SealKey, sealKey, visible } from '../../schema/index.js';
+import { decrypted, opensKeyring, readArchive, type SealedKeys, sealedValue } from '../../snapshots/index.js';
+
+const KEEP_RUNNING = 'If the cluster still runs, stop and restart no node until this check passes.';
+const PEER_KEY_ID = /^g(\d+)-([0-9a-f]{16})$/;
+
+/** An intact snapshot whose seal needs no key service. */
+export interface SealedSnapshot {
+  readonly path: string;
+  readonly index: number;
+  readonly seal: 'shamir' | 'peers' | 'static';
+  /** Of the unseal or recovery shares. */
+  readonly threshold: number;
+  /** Of the peer seal's master key; null with another seal. */
+  readonly fingerprint: string | null;
+  readonly keys: SealedKeys;
+  /** Secret; empty unless the seal is static. */
+  readonly staticKeys: readonly SealKey[];
+}
+
+/**
+ * Verifies a snapshot's checksums, and finds out what opens it.
+ *
+ * @param sealKeyFile a copy of the store's `working/keys/seal`, for a static seal
+ * @throws QuorateError `QRT-SNAPSHOT-MISSING`, `QRT-SNAPSHOT-BROKEN`, `QRT-SNAPSHOT-OTHER-SEAL`, `QRT-SECRETS-UNSAVED`
+ */
+export async function readSealedSnapshot(path: string, sealKeyFile?: string): Promise<SealedSnapshot> {
+  const another = `Specify a file from \`quorate snapshot pull\` or \`bao operator raft snapshot save\`. ${KEEP_RUNNING}`;
+  if (!(await stat(path).catch(() => null))?.isFile())
+    throw new QuorateError('QRT-SNAPSHOT-MISSING', `there is no file ${path}`, another);
+  const { facts, keys } = await readArchive([createReadStream(path), createGunzip()], () => undefined).catch(
+    (cause: unknown) => {
+      throw hasCode(cause, 'QRT-SNAPSHOT-BROKEN')
+        ? new QuorateError(cause.code, cause.message, another, { cause })
+        : cause;
+    },
+  );
+  if (!facts.seal || !keys.keyring)
+    throw new QuorateError('QRT-SNAPSHOT-BROKEN', `${path} has no keyring, or no configuration of a seal`, another);
+  if (facts.unreadable.length > 0) throw incomplete(path, facts.unreadable.length);
+  const { type, threshold } = facts.seal;
+  const fingerprint = PEER_KEY_ID.exec(sealedValue(keys.rootKey)?.keyId ?? '')?.[2] ?? null;
+  const found = { path, index: facts.index, threshold, fingerprint, keys, staticKeys: [] };
+  if (fingerprint !== null) return { ...found, seal: 'peers' };
+  if (type === 'shamir') return { ...found, seal: type };
+  if (type === 'static') return { ...found, seal: type, staticKeys: await readStaticKeys(path, sealKeyFile) };
+  throw otherSeal(
+    `${basename(path)} is sealed by ${visible(type)}, so its recovery shares cannot be checked without that key service`,
+    'Run `quorate rehearse --snapshot FILE --config SEAL.hcl --shares -` with the seal stanza, or check an escrow snapshot.',
+  );
+}
+
+/** How many different shares of each kind were given. All of them are right. */
+export interface VerifiedShares {
+  /** Unseal or recovery shares. */
+  readonly shares: number;
+  readonly seal_shares: number;
+}
+
+/**
+ * Checks that the shares decrypt the snapshot's keyring and, with an auto-seal, reconstruct its recovery key. Shares
+ * beyond the threshold have to be right too, because a restore may pick any of them.
+ *
+ * @param given hexadecimal, different, and of both kinds in any order
+ * @throws QuorateError `QRT-WRONG-SHARE` or `QRT-SNAPSHOT-OTHER-SEAL`, whose message has no share
+ */
+export async function verifyShares(snapshot: SealedSnapshot, given: readonly string[]): Promise<VerifiedShares> {
+  const { seal, threshold, keys } = snapshot;
+  if (given.length === 0) throw wrongShares(snapshot, 'standard input has no decrypted share on a line of its own');
+  const { isKey, shares } =
+    seal === 'shamir'
+      ? { isKey: (key: Uint8Array) => opensKeyring(keys, key), shares: given }
+      : await openAutoSeal(snapshot, given);
+  const kind = seal === 'shamir' ? 'unseal' : 'recovery';
+  const but = seal === 'peers' ? 'the seal shares are right, but ' : '';
+  if (shares.length < threshold)
+    throw wrongShares(
+      snapshot,
+      `${but}there are only ${shares.length} of the ${threshold} ${kind} shares that it needs`,
+    );
+  const { key, others } = await findKey(shares, isKey);
+  if (!key) {
+    const why = 'one is wrong, belongs to another cluster, or is from before or after a rekey';
+    throw wrongShares(snapshot, `${but}the ${kind} shares do not open it: ${why}`);
+  }
+  if (others.length > 0) {
+    const numbers = others.map((share) => given.indexOf(share) + 1).join(', ');
+    throw wrongShares(snapshot, `enough shares are right, but not number ${numbers} of the ${given.length} given`);
+  }
+  return { shares: shares.length, seal_shares: given.length - shares.length };
+}
+
+/** @returns a test for the recovery key, and the shares that are not seal shares */
+async function openAutoSeal(snapshot: SealedSnapshot, given: readonly string[]) {
+  const { fingerprint, keys, staticKeys, path } = snapshot;
+  const found = fingerprint === null ? undefined : await findKeyInShares(given, fingerprint);
+  if (found && !found.key) {
+    const why = 'too few of them are seal shares of this cluster from the same export';
+    throw wrongShares(snapshot, `the shares do not reconstruct the key ${fingerprint} of its peer seal: ${why}`);
+  }
+  // During a rotation, different keys seal the two entries.
+  const keyOf = (id: string) => {
+    const key = found?.key?.keyOf(Number(PEER_KEY_ID.exec(id)?.[1])) ?? staticKeys.find((one) => one.id === id);
+    return Buffer.from(key?.key ?? '', 'base64');
+  };
+  const [root, recovery] = [sealedValue(keys.rootKey), sealedValue(keys.recoveryKey)];
+  const recoveryKey = recovery && decrypted(recovery.content, keyOf(recovery.keyId));
+  if (!root || !recoveryKey || !opensKeyring(keys, keyOf(root.keyId))) {
+    throw otherSeal(
+      `the seal key does not decrypt ${basename(path)}, which needs the key ${visible(root?.keyId ?? 'of its seal')}`,
+      found ? 'Check another snapshot.' : "Specify the key file of this snapshot's cluster.",
+    );
+  }
+  return { isKey: (key: Uint8Array) => recoveryKey.equals(key), shares: found?.others ?? given };
+}
+
+async function readStaticKeys(path: string, file: string | undefined): Promise<readonly SealKey[]> {
+  const fix = "Specify your copy of the store's file working/keys/seal with --seal-key.";
+  if (file === undefined) throw otherSeal(`${basename(path)} has a static seal, whose key is needed too`, fix);
+  try {
+    return z.object({ keys: z.array(sealKey) }).parse(JSON.parse(textOf(await readFile(file)))).keys;
+  } catch {
+    // The parsers' messages may quote a key.
+    throw otherSeal(`${file} cannot be read, or is not the key file of a static seal`, fix);
+  }
+}
+
+function wrongShares({ path, seal }: SealedSnapshot, why: string): QuorateError {
+  const files = seal === 'peers' ? '`seal-share-*.pgp` and `share-*.pgp`' : '`share-*.pgp`';
+  return new QuorateError(
+    'QRT-WRONG-SHARE',
+    `${basename(path)} is not verified: ${why}`,
+    `Decrypt the files ${files} that were valid when the snapshot was taken, and give one share per line. ${KEEP_RUNNING}`,
+  );
+}
+
+function otherSeal(message: string, fix: string): QuorateError {
+  return new QuorateError('QRT-SNAPSHOT-OTHER-SEAL', message, `${fix} ${KEEP_RUNNING}`);
+}
+
+function incomplete(path: string, engines: number): QuorateError {
+  return new QuorateError(
+    'QRT-SECRETS-UNSAVED',
+    `the secrets of ${engines} of the key-value engines in ${basename(path)} cannot be read after a restore, with any shares`,
+    `Copy them to a new engine and disable the old one, as \`quorate secret rescue\` does, and take another snapshot. ${KEEP_RUNNING}`,
+  );
+}
