@@ -72,6 +72,7 @@ const EVERYBODYS = ['lib', 'schema'];
 /** Which other operations each may build on, in addition to `job`. */
 const OPERATIONS = {
   adopt: ['failover', 'restore'],
+  backup: ['adopt', 'drills', 'keys'],
   compact: ['heal', 'status'],
   deploy: ['certificates', 'measure'],
   drills: ['measure', 'secrets'],
@@ -80,7 +81,8 @@ const OPERATIONS = {
   heal: ['members'],
   recover: ['keys'],
   secrets: ['rehearse'],
-  status: ['drills'],
+  status: ['backup', 'drills'],
+  store: ['backup'],
   support: ['logs', 'status'],
 };
 

@@ -5,6 +5,7 @@ import { type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { configurationOf, hasStacks } from '../terraform/synthesis.js';
 import { examine } from './doctor/checks.js';
 import { type Finding, fail, ok } from './doctor/finding.js';
+import { checkRecovery } from './doctor/recovery.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 
 interface DoctorOptions {
@@ -15,7 +16,10 @@ interface DoctorOptions {
 /** `quorate doctor [ENV]`: whether this host has what a deploy needs. Changes nothing but the release data in the cache. */
 export function doctorCommand(shell: Shell = processShell): Command {
   const command = new Command('doctor')
-    .argument('[environment]', 'check its stack, its address and the release of its engine as well')
+    .argument(
+      '[environment]',
+      'check its stack, its address, the release of its engine, and whether it could be recovered',
+    )
     .option('--json', 'print the checks as JSON', false)
     .option('--quiet', 'print only what is missing or wrong', false)
     .action((name: string | undefined, { json, quiet }: DoctorOptions) =>
@@ -23,10 +27,14 @@ export function doctorCommand(shell: Shell = processShell): Command {
         const environment = name === undefined ? null : environmentOf(shell.cwd, name).name;
         const { findings, configuration } = await lookAtStack(shell, environment);
         const surroundings = { project: projectFolder(shell.cwd), env: shell.env, environment, configuration };
-        const checks = [...(await examine(surroundings)), ...findings];
+        const [ofHost, { recovery, findings: ofRecovery }] = await Promise.all([
+          examine(surroundings),
+          checkRecovery(surroundings),
+        ]);
+        const checks = [...ofHost, ...findings, ...ofRecovery];
         const ready = checks.every(({ result }) => result !== 'fail');
         const shown = quiet ? checks.filter(({ result }) => result !== 'ok') : checks;
-        if (json) shell.print(JSON.stringify({ ready, checks: shown }, null, 2));
+        if (json) shell.print(JSON.stringify({ ready, checks: shown, ...(recovery && { recovery }) }, null, 2));
         else if (shown.length > 0) shell.print(renderFindings(shown, paintFor(shell.interactive, shell.env)));
         return ready ? EXIT.done : EXIT.failed;
       }),

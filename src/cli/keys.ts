@@ -1,16 +1,19 @@
 import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { processShell, type Shell } from '../lib/index.js';
+import { recordExport } from '../operations/backup/records.js';
 import { peerSealShares } from '../operations/keys/peer-seal.js';
 import { type KeysReport, readKeys, readShares } from '../operations/keys/report.js';
 import { rotateKeyJob } from '../operations/keys/rotate.js';
 import { operatorKeyJob } from '../operations/keys/rotate-operator-key.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
+import { recorded } from './backup-record.js';
 import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { rekeyCommand, rootCommand, verifyCommand } from './keys/ceremonies.js';
+import { rekeyCommand, rootCommand } from './keys/ceremonies.js';
 import { credentialsCommand } from './keys/credentials.js';
 import { decryptCommand } from './keys/decrypt.js';
+import { verifyCommand } from './keys/verify.js';
 import { ownInput, type ShareInput } from './unseal/read-share.js';
 import { writeShares } from './unseal/write-shares.js';
 
@@ -124,6 +127,7 @@ function exportCommand(shell: Shell): Command {
           ...(await writeShares(folder, 'share', kept)),
           ...(peers ? await writeShares(folder, 'seal-share', peers.shares) : []),
         ];
+        await recorded(shell, recordExport(environment, peers ? [kept, peers.shares] : [kept]));
         const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
         shell.print(options.json ? JSON.stringify(files, null, 2) : lines.join('\n'));
         return EXIT.done;

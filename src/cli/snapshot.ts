@@ -13,11 +13,13 @@ import {
 } from '../cluster/index.js';
 import { fetchSnapshot, withCluster, withCopies } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
+import { recordPull } from '../operations/backup/records.js';
 import { escrowJob } from '../operations/snapshots/escrow.js';
 import { pruneSnapshotsJob } from '../operations/snapshots/prune.js';
 import { takeSnapshotJob } from '../operations/snapshots/take.js';
 import { paintFor, reasonOf } from '../schema/index.js';
 import { allCopies, type SnapshotCopies, SnapshotFolder } from '../snapshots/index.js';
+import { recorded } from './backup-record.js';
 import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import {
@@ -214,6 +216,7 @@ function pullCommand(shell: Shell): Command {
   return reading(shell, command, async (access, { json, to = '.' }, id = 'latest') => {
     const folder = new SnapshotFolder(resolve(shell.cwd, to));
     const kept = await readStored(access, id, (found) => copyStored(access, found, folder));
+    await recorded(shell, recordPull(access, kept.manifest));
     const file = folder.archiveOf(kept.manifest.id);
     shell.print(json ? JSON.stringify({ ...kept.manifest, file }, null, 2) : file);
     if (!json) shell.note(whatOpens(kept.manifest.seal));

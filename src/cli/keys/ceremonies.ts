@@ -2,7 +2,6 @@ import { Command } from 'commander';
 import type { Shell } from '../../lib/index.js';
 import { cancelRekeyJob, rekeyJob } from '../../operations/keys/rekey.js';
 import { rootTokenJob } from '../../operations/keys/root-token.js';
-import { verifySharesJob } from '../../operations/keys/verify.js';
 import { dayTwoOptions, runDayTwo } from '../day-two.js';
 import { personalShare, renderTurn, type ShareInput } from '../unseal/read-share.js';
 
@@ -35,26 +34,6 @@ export function rekeyCommand(shell: Shell, input: ShareInput): Command {
               ? `${holders.length} new shares are stored, not in use yet; hand them out with \`quorate keys export ${name} --new --to new-shares\`, then each new holder runs \`quorate keys verify ${name}\``
               : renderTurn({ given, required }),
         }),
-  );
-}
-
-/** `quorate keys verify ENV` */
-export function verifyCommand(shell: Shell, input: ShareInput): Command {
-  const command = new Command('verify')
-    .description(
-      'read one share from standard input and verify that it works. New shares become valid when enough are verified; current ones generate a root token that is revoked at once',
-    )
-    .summary('verify that a share still works')
-    .argument('<environment>', 'environment, for example lab');
-  return dayTwoOptions(command).action((name: string, options: Options) =>
-    runDayTwo(shell, name, options, {
-      kind: 'keys-verify',
-      prepare: async (environment, spec) => verifySharesJob(await personalShare(environment, spec, input, 'pending')),
-      render: ({ of, given, required, proven }) => {
-        if (!proven) return renderTurn({ given, required });
-        return of === 'new shares' ? 'verified: the new shares are in use' : 'verified: the shares in use work';
-      },
-    }),
   );
 }
 

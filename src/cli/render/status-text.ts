@@ -25,6 +25,7 @@ export function renderStatus(report: Status, paint: Paint = plain, now = Date.no
     ...snapshots(report),
     ...drill(report, now),
     ...(report.escrow ? [renderEscrow(report.escrow, now)] : []),
+    ...recoveryRisks(report, paint, columns),
     ...(report.last_refusal ? ['', renderRefusal(report.last_refusal)] : []),
     ...(report.notes ?? []).flatMap((note) => ['', wrap(note, columns)]),
     ...problems(report, paint).map((line) => wrap(line, columns)),
@@ -98,6 +99,15 @@ function snapshots({ snapshots }: StatusReport): string[] {
 function drill({ restore_drill }: StatusReport, now: number): string[] {
   if (!restore_drill) return [];
   return [`last restore drill ${daysAgo(restore_drill.when, now)}, of ${restore_drill.snapshot}`];
+}
+
+function recoveryRisks({ environment, recovery }: Status, paint: Paint, columns?: number): string[] {
+  if (!recovery?.risks.length) return [];
+  const risks = recovery.risks.map(({ message }) => message).join(', ');
+  return [
+    '',
+    wrap(`${paint('yellow', 'recovery risks')}: ${risks}; see \`npx quorate doctor ${environment}\``, columns),
+  ];
 }
 
 /** The first problem matters most, so that it and its fix are the last two lines. That fix is not repeated. */

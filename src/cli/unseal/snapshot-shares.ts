@@ -13,7 +13,7 @@ export async function readSnapshotShares(input: ShareInput, { threshold, peers }
   if (peers === null) return { shares: await readShares(input, threshold) };
   const { fingerprint, isInStore } = peers;
   if (input.stdin.isTTY === true) {
-    const master = isInStore ? undefined : await typedKey(input, fingerprint);
+    const master = isInStore ? undefined : (await typedSealShares(input, fingerprint)).key;
     input.ask('Now the recovery shares, from the files share-*.pgp.\n');
     return { master, shares: await readShares(input, threshold) };
   }
@@ -29,7 +29,7 @@ export async function readSnapshotShares(input: ShareInput, { threshold, peers }
 }
 
 /** Asks until the shares make the key: their threshold was recorded only in the store. */
-async function typedKey(input: ShareInput, fingerprint: string) {
+export async function typedSealShares(input: ShareInput, fingerprint: string) {
   input.ask(
     'First the seal shares, from the files seal-share-*.pgp, until the key is reconstructed. An empty line cancels.\n',
   );
@@ -40,7 +40,7 @@ async function typedKey(input: ShareInput, fingerprint: string) {
     });
     given.push(...sharesIn(share));
     const { key } = await findKeyInShares(given, fingerprint);
-    if (key) return key;
+    if (key) return { key, shares: given };
   }
 }
 

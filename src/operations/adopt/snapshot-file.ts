@@ -88,7 +88,8 @@ function otherSeal(path: string, type: string | undefined): QuorateError {
   );
 }
 
-async function manifestOf(path: string, sha256: string): Promise<SnapshotManifest | null> {
+/** The manifest next to a snapshot file; null unless it describes the file with this checksum. */
+export async function manifestOf(path: string, sha256: string): Promise<SnapshotManifest | null> {
   if (!path.endsWith('.snap')) return null;
   try {
     const manifest = snapshotManifest.parse(JSON.parse(textOf(await readFile(path.replace(/\.snap$/, '.json')))));

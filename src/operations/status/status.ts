@@ -11,12 +11,15 @@ import {
 } from '../../environment/index.js';
 import { isRemote } from '../../platforms/index.js';
 import { deployCommand, hasCode, type StatusReport, safetyOf, supportGap } from '../../schema/index.js';
+import { type Recovery, readRecovery } from '../backup/recovery.js';
 import { lastDrill } from '../drills/restore-record.js';
 
 /** What `quorate status --json` prints. */
 export interface Status extends StatusReport {
   /** Worth knowing, without a bearing on `healthy`. */
   readonly notes?: readonly string[];
+  /** Advice, without a bearing on `healthy`. Null without a cluster, or if it cannot be read: `doctor` reports why. */
+  readonly recovery?: Recovery | null;
 }
 
 /** The report of `quorate status`; undefined before the first deploy. Changes nothing. */
@@ -55,6 +58,7 @@ export async function readStatus(environment: Environment): Promise<Status | und
     engine_safety: safetyOf(seen.spec.engine, releases, now),
     restore_drill: restoreDrill,
     escrow,
+    recovery: await readRecovery(environment, seen.spec, report).catch(() => null),
     last_refusal,
     notes: isOlder ? [newerSettings(report.environment)] : [],
   };

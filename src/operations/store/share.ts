@@ -1,9 +1,17 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { posix } from 'node:path';
 import { readSpec } from '../../cluster/index.js';
-import { environmentPaths, MOVED, openStore, placesOf, terraformLockHolder } from '../../environment/index.js';
+import {
+  environmentPaths,
+  MOVED,
+  openEnvironment,
+  openStore,
+  placesOf,
+  terraformLockHolder,
+} from '../../environment/index.js';
 import { shellWord } from '../../lib/index.js';
 import { assertConditionalWrites, directoryAt, isOnServer, objectsAt, type StoreLocation } from '../../state/index.js';
+import { readRecovery } from '../backup/recovery.js';
 import { checkStateMove, moveState, type StateMove } from './move-state.js';
 import { atWork, moveStore, type StoreMove, type StoreMoved } from './move-store.js';
 import { separationProblem } from './separation.js';
@@ -59,7 +67,11 @@ export async function shareEnvironment(sharing: Sharing): Promise<Shared> {
   const moved = await moveStore(sharing);
   sharing.signal.throwIfAborted();
   const state = stateMove ? await moveState(stateMove) : null;
-  return { ...moved, state, notes: [...notes, ...leftHere(sharing, state !== null)] };
+  return {
+    ...moved,
+    state,
+    notes: [...notes, ...leftHere(sharing, state !== null), ...(await tooFewHolders(sharing).catch(() => []))],
+  };
 }
 
 async function checkedStateMove(sharing: Sharing, to: StoreLocation, isDeployed: boolean): Promise<StateMove> {
@@ -72,6 +84,17 @@ async function checkedStateMove(sharing: Sharing, to: StoreLocation, isDeployed:
   await assertConditionalWrites(openStore(to, paths));
   await checkStateMove(move);
   return move;
+}
+
+/** Sharing the store gives nobody a key share. This is advice, which `status` repeats: it must not fail a finished move. */
+async function tooFewHolders({ projectDir, name }: Sharing): Promise<readonly string[]> {
+  const environment = openEnvironment(projectDir, name);
+  const spec = await readSpec(environment.store);
+  const risk = spec && (await readRecovery(environment, spec))?.risks.find(({ id }) => id === 'single-holder');
+  if (!risk) return [];
+  return [
+    `${name} has ${risk.message}. Colleagues can deploy, but without that holder nobody can get a root token, rekey, or restore without the store. ${risk.fix}`,
+  ];
 }
 
 function onlyOneAccount(server: string, directory: string): string {

@@ -1,0 +1,102 @@
+import { basename, resolve } from 'node:path';
+import { Command, Option } from 'commander';
+import type { Shell } from '../../lib/index.js';
+import { recordClusterCheck, recordSnapshotCheck } from '../../operations/backup/records.js';
+import { readSealedSnapshot, type SealedSnapshot, verifyShares } from '../../operations/backup/verify-shares.js';
+import { type ProofTurn, verifySharesJob } from '../../operations/keys/verify.js';
+import { recorded } from '../backup-record.js';
+import { dayTwoOptions, deployed, runDayTwo } from '../day-two.js';
+import { EXIT, ending } from '../exit.js';
+import { personalShare, pipedShares, readShares, renderTurn, type ShareInput, sharesIn } from '../unseal/read-share.js';
+import { typedSealShares } from '../unseal/snapshot-shares.js';
+
+interface Options {
+  readonly plan: boolean;
+  readonly json: boolean;
+  readonly snapshot?: string;
+  readonly sealKey?: string;
+}
+
+/** `quorate keys verify ENV`, and `quorate keys verify [ENV] --snapshot FILE` */
+export function verifyCommand(shell: Shell, input: ShareInput): Command {
+  const command: Command = new Command('verify')
+    .description(
+      'read one share from standard input and verify that it works. New shares become valid when enough are verified; current ones generate a root token that is revoked at once',
+    )
+    .summary('verify that shares work, with the cluster or with a snapshot file')
+    .argument('[environment]', 'environment, for example lab; optional with --snapshot, where it records the result')
+    .addOption(
+      new Option(
+        '--snapshot <file>',
+        'instead read a threshold of shares, and of seal shares, and verify that they open this file; needs no store or cluster',
+      ).conflicts('plan'),
+    )
+    .option('--seal-key <file>', "with --snapshot of a static seal: your copy of the store's working/keys/seal");
+  return dayTwoOptions(command).action((name: string | undefined, options: Options) => {
+    const { snapshot } = options;
+    if (snapshot !== undefined)
+      return ending(shell, EXIT.failed, () => withSnapshot(shell, input, name, snapshot, options));
+    if (name === undefined) command.error("error: missing required argument 'environment', or --snapshot");
+    if (options.sealKey !== undefined) command.error('error: --seal-key needs --snapshot');
+    return withCluster(shell, input, name, options);
+  });
+}
+
+function withCluster(shell: Shell, input: ShareInput, name: string, options: Options): Promise<void> {
+  return runDayTwo<ProofTurn>(shell, name, options, {
+    kind: 'keys-verify',
+    prepare: async (environment, spec) => {
+      const prepare = verifySharesJob(await personalShare(environment, spec, input, 'pending'));
+      return async (context, interrupted) => {
+        const job = await prepare(context, interrupted);
+        const conclude: typeof job.conclude = async (work) => {
+          const turn = await job.conclude(work);
+          if (turn.proven) await recorded(shell, recordClusterCheck(environment, spec));
+          return turn;
+        };
+        return { ...job, conclude };
+      };
+    },
+    render: ({ of, given, required, proven }) => {
+      if (!proven) return renderTurn({ given, required });
+      return of === 'new shares' ? 'verified: the new shares are in use' : 'verified: the shares in use work';
+    },
+  });
+}
+
+async function withSnapshot(
+  shell: Shell,
+  input: ShareInput,
+  name: string | undefined,
+  file: string,
+  { json, sealKey }: Options,
+): Promise<number> {
+  if (!json) shell.note(`reading ${file}`);
+  const snapshot = await readSealedSnapshot(resolve(shell.cwd, file), sealKey && resolve(shell.cwd, sealKey));
+  const counts = await verifyShares(snapshot, await sharesFor(input, snapshot));
+  const record = async (given: string) => {
+    const { environment, spec } = await deployed(shell.cwd, given);
+    await recordSnapshotCheck(environment, spec, snapshot);
+  };
+  const isRecorded = name !== undefined && (await recorded(shell, record(name)));
+  const { path, seal, index } = snapshot;
+  const what = {
+    shamir: `the unseal shares (${counts.shares})`,
+    peers: `the seal shares (${counts.seal_shares}) and recovery shares (${counts.shares})`,
+    static: `the seal key and the recovery shares (${counts.shares})`,
+  }[seal];
+  shell.print(
+    json
+      ? JSON.stringify({ proven: true, file: path, seal, index, ...counts, recorded: isRecorded }, null, 2)
+      : `verified: ${what} open ${basename(path)}, which is intact and ends at index ${index}`,
+  );
+  return EXIT.done;
+}
+
+async function sharesFor(input: ShareInput, { fingerprint, threshold }: SealedSnapshot): Promise<readonly string[]> {
+  if (input.stdin.isTTY !== true) return await pipedShares(input);
+  input.ask('With a key from `quorate init`, press Ctrl-C and pipe from `npx quorate keys decrypt --file FILES`.\n');
+  const ofSeal = fingerprint === null ? [] : (await typedSealShares(input, fingerprint)).shares;
+  input.ask('Enter the shares from the files share-*.pgp.\n');
+  return sharesIn([...ofSeal, ...(await readShares(input, threshold))].join('\n'));
+}

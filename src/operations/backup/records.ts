@@ -1,0 +1,102 @@
+// What operators have done towards a recovery. The records are in the store, so that everybody gets the same advice.
+// They hold no secret and only affect advice, so they are written without the lock.
+import * as z from 'zod';
+import { type ClusterSpec, generationOf } from '../../cluster/index.js';
+import { type EntryIn, SealedStore } from '../../custody/index.js';
+import type { Environment } from '../../environment/index.js';
+import { hexSha256, sha256Of } from '../../lib/index.js';
+import { type SnapshotManifest, visible } from '../../schema/index.js';
+import { type EnvironmentStore, encodeJson, readDocument, who } from '../../state/index.js';
+import { manifestOf } from '../adopt/snapshot-file.js';
+import { peerSealShares } from '../keys/peer-seal.js';
+import type { KeptShares } from '../keys/report.js';
+import type { SealedSnapshot } from './verify-shares.js';
+
+const PREFIX = 'history/backup/';
+
+/** For a pulled snapshot, `when` is when it was taken. */
+const record = z.object({ when: z.iso.datetime({ offset: true }), who: z.string().transform(visible) });
+export type BackupRecord = z.infer<typeof record>;
+
+/** The shares in use. */
+export interface CurrentShares {
+  readonly entry: EntryIn<'confirmed'>;
+  readonly peers: Awaited<ReturnType<typeof peerSealShares>>;
+}
+
+type Owner = Pick<Environment, 'store'>;
+
+/** Null until the cluster is initialized, as in a standby. */
+export async function currentShares({ store }: Owner, spec: ClusterSpec): Promise<CurrentShares | null> {
+  const [entry, peers] = await Promise.all([new SealedStore(store, spec.name).read(), peerSealShares({ store }, spec)]);
+  return entry?.state === 'confirmed' ? { entry, peers: entry.seal === 'peers' ? peers : null } : null;
+}
+
+/** A key includes a digest of its subject, so that a record stops counting after a rekey or for another cluster. */
+const keyOf = (kind: string, subject: unknown) => `${PREFIX}${kind}-${hexSha256(JSON.stringify(subject)).slice(0, 16)}`;
+const exportKey = ({ messages }: KeptShares) => keyOf('exported', messages);
+const pullKey = (clusterId: string) => keyOf('pulled', clusterId);
+const checkKey = (against: 'snapshot' | 'cluster', { entry, peers }: CurrentShares) =>
+  keyOf(`verified-${against}`, [entry.cluster_id, entry.seal, entry.generation, peers?.shares.messages]);
+
+async function write(store: EnvironmentStore, key: string, when = new Date().toISOString()): Promise<void> {
+  await store.put(key, encodeJson({ when, who: who() }));
+}
+
+/** The records that apply to the shares in use. */
+export async function readRecords({ store }: Owner, current: CurrentShares) {
+  // An IAM policy from an earlier release allows the listing, but not reading these keys.
+  const keys = await store.list(PREFIX);
+  const read = async (key: string) => (keys.includes(key) && (await readDocument(store, key, record))) || null;
+  const [pulled, verified, verifiedOnCluster] = await Promise.all([
+    read(pullKey(current.entry.cluster_id)),
+    read(checkKey('snapshot', current)),
+    read(checkKey('cluster', current)),
+  ]);
+  // The holders of an imported cluster have their shares, and the store has none.
+  const isExported = [current.entry, current.peers?.shares].every(
+    (set) => !set?.messages.length || keys.includes(exportKey(set)),
+  );
+  return { isExported, pulled, verified, verifiedOnCluster };
+}
+
+export async function recordExport({ store }: Owner, sets: readonly KeptShares[]): Promise<void> {
+  for (const set of sets) await write(store, exportKey(set));
+}
+
+/** Keeps the time of the newest snapshot that was pulled. */
+export async function recordPull({ store }: Owner, { cluster_id, taken }: SnapshotManifest): Promise<void> {
+  const last = await readDocument(store, pullKey(cluster_id), record);
+  if (!last || Date.parse(last.when) < Date.parse(taken)) await write(store, pullKey(cluster_id), taken);
+}
+
+/** Records that the running cluster has accepted a threshold of its shares. */
+export async function recordClusterCheck(owner: Owner, spec: ClusterSpec): Promise<void> {
+  const current = await currentShares(owner, spec);
+  if (current) await write(owner.store, checkKey('cluster', current));
+}
+
+/** Records that shares have opened this snapshot. @throws Error with the reason, unless they are the shares in use */
+export async function recordSnapshotCheck(
+  owner: Owner,
+  spec: ClusterSpec,
+  { path, seal, fingerprint }: Pick<SealedSnapshot, 'path' | 'seal' | 'fingerprint'>,
+): Promise<void> {
+  const current = await currentShares(owner, spec);
+  const manifest = await manifestOf(path, await sha256Of(path));
+  if (!manifest) throw new Error('the snapshot has no manifest (ID.json) next to it that identifies its cluster');
+  if (!current || manifest.cluster_id !== current.entry.cluster_id)
+    throw new Error('it is a snapshot of another cluster');
+  const { entry, peers } = current;
+  const isSameSeal = seal === entry.seal && fingerprint === (peers?.record.fingerprint ?? null);
+  if (!isSameSeal && !(manifest.kind === 'escrow' && needsKeyService(entry.seal)))
+    throw new Error('the cluster has another seal key than this snapshot; check a new one');
+  if (generationOf(entry, manifest) !== entry.generation)
+    throw new Error('the cluster has other shares than this snapshot; check a new one');
+  await write(owner.store, checkKey('snapshot', current));
+}
+
+/** Whether snapshots with this type of seal open only with a service's help. */
+export function needsKeyService(seal: string): boolean {
+  return !['shamir', 'peers', 'static'].includes(seal);
+}
