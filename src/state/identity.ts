@@ -55,7 +55,7 @@ export async function ensureIdentity({ name, store }: Owner, id: string = random
 export function missingStore(
   { name, store }: Owner,
   evidence: string,
-  ifLost = 'see "Recover a lost store or state" in the manual',
+  ifLost = 'stop and restart no node, and see "Recover a lost store or state" in the manual',
 ): QuorateError {
   return new QuorateError(
     'QRT-STORE-MISSING',
@@ -69,6 +69,6 @@ export function outdatedStore({ name, store }: Owner, evidence: string): Quorate
   return new QuorateError(
     'QRT-STORE-OUTDATED',
     `the store of ${name} is out of date: ${evidence}, which ${store.location} has no record of`,
-    `Nothing was changed, and the cluster needs no restore or recovery. Replace the store with the copy that the last deploy used. If there is none, see "Recover a lost store or state" in the manual.`,
+    `Nothing was changed, and the cluster needs no restore or recovery. Replace the store with the copy that the last deploy used. If there is none, stop and restart no node, and see "Recover a lost store or state" in the manual.`,
   );
 }

@@ -30,7 +30,9 @@ export async function assertNotRunning(environment: Environment, endpoint: Endpo
   const deployed = (await environment.driver.list(environment.name)).filter(({ identity }) => identity !== undefined);
   const running = [...deployed.map(({ id }) => id), ...((await (await environment.site()).unrecorded?.()) ?? [])];
   if (running.length > 0) {
-    const ifLost = (await isRemote(environment)) ? undefined : `\`quorate down ${environment.name}\` stops them`;
+    const ifLost = (await isRemote(environment))
+      ? undefined
+      : `\`quorate down ${environment.name}\` stops them and discards their data; to keep it, first follow "Recover a lost store or state" in the manual`;
     throw missingStore(environment, `its machines ${running.join(', ')} are running`, ifLost);
   }
   if (endpoint === null) return;

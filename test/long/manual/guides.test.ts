@@ -203,6 +203,8 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
           await reader.next();
           await hasSecret();
         };
+        // This needs share holders: long/peer-seal/recovery-risks runs it.
+        reader.skip('for file in shares/');
         reader.fill[' ID'] = ` ${idIn(await reader.type('npx quorate snapshot take prod'))}`;
         await reader.next(/not in the snapshot/);
         await reader.next(/is the leader of 3 voters/);
