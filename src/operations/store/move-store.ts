@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
-import { isProbe, TOMBSTONE, WorkingStore } from '../../custody/index.js';
+import { isProbe, movedError, TOMBSTONE, WorkingStore } from '../../custody/index.js';
 import {
   assertOwnPlace,
   type EnvironmentPaths,
@@ -34,9 +34,8 @@ import {
   storeLocation,
   WHOLE,
 } from '../../state/index.js';
+import { checkDestination, commitMove, MOVING, type MoveEnds } from './move-record.js';
 
-/** Record in the new store that names the old one, until nothing is left there. */
-const MOVING = 'working/moving';
 const LOCK = 'lock';
 /** Documents that anyone who opens the old store needs first; `TOMBSTONE` replaces them. */
 const AUTHORITIES = ['working/authorities', 'working/distant-authorities'];
@@ -44,7 +43,6 @@ const AUTHORITIES = ['working/authorities', 'working/distant-authorities'];
 const AT_ONCE = 12;
 
 const moved = z.object({ schema: z.literal(1), to: storeLocation });
-const moving = z.object({ schema: z.literal(1), from: storeLocation.nullable() });
 
 /** The order to move a store. */
 export interface StoreMove {
@@ -85,29 +83,32 @@ export async function moveStore({ projectDir, name, to, signal, progress }: Stor
   if (place === undefined) throw nowhere(name);
   assertOwnPlace({ ...stores, [name]: place }, name);
   const target = openStore(place, paths);
-  if (here === undefined || !isDeepStrictEqual(here, place)) {
-    if (!mark) await copyAll({ paths, name, from, here, target, place, signal, progress });
+  const isElsewhere = !isDeepStrictEqual(here, place);
+  if (isElsewhere && !mark) await copyAll({ paths, name, from, here, target, place, signal, progress });
+  const record = await commitMove(target);
+  if (isElsewhere) {
     await writeStorePlace(projectDir, name, place);
     progress(`cdktf.json names ${target.location}`);
   }
-  const record = await target.get(MOVING);
   if (!record) {
     // A move that was killed at its very end may have deleted this record, but not yet its name in the store's index.
     await target.erase(MOVING);
     return { from: from.location, to: target.location, changed: false };
   }
-  const before = decodeJson(moving, record.body, MOVING).from ?? undefined;
+  const before = record.from ?? undefined;
   const old = openStore(before, paths);
+  // The local store of another checkout was never copied.
+  if (!(await old.get(MOVED))) {
+    progress('the checkout that moved the store still has a copy of its keys: run this command there to delete it');
+    return { from: from.location, to: target.location, changed: false };
+  }
   await empty(old, (key) => isSamePlace(before, place, key), progress);
   await target.erase(MOVING);
   return { from: old.location, to: target.location, changed: true };
 }
 
-interface Copying extends Pick<StoreMove, 'name' | 'signal' | 'progress'> {
+interface Copying extends MoveEnds, Pick<StoreMove, 'signal' | 'progress'> {
   readonly paths: EnvironmentPaths;
-  readonly from: EnvironmentStore;
-  readonly here: StoreLocation | undefined;
-  readonly target: EnvironmentStore;
   readonly place: StoreLocation;
 }
 
@@ -117,21 +118,23 @@ async function copyAll({ paths, name, from, here, target, place, signal, progres
   await new WorkingStore(target).check({ erases: true });
   await assertConditionalWrites(target);
   const stays = (key: string) => isSamePlace(here, place, key);
-  const present = (await target.list('')).filter((key) => !stays(key));
-  const [other] = present.filter((key) => key !== MOVING && !isProbe(key));
-  if (other !== undefined && !(await target.get(MOVING))) throw taken(name, target.location, other);
-  await target.put(MOVING, encodeJson({ schema: 1, from: here ?? null }));
+  const present = async () => (await target.list('')).filter((key) => !stays(key));
+  const reserve = await checkDestination({ name, from, here, target }, present);
   const operation = newOperationId('store-move');
   const lock = await OperationLock.acquire(from, { operation, signal });
   const ending = AbortSignal.any([signal, lock.lost]);
   try {
-    const keys = (await listDocuments(from)).filter((key) => key !== LOCK && !isProbe(key) && !stays(key));
+    // Another move may have emptied the store before this one got the lock.
+    if (await from.get(MOVED)) throw movedError(from.location);
+    await reserve();
+    const isCopied = (key: string) => key !== LOCK && key !== MOVING && !isProbe(key) && !stays(key);
+    const keys = (await listDocuments(from)).filter(isCopied);
     progress(`copying ${keys.length} documents from ${from.location} to ${target.location}`);
     await each(keys, (key) => copy(from, target, key), ending);
     // An interrupted move may have copied documents that were deleted since.
     const wanted = new Set([...keys, MOVING]);
     await each(
-      present.filter((key) => isStoreKey(key) && !wanted.has(key)),
+      (await present()).filter((key) => isStoreKey(key) && !wanted.has(key)),
       (key) => target.erase(key),
       ending,
     );
@@ -222,14 +225,6 @@ function nowhere(name: string): QuorateError {
     'QRT-STORE-PLACE',
     `no destination is given for the store of ${name}`,
     `Specify an existing bucket: quorate store move ${name} --bucket BUCKET --region REGION, or a directory on a server: --ssh HOST:/PATH. The default is the bucket of the stack's Terraform state, if that is in S3 and the stack was synthesized.`,
-  );
-}
-
-function taken(name: string, location: string, key: string): QuorateError {
-  return new QuorateError(
-    'QRT-STORE-TAKEN',
-    `there is something in ${location} already, for example ${key}; expected an empty location for the store of ${name}`,
-    'Nothing was moved. Specify another directory, or another `--prefix` and `--secrets-prefix`; if another checkout has moved this store there, pull its cdktf.json.',
   );
 }
 

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { FileSigner, WorkingStore } from '../../../../src/custody/index.js';
@@ -129,4 +129,82 @@ test.each([
     });
     expect(effects).toBeLessThan(200);
   }
+});
+
+const SHARED = place({ prefix: 'shared/' });
+const KEY = 'working/keys/seal';
+const TAKEN = { code: 'QRT-STORE-TAKEN' };
+const keyIn = async (store: EnvironmentStore) => Buffer.from((await store.get(KEY))?.body ?? []).toString();
+
+async function checkout(key?: string) {
+  const projectDir = await temporaryFolder();
+  const store = opened(undefined, path.join(projectDir, '.quorate', NAME));
+  if (key) await store.put(KEY, Buffer.from(key));
+  const move = (progress: (line: string) => void = () => undefined) =>
+    moveStore({ projectDir, name: NAME, to: SHARED, signal: new AbortController().signal, progress });
+  const interruptAt = (words: string) =>
+    expect(
+      move((line) => {
+        if (line.startsWith(words)) throw new Error('interrupted');
+      }),
+    ).rejects.toThrow('interrupted');
+  return { projectDir, store, move, interruptAt };
+}
+
+function emptyDestination(): EnvironmentStore {
+  stores.clear();
+  buckets.clear();
+  return opened(SHARED, '');
+}
+
+test.for(['copying', 'cdktf.json', 'deleting'])(
+  'only its own checkout resumes a move that ended at "%s"',
+  async (words) => {
+    const shared = emptyDestination();
+    const [owner, copied] = [await checkout('ours'), await checkout()];
+    await owner.interruptAt('copying');
+    cpSync(owner.projectDir, copied.projectDir, { recursive: true });
+    await owner.interruptAt(words);
+    const before = await shared.list('');
+    for (const other of [await checkout(), await checkout('theirs'), copied]) {
+      await expect(other.move()).rejects.toMatchObject(TAKEN);
+    }
+    expect(await shared.list('')).toEqual(before);
+    await owner.move();
+    expect([await keyIn(shared), await keyIn(owner.store)]).toEqual(['ours', '']);
+  },
+);
+
+test('a fresh clone in the same directory does not resume a move', async () => {
+  emptyDestination();
+  const owner = await checkout('ours');
+  await owner.interruptAt('copying');
+  rmSync(owner.store.location, { recursive: true });
+  await expect(owner.move()).rejects.toMatchObject(TAKEN);
+});
+
+test('a checkout that pulls the cdktf.json of an unfinished move keeps its own local store', async () => {
+  emptyDestination();
+  const [owner, other] = [await checkout('ours'), await checkout('theirs')];
+  await owner.interruptAt('deleting');
+  cpSync(path.join(owner.projectDir, 'cdktf.json'), path.join(other.projectDir, 'cdktf.json'));
+  expect(await other.move()).toMatchObject({ changed: false });
+  await owner.move();
+  expect([await keyIn(other.store), await keyIn(owner.store)]).toEqual(['theirs', '']);
+});
+
+test('of two checkouts that move at the same time, one is refused and keeps its store', async () => {
+  const shared = emptyDestination();
+  const both = [await checkout('one'), await checkout('two')];
+  await Promise.allSettled(both.map(({ move }) => move()));
+  const keys = await Promise.all([shared, ...both.map(({ store }) => store)].map(keyIn));
+  expect(keys.toSorted()).toEqual(['', 'one', 'two']);
+});
+
+test('the move of an earlier release is resumed only if that loses nothing', async () => {
+  const shared = emptyDestination();
+  await shared.put('working/moving', encodeJson({ schema: 1, from: null }));
+  await shared.put(KEY, Buffer.from('ours'));
+  for (const key of [undefined, 'theirs']) await expect((await checkout(key)).move()).rejects.toMatchObject(TAKEN);
+  expect(await (await checkout('ours')).move()).toMatchObject({ changed: true });
 });
