@@ -1,9 +1,11 @@
 import { originalName, placesOf, projectFolder } from '../../environment/index.js';
 import type { Shell } from '../../lib/index.js';
+import { localHost } from '../../operations/store/local-host.js';
 import { separationProblem } from '../../operations/store/separation.js';
 import { readStack } from '../../operations/store/stack.js';
 import { isOnServer } from '../../state/index.js';
 import type { SynthesisedStack } from '../../terraform/synthesis.js';
+import { checkLocalKeys } from './local-keys.js';
 
 /**
  * Checks that the stack has not come to use the location of its store for a node or for snapshots. Earlier releases
@@ -16,8 +18,10 @@ export async function checkSharedStore({ cwd, note }: Shell, stack: SynthesisedS
   const name = originalName(projectDir, stack.name);
   const { stores, states } = placesOf(projectDir);
   const [store, state] = [stores[name], states[name]];
+  const { uses } = readStack(stack);
+  await checkLocalKeys({ projectDir, name, uses }, await localHost(), note);
   if (store === undefined) return;
-  const problem = await separationProblem({ name, projectDir, store, state }, readStack(stack).uses);
+  const problem = await separationProblem({ name, projectDir, store, state }, uses);
   if (problem && (isOnServer(store) || state !== undefined)) throw problem;
   if (problem) note(`Warning: ${problem}`);
 }

@@ -44,14 +44,18 @@ export async function separationProblem(at: Locations, uses: DataLocations): Pro
   const own = new Set([...(await namesOf({ address }, at.projectDir)), ...said.map(keyIn)]);
   const isSame = async (server: Server) => (await namesOf(server, at.projectDir)).some((one) => own.has(one));
 
-  const unit = new RegExp(`^quorate-${name}-([a-z]{1,2}-[a-z0-9]{8})\\.service$`, 'm');
-  const node = unit.exec(said.join('\n'))?.[1];
+  const node = nodeAmong(name, said);
   if (node) return exposed(name, `${address} runs its node ${node}`);
   for (const host of hosts) if (await isSame(host)) return exposed(name, `${address} is its host ${host.address}`);
   // Another bucket of the same storage has its own permissions. A server's root reads all its directories.
   const receiver = copies?.sftp?.host ?? (isOnServer(store) ? hostIn(copies?.endpoint) : undefined);
   if (receiver === undefined || !(await isSame({ address: receiver, hostKey: copies?.sftp?.host_key }))) return null;
   return exposed(name, `${address} receives the copies of its snapshots`);
+}
+
+/** The node of this environment that one of these systemd units runs. */
+export function nodeAmong(name: string, units: readonly string[]): string | undefined {
+  return new RegExp(`^quorate-${name}-([a-z]{1,2}-[a-z0-9]{8})\\.service$`, 'm').exec(units.join('\n'))?.[1];
 }
 
 /** Whether whoever may read the state can read the keys as well. */
@@ -89,7 +93,7 @@ async function namesOf({ address, hostKey }: Server, project: string): Promise<r
 }
 
 /** A public key without its comment. */
-function keyIn(line: string): string {
+export function keyIn(line: string): string {
   return line.split(' ', 2).join(' ');
 }
 

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import * as z from 'zod';
 import type { SynthesisedStack } from '../../terraform/synthesis.js';
 
-const login = z.object({ host_key: z.string().nullish() });
+const login = z.object({ host_key: z.string().nullish(), port: z.number().nullish() });
 const hosts = z.object({
   locals: z.object({
     quorate_hosts: z.array(z.object({ address: z.string(), login: login.optional() })),
@@ -29,6 +29,7 @@ const backends = z.object({
 /** A server as a stack specifies it. */
 export interface Server {
   readonly address: string;
+  readonly port?: number | null | undefined;
   readonly hostKey?: string | null | undefined;
 }
 
@@ -50,7 +51,7 @@ export function readStack({ folder, configurationFile }: SynthesisedStack): Stac
   const configuration: unknown = JSON.parse(readFileSync(configurationFile, 'utf8'));
   const listed = hosts.safeParse(configuration).data?.locals.quorate_hosts ?? [];
   const uses = {
-    hosts: listed.map(({ address, login }) => ({ address, hostKey: login?.host_key })),
+    hosts: listed.map(({ address, login }) => ({ address, port: login?.port, hostKey: login?.host_key })),
     copies: copies.safeParse(configuration).data?.resource.quorate_cluster.cluster.snapshots.storage,
   };
   return { configuration, uses, state: stateOf(configuration, folder) };
