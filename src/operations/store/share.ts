@@ -1,5 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { posix } from 'node:path';
+import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import {
   environmentPaths,
@@ -86,11 +87,20 @@ async function checkedStateMove(sharing: Sharing, to: StoreLocation, isDeployed:
   return move;
 }
 
+const oneHolder = z.object({ custody: z.object({ recipients: z.array(z.string()).length(1) }) });
+const stackOfOneHolder = z.object({ resource: z.object({ quorate_cluster: z.object({ cluster: oneHolder }) }) });
+
 /** Sharing the store gives nobody a key share. This is advice, which `status` repeats: it must not fail a finished move. */
-async function tooFewHolders({ projectDir, name }: Sharing): Promise<readonly string[]> {
+async function tooFewHolders({ projectDir, name, stack }: Sharing): Promise<readonly string[]> {
   const environment = openEnvironment(projectDir, name);
   const spec = await readSpec(environment.store);
-  const risk = spec && (await readRecovery(environment, spec))?.risks.find(({ id }) => id === 'single-holder');
+  const beforeDeploy = stackOfOneHolder.safeParse(stack?.configuration).success && {
+    message: 'only one share holder',
+    fix: 'Put at least three public keys into stacks/holders before the first deploy.',
+  };
+  const risk = spec
+    ? (await readRecovery(environment, spec))?.risks.find(({ id }) => id === 'single-holder')
+    : beforeDeploy;
   if (!risk) return [];
   return [
     `${name} has ${risk.message}. Colleagues can deploy, but without that holder nobody can get a root token, rekey, or restore without the store. ${risk.fix}`,
