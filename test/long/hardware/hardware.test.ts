@@ -48,8 +48,10 @@ async function machines(kind: Kind): Promise<Site> {
 describe.runIf(HAS_RIG).each([
   { platform: 'hosts', kind: 'tpm', engine: 'vault' },
   { platform: 'hosts', kind: 'hsm', engine: 'vault' },
+  { platform: 'hosts', kind: 'hsm', engine: 'openbao' },
   { platform: 'machines', kind: 'tpm', engine: 'openbao' },
   { platform: 'machines', kind: 'hsm', engine: 'openbao' },
+  { platform: 'machines', kind: 'hsm', engine: 'vault' },
 ] as const)('$platform with $kind and $engine', { timeout }, ({ platform, kind, engine }) => {
   const [OLD, NEW] = RELEASES[engine];
   const { peers, inside } = HARDWARE[kind];
@@ -87,7 +89,7 @@ describe.runIf(HAS_RIG).each([
   beforeAll(async () => {
     site = await (platform === 'hosts' ? hosts : machines)(kind);
     if (kind === 'hsm') await quorate('keys credentials', [], `${PIN}\n`);
-    await deploy(OLD, peers);
+    expect(await deploy(OLD, peers)).not.toContain('QRT-SEAL-WRAP');
     await healthy();
     await site.access.prepareMount(site.address);
     await (await secrets()).put('kept', { value: 'from the beginning' });
@@ -124,8 +126,9 @@ describe.runIf(HAS_RIG).each([
   test('no disk has a key, and no state or output the PIN', async () => {
     const { master, derived } = await keyTexts(site.access);
     const patterns = [...master, ...derived].map((text) => `-e '${text}'`).join(' ');
-    const search = `grep -rlsF -D skip --exclude-dir=image --exclude-dir=apt ${patterns} /var /etc /tmp /root; true`;
-    expect(await onAll(search)).toEqual(['', '', '']);
+    const search = `grep -rlsF -D skip --exclude-dir=image --exclude-dir=apt ${patterns} /var /etc /tmp /root`;
+    const found = await onAll(`echo '${derived[0]}' > /var/lib/planted; ${search}; rm /var/lib/planted`);
+    expect(found).toEqual(Array(3).fill('/var/lib/planted'));
     expect(await onAll(COPIES)).toEqual(['1', '1', '1']);
     expect(await filesWith(site.access.lab.store, [PIN])).toEqual(
       kind === 'hsm' ? [expect.stringMatching(/working\/keys\/seal-credentials-1/)] : [],
@@ -147,6 +150,8 @@ describe.runIf(HAS_RIG).each([
 
   test("disks open nothing with another server's device, and an operator's unseal repairs the copies", async () => {
     const all = await names();
+    const keysInMemory = () => onAll('find /run/quorate* -name keys.json');
+    expect(await keysInMemory()).toEqual(Array(3).fill(expect.stringMatching(/keys\.json$/)));
     const devices = await onAll(`systemctl stop test-tpm 2>/dev/null; tar -cz -C ${inside} . | base64 -w 0`);
     for (const [at, name] of all.entries()) {
       await site.rig.run(name, `rm -r ${inside}/*; echo ${devices[(at + 1) % 3]} | base64 -d | tar -xz -C ${inside}`);
@@ -157,7 +162,7 @@ describe.runIf(HAS_RIG).each([
       .poll(async () => (await problems()).filter(({ message }) => message.includes(why)), SOON)
       .toHaveLength(3);
     expect((await problems())[0]?.code).toBe('QRT-SEAL-KEY-NEEDED');
-    expect(await onAll('find /run/quorate* -name keys.json')).toEqual(['', '', '']);
+    expect(await keysInMemory()).toEqual(['', '', '']);
     await quorate('unseal');
     await healthy();
     await survivesPowerCut();
