@@ -62,11 +62,13 @@ describe.each(ENGINES)('a snapshot in escrow whose shares are with people, %s', 
       hasEnded = true;
     });
     const seen = new Set<string>();
+    const planted = path.join(lab.home, 'planted');
+    writeFileSync(planted, shares.join('\n'));
     while (!hasEnded) {
       for (const { commandLine, environment } of processesBelow(lab.folder)) seen.add(`${commandLine} ${environment}`);
       for (const share of shares) {
-        const found = await lab.run('grep', ['-rlF', '-f', '-', lab.store], { input: `${share}\n` });
-        expect(found.stdout).toBe('');
+        const found = await lab.run('grep', ['-rlF', '-f', '-', lab.store, planted], { input: `${share}\n` });
+        expect(found.stdout).toBe(planted);
       }
     }
     const { exitCode, stdout, text } = await running.ended;

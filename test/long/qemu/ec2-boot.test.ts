@@ -101,7 +101,8 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
   it('has the host name that DHCP gives it, and nothing that names its builder', async () => {
     expect(await node.machine.run('hostname')).toBe(node.hostName);
     const traces = `-e ${builder.hostName} -e ${builder.id} -e ${builder.machine.mac}`;
-    expect(await node.machine.run(`grep -rlF ${traces} /etc /root /home /var/lib /var/log`)).toBe('');
+    await node.machine.run(`echo ${builder.id} > /var/log/planted`);
+    expect(await node.machine.run(`grep -rlF ${traces} /etc /root /home /var/lib /var/log`)).toBe('/var/log/planted');
   });
 
   it("runs an engine that resolves a company's names with the resolver that DHCP names", async () => {

@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Lab } from '../../support/labs/lab.js';
@@ -134,8 +134,10 @@ describe.each(ENGINES)('secrets of %s from a snapshot', (engine) => {
     expect(unknown).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-SECRET-UNKNOWN') });
     expect(unknown.text).toContain(`Write ${MOUNT}/app/`);
     expect(existsSync(path.join(lab.store, 'drill'))).toBe(false);
+    const planted = path.join(lab.store, 'planted');
+    writeFileSync(planted, 'queue-canary');
     const found = await lab.run('grep', ['-rlE', 'first-canary|second-canary|queue-canary', lab.store]);
-    expect(found.stdout).toBe('');
+    expect(found.stdout).toBe(planted);
   });
 });
 

@@ -76,6 +76,7 @@ describe.runIf(HAS_RIG)('a cluster behind a virtual IP address', () => {
       .split('\n')
       .filter((line) => line.includes('"sys/mounts/') && line.includes('"update"'));
     expect(mounting.at(-1)).toContain(`"remote_address":"${rig.operator}"`);
+    expect((await execa('ssh-keyscan', ['-T', '30', own ?? ''])).stdout).toContain('ssh-');
     expect((await execa('ssh-keyscan', ['-T', '2', address], { reject: false })).stdout).toBe('');
   });
 

@@ -5,6 +5,9 @@ import { HAS_RIG } from '../../support/stock/rig.js';
 
 const timeout = 1_800_000;
 const OPENBAO = { ENGINE: 'openbao@2.7.2' };
+/** Lists the trial's processes and files. */
+const LEFT =
+  "pgrep -f 'agent/tria[l].cjs|cop[y].hcl'; find /var/lib/quorate-trial /run/quorate/trial 2>/dev/null; true";
 
 describe.runIf(HAS_RIG)(
   'a migration to OpenBao on whole machines, by an operator without a sandbox',
@@ -21,15 +24,17 @@ describe.runIf(HAS_RIG)(
 
     test('sends the current engine to the new machine, tries both there, and wipes it', async () => {
       await own.access.prepareMount(own.entry);
-      const text = await own.deploy(OPENBAO);
+      const onAll = async () => await Promise.all((await own.rig.list()).map(({ name }) => own.rig.run(name, LEFT)));
+      const [text] = await Promise.all([
+        own.deploy(OPENBAO),
+        expect.poll(onAll, { timeout, interval: 500 }).toContainEqual(expect.stringMatching(/^\d+\n.*vault\.db/s)),
+      ]);
       const [node] = (await own.healthy()).nodes;
       expect(node?.version).toBe('2.7.2');
       expect(text).toContain(`the trial runs on ${node?.id}, because it cannot run here`);
       expect(text).toContain(`copy vault 1.21.1 to ${node?.id}`);
       expect(text).toContain('openbao 2.7.2 is active on the copy');
-      const left =
-        "pgrep -f 'agent/tria[l].cjs|cop[y].hcl'; find /var/lib/quorate-trial /run/quorate/trial 2>/dev/null; true";
-      expect(await own.rig.run(own.nameOf(node?.id), left)).toBe('');
+      expect(await own.rig.run(own.nameOf(node?.id), LEFT)).toBe('');
     });
   },
 );

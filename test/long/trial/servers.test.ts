@@ -103,7 +103,8 @@ describe.runIf(HAS_RIG)('an upgrade of own servers by an operator without a sand
     const { store, working } = access.environment;
     const master = await masterKey(working, (await readPeerSeal(store)).fingerprint);
     const read = `pid=$(pgrep -f 'agent/tria[l].cjs') && test -e ${FILES}/copy/data/vault.db || exit 0
-cat /proc/$pid/root/keys/* ${FILES}/copy/copy.hcl /proc/$pid/environ`;
+cat /proc/$pid/root/keys/* ${FILES}/copy/copy.hcl /proc/$pid/environ
+echo; echo left:; ${LEFT}`;
     const given = await until('the copy runs', async () => (await onAll(read)) || { not: 'yet' }, timeout / 3).finally(
       () => {
         // Terraform and the provider have process groups of their own, and would finish the upgrade.
@@ -112,6 +113,7 @@ cat /proc/$pid/root/keys/* ${FILES}/copy/copy.hcl /proc/$pid/environ`;
     );
     await deploy.ended;
 
+    expect(given).toMatch(/^left:\n\d+\n.*vault\.db/ms);
     expect(given).toContain(master.keyOf(1).key);
     for (const form of ['base64', 'hex'] as const)
       expect(given).not.toContain(Buffer.from(master.bytes()).toString(form));

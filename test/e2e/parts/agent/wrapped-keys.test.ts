@@ -73,6 +73,7 @@ describe.runIf(HAS_HSM)('a node with an HSM', () => {
     }
     const keys = [1, 2, 3].map((generation) => MASTER.keyOf(generation).key);
     expect(await filesWith(node.home.root, keys)).toEqual([]);
+    expect(await filesWith(node.home.root, ['"wrapped"'])).toEqual([expect.stringContaining('wrapped-keys.json')]);
   });
 
   test('keeps its copy while the HSM is away, and unwraps it when the HSM is back', async () => {

@@ -97,6 +97,7 @@ for (const image of EVERYTHING ? WITH_CLOUD_INIT : (['debian-12'] as const)) {
       const user = await inside(unit, 'id -u; grep CapEff /proc/self/status');
       expect(user).toMatch(/^6[1-5]\d{3}\nCapEff:\t0+$/);
       const paths = [LAYOUT.home, LAYOUT.run, '/run/dbus', '/var/log', '/home/admin', '/dev/log', '/proc/1'];
+      expect((await run(`ls -dL ${paths.join(' ')}`)).split('\n')).toHaveLength(paths.length);
       expect(await inside(unit, `ls -dL /usr ${paths.join(' ')} 2>/dev/null`)).toBe('/usr');
       await unit.write('/keys/1', 'a key');
       expect(await inside(unit, 'stat -f -c %T /keys/1')).toBe('tmpfs');
