@@ -13,7 +13,7 @@ export type SettingsScope = 'all' | 'stack';
 /** Compares the engine's settings with the declared ones: once per operation, and again after a step wrote them. */
 export class SettingsCheck {
   #found: readonly string[] | null = null;
-  #awaitsImage = false;
+  #hasOldMembers = false;
 
   constructor(
     private readonly access: Pick<ClusterAccess, 'store' | 'signer' | 'logins'>,
@@ -43,13 +43,13 @@ export class SettingsCheck {
     this.#found = null;
   }
 
-  /** Settings that need the image's plugins are compared again when the last machine of another image has left. */
+  /** Compares again when the last old member has left: its renewal role can go, and the image's plugins can be used. */
   #noteMembers({ observed }: Look): void {
     const members = observed.cluster?.membership?.servers.map(({ id }) => id);
-    if (!this.spec.image_plugins || members === undefined) return;
-    const awaitsImage = !haveTheImage(this.spec, members);
-    if (this.#awaitsImage && !awaitsImage) this.forget();
-    this.#awaitsImage = awaitsImage;
+    if (members === undefined) return;
+    const hasOldMembers = !haveTheImage(this.spec, members);
+    if (this.#hasOldMembers && !hasOldMembers) this.forget();
+    this.#hasOldMembers = hasOldMembers;
   }
 
   async #look(address: string): Promise<readonly string[] | null> {

@@ -11,7 +11,7 @@ import {
   type Signer,
 } from '../../custody/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
-import { CERTIFICATE_MOUNT, RENEWAL_MOUNT } from '../../schema/index.js';
+import { CERTIFICATE_MOUNT, machineIdOf, nodeAt, RENEWAL_MOUNT } from '../../schema/index.js';
 import { type ClusterSpec, identityOf, membersOf } from '../spec/cluster-spec.js';
 import { policySetting } from './policies.js';
 import { roleSetting } from './roles.js';
@@ -56,10 +56,11 @@ const MANY_WRITES = { deadlineMs: 120_000 };
 
 /**
  * The issuer's key is in the engine's storage, so that anybody who had root on a node may have it. That is why the
- * issuer may sign only for the wanted nodes, lasts a year, and is replaced when the nodes change. Former issuers and
+ * issuer may sign only for members and wanted nodes, lasts a year, and is replaced when they change. Former issuers and
  * their keys are deleted, so that the next intruder does not find them.
  */
-function issuer({ name }: ClusterSpec, signer: Signer, authority: string, nodes: readonly EnrolledIdentity[]): Setting {
+function issuer(spec: ClusterSpec, signer: Signer, authority: string, wanted: readonly EnrolledIdentity[]): Setting {
+  const nodes = async (engine: EngineClient) => [...wanted, ...(await outgoingMembers(spec, engine))];
   return {
     what: `issuer ${RENEWAL_MOUNT}`,
     differs: async (engine) => {
@@ -68,7 +69,7 @@ function issuer({ name }: ClusterSpec, signer: Signer, authority: string, nodes:
       const certificate = new X509Certificate(present);
       const above = new X509Certificate(authority);
       if (!certificate.verify(above.publicKey)) return 'is under another CA';
-      if (!(await isBoundTo(present, namesOfAll(nodes)))) return 'is limited to another set of nodes';
+      if (!(await isBoundTo(present, namesOfAll(await nodes(engine))))) return 'is limited to another set of nodes';
       if ((await engine.list(`${RENEWAL_MOUNT}/keys`)).length > 1) return 'still has the keys of former issuers';
       const end = Date.parse(certificate.validTo);
       // An issuer cannot outlast a customer's own CA, and neither could a new one.
@@ -76,11 +77,11 @@ function issuer({ name }: ClusterSpec, signer: Signer, authority: string, nodes:
     },
     mend: async (engine) => {
       const made = await engine.write(`${RENEWAL_MOUNT}/issuers/generate/intermediate/internal`, {
-        common_name: `renewals of ${name}`,
+        common_name: `renewals of ${spec.name}`,
         key_type: 'ec',
         key_bits: 256,
       });
-      const signed = await signer.signIssuer(String(made.data?.['csr']), nodes);
+      const signed = await signer.signIssuer(String(made.data?.['csr']), await nodes(engine));
       const set = await engine.write(
         `${RENEWAL_MOUNT}/intermediate/set-signed`,
         { certificate: signed.certificate },
@@ -98,6 +99,24 @@ function issuer({ name }: ClusterSpec, signer: Signer, authority: string, nodes:
       }
     },
   };
+}
+
+/**
+ * Members that the stack no longer has, with the names that their roles allow. After a rollback or a held deploy they may
+ * serve for months. Members of an adopted cluster have no role.
+ */
+async function outgoingMembers(spec: ClusterSpec, engine: EngineClient): Promise<EnrolledIdentity[]> {
+  const wanted = membersOf(spec).map(({ machine_id }) => machine_id);
+  const outgoing = (await engine.raft.configuration()).filter(
+    ({ node_id }) => !wanted.includes(node_id) && machineIdOf(node_id) !== undefined,
+  );
+  const identities = outgoing.map(async ({ node_id: machine_id, address }) => {
+    const allowed = (await engine.read(`${RENEWAL_MOUNT}/roles/${machine_id}`))?.['allowed_domains'];
+    if (!Array.isArray(allowed)) return [];
+    const names = [...(spec.names ?? []), ...allowed.map(String)];
+    return [identityOf({ ...spec, names }, { machine_id, address: nodeAt(address) })];
+  });
+  return (await Promise.all(identities)).flat();
 }
 
 async function issuerOf(engine: EngineClient): Promise<string | null> {
@@ -128,11 +147,13 @@ function nodeSettings({ name, policy, login, signer }: Renewal): Setting[] {
   ];
 }
 
-/** Removes the renewals of nodes that are not wanted any more: they must not renew what lets them in. */
+/** Removes the renewals of nodes that are neither wanted nor members: they must not renew what lets them in. */
 function formerNodes(renewals: readonly Renewal[]): Setting {
   const former = async (engine: EngineClient) => {
     const wanted = renewals.map(({ name }) => name);
-    return (await engine.policies.list()).filter((name) => renewedBy(name) !== undefined && !wanted.includes(name));
+    const others = (await engine.policies.list()).filter((name) => renewedBy(name) && !wanted.includes(name));
+    const members = others.length === 0 ? [] : await engine.raft.configuration();
+    return others.filter((name) => members.every(({ node_id }) => node_id !== renewedBy(name)));
   };
   return {
     what: 'renewals',

@@ -28,6 +28,7 @@ import { wrappingProblems } from '../peer-seal/wrapping.js';
 import { decide, joiningProblem, noteObservation } from '../plan/index.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
+import { compareVersions } from '../versions.js';
 import { causeOf, withCause } from './cause.js';
 import {
   expiringCertificates,
@@ -65,7 +66,7 @@ export function statusOf(
   const report = {
     environment: spec.environment,
     cluster_id: look.observed.cluster?.clusterId ?? ('clusterId' in custody ? custody.clusterId : null),
-    engine: spec.engine,
+    engine: runningEngine(spec, look, voters),
     leader: look.observed.cluster?.active ?? null,
     voters: voters.length,
     quorum: quorumOf(voters.length),
@@ -120,6 +121,14 @@ export function statusOf(
   ]);
   if (problems.length === 0) problems.push(...unfinished(spec, look));
   return { ...report, healthy: problems.length === 0, problems };
+}
+
+/** What the leader runs, or else a voter. The stack's engine may be that of a deploy that was held or rolled back. */
+function runningEngine({ engine }: ClusterSpec, look: Look, voters: readonly string[]): ClusterSpec['engine'] {
+  const nodes = [leaderOf(look), ...look.nodes.filter(({ machine }) => voters.includes(machine.id))];
+  const running = nodes.map((node) => node?.status?.engine).find((one) => one?.version);
+  if (!running?.version || compareVersions(running.version, engine.version) === 0) return engine;
+  return { name: running.release?.name ?? engine.name, version: running.version };
 }
 
 function faultsOf(status: SeenNode['status']): readonly NodeFault[] {

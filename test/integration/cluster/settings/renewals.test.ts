@@ -108,6 +108,17 @@ describe.runIf(HAS_VAULT)('the issuer of a cluster on a real engine', () => {
     expect((await own.cert(CERTIFICATE_MOUNT).login('agent')).client_token).toBeTruthy();
   });
 
+  test('keeps renewing the certificate of a member that the stack no longer has, and of no other such node', async () => {
+    await keep(spec([MEMBER, ...FORMER]));
+    const replaced = spec(['a-2f000001']);
+    await keep(replaced);
+    expect(await keep(replaced)).toEqual([]);
+    expect((await root.list(`${RENEWAL_MOUNT}/roles`)).toSorted()).toEqual([MEMBER, 'a-2f000001']);
+    expect((await as(engine.node).cert(CERTIFICATE_MOUNT).login(`quorate-node-${MEMBER}`)).client_token).toBeTruthy();
+    const member = nodesOf(wanted).map((node) => ({ ...node, address: '127.64.202.2' }));
+    expect(await isBoundTo(await present(), namesOfAll([...member, ...nodesOf(replaced)]))).toBe(true);
+  });
+
   test('lets nobody log in after it was stolen, once the next rollout has dropped the nodes of its time', async () => {
     const stolen = await stolenIssuer(signer, nodesOf(spec(FORMER)));
     await keep(spec([MEMBER, ...FORMER]));

@@ -31,6 +31,12 @@ describe('the report of a healthy cluster', () => {
     });
   });
 
+  it('has the version that the voters run, not that of a deploy that failed', () => {
+    const failed = spec(THREE, { engine: { name: 'vault', version: '1.20.0' } });
+    for (const seen of [look(), look({}, { ...running(THREE), cluster: null })])
+      expect(statusOf(failed, seen, BALANCER).engine).toEqual({ name: 'vault', version: '1.21.1' });
+  });
+
   it('has exactly the fields that others script against', () => {
     expect(statusReport.strict().parse(report())).toEqual(report());
   });
