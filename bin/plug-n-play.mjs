@@ -11,8 +11,8 @@ if (process.versions.pnp) {
     QUORATE_APP_NODE_OPTIONS: NODE_OPTIONS,
   };
   const child = spawn(process.execPath, process.argv.slice(1), { stdio: 'inherit', env });
-  // Ctrl-C in a terminal also reaches the child: this process only has to stay and end with the child's code.
-  process.on('SIGINT', () => undefined).on('SIGTERM', (signal) => child.kill(signal));
+  // Ctrl-C in a terminal also reaches the child, which counts both as one.
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => child.kill(signal));
   const [code] = await once(child, 'close');
   process.exit(code ?? 1);
 }

@@ -203,7 +203,7 @@ function approvalOf({ env }: Shell, review: Review | null, asked: boolean): stri
 async function apply(shell: Shell, plan: StackPlan, quiet: boolean, approved?: string): Promise<Applied> {
   const view = await viewFor(shell, quiet);
   let told = false;
-  const applied = await applyPlan(
+  return await applyPlan(
     plan,
     view,
     () => {
@@ -212,9 +212,7 @@ async function apply(shell: Shell, plan: StackPlan, quiet: boolean, approved?: s
       told = true;
     },
     approved,
-  );
-  await view.close();
-  return applied;
+  ).finally(() => view.close());
 }
 
 async function viewFor(shell: Shell, quiet: boolean): Promise<ApplyView> {

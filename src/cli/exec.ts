@@ -9,6 +9,7 @@ import { processShell, type Shell } from '../lib/index.js';
 import { reasonOf } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { ending, withExitCodes } from './exit.js';
+import { forwardSignals } from './forward-signals.js';
 import { clientEntry, clientVariables, requestToken } from './login.js';
 
 /** Exit codes of our own, as `env` has them. */
@@ -58,18 +59,16 @@ async function exec(shell: Shell, name: string, [program = '', ...args]: readonl
   }
 }
 
-/** Runs a program on the terminal, and returns its exit code. */
+/** Runs a program on the terminal, and returns its exit code. @param stop sends it SIGTERM */
 export async function run(
   shell: Shell,
   file: string,
   args: readonly string[],
   env: NodeJS.ProcessEnv,
+  stop?: AbortSignal,
 ): Promise<number> {
   const child = spawn(file, args, { cwd: shell.cwd, env, stdio: 'inherit' });
-  // A terminal sends Ctrl-C to the command as well, and Terraform takes a second one as the order to stop at once.
-  const ignore = () => undefined;
-  const passOn = () => void child.kill('SIGTERM');
-  process.on('SIGINT', ignore).on('SIGTERM', passOn);
+  const endForwarding = forwardSignals(child, stop);
   try {
     const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals];
     return code ?? 128 + constants.signals[signal];
@@ -77,6 +76,6 @@ export async function run(
     shell.note(`${file} cannot be run: ${reasonOf(error)}`);
     return NOT_RUN;
   } finally {
-    process.off('SIGINT', ignore).off('SIGTERM', passOn);
+    endForwarding();
   }
 }

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { environmentOf, lastRefusal } from '../environment/index.js';
-import { drawsLists, processShell, type Shell } from '../lib/index.js';
+import { drawsLists, interruptible, processShell, type Shell } from '../lib/index.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { renderRefusal } from './render/status-text.js';
 import { type Ending, watchOperations } from './watch/follow.js';
@@ -17,24 +17,22 @@ export function watchCommand(shell: Shell = processShell): Command {
       ending(shell, EXIT.cannotTell, async () => {
         const environment = environmentOf(shell.cwd, name);
         const { store } = environment;
-        const stop = new AbortController();
-        const interrupt = () => stop.abort();
-        process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
         const view = await viewFor(shell);
         let last: Ending | undefined;
-        for await (const event of watchOperations(store, { keepGoing: follow, signal: stop.signal })) {
-          if (event.type === 'entry') view.entry(event.entry);
-          else {
-            view.ended(event.operation, event.ending);
-            last = event.ending;
+        const wasStopped = await interruptible(async (signal) => {
+          for await (const event of watchOperations(store, { keepGoing: follow, signal })) {
+            if (event.type === 'entry') view.entry(event.entry);
+            else {
+              view.ended(event.operation, event.ending);
+              last = event.ending;
+            }
           }
-        }
-        await view.close();
-        process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
-        if (last === undefined && !stop.signal.aborted)
+          return signal.aborted;
+        }).finally(() => view.close());
+        if (last === undefined && !wasStopped)
           shell.note(`${name}: no operation was recorded yet; --follow waits for one`);
         // The journal lacks refusals from before an operation began, and the fix for an operation that failed.
-        const refusal = stop.signal.aborted ? null : await lastRefusal(environment);
+        const refusal = wasStopped ? null : await lastRefusal(environment);
         if (refusal) shell.note(renderRefusal(refusal));
         return exitOf(last);
       }),

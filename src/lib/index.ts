@@ -15,7 +15,7 @@ export { runWithCodeCache } from './code-cache.js';
 export { textOf } from './decode-text.js';
 export { ignoreDotQuorate, ignoreInGit } from './git-ignore.js';
 export { type HttpRequest, httpRequest, httpText, httpTunnel } from './http.js';
-export { interruptible } from './interruptible.js';
+export { interruptible, SAME_SIGNAL_MS } from './interruptible.js';
 export { type FilePart, fromFirstLine, readLogFile } from './log-file.js';
 export { os } from './os/index.js';
 export { pathWithin } from './path-within.js';

@@ -26,6 +26,9 @@ const unsent = z.object({ schema: z.literal(1), replaces: z.array(z.string()), s
  */
 export class SharedState {
   readonly location: string;
+  readonly #loss = new AbortController();
+  /** Aborted with `QRT-LOCK-LOST` when another run may have the lock. Terraform never checks that, and has to be stopped. */
+  readonly lockLost = this.#loss.signal;
   #lock: OperationLock | undefined;
   #known: string[] = [];
   #hasBackup = false;
@@ -82,7 +85,7 @@ export class SharedState {
     ignoreDotQuorate(this.unsentFile);
     await writeFileAtomically(this.unsentFile, encodeJson(waiting), { mode: 0o600 });
     try {
-      // A lease runs out while the connection is down. If nobody has used that, the run continues.
+      // A lease runs out while the connection is down. If nobody has used that, the stopping run saves its work.
       if (this.#lock?.lost.aborted) await this.#acquire('terraform-apply');
       await this.#lock?.assertHeld();
       await this.#replace(state, this.#known);
@@ -126,6 +129,8 @@ export class SharedState {
 
   async #acquire(purpose: string): Promise<void> {
     this.#lock = await OperationLock.acquire(this.store, { operation: newOperationId(purpose), progress: this.note });
+    const { lost } = this.#lock;
+    lost.addEventListener('abort', () => this.#loss.abort(stopped(lost.reason)));
   }
 
   /** @throws StoreConflict when the stored state is none of `replaces` */
@@ -166,6 +171,15 @@ export class SharedState {
 
 function checksumOf(state: Uint8Array | undefined): string {
   return state ? hexSha256(state) : NONE;
+}
+
+function stopped(cause: unknown): QuorateError {
+  return new QuorateError(
+    'QRT-LOCK-LOST',
+    `Terraform was stopped, because ${reasonOf(cause)}`,
+    'When the state can be reached and nobody else works on it, run the command again from this directory.',
+    { cause },
+  );
 }
 
 function moved(location: string): QuorateError {

@@ -1,8 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+import { onExit } from 'signal-exit';
 
 /** A directory that only this user can open, for files with secrets. */
 export interface PrivateFolder {
@@ -16,20 +15,13 @@ export interface PrivateFolder {
  */
 export function privateFolder(name: string): PrivateFolder {
   const path = mkdtempSync(join(tmpdir(), `quorate-${name}-`));
-  const end = (signal: NodeJS.Signals) => {
-    if (process.listenerCount(signal) > open.size) return;
-    for (const one of [...open]) one();
-    process.kill(process.pid, signal);
-  };
+  const erase = () => rmSync(path, { recursive: true, force: true });
+  // execa and listr2 use this library too. It leaves a signal to any other listener, so a second mechanism that does
+  // the same would make both ignore it.
+  const forget = onExit(erase);
   const remove = () => {
-    rmSync(path, { recursive: true, force: true });
-    for (const signal of SIGNALS) process.off(signal, end);
-    open.delete(remove);
+    erase();
+    forget();
   };
-  open.add(remove);
-  for (const signal of SIGNALS) process.on(signal, end);
   return { path, remove };
 }
-
-/** Removes the directories that are in use. Each of them listens once for every signal. */
-const open = new Set<() => void>();

@@ -110,8 +110,6 @@ export async function showPlan(
     reject: false,
     stdin: 'ignore',
     maxBuffer: 520 * 1024 * 1024,
-    // Its listeners for signals would keep a private directory from being removed; this program ends by itself.
-    cleanup: false,
   });
   if (shown.exitCode === 0) return shown.stdout;
   if (shown.exitCode === undefined && shown.code === 'ENOENT')

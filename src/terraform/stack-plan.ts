@@ -164,6 +164,8 @@ async function planFolder(
       planned = await runTerraform(args, { folder, env });
     }
     if (planned.stateError) throw planningFailed(`planning ${stack.name} failed`, planned.stateError);
+    // The signal may have come too late to stop Terraform. No apply may follow it.
+    if (planned.interrupted && planned.succeeded) throw interrupted(stack.name);
     const halfMade = planned.succeeded || destroy ? [] : await taintedIn(stack, planned.output);
     if (isWhole && (await keepWhole(stack, halfMade, isWhole))) {
       note?.(
@@ -222,6 +224,11 @@ async function initialize({ name, folder }: SynthesisedStack): Promise<void> {
     run = await runTerraform([...args, '-upgrade'], { folder });
   }
   if (!run.succeeded) throw planningFailed(`initializing ${name} in ${folder} failed`, run.stateError ?? run.output);
+  if (run.interrupted) throw interrupted(name);
+}
+
+function interrupted(name: string): Error {
+  return planningFailed(`planning ${name} was interrupted`, '', 'Nothing was changed.');
 }
 
 function skipsRefresh(env: NodeJS.ProcessEnv): boolean {

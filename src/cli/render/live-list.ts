@@ -1,6 +1,7 @@
 import { Listr, type ListrTask } from 'listr2';
 
 interface Running {
+  readonly key: string;
   readonly title: string;
   readonly outcome: Promise<string>;
   readonly resolve: (detail: string) => void;
@@ -17,37 +18,36 @@ const OUTPUT_LINES = 8;
  * nobody knows in advance how many steps there will be.
  */
 export class LiveList {
-  private readonly running = new Map<string, Running>();
+  /** Keys can repeat: Terraform destroys all deposed objects of a resource under one address, at the same time. */
+  private readonly running: Running[] = [];
   private waiting: Running[] = [];
   private drawing: Promise<void> = Promise.resolve();
 
   start(key: string, title: string): void {
     const { promise, resolve, reject } = deferred<string>();
-    const step: Running = { title, outcome: promise, resolve, reject, output: () => undefined };
-    this.running.set(key, step);
+    const step: Running = { key, title, outcome: promise, resolve, reject, output: () => undefined };
+    this.running.push(step);
     this.waiting.push(step);
     if (this.waiting.length === 1) this.afterwards(() => this.draw());
   }
 
   /** Shows a line about what a running step is doing. */
   detail(key: string, line: string): void {
-    this.running.get(key)?.output(line);
+    this.running.find((step) => step.key === key)?.output(line);
   }
 
   finish(key: string, detail: string): void {
-    this.running.get(key)?.resolve(detail);
-    this.running.delete(key);
+    this.take(key)?.resolve(detail);
   }
 
   /** @param why - text that replaces the step's title */
   fail(key: string, why: string): void {
-    this.running.get(key)?.reject(new Error(why));
-    this.running.delete(key);
+    this.take(key)?.reject(new Error(why));
   }
 
   /** Fails every step that has not ended. */
   failRest(why: string): void {
-    for (const [key, { title }] of this.running) this.fail(key, `${title}: ${why}`);
+    for (const { title, reject } of this.running.splice(0)) reject(new Error(`${title}: ${why}`));
   }
 
   /** Runs some work after the current list and before the next one. */
@@ -59,6 +59,12 @@ export class LiveList {
   async close(why: string): Promise<void> {
     this.failRest(why);
     await this.drawing;
+  }
+
+  /** Removes the oldest running step with this key. */
+  private take(key: string): Running | undefined {
+    const index = this.running.findIndex((step) => step.key === key);
+    return index < 0 ? undefined : this.running.splice(index, 1)[0];
   }
 
   /** Draws one list of all steps that have started since the previous list. */

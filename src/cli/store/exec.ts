@@ -17,7 +17,7 @@ export function storeExecCommand(shell: Shell): Command {
     .action((name: string, words: string[]) => ending(shell, FAILED, () => exec(shell, name, words)));
   return withExitCodes(command, {
     0: 'or any other: the exit code of the command',
-    [FAILED]: 'the state cannot be served',
+    [FAILED]: 'the state cannot be served, or its lock was lost',
     [NOT_RUN]: 'the command cannot be run',
   });
 }
@@ -30,8 +30,9 @@ async function exec(shell: Shell, given: string, [program = '', ...args]: readon
   // On a terminal, `ssh` can ask for a passphrase only before the command has it.
   if (shell.interactive) await state.read();
   const backend = await serveState(state);
-  const code = await run(shell, program, args, { ...shell.env, ...backend.variables });
+  const code = await run(shell, program, args, { ...shell.env, ...backend.variables }, state.lockLost);
   const failure = await backend.close();
+  if (state.lockLost.aborted) printError(state.lockLost.reason, shell.note);
   if (failure !== undefined) printError(failure, shell.note);
-  return code;
+  return state.lockLost.aborted && code === 0 ? FAILED : code;
 }
