@@ -48,6 +48,13 @@ describe('the approved upgrade', () => {
     expect(after.nodes.filter(({ id }) => old.has(id))).toEqual([]);
   });
 
+  test('removes the renewal roles of the old nodes only after they have left', async () => {
+    const roles = await (await access.admin(await access.balancer())).list('quorate-pki/roles');
+    expect(roles.toSorted()).toEqual(after.nodes.map(({ id }) => id).toSorted());
+    const beforeCleanup = applied.text.slice(0, Math.max(0, applied.text.indexOf('renewals are there for')));
+    for (const { id } of before.nodes) expect(beforeCleanup).toContain(`remove ${id}`);
+  });
+
   test('loses no acknowledged write, and never leaves fewer than three live voters', async ({ annotate }) => {
     await annotate(`longest write gap ${Math.round(writes.longestGap)} ms`);
     expect(writes.acknowledged.length).toBeGreaterThan(50);
