@@ -6,7 +6,7 @@ import packageJson from '../../../package.json' with { type: 'json' };
 export const build = z.object({ version: z.string(), agent_revision: z.number() });
 export type Build = z.infer<typeof build>;
 
-/** Raise `agent_revision` with every change of the agent or the templates. `e2e/bundle` checks that. */
+/** Raise `agent_revision` with every change of the agent or the templates. */
 export const THIS_BUILD: Build = { version: packageJson.version, agent_revision: 1 };
 
 /** Whether `one` has an older version or an older agent than `other`. */
