@@ -43,7 +43,9 @@ import { proxyVariables, useProxy } from './proxy.js';
 import { GivenShares } from './seal/given-shares.js';
 import { renewMinter, unsealServer } from './seal/transit.js';
 import { keepCopying } from './snapshots/keep-copying.js';
+import { keepReplicating } from './snapshots/keep-replicating.js';
 import { keepTaking } from './snapshots/keep-taking.js';
+import { Replicas } from './snapshots/replicas.js';
 import { AgentMemory, inForce, signatureOf } from './state.js';
 import { boot } from './verbs/lifecycle.js';
 import { removeLeftoverTrial, trialSocket } from './verbs/trial.js';
@@ -95,6 +97,7 @@ async function main({ home, layout }: Station): Promise<void> {
     engine: new OwnEngine(home, identity),
     version: manifest.digest.slice(7, 19),
     snapshots: null,
+    replicas: new Replicas(home),
     changes: new Serializer(),
     faults,
     copying: new Serializer(),
@@ -108,6 +111,8 @@ async function main({ home, layout }: Station): Promise<void> {
   ensureKeys(home, identity.machine_id);
   ensureOperators(home, identity);
   await followAdmission(node);
+  // Machines that are processes share one directory of snapshots.
+  const replicates = layout !== undefined;
   const ports = new PeerPorts(node);
   peerKeys.onArrival = () => ports.open();
   const { socket, showCertificate } = await serve(node, ports, layout && join(layout.run, AGENT_SOCKET));
@@ -134,6 +139,7 @@ async function main({ home, layout }: Station): Promise<void> {
     });
     keepTaking(node);
     keepCopying(node);
+    if (replicates) keepReplicating(node, ports);
   }
 }
 

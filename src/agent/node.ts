@@ -21,6 +21,7 @@ import type { HeldKeys } from './peers/held-keys.js';
 import type { GivenShares } from './seal/given-shares.js';
 import { sealKeys } from './seal/keys.js';
 import { sealToken } from './seal/token.js';
+import type { Replicas } from './snapshots/replicas.js';
 import { type AgentMemory, inForce } from './state.js';
 import type { NodeFaults } from './watch/faults.js';
 
@@ -41,6 +42,8 @@ export interface Node {
   snapshots: SnapshotState | null;
   /** The newest snapshot on this disk, while this node does not lead. */
   keptSnapshot?: AgentStatus['kept_snapshot'];
+  readonly replicas: Replicas;
+  unreplicated?: AgentStatus['unreplicated_snapshots'];
   /** Runs whatever starts, stops or changes the engine, one at a time. */
   readonly changes: Serializer;
   readonly faults: NodeFaults;

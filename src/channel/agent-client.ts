@@ -22,8 +22,11 @@ import {
   pluginList,
   QuorateError,
   type RecoveryMode,
+  type ReplicateRequest,
   type RestoreRequest,
+  type SnapshotList,
   type SnapshotManifest,
+  type SnapshotOffer,
   type SnapshotOrder,
   snapshotList,
   snapshotManifest,
@@ -50,6 +53,8 @@ const PIECE_TIMEOUT_MS = 30_000;
 const TRANSFER_TIMEOUT_MS = 60 * 60_000;
 /** The agent waits 10 s for its engine's answer, and 5 s each for Vault 2 to open and to close its endpoints. */
 const CEREMONY_TIMEOUT_MS = 25_000;
+/** In base64 this stays below the largest request that an agent accepts. */
+const UPLOAD_BYTES = 512 * 1024;
 const NO_SUCH_VERB = 404;
 
 /** The verbs of one node's agent, typed. An agent's refusal arrives as the `QuorateError` that it threw. */
@@ -193,9 +198,41 @@ export class AgentClient {
   }
 
   /** The snapshots on the node's disk, newest first. An agent of an earlier version cannot list them: then none. */
-  async snapshots(): Promise<readonly SnapshotManifest[]> {
+  async snapshotList(): Promise<SnapshotList> {
     const known = await this.callIfKnown({ method: 'GET', path: '/v1/snapshots' });
-    return known === null ? [] : snapshotList.parse(known.answer).snapshots;
+    return known === null ? { snapshots: [] } : snapshotList.parse(known.answer);
+  }
+
+  /** Lets another node download one snapshot from this one. */
+  async offerSnapshot(body: SnapshotOffer): Promise<void> {
+    await this.call({ method: 'POST', path: '/v1/snapshots/offer', body });
+  }
+
+  /** Has the node download a snapshot. @throws QuorateError `QRT-SNAPSHOT-NO-SPACE`, or what is wrong with it */
+  async replicateSnapshot(body: ReplicateRequest, signal?: AbortSignal): Promise<void> {
+    await this.call({ method: 'POST', path: '/v1/snapshots/replicate', body, timeoutMs: TRANSFER_TIMEOUT_MS, signal });
+  }
+
+  /** Sends a snapshot to the node's disk. @throws QuorateError `QRT-SNAPSHOT-NO-SPACE`, or what is wrong with it */
+  async uploadSnapshot(
+    manifest: SnapshotManifest,
+    archive: AsyncIterable<Buffer>,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    let offset = 0;
+    for await (const chunk of archive) {
+      for (let start = 0; start < chunk.byteLength; start += UPLOAD_BYTES) {
+        const body = { manifest, offset: offset + start, data: chunk.toString('base64', start, start + UPLOAD_BYTES) };
+        await this.call({ method: 'PUT', path: '/v1/snapshots/piece', body, timeoutMs: VERIFY_TIMEOUT_MS, signal });
+      }
+      offset += chunk.byteLength;
+    }
+    if (offset < manifest.size) throw new Error(`snapshot ${manifest.id} has ${offset} of ${manifest.size} bytes`);
+  }
+
+  /** Deletes a snapshot on the node's disk. */
+  async deleteSnapshot(id: string): Promise<void> {
+    await this.call({ method: 'POST', path: '/v1/snapshots/delete', body: { id }, timeoutMs: TRANSFER_TIMEOUT_MS });
   }
 
   /** Makes the node check a whole snapshot on its disk. @throws QuorateError that shows what is wrong with it */

@@ -54,7 +54,7 @@ function takeCommand(shell: Shell): Command {
     runDayTwo(shell, name, options, {
       kind: 'snapshot',
       prepare: () => takeSnapshotJob(options.reason),
-      render: renderSnapshot,
+      render: (manifest) => renderSnapshot(manifest),
     }),
   );
 }
@@ -179,7 +179,7 @@ function listCommand(shell: Shell): Command {
   return reading(shell, command, async (access, { json }) => {
     const { kept, silent } = await storedSnapshots(access);
     tellOfSilent(shell, silent);
-    const listed = kept.map(({ manifest, machine }) => ({ ...manifest, machine }));
+    const listed = kept.map(({ manifest, ...where }) => ({ ...manifest, ...where }));
     shell.print(json ? JSON.stringify(listed, null, 2) : renderKept(kept, paintFor(shell.interactive, shell.env)));
     return EXIT.done;
   });
@@ -189,8 +189,8 @@ function listCommand(shell: Shell): Command {
 function inspectCommand(shell: Shell): Command {
   const command = new Command('inspect').description('show the details of a snapshot, and verify it');
   return reading(shell, command, async (access, { json }, id = 'latest') => {
-    const { manifest, machine } = await readStored(access, id, (found) => verifyStored(access, found));
-    shell.print(json ? JSON.stringify({ ...manifest, machine }, null, 2) : renderSnapshot(manifest, machine));
+    const { manifest, ...where } = await readStored(access, id, (found) => verifyStored(access, found));
+    shell.print(json ? JSON.stringify({ ...manifest, ...where }, null, 2) : renderSnapshot(manifest, where.machines));
     return EXIT.done;
   }).argument('<snapshot>', WHICH);
 }

@@ -82,6 +82,10 @@ export { restoreSnapshot } from './restore/restore-snapshot.js';
 export { sendAhead, upload } from './restore/upload.js';
 export { SettingsCheck, type SettingsScope } from './settings/check.js';
 export { compareSettings, keepSettings, refused } from './settings/reconcile.js';
+export { holdersAmong, manifestsOn, snapshotDisks } from './snapshots/disks.js';
+export { deleteFrom } from './snapshots/hand-over.js';
+export { saveLastCopies } from './snapshots/last-copy.js';
+export { collectSnapshots } from './snapshots/share.js';
 export {
   copyStored,
   ensureLocal,
@@ -124,7 +128,7 @@ export {
 export { correctSettings } from './steps/keep-settings.js';
 export { listAs, remove, stepDown } from './steps/membership.js';
 export { revokeForGood, setUp } from './steps/secure.js';
-export { SNAPSHOT_MS, snapshot, untilIntact } from './steps/snapshot.js';
+export { localSnapshot, SNAPSHOT_MS, snapshot, untilIntact } from './steps/snapshot.js';
 export { assertSecretsSaved } from './steps/unsaved-secrets.js';
 export { unseal } from './steps/unseal.js';
 export { compareVersions, judgePair } from './versions.js';

@@ -1,6 +1,7 @@
 import type { AgentClient } from '../channel/index.js';
-import { type ClusterPlatform, type MachineView, readSpec } from '../cluster/index.js';
-import { onCode } from '../schema/index.js';
+import { type ClusterPlatform, FactsStore, type MachineView, readSpec, saveLastCopies } from '../cluster/index.js';
+import { inTurn, waitUntil } from '../lib/index.js';
+import { onCode, slownessOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
 import { sealTokenFor } from './seal-server.js';
 import { copiesOf } from './snapshot-copies.js';
@@ -35,24 +36,56 @@ export function clusterPlatform(environment: Environment, slowness?: number): Cl
   };
 }
 
+/** How long a machine that does not answer is asked again: a busy one misses probes. */
+const PATIENCE = { deadlineMs: 20_000, intervalMs: 500 };
+
+interface DrainOptions {
+  readonly signal?: AbortSignal;
+  readonly progress?: (line: string) => void;
+}
+
 /**
  * Saves what exists only on this machine before it is destroyed: stops its engine and ships the rest of its audit log,
- * and copies snapshots that have no copy yet. Does nothing where the stack ships neither, or when the machine is not
- * running: what it had not shipped is then lost with its disk.
+ * and copies its snapshots to object storage or to the members (law 18). Does nothing for a machine that is not
+ * running: what it had not shipped or replicated is lost with its disk.
  *
- * @throws QuorateError `QRT-AUDIT-UNSHIPPED` or `QRT-SNAPSHOT-STORAGE`
+ * @throws QuorateError `QRT-AUDIT-UNSHIPPED`, `QRT-SNAPSHOT-STORAGE` or `QRT-SNAPSHOT-LAST-COPY`
  */
-export async function drain(environment: Environment, machineId: string): Promise<void> {
+export async function drain(environment: Environment, machineId: string, options: DrainOptions = {}): Promise<void> {
   const spec = await readSpec(environment.store);
-  const [ships, copies] = [spec?.audit != null, spec?.snapshots?.storage != null];
-  if (!(ships || copies) || (await (await environment.site()).state(machineId)) !== 'running') return;
+  if (!spec) return;
+  const [ships, copies] = [spec.audit !== null, spec.snapshots?.storage != null];
+  const listed = (await (await environment.site()).machines()).find(({ id }) => id === machineId);
+  if (!(ships || copies || listed?.ownDisk)) return;
+  if (!(await isRunning(environment, machineId, listed?.claimed === true, options))) return;
   const agent = await metAgent(environment, machineId);
   if (agent === null) return;
   if (ships) {
     await agent.leave();
     await agent.drainAudit();
   }
-  if (copies) await agent.drainSnapshots();
+  if (copies) return await agent.drainSnapshots();
+  if (!listed?.ownDisk) return;
+  const { name, store, snapshots } = environment;
+  const access = { store, snapshots, platform: clusterPlatform(environment, slownessOf(spec.settings)) };
+  // Terraform destroys machines in parallel, and they have the same snapshots.
+  await inTurn(`snapshots of ${name}`, () => saveLastCopies(access, spec, listed, { ...PATIENCE, ...options }));
+}
+
+/** @param isEnrolled only such a machine can have anything that is worth waiting for */
+async function isRunning(
+  environment: Environment,
+  id: string,
+  isEnrolled: boolean,
+  { signal }: DrainOptions,
+): Promise<boolean> {
+  const site = await environment.site();
+  const isExpected = isEnrolled && !(await new FactsStore(environment.store).read()).declaredLost.includes(id);
+  const probe = async () => {
+    const state = await site.state(id);
+    return state === 'unknown' && isExpected ? undefined : state === 'running';
+  };
+  return (await waitUntil(probe, { ...PATIENCE, signal })) === true;
 }
 
 /** Null when no deploy has recorded the machine's host key yet: nothing was sent to it, so its engine has never run. */

@@ -39,7 +39,7 @@ export async function replaceInTurn(environment: Environment, wanted: ClusterSpe
       spec = { ...spec, allow_unknown_version_pair: true };
     }
     const isDone = (seen: Look) => serves(seen, next.machine_id) && serversOf(seen, next.slot).length === 1;
-    await convergeCluster(environment, spec, work.signal, work.progress, isDone);
+    await convergeCluster(environment, spec, work.signal, work.progress, { until: isDone });
   }
 }
 
@@ -64,10 +64,10 @@ async function takeAddress(environment: Environment, spec: ClusterSpec, next: Me
   if (holder) {
     // Up to there a rollout checks the versions, takes its snapshot, and tries a version that is unknown.
     const needsIt = (_: Look, step: Step) => step.type === 'wait' && step.nodes.includes(id);
-    await convergeCluster(environment, spec, work.signal, work.progress, needsIt);
+    await convergeCluster(environment, spec, work.signal, work.progress, { until: needsIt });
     await runOperation(environment, spec, 'deploy', vacateJob(holder.id, address), work);
     await assertMayStop(environment, holder.id);
-    await drain(environment, holder.id);
+    await drain(environment, holder.id, work);
     await site.sweep(holder.id);
   }
   await site.hosting?.start(id, work.signal);

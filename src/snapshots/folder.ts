@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
-import { link, mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { appendFile, link, mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -21,6 +21,7 @@ import { missing, verifyStored } from './verify/stored.js';
 const HELD_MS = 24 * 3_600_000;
 
 const DRAFT = '.draft-';
+const REPLICA = '.replica';
 
 /** Snapshots of one environment on disk: an archive and its manifest each. A broken one is never listed. */
 export class SnapshotFolder {
@@ -32,15 +33,15 @@ export class SnapshotFolder {
    * @throws QuorateError `QRT-SNAPSHOT-BROKEN` or `QRT-SNAPSHOT-BACKWARDS`; nothing is kept then.
    */
   async keep(archive: Readable, origin: SnapshotOrigin): Promise<SnapshotManifest> {
-    await mkdir(this.folder, { recursive: true, mode: 0o700 });
-    ignoreDotQuorate(this.folder);
-    await this.#sweepDrafts();
+    await this.#prepare();
     // Read before the archive comes: a snapshot that somebody else takes meanwhile may end at a higher index than this
     // one.
     const begun = await readFile(this.beginning(), 'utf8').catch(() => '');
-    const newest = (await this.list()).find(
-      (one) => isOrdinary(one) && one.cluster_id === origin.cluster_id && one.taken > begun,
-    );
+    // A replica may be from before a restore that this disk has not seen.
+    const names = new Set(await readdir(this.folder));
+    const newest = (await this.list())
+      .filter(({ id }) => !names.has(`${id}${REPLICA}`))
+      .find((one) => isOrdinary(one) && one.cluster_id === origin.cluster_id && one.taken > begun);
     const draft = isOrdinary(origin) ? this.draft() : this.escrowDraft;
     try {
       const { index, term, shares, size, sha256, unreadable } = await receive(archive, draft);
@@ -114,13 +115,48 @@ export class SnapshotFolder {
     const draft = this.draft();
     try {
       await pipeline(archive, createWriteStream(draft, { mode: 0o600, flush: true }));
-      await verifyStored(draft, manifest);
-      await rename(draft, this.archiveOf(manifest.id));
-      if (hold) await this.hold(manifest);
-      await writeFileAtomically(this.manifestOf(manifest.id), encode(manifest));
+      await this.#publish(draft, manifest, { hold });
     } finally {
       await rm(draft, { force: true });
     }
+  }
+
+  /** Like {@link adopt}, on a node: the disk is synced as the archive arrives, and the snapshot is marked as a replica. */
+  async addReplica(manifest: SnapshotManifest, archive: Readable): Promise<void> {
+    await this.#prepare();
+    const draft = this.draft();
+    try {
+      await receive(archive, draft);
+      await this.#publish(draft, manifest, { replica: true });
+    } finally {
+      await rm(draft, { force: true });
+    }
+  }
+
+  /** Like {@link addReplica}, for an archive that arrives in pieces. @param offset bytes; 0 begins again */
+  async addReplicaPiece(manifest: SnapshotManifest, offset: number, piece: Buffer): Promise<void> {
+    if (offset === 0) await this.#prepare();
+    const draft = join(this.folder, `${DRAFT}${manifest.id}`);
+    await appendFile(draft, piece, { flag: offset === 0 ? 'w' : 'a', mode: 0o600, flush: true });
+    if (offset + piece.byteLength < manifest.size) return;
+    await this.#publish(draft, manifest, { replica: true }).finally(() => rm(draft, { force: true }));
+  }
+
+  async #publish(draft: string, manifest: SnapshotManifest, { hold = false, replica = false }): Promise<void> {
+    await verifyStored(draft, manifest);
+    await rename(draft, this.archiveOf(manifest.id));
+    if (hold) await this.hold(manifest);
+    if (replica) await writeFileAtomically(this.replicaMarkOf(manifest.id), '');
+    await writeFileAtomically(this.manifestOf(manifest.id), encode(manifest));
+  }
+
+  async has(id: string): Promise<boolean> {
+    return (await this.read(id)) !== undefined;
+  }
+
+  /** Whether a node got this snapshot from another node, or from a workstation. */
+  async isReplica(id: string): Promise<boolean> {
+    return (await stat(this.replicaMarkOf(id)).catch(() => null)) !== null;
   }
 
   /** Whether a copy is known to be in this place. */
@@ -161,6 +197,7 @@ export class SnapshotFolder {
     await rm(this.manifestOf(id), { force: true });
     await rm(this.archiveOf(id), { force: true });
     await rm(this.markOf(id), { force: true });
+    await rm(this.replicaMarkOf(id), { force: true });
     await rm(this.holdOf(id), { force: true });
   }
 
@@ -189,6 +226,10 @@ export class SnapshotFolder {
     return join(this.folder, `${id}.held`);
   }
 
+  private replicaMarkOf(id: string): string {
+    return join(this.folder, `${id}${REPLICA}`);
+  }
+
   private markOf(id: string): string {
     return join(this.folder, `${id}.copied`);
   }
@@ -214,8 +255,10 @@ export class SnapshotFolder {
     return join(this.folder, `${DRAFT}${randomUUID()}`);
   }
 
-  /** Deletes what killed runs have left: no archive takes that long to arrive. */
-  async #sweepDrafts(): Promise<void> {
+  /** Creates the directory, and deletes what killed runs have left: no archive takes that long to arrive. */
+  async #prepare(): Promise<void> {
+    await mkdir(this.folder, { recursive: true, mode: 0o700 });
+    ignoreDotQuorate(this.folder);
     const names = (await readdir(this.folder)).filter((name) => name.startsWith(DRAFT));
     for (const file of names.map((name) => join(this.folder, name))) {
       const { mtimeMs = Date.now() } = (await stat(file).catch(() => null)) ?? {};

@@ -8,6 +8,7 @@ import { isOrdinary, superfluous } from './retention.js';
  * The newest one always stays, and so do those in escrow and those that somebody reads.
  *
  * @param lacksRoom asked again after every deletion
+ * @param isSpared further ones that stay. @default none
  * @returns ids of the deleted ones
  */
 export async function freeSpace(
@@ -15,6 +16,7 @@ export async function freeSpace(
   retention: Retention,
   now: number,
   lacksRoom: () => Promise<boolean>,
+  isSpared: (id: string) => boolean = () => false,
 ): Promise<readonly string[]> {
   if (!(await lacksRoom())) return [];
   const all = await folder.list();
@@ -25,7 +27,7 @@ export async function freeSpace(
   );
   const deleted: string[] = [];
   for (const { id } of ranked.sort((a, b) => a.rank - b.rank || (a.id < b.id ? -1 : 1))) {
-    if (await folder.isHeld(id, now)) continue;
+    if (isSpared(id) || (await folder.isHeld(id, now))) continue;
     await folder.remove(id);
     deleted.push(id);
     if (!(await lacksRoom())) break;

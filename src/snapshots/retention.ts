@@ -38,6 +38,18 @@ export function superfluous<T extends Dated>(snapshots: readonly T[], retention:
   return newestFirst.filter((one) => !kept.has(one) && (isReplaced(one) || Date.parse(one.taken) < horizon));
 }
 
+/**
+ * The snapshots that must not be lost, newest first and each once. Escrow snapshots are never stored on nodes.
+ *
+ * @param retention null keeps all
+ * @param now milliseconds since the epoch
+ */
+export function retained<T extends Dated>(snapshots: readonly T[], retention: Retention | null, now: number): T[] {
+  const distinct = [...new Map(snapshots.filter(isOrdinary).map((one) => [one.id, one])).values()];
+  const expired = new Set(retention === null ? [] : superfluous(distinct, retention, now));
+  return distinct.filter((one) => !expired.has(one)).sort((a, b) => (a.id < b.id ? 1 : -1));
+}
+
 /** The newest snapshot of each period, for the newest `count` periods that have any. */
 function newestOfEach<T extends Dated>(newestFirst: readonly T[], period: number, count: number): T[] {
   const periods = new Map<number, T>();

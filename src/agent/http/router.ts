@@ -1,10 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { pipeline, Readable } from 'node:stream';
 import { ZodError } from 'zod';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 
 /**
- * One verb of the API with its handler. The result is sent as JSON; undefined becomes an empty 204. `gone` fires when
- * nobody waits for the answer any more.
+ * One verb of the API with its handler. The result is sent as JSON, unless it is a stream; undefined becomes an empty
+ * 204. `gone` fires when nobody waits for the answer any more.
  */
 export interface Route {
   readonly method: string;
@@ -37,7 +38,8 @@ export async function dispatch(
     const route = routes.find((each) => each.method === request.method && each.path === url.pathname);
     if (!route) return send(response, 404, { message: `no verb ${request.method} ${url.pathname}` });
     const answer = await route.answer(await readBody(request), url.searchParams, gone.signal);
-    send(response, answer === undefined ? 204 : 200, answer);
+    if (answer instanceof Readable) pipeline(answer, response, () => undefined);
+    else send(response, answer === undefined ? 204 : 200, answer);
   } catch (error) {
     send(response, statusOf(error), describe(error));
   }

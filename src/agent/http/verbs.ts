@@ -10,8 +10,10 @@ import {
   peerKeys,
   QuorateError,
   recoveryRequest,
+  replicateRequest,
   restoreRequest,
   snapshotManifest,
+  snapshotOffer,
   snapshotOrder,
   snapshotPieceRequest,
   snapshotRequest,
@@ -20,6 +22,7 @@ import {
   transitTokenRequest,
   trialRequest,
   unsealRequest,
+  uploadedPiece,
 } from '../../schema/index.js';
 import { builtInPlugins } from '../engine/plugins.js';
 import { followAdmission, whileAside } from '../entry/virtual-ip.js';
@@ -29,6 +32,7 @@ import { writeOperators } from '../operators.js';
 import { takeKeys } from '../peers/take-keys.js';
 import { prepareTransit, transitToken } from '../seal/transit.js';
 import { exchangedSnapshots } from '../snapshots/exchange.js';
+import { replicate } from '../snapshots/keep-replicating.js';
 import { drainSnapshots, servedSnapshots } from '../snapshots/serve.js';
 import { ceremony } from '../verbs/ceremony.js';
 import { configure, enrol } from '../verbs/configure.js';
@@ -173,6 +177,10 @@ function snapshotVerbs(node: Node): Route[] {
         return snapshots.piece(id, offset);
       },
     },
+    { method: 'PUT', path: `${path}/piece`, answer: (body) => node.replicas.addPiece(uploadedPiece.parse(body)) },
+    { method: 'POST', path: `${path}/offer`, answer: (body) => node.replicas.offer(snapshotOffer.parse(body)) },
+    { method: 'POST', path: `${path}/replicate`, answer: (body) => replicate(node, replicateRequest.parse(body)) },
+    { method: 'POST', path: `${path}/delete`, answer: (body) => node.replicas.delete(snapshotRequest.parse(body).id) },
     { method: 'POST', path: `${path}/take`, answer: (body) => exchanged.take(snapshotOrder.parse(body)) },
     { method: 'POST', path: `${path}/fetch`, answer: (body) => exchanged.fetch(snapshotManifest.parse(body)) },
     {

@@ -1,6 +1,7 @@
+import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
-import { httpRequest } from '../../lib/index.js';
+import { type HttpRequest, httpRequest } from '../../lib/index.js';
 import {
   deployCommand,
   ipOf,
@@ -12,10 +13,11 @@ import {
   reasonOf,
 } from '../../schema/index.js';
 import { assertHasKeys, briefly, type Node } from '../node.js';
-import { KEYS_VERB, peerTls } from './peer-server.js';
+import { IDLE_MS, KEYS_VERB, peerTls } from './peer-server.js';
 
 /** The other node may ask its engine first, for up to three seconds. */
 const ANSWER_MS = 5_000;
+const NOT_UNDERSTOOD = 'its answer was not understood';
 const refusal = z.object({ message: z.string() });
 
 /** What the other members have answered. */
@@ -37,23 +39,46 @@ export async function askPeers(node: Node): Promise<Answers> {
   };
 }
 
-async function ask(node: Node, { id, address }: Peer): Promise<PeerKeysReply> {
+async function ask(node: Node, peer: Peer): Promise<PeerKeysReply> {
+  const body = JSON.stringify({ revision: node.peerKeys.held?.state.revision ?? null });
+  const { data } = peerKeysReply.safeParse(
+    await bodyOf(await requestPeer(node, peer, { ...KEYS_VERB, body }, ANSWER_MS)),
+  );
+  if (data) return data;
+  throw new Error(NOT_UNDERSTOOD);
+}
+
+/**
+ * Sends a request to another node's agent. The caller reads the response.
+ *
+ * @param deadlineMs for the whole response
+ * @throws Error with that agent's message if it refuses
+ */
+export async function requestPeer(
+  node: Node,
+  { id, address }: Peer,
+  request: Pick<HttpRequest, 'method' | 'path' | 'body'>,
+  deadlineMs: number,
+): Promise<IncomingMessage> {
   const response = await httpRequest({
     protocol: 'https:',
-    ...KEYS_VERB,
+    ...request,
     ...peerTls(node),
     ...listenerOf(address, 'peers'),
     servername: id,
     localAddress: ipOf(node.identity.address),
     agent: false,
-    signal: AbortSignal.timeout(ANSWER_MS),
-    body: JSON.stringify({ revision: node.peerKeys.held?.state.revision ?? null }),
+    signal: AbortSignal.timeout(deadlineMs),
+    timeout: IDLE_MS,
+    onRequest: (sent) => sent.once('timeout', () => sent.destroy(new Error(`no answer for ${IDLE_MS / 1000} s`))),
   });
-  // The messages of parsers quote the answer.
-  const body = await json(response).catch(() => null);
-  const { data } = peerKeysReply.safeParse(body);
-  if (data) return data;
-  throw new Error(refusal.safeParse(body).data?.message ?? 'its answer was not understood');
+  if (response.statusCode === 200) return response;
+  throw new Error(refusal.safeParse(await bodyOf(response)).data?.message ?? NOT_UNDERSTOOD);
+}
+
+/** Null if it is not JSON: the messages of parsers quote the answer. */
+function bodyOf(response: IncomingMessage): Promise<unknown> {
+  return json(response).catch(() => null);
 }
 
 /**

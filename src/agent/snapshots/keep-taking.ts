@@ -1,7 +1,7 @@
-import { statfs } from 'node:fs/promises';
-import { freeBytesNeeded, reasonOf, type SnapshotManifest } from '../../schema/index.js';
+import { reasonOf, type SnapshotManifest } from '../../schema/index.js';
 import { freeSpace, isOrdinary, type SnapshotCopies, SnapshotFolder, type StoredCopy } from '../../snapshots/index.js';
 import type { Node } from '../node.js';
+import { spareBytes } from './replicas.js';
 import { dutyOf, note } from './schedule.js';
 import { takeSnapshot } from './take.js';
 
@@ -90,8 +90,7 @@ async function takeWhenDue(node: Node, folder: SnapshotFolder, taking: Taking): 
 
 /** Whether the disk has too little room for another snapshot of this size beside what the engine needs. */
 async function lacksRoom({ home }: Node, size: number): Promise<boolean> {
-  const { bavail, blocks, bsize } = await statfs(home.root);
-  return bavail * bsize < freeBytesNeeded(blocks * bsize) + size;
+  return (await spareBytes(home)) < size;
 }
 
 /** The copies in object storage; empty when the storage fails or does not answer in time. */

@@ -1,4 +1,5 @@
 import { open } from 'node:fs/promises';
+import type { SnapshotList } from '../../schema/index.js';
 import { copyAll, SnapshotFolder } from '../../snapshots/index.js';
 import type { Node } from '../node.js';
 import { copiesIn } from './copies.js';
@@ -7,10 +8,14 @@ import { copiesIn } from './copies.js';
 const PIECE_BYTES = 1024 * 1024;
 
 /** Answers requests for the snapshots on this node's disk, whichever node took them. */
-export function servedSnapshots({ home }: Node) {
-  const folder = new SnapshotFolder(home.snapshots);
+export function servedSnapshots(node: Node) {
+  const folder = new SnapshotFolder(node.home.snapshots);
   return {
-    list: async () => ({ snapshots: await folder.list() }),
+    list: async (): Promise<SnapshotList> => {
+      const snapshots = await folder.list();
+      const used = await Promise.all(snapshots.map(({ id }) => isInUse(node, id, Date.now())));
+      return { snapshots: [...snapshots], in_use: snapshots.filter((_, index) => used[index]).map(({ id }) => id) };
+    },
 
     /** Reads the whole archive and compares every checksum. @throws QuorateError whose code shows what is wrong */
     verify: async (id: string) => folder.verify(await folder.find(id)),
@@ -29,6 +34,13 @@ export function servedSnapshots({ home }: Node) {
       }
     },
   };
+}
+
+/** Whether somebody reads the snapshot, or this node took it and has not copied it to object storage yet. */
+export async function isInUse({ replicas: { folder }, memory }: Node, id: string, now: number): Promise<boolean> {
+  if (await folder.isHeld(id, now)) return true;
+  if (!memory.get().configuration?.snapshots?.storage) return false;
+  return !(await folder.hasCopy(id)) && !(await folder.isReplica(id));
 }
 
 /**

@@ -79,6 +79,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
     holds_virtual_ip: holdsVirtualIp(node.identity),
     snapshots: node.snapshots,
     kept_snapshot: node.keptSnapshot,
+    unreplicated_snapshots: node.unreplicated,
     audit: node.audit.state,
     faults: [...node.faults.all],
     engine: {

@@ -13,12 +13,17 @@ const NONE = 'no snapshot was taken yet';
 /** The snapshots that are kept, and where, as a table; below it the newest in escrow with its age. */
 export function renderKept(all: readonly StoredSnapshot[], paint: Paint = plain, now = Date.now()): string {
   if (all.length === 0) return NONE;
-  const rows = all.map(({ manifest, machine }) => rowOf(manifest, machine ?? 'here'));
+  const rows = all.map((stored) => rowOf(stored.manifest, locationsOf(stored)));
   const escrow = all.find(({ manifest }) => manifest.kind === 'escrow')?.manifest;
   return [
     ...table(['SNAPSHOT', 'KIND', 'INDEX', 'SIZE', 'ENGINE', 'ON', 'BY', 'REASON'], rows, paint),
     ...(escrow ? ['', renderEscrow({ when: escrow.taken, snapshot: escrow.id }, now)] : []),
   ].join('\n');
+}
+
+function locationsOf({ machine, machines }: StoredSnapshot): string {
+  const nodes = machines.length > 1 ? [`${machines.length} nodes`] : machines;
+  return [...(machine === null ? ['here'] : []), ...nodes].join(', ');
 }
 
 /** One line about the newest snapshot in escrow. */
@@ -49,9 +54,9 @@ function rowOf(manifest: SnapshotManifest, ...place: readonly string[]): string[
 /**
  * The details of a snapshot.
  *
- * @param machine - the machine that keeps the snapshot on its own disk, if one does
+ * @param machines - those that keep the snapshot on their own disks
  */
-export function renderSnapshot(manifest: SnapshotManifest, machine: string | null = null): string {
+export function renderSnapshot(manifest: SnapshotManifest, machines: readonly string[] = []): string {
   const { id, cluster_id, engine, seal, shares, index, term, size, sha256, taken, taken_by, kind, reason } = manifest;
   return [
     `snapshot ${id} (${kind}: ${reason})`,
@@ -60,7 +65,7 @@ export function renderSnapshot(manifest: SnapshotManifest, machine: string | nul
     `log      index ${index}, term ${term}`,
     `archive  ${bytes(size)}, sha256 ${sha256}`,
     `taken    ${taken} by ${taken_by}`,
-    ...(machine === null ? [] : [`kept on  ${machine}, and lost if that machine is destroyed`]),
+    ...(machines.length === 0 ? [] : [`kept on  ${machines.join(', ')}`]),
   ].join('\n');
 }
 

@@ -1,17 +1,21 @@
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
+import type { AgentClient } from '../../channel/index.js';
 import { hasCode, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { isOrdinary, type SnapshotFolder } from '../../snapshots/index.js';
 import type { ClusterAccess } from '../access.js';
 import { list } from '../plan/situation.js';
+import { holdersAmong, manifestsOn, snapshotDisks } from './disks.js';
 
 type Access = Pick<ClusterAccess, 'platform' | 'snapshots'>;
 
 /** A snapshot, and where it is. */
 export interface StoredSnapshot {
   readonly manifest: SnapshotManifest;
-  /** The machine that has it on its own disk; null when it is in the environment's directory. */
+  /** A machine that has it on its own disk; null when it is in the environment's directory. */
   readonly machine: string | null;
+  /** All machines that have it, the one that took it first. */
+  readonly machines: readonly string[];
 }
 
 /** All snapshots that are known of. */
@@ -24,25 +28,15 @@ export interface KeptSnapshots {
 
 /** Looks into the environment's directory and asks every machine that has a disk of its own. */
 export async function storedSnapshots({ platform, snapshots }: Access): Promise<KeptSnapshots> {
-  const machines = (await platform.machines()).filter(({ ownDisk, state }) => ownDisk === true && state !== 'gone');
-  const [here, ...answers] = await Promise.all([
-    snapshots.list(),
-    ...machines.map(async ({ id }) => {
-      const there = await platform
-        .agent(id)
-        .then((agent) => agent.snapshots())
-        .catch(() => null);
-      return { id, there };
-    }),
-  ]);
-  const kept = new Map<string, StoredSnapshot>(here.map((manifest) => [manifest.id, { manifest, machine: null }]));
-  for (const { id: machine, there } of answers) {
-    for (const manifest of there ?? []) if (!kept.has(manifest.id)) kept.set(manifest.id, { manifest, machine });
-  }
-  return {
-    kept: [...kept.values()].sort((a, b) => (a.manifest.id < b.manifest.id ? 1 : -1)),
-    silent: answers.flatMap(({ id, there }) => (there === null ? [id] : [])),
-  };
+  const [here, { disks, silent }] = await Promise.all([snapshots.list(), snapshotDisks(platform)]);
+  const distinct = new Map([...manifestsOn(disks), ...here].map((manifest) => [manifest.id, manifest]));
+  const kept = [...distinct.values()].map((manifest): StoredSnapshot => {
+    const machines = holdersAmong(disks, manifest.id)
+      .map(({ machine }) => machine.id)
+      .sort((a, b) => Number(b === manifest.taken_by) - Number(a === manifest.taken_by));
+    return { manifest, machine: here.includes(manifest) ? null : (machines[0] ?? null), machines };
+  });
+  return { kept: kept.sort((a, b) => (a.manifest.id < b.manifest.id ? 1 : -1)), silent };
 }
 
 /**
@@ -106,16 +100,33 @@ export async function readStored(
 /** Reads a snapshot to its end where it is kept. @throws QuorateError whose code shows what is wrong with it */
 export async function verifyStored(
   { platform, snapshots }: Access,
-  { manifest, machine }: StoredSnapshot,
+  { manifest, machine, machines }: StoredSnapshot,
 ): Promise<void> {
   if (machine === null) await snapshots.verify(manifest);
-  else await (await platform.agent(machine)).verifySnapshot(manifest.id);
+  else await onAnyOf(platform, machines, (agent) => agent.verifySnapshot(manifest.id));
+}
+
+/** Tries one replica after the other: one that is damaged must not stop a restore. */
+async function onAnyOf(
+  platform: Access['platform'],
+  machines: readonly string[],
+  read: (agent: AgentClient) => Promise<void>,
+): Promise<void> {
+  const errors: unknown[] = [];
+  for (const id of machines) {
+    try {
+      return await read(await platform.agent(id));
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  throw errors[0];
 }
 
 /** Copies a snapshot to another directory, which verifies it. */
 export async function copyStored(
   { platform, snapshots }: Access,
-  { manifest, machine }: StoredSnapshot,
+  { manifest, machine, machines }: StoredSnapshot,
   to: SnapshotFolder,
 ): Promise<void> {
   if (machine === null) return await to.adopt(manifest, createReadStream(snapshots.archiveOf(manifest.id)));
@@ -123,7 +134,8 @@ export async function copyStored(
   try {
     // The newest may not be copied yet.
     const copy = (await copies?.archive(manifest).catch(() => null)) ?? null;
-    await to.adopt(manifest, copy ?? Readable.from((await platform.agent(machine)).snapshotArchive(manifest.id)));
+    if (copy !== null) return await to.adopt(manifest, copy);
+    await onAnyOf(platform, machines, (agent) => to.adopt(manifest, Readable.from(agent.snapshotArchive(manifest.id))));
   } finally {
     await copies?.close();
   }
@@ -132,7 +144,7 @@ export async function copyStored(
 /** Copies a snapshot to the environment's directory unless it is there, and protects it from deletion while it is read. */
 export async function ensureLocal(access: Access, manifest: SnapshotManifest): Promise<void> {
   const { snapshots } = access;
-  if (!(await snapshots.list()).some(({ id }) => id === manifest.id)) {
+  if (!(await snapshots.has(manifest.id))) {
     await copyStored(access, await findStored(access, manifest.id), snapshots);
   }
   await snapshots.hold(manifest);

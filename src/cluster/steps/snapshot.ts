@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode, type SnapshotManifest, type SnapshotOrder } from '../../schema/index.js';
 import { fetchCopy, sealInUse, sealKeyOf } from '../../snapshots/index.js';
 import { who } from '../../state/index.js';
+import { shareSnapshot } from '../snapshots/share.js';
 import { throughStorage } from '../snapshots/through-storage.js';
 import { runtimeConfigurationOf } from '../spec/runtime.js';
 import { activeAddress, agentAt, releaseAt, type StepContext } from './context.js';
@@ -15,8 +16,19 @@ export const SNAPSHOT_MS = 30 * 60_000;
 const ATTEMPTS = 3;
 const PAUSE_MS = 1_000;
 
-/** Takes a snapshot from the active node, and keeps it once every checksum in it is verified. */
+/** Takes a {@link localSnapshot}, and stores it on the nodes too. */
 export async function snapshot(
+  context: StepContext,
+  kind: SnapshotOrder['kind'],
+  reason: string,
+): Promise<SnapshotManifest> {
+  const manifest = await localSnapshot(context, kind, reason);
+  await shareSnapshot(context, manifest);
+  return manifest;
+}
+
+/** Takes a snapshot from the active node, and keeps it in the environment's directory once it is verified. */
+export async function localSnapshot(
   context: StepContext,
   kind: SnapshotOrder['kind'],
   reason: string,

@@ -40,6 +40,7 @@ export class Access {
 
     this.#between('members', this.members, this.members, PORTS.api, PORTS.cluster);
     this.#between('redirected', this.members, this.members, PORTS.redirected);
+    this.#between('snapshots', this.members, this.members, PORTS.peers);
     this.#between('balancer', this.balancer, this.members, PORTS.api);
     if (entrance.isNamed) this.#between('named', this.balancer, this.members, PORTS.named);
     this.#between('health', this.balancer, this.members, PORTS.probe);

@@ -1,6 +1,7 @@
 import {
   type ClusterSpec,
   type Convergence,
+  collectSnapshots,
   converge,
   FactsStore,
   type Look,
@@ -20,17 +21,20 @@ import { operate } from '../job/operate.js';
 import { measured } from '../measure/measured.js';
 import { assertStackAccepted } from './refusal.js';
 
-/**
- * Converges the cluster to what the stack declares, under the environment's lock.
- *
- * @param until ends the convergence early; see {@link Convergence.until}
- */
+interface ConvergeOptions {
+  /** Ends the convergence early; see {@link Convergence.until}. */
+  readonly until?: Convergence['until'];
+  /** Snapshots that the plan has listed for deletion. @default none */
+  readonly strandedSnapshots?: readonly string[];
+}
+
+/** Converges the cluster to what the stack declares, under the environment's lock. */
 export async function convergeCluster(
   environment: Environment,
   spec: ClusterSpec,
   signal: AbortSignal,
   progress: (line: string) => void,
-  until?: Convergence['until'],
+  { until, strandedSnapshots = [] }: ConvergeOptions = {},
 ): Promise<Look> {
   await environment.working.check();
   const wanted = runtimeConfigurationOf(spec);
@@ -56,6 +60,14 @@ export async function convergeCluster(
       await shareNamesCertificate({ access, spec }, converged);
       await untilVirtualIpIsHeld(access, spec, converged, { signal: operation.signal, progress });
       for (const { code, message } of wrappingProblems(converged)) progress(`${code}: ${message}`);
+      const clusterId = converged.observed.cluster?.clusterId;
+      if (until === undefined && clusterId !== undefined) {
+        await collectSnapshots(
+          { access, spec, lock, signal: operation.signal, progress },
+          clusterId,
+          strandedSnapshots,
+        );
+      }
       return converged;
     });
   });

@@ -6,12 +6,12 @@ import {
   FactsStore,
   formerShares,
   type JobContext,
+  localSnapshot,
   recordedWith,
   runtimeConfigurationOf,
   type Situation,
   type StoredSnapshot,
   situationNow,
-  snapshot,
   storedSnapshots,
 } from '../../cluster/index.js';
 import { adoptKeyPair, readKeyPair, reencrypted, SealedStore } from '../../custody/index.js';
@@ -170,7 +170,7 @@ async function restoreInto(work: Work, { keys }: Origin, manifest: SnapshotManif
 async function lastSnapshot({ environment, spec }: Origin, { signal, progress }: Work): Promise<SnapshotManifest> {
   return await operate(environment, 'failover', signal, async ({ lock, signal: ending }) =>
     withCluster(environment, spec, (access) =>
-      snapshot({ access, spec, lock, signal: ending, progress }, 'manual', 'the last one before a failover'),
+      localSnapshot({ access, spec, lock, signal: ending, progress }, 'manual', 'the last one before a failover'),
     ),
   );
 }
@@ -243,7 +243,7 @@ async function newestOf(origin: Origin): Promise<SnapshotManifest | null> {
 async function bringNewest(origin: Origin, to: Environment): Promise<SnapshotManifest> {
   const newest = await newestOf(origin);
   if (newest === null) throw new Error('a failover begins with a snapshot that is there');
-  if ((await to.snapshots.list()).some(({ id }) => id === newest.id)) return newest;
+  if (await to.snapshots.has(newest.id)) return newest;
   const kept = (await ownKept(origin)).find(({ manifest }) => manifest.id === newest.id);
   if (kept) {
     await withCluster(origin.environment, origin.spec, (access) => copyStored(access, kept, to.snapshots));

@@ -1,23 +1,30 @@
+import { deleteFrom, holdersAmong, manifestsOn, snapshotDisks } from '../../cluster/index.js';
 import { DEFAULT_RETENTION, type Retention, type SnapshotManifest } from '../../schema/index.js';
 import { isOrdinary, superfluous } from '../../snapshots/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 
 /**
- * Deletes the snapshots that the stack's retention does not keep; with object storage, only those that have a copy
- * there. All of them are listed before the first one is deleted.
+ * Deletes the snapshots that the stack's retention does not keep, here and on the nodes; with object storage, only
+ * those that have a copy there. All of them are listed before the first one is deleted.
  *
  * @param asked counts that replace those of the stack
  */
 export function pruneSnapshotsJob(
   asked: Partial<Retention> = {},
 ): Preparation<{ readonly deleted: readonly string[] }> {
-  return async ({ access: { snapshots }, spec }): Promise<Job<{ readonly deleted: readonly string[] }>> => {
+  return async ({ access: { snapshots, platform }, spec }): Promise<Job<{ readonly deleted: readonly string[] }>> => {
     const declared = spec.snapshots?.keep ?? DEFAULT_RETENTION;
     const retention = { ...declared, ...asked };
     const now = Date.now();
-    const found = superfluous(await snapshots.list(), retention, now);
+    const disks = (await snapshotDisks(platform)).disks.filter(({ replicates }) => replicates);
+    const all = new Map([...manifestsOn(disks), ...(await snapshots.list())].map((one) => [one.id, one]));
+    const found = superfluous([...all.values()], retention, now);
     const isFree = async (one: SnapshotManifest) => {
-      const needsNoCopy = !spec.snapshots?.storage || !isOrdinary(one);
+      const holders = holdersAmong(disks, one.id);
+      if (holders.some(({ inUse }) => inUse.includes(one.id))) return false;
+      // A node reports a snapshot of its own as in use until it is copied.
+      const needsNoCopy =
+        !spec.snapshots?.storage || !isOrdinary(one) || (one.kind === 'scheduled' && holders.length > 0);
       return !(await snapshots.isHeld(one.id, now)) && (needsNoCopy || (await snapshots.hasCopy(one.id)));
     };
     const free = await Promise.all(found.map(isFree));
@@ -26,7 +33,10 @@ export function pruneSnapshotsJob(
       (one): JobStep => ({
         step: { type: 'delete-snapshot', snapshot: one.id },
         reason: isOrdinary(one) ? 'newer snapshots cover its hour, day and week' : 'a newer one is in escrow',
-        run: async () => await snapshots.remove(one.id),
+        run: async () => {
+          await deleteFrom(disks, (id) => id === one.id);
+          await snapshots.remove(one.id);
+        },
       }),
     );
     const announcement: JobStep = {

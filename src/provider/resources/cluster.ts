@@ -48,6 +48,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       work.set('executable_audit', []);
       work.set('second_leads', null);
     }
+    planStrandedSnapshots(work);
     if (refuseOptions(work)) return;
     refuseOtherTransit(work);
     if (work.prior?.hosts === null) assertSameZoneOrder(work.prior.members, work.config.members);
@@ -68,7 +69,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
   },
   planDelete: ({ prior }) => refuseProtected(prior.environment, prior.deletion_protection),
   create: async (work) => ({ id: work.config.environment, ...(await apply(work, null)) }),
-  update: async (work) => await apply(work, work.prior),
+  update: async (work) => await apply(work, work.prior, work.prior.stranded_snapshots ?? []),
   read: async ({ provider, prior, warn }) => {
     const seen = await observeForPlan(provider.environment(prior.environment));
     if (seen) provider.run.observations.set(prior.environment, seen);
@@ -85,6 +86,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     if (lacksLogin) warn(...noPlanningLogin(prior.environment));
     const due = await namesCertificateDue(provider.environment(prior.environment), seen.spec);
     const isLeftOver = verdict && isOfFailedDeploy(seen.spec, prior);
+    const stranded = seen.look.observed.facts.strandedSnapshots;
     // A failover gives standby machines a cluster without Terraform.
     const arrived = seen.look.observed.cluster?.clusterId;
     const cluster_id = prior.cluster_id === '' && arrived !== undefined ? { cluster_id: arrived } : {};
@@ -93,13 +95,15 @@ export const cluster = defineResource(quorateCluster).handledBy({
       ...protection,
       ...restoredSince(prior, seen.spec, seen.look),
       ...restoredFromEscrow(prior, seen.spec, seen.look),
-      converged: verdict && !lacksLogin && due === null && !isLeftOver,
+      converged: verdict && !lacksLogin && due === null && !isLeftOver && stranded.length === 0,
+      stranded_snapshots: stranded.length > 0 ? [...stranded] : null,
       down: lostSlots(seen.spec, seen.look),
       drift: markedDrift(
         [
           ...driftOf(seen.spec, seen.look),
           ...(lacksLogin ? ['the login for plans is missing'] : []),
           ...(due === null ? [] : [due]),
+          ...(stranded.length > 0 ? ['former members have snapshots that fit on no member'] : []),
           ...(isLeftOver ? ['it has the configuration of a deploy that did not finish'] : []),
         ],
         seen.spec,
@@ -125,6 +129,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       drift: [],
       plugins: seen.special && [...seen.special.plugins],
       executable_audit: seen.special && [...seen.special.executableAudit],
+      stranded_snapshots: null,
       second_leads: look.observed.facts.secondLeads || null,
       membership_plan: null,
     };
@@ -140,12 +145,16 @@ interface ApplyWork extends Work<Deployment> {
   readonly planned: { readonly membership_plan: unknown };
 }
 
-async function apply({ provider, config, planned, signal, progress }: ApplyWork, prior: ClusterSpec | null) {
+async function apply(
+  { provider, config, planned, signal, progress }: ApplyWork,
+  prior: ClusterSpec | null,
+  strandedSnapshots: readonly string[] = [],
+) {
   const environment = provider.environment(config.environment);
   await disownLost(environment, config, prior);
   try {
     await replaceInTurn(environment, config, { signal, progress });
-    const look = await convergeCluster(environment, config, signal, progress);
+    const look = await convergeCluster(environment, config, signal, progress, { strandedSnapshots });
     await identify(environment, config, provider.run.mark);
     await keepFor(environment, progress);
     return { cluster_id: clusterIdOf(look, config), ...unplanned(planned) };
@@ -176,6 +185,15 @@ function noPlanningLogin(environment: string): [summary: string, detail: string]
 }
 
 type PlanWork = Parameters<typeof planMembership>[0];
+
+function planStrandedSnapshots({ prior, set, warn }: PlanWork): void {
+  set('stranded_snapshots', null);
+  if (!prior?.stranded_snapshots) return;
+  warn(
+    `these snapshots are deleted unless the members now have disk space for them: ${prior.stranded_snapshots.join(', ')}`,
+    `To save one first: quorate snapshot pull ${prior.environment} ID --to DIRECTORY`,
+  );
+}
 
 /** Warns while the environment is paused: the plan can be made, but its deploy stops before the first change. */
 async function warnIfPaused({ config, provider, warn }: PlanWork): Promise<void> {

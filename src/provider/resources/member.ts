@@ -55,11 +55,11 @@ export const member = defineResource(quorateMember).handledBy({
       return {};
     }
   },
-  delete: async ({ provider, prior, signal }) => {
+  delete: async ({ provider, prior, signal, progress }) => {
     const environment = provider.environment(prior.environment);
     if (await isStillWanted(environment, prior.machine_id)) return;
     await assertMayStop(environment, prior.machine_id);
-    await drain(environment, prior.machine_id);
+    await drain(environment, prior.machine_id, { signal, progress });
     await (await environment.site()).release(prior.machine_id);
     await concludeDissolution(environment, signal);
   },

@@ -1,7 +1,7 @@
 import type { Retention } from '../../schema/index.js';
 import type { SnapshotFolder } from '../folder.js';
 import { isOrdinary, superfluous } from '../retention.js';
-import type { SnapshotCopies } from './snapshot-copies.js';
+import type { SnapshotCopies, StoredCopy } from './snapshot-copies.js';
 
 /**
  * Copies every snapshot of the directory that has no copy yet, the newest first.
@@ -11,7 +11,14 @@ import type { SnapshotCopies } from './snapshot-copies.js';
 export async function copyAll(folder: SnapshotFolder, copies: SnapshotCopies, cluster: string): Promise<void> {
   const missing = await uncopied(folder, copies, cluster);
   let broken: unknown;
+  let stored: readonly StoredCopy[] | undefined;
   for (const manifest of missing) {
+    // The node that took it has usually copied it.
+    if (await folder.isReplica(manifest.id)) stored ??= await copies.list().catch(() => []);
+    if (stored?.some(({ id }) => id === manifest.id)) {
+      await folder.markCopied(manifest.id, copies.place);
+      continue;
+    }
     try {
       // A copy of a broken archive would be taken for a good one.
       await folder.verify(manifest);

@@ -6,12 +6,20 @@ import { verifyArchive } from './archive.js';
 
 const CURE = 'Use another snapshot: `quorate snapshot list` shows them. Nothing on the cluster was changed.';
 
+/** The codes of an archive that cannot be restored. */
+export const DAMAGE_CODES = [
+  'QRT-SNAPSHOT-MISSING',
+  'QRT-SNAPSHOT-EMPTY',
+  'QRT-SNAPSHOT-TRUNCATED',
+  'QRT-SNAPSHOT-ALTERED',
+  'QRT-SNAPSHOT-BROKEN',
+] as const;
+
 /**
  * Checks that the archive is exactly the one that its manifest describes. The checksums inside an archive do not cover
  * all of it; the one in the manifest does.
  *
- * @throws QuorateError `QRT-SNAPSHOT-MISSING`, `QRT-SNAPSHOT-EMPTY`, `QRT-SNAPSHOT-TRUNCATED`, `QRT-SNAPSHOT-ALTERED`
- * or `QRT-SNAPSHOT-BROKEN`
+ * @throws QuorateError with one of {@link DAMAGE_CODES}
  */
 export async function verifyStored(file: string, { id, size, sha256, index }: SnapshotManifest): Promise<void> {
   const found = (await stat(file).catch(() => undefined))?.size;

@@ -2,6 +2,7 @@ import type { Node } from '../../../src/agent/node.js';
 import { HeldKeys } from '../../../src/agent/peers/held-keys.js';
 import { ProcessMemory } from '../../../src/agent/peers/key-memory.js';
 import { GivenShares } from '../../../src/agent/seal/given-shares.js';
+import { Replicas } from '../../../src/agent/snapshots/replicas.js';
 import { AgentMemory } from '../../../src/agent/state.js';
 import { NodeFaults } from '../../../src/agent/watch/faults.js';
 import { Serializer } from '../../../src/lib/serialize.js';
@@ -57,6 +58,7 @@ export function fakeNode(engine: FakeEngine = {}, change: Partial<Node> = {}): {
     changes: new Serializer(),
     faults: new NodeFaults(),
     copying: new Serializer(),
+    replicas: new Replicas(place),
     renewalFailure: null,
     successors: [],
     shares: new GivenShares(),

@@ -43,7 +43,7 @@ describe('an agent client', () => {
 
   it('waits longer for the agents of a slow cluster, unless the caller sets a limit', async () => {
     const { agent, asked } = client(new AgentUnreachable('late'), 3);
-    await Promise.allSettled([agent.status(), agent.snapshots(), agent.status({ timeoutMs: 100 })]);
+    await Promise.allSettled([agent.status(), agent.snapshotList(), agent.status({ timeoutMs: 100 })]);
     expect(asked.map(({ timeoutMs }) => timeoutMs)).toEqual([15_000, 15_000, 100]);
   });
 

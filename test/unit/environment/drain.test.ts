@@ -16,7 +16,7 @@ const COPIES = {
 } as const;
 
 /** Drains a machine and returns what its agent was asked for. */
-async function draining(ships: boolean, copies: boolean, machine: 'running' | 'stopped' | 'not met') {
+async function draining(ships: boolean, copies: boolean, machine: 'running' | 'stopped' | 'busy' | 'not met') {
   const [store, asked] = [new MemoryStore(), [] as string[]];
   await writeSpec(store, {
     ...spec(THREE),
@@ -25,9 +25,13 @@ async function draining(ships: boolean, copies: boolean, machine: 'running' | 's
   });
   const note = (what: string) => async () => void asked.push(what);
   const agent = { leave: note('leave'), drainAudit: note('audit'), drainSnapshots: note('snapshots') };
+  const missed = machine === 'busy' ? ['unknown', 'unknown'] : [];
   const environment = {
     store,
-    site: async () => ({ state: async () => (machine === 'stopped' ? 'stopped' : 'running') }),
+    site: async () => ({
+      machines: async () => [{ id: 'a-1a2b3c4d', claimed: true, ownDisk: false }],
+      state: async () => missed.pop() ?? (machine === 'stopped' ? 'stopped' : 'running'),
+    }),
     agent: async () => {
       if (machine === 'not met') throw new QuorateError('QRT-NOT-MET', 'nobody has met it', 'Deploy again.');
       return agent;
@@ -49,4 +53,8 @@ it('asks for nothing if nothing is shipped, the machine is stopped, or its host 
   expect(await draining(false, false, 'running')).toEqual([]);
   expect(await draining(true, true, 'stopped')).toEqual([]);
   expect(await draining(true, true, 'not met')).toEqual([]);
+});
+
+it('does not skip a machine that misses probes', async () => {
+  expect(await draining(true, true, 'busy')).toEqual(['leave', 'audit', 'snapshots']);
 });

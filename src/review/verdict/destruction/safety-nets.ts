@@ -26,12 +26,21 @@ const STORES = ['bucket', 'storage_account_id'];
 export function safetyNetFindings(items: readonly Reviewed[], around: Surroundings, masker: Masker): Draft[] {
   return items.flatMap((item) => {
     const { raw, change } = item;
+    if (raw.type === 'quorate_cluster') return strandedSnapshots(item, masker);
     if (raw.mode === 'data' || raw.type.startsWith('quorate_')) return [];
     const isChanged = change.kind === 'update' || change.kind === 'replace';
     const isAdded =
       change.kind === 'create' && /lifecycle|management_policy/.test(raw.type) && !around.isNew(raw, STORES);
     return [...(isChanged ? weakened(item, masker) : []), ...(isChanged || isAdded ? expiring(item) : [])];
   });
+}
+
+function strandedSnapshots({ raw, change }: Reviewed, masker: Masker): Draft[] {
+  const ids = listField(raw.change.before, 'stranded_snapshots').map((id) => masker.text(String(id)));
+  if (change.kind !== 'update' || ids.length === 0) return [];
+  const title = say`the last copy of ${counted(ids.length, 'snapshot')} is deleted for lack of disk space: ${listed(ids)}`;
+  const cure = say`Free disk space on the members before the deploy, or save them with \`quorate snapshot pull\`.`;
+  return [{ code: 'QRV-DATA-DESTROYED', address: change.address, title, cure }];
 }
 
 function weakened({ raw, after, change }: Reviewed, masker: Masker): Draft[] {

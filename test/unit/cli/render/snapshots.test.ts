@@ -18,8 +18,8 @@ const MANIFEST: SnapshotManifest = {
 
 test('the list shows where each snapshot is', () => {
   const lines = renderKept([
-    { manifest: MANIFEST, machine: 'a-12345678' },
-    { manifest: { ...MANIFEST, id: '20250101T000000Z-41' }, machine: null },
+    { manifest: MANIFEST, machine: 'a-12345678', machines: ['a-12345678'] },
+    { manifest: { ...MANIFEST, id: '20250101T000000Z-41' }, machine: null, machines: [] },
   ]).split('\n');
   expect(lines[0]).toMatch(/ON +BY +REASON$/);
   expect(lines[1]).toMatch(/vault 1\.21\.1 +a-12345678 +somebody@here/);
@@ -28,13 +28,13 @@ test('the list shows where each snapshot is', () => {
 
 test('below the list stands how old the newest snapshot in escrow is', () => {
   const escrow = { ...MANIFEST, kind: 'escrow' } as const;
-  const at = (when: string) => renderKept([{ manifest: escrow, machine: null }], plain, Date.parse(when));
+  const at = (when: string) => renderKept([{ manifest: escrow, machine: null, machines: [] }], plain, Date.parse(when));
   expect(at('2026-01-01T05:00:00Z')).toContain('\n\nlast escrow snapshot today, 20260101T000000Z-42: ');
   expect(at('2026-01-04T05:00:00Z')).toContain('last escrow snapshot 3 days ago');
-  expect(renderKept([{ manifest: MANIFEST, machine: null }])).not.toContain('escrow');
+  expect(renderKept([{ manifest: MANIFEST, machine: null, machines: [] }])).not.toContain('escrow');
 });
 
 test('the details name the machine that keeps the snapshot on its own disk', () => {
-  expect(renderSnapshot(MANIFEST, 'a-12345678')).toMatch(/kept on {2}a-12345678/);
+  expect(renderSnapshot(MANIFEST, ['a-12345678'])).toMatch(/kept on {2}a-12345678/);
   expect(renderSnapshot(MANIFEST)).not.toContain('kept on');
 });

@@ -67,9 +67,9 @@ test('snapshots on machines and in the environment’s folder are listed togethe
   await all.snapshots.adopt(middle, Readable.from([await archiveOf(20)]));
   expect(await storedSnapshots(all)).toEqual({
     kept: [
-      { manifest: newest, machine: 'b-1' },
-      { manifest: middle, machine: null },
-      { manifest: oldest, machine: null },
+      { manifest: newest, machine: 'b-1', machines: ['b-1'] },
+      { manifest: middle, machine: null, machines: ['a-1'] },
+      { manifest: oldest, machine: null, machines: [] },
     ],
     silent: [],
   });
@@ -89,7 +89,10 @@ test('a machine that does not answer is named, and the snapshots of the others a
   const a = await machine();
   const all = access({ 'a-1': a, 'b-1': null });
   const manifest = await keepIn(a.disk, 20);
-  expect(await storedSnapshots(all)).toEqual({ kept: [{ manifest, machine: 'a-1' }], silent: ['b-1'] });
+  expect(await storedSnapshots(all)).toEqual({
+    kept: [{ manifest, machine: 'a-1', machines: ['a-1'] }],
+    silent: ['b-1'],
+  });
   await expect(findStored(all, '20200101T000000Z-1')).rejects.toThrow(`newest is ${manifest.id}; b-1 did not answer`);
 });
 
@@ -98,7 +101,7 @@ test('a snapshot of many pieces arrives complete, and is not deleted while it is
   const all = access({ 'a-1': a });
   const manifest = await keepIn(a.disk, 20, LARGE);
   const copies = new SnapshotFolder(folder());
-  await copyStored(all, { manifest, machine: 'a-1' }, copies);
+  await copyStored(all, { manifest, machine: 'a-1', machines: ['a-1'] }, copies);
   await copies.verify(manifest);
   expect(await copies.list()).toEqual([manifest]);
   expect(await a.disk.isHeld(manifest.id, Date.now())).toBe(true);
@@ -162,8 +165,8 @@ test('latest does not move on from a snapshot that is damaged, or whose machine 
   const verifying = readStored(all, 'latest', (found) => verifyStored(all, found));
   await expect(verifying).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-MISSING' });
   await a.disk.remove(manifest.id);
-  expect(await isDeleted(all, { manifest, machine: 'a-1' })).toBe(true);
-  expect(await isDeleted(all, { manifest, machine: 'b-1' })).toBe(false);
+  expect(await isDeleted(all, { manifest, machine: 'a-1', machines: ['a-1'] })).toBe(true);
+  expect(await isDeleted(all, { manifest, machine: 'b-1', machines: ['b-1'] })).toBe(false);
 });
 
 test('a broken snapshot is found on the machine that has it, and is not copied from there', async () => {
@@ -171,7 +174,7 @@ test('a broken snapshot is found on the machine that has it, and is not copied f
   const all = access({ 'a-1': a });
   const manifest = await keepIn(a.disk, 20);
   truncateSync(a.disk.archiveOf(manifest.id), 100);
-  const there = { manifest, machine: 'a-1' };
+  const there = { manifest, machine: 'a-1', machines: ['a-1'] };
   await expect(verifyStored(all, there)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-TRUNCATED' });
   await expect(ensureLocal(all, manifest)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-TRUNCATED' });
   expect(await all.snapshots.list()).toEqual([]);
@@ -183,8 +186,22 @@ test('a snapshot of a machine comes from its copy where snapshots go through obj
   const copied = await keepIn(a.disk, 20);
   await storage.put(copied, a.disk.archiveOf(copied.id));
   // This machine does not answer, and is not asked.
-  await copyStored(all, { manifest: copied, machine: 'b-1' }, all.snapshots);
+  await copyStored(all, { manifest: copied, machine: 'b-1', machines: ['b-1'] }, all.snapshots);
   const uncopied = await keepIn(a.disk, 30);
-  await copyStored(all, { manifest: uncopied, machine: 'a-1' }, all.snapshots);
+  await copyStored(all, { manifest: uncopied, machine: 'a-1', machines: ['a-1'] }, all.snapshots);
   expect(await all.snapshots.list()).toEqual([uncopied, copied]);
+});
+
+test('a damaged replica is passed over while another machine has an intact one', async () => {
+  const [a, b] = [await machine(), await machine()];
+  const all = access({ 'a-1': a, 'b-1': b });
+  const manifest = await keepIn(a.disk, 20);
+  await b.disk.addReplica(manifest, Readable.from([await archiveOf(20)]));
+  truncateSync(a.disk.archiveOf(manifest.id), 10);
+  const stored = await findStored(all, manifest.id);
+  await verifyStored(all, stored);
+  await ensureLocal(all, manifest);
+  await all.snapshots.verify(manifest);
+  truncateSync(b.disk.archiveOf(manifest.id), 10);
+  await expect(verifyStored(all, stored)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-TRUNCATED' });
 });
