@@ -82,9 +82,16 @@ async function look(
 ): Promise<{ servers: ServersView; node: NodeView }> {
   const nodes = await observeNodes(access.platform, spec);
   const concerned = new Set([...membersOf(spec).map(({ machine_id }) => machine_id), entry?.node_id]);
-  // A stopped machine that is not wanted and was not asked to initialize has no data of ours, and cannot join.
-  const servers = nodes.filter(({ machine }) => machine.state !== 'stopped' || concerned.has(machine.id));
+  const servers = nodes.filter((node) => concerned.has(node.machine.id) || !isUnused(node));
   return { servers: serversOf(servers), node: await nodeOf(nodes, access, entry) };
+}
+
+/**
+ * Whether a machine that is neither wanted nor was asked to initialize can be ignored, even if its engine never started.
+ * Only the agent reaches a closed listener, and it records an initialization or a join beforehand.
+ */
+function isUnused({ machine, status }: SeenNode): boolean {
+  return machine.state === 'stopped' || (status?.listener === 'closed' && !status.engine.has_data);
 }
 
 function serversOf(nodes: readonly SeenNode[]): ServersView {

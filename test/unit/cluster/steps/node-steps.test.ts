@@ -90,6 +90,29 @@ describe('keys', () => {
     expect(forgotten).toEqual([[intent.operation, 'confirmed']]);
   });
 
+  it.each([
+    ['closed', false, true],
+    ['closed', true, false],
+    ['public', false, false],
+  ])(
+    'beside a replaced machine whose engine does not start (%s, with data: %s) are made: %s',
+    async (listener, used, made) => {
+      const asked: unknown[] = [];
+      const agent = (status: object) => ({
+        status: async () => ({ agent: {}, configuration: { digest: 'sha256:1' }, ...status }),
+        initialization: async () => ({ state: 'none' }),
+        initialize: (request: unknown) => Promise.reject(asked.push(request)),
+      });
+      const [a, b, c] = THREE;
+      const old = agent({ listener, engine: { initialized: null, has_data: used } });
+      const empty = agent({ listener: 'closed', engine: { initialized: false, has_data: false } });
+      const steps = context({ agents: { [a]: empty, [b]: old, [c]: old } });
+      Object.assign(steps.access.platform, { targets: async () => new Map() });
+      await initialize({ ...steps, spec: spec([a]) }, a).catch(() => undefined);
+      expect(asked.length > 0).toBe(made);
+    },
+  );
+
   it('are not made while one machine does not answer: it could hold a cluster', async () => {
     const empty = { initialized: false, has_data: false, cluster_id: null };
     const status = { engine: empty, listener: 'closed', configuration: { digest: 'sha256:1', restart_needed: false } };
