@@ -135,6 +135,10 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
   try {
     // Terraform cannot apply a plan that has errors. They have been shown already.
     if (plan.complaint !== null) return await end('failed');
+    if (review.decision === 'nothing' && options.destroy) {
+      const { assertNothingToDestroy } = await import('./deploy/still-running.js');
+      await assertNothingToDestroy(shell, environment, plan.configurationFile);
+    }
     if (review.decision === 'nothing') return await end('nothing');
     // The review blocks deletions, but a destroy is meant to delete. The provider enforces deletion protection.
     const blocked = options.destroy ? null : blockOf(review);

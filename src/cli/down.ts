@@ -2,6 +2,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { Command } from 'commander';
 import * as z from 'zod';
+import { readSpec } from '../cluster/index.js';
 import { findBalancer } from '../drivers/index.js';
 import {
   assertOwnStore,
@@ -18,6 +19,7 @@ import { currentHolder, DiskStore } from '../state/index.js';
 import { terraformBinary } from '../terraform/run.js';
 import { stackFolder } from '../terraform/synthesis.js';
 import { confirm } from './confirm.js';
+import { assertNotDeployedElsewhere } from './deploy/still-running.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 
 /** `quorate down ENV`: removes a local environment completely, even if Terraform does not know all of it. */
@@ -32,18 +34,25 @@ export function downCommand(shell: Shell = processShell): Command {
         await assertOwnStore(environment);
         if (!force) await refuseDuringOperation(environment);
         const what = await inventory(environment);
+        const isKnown = await hasCluster(environment);
+        if (!isKnown && !force) await assertNotDeployedElsewhere(shell, environment);
         if (shell.interactive && process.stdin.isTTY && !shell.env['CI'] && !force && !yes && what !== '') {
           shell.note(`This deletes ${name} and its snapshots on this host: ${what}.`);
           await confirm(shell, name, `removing ${name}`);
           // A deploy may have begun while the question was open.
           await refuseDuringOperation(environment);
         }
-        await takeDown(environment, force);
+        await takeDown(environment, force, shell.note);
         const left = sharedStateOf(environment.name, environment.paths)
           ? null
           : removeState(projectFolder(shell.cwd), environment.name);
         if (left !== null) shell.note(left);
-        shell.note(what === '' ? `${name}: there is nothing here` : `${name} is gone: ${what}`);
+        if (what === '') shell.note(`${name}: there is nothing here`);
+        else if (isKnown || what !== DIRECTORY) shell.note(`${name} is gone: ${what}`);
+        else
+          shell.note(
+            `${name} has no cluster in this project: only ${relative(shell.cwd, environment.paths.home)} was removed`,
+          );
         return EXIT.done;
       }),
     );
@@ -71,6 +80,16 @@ function atWork(name: string, message: string): QuorateError {
   );
 }
 
+/** Whether this project has a record of a cluster or of local machines. An unreadable record counts as one. */
+async function hasCluster({ name, store, driver }: Environment): Promise<boolean> {
+  return await Promise.all([readSpec(store), driver.list(name)]).then(
+    ([spec, machines]) => spec !== undefined || machines.length > 0,
+    () => true,
+  );
+}
+
+const DIRECTORY = 'data, keys and state';
+
 async function inventory({ driver, name, paths, store }: Environment): Promise<string> {
   // An unreadable record must not stop the removal, which continues with the records that it can read.
   const machines = (await driver.list(name).catch(() => [])).length;
@@ -80,7 +99,7 @@ async function inventory({ driver, name, paths, store }: Environment): Promise<s
   return [
     ...(machines > 0 ? [`${machines} machine${machines === 1 ? '' : 's'}`] : []),
     ...(balancer ? ['load balancer'] : []),
-    ...(existsSync(paths.home) ? ['data, keys and state'] : []),
+    ...(existsSync(paths.home) ? [DIRECTORY] : []),
     ...(isShared ? [`shares and keys of all operators in ${store.location}`] : []),
   ].join(', ');
 }

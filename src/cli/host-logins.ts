@@ -20,7 +20,8 @@ export async function logInToHosts({ configurationFile }: SynthesisedStack, cwd:
   await HostShell.logInFirst(hosts, projectFolder(cwd));
 }
 
-function hostsIn(configuration: unknown): Host[] {
+/** The hosts of a synthesized stack. */
+export function hostsIn(configuration: unknown): Host[] {
   const listed = withHosts.safeParse(configuration).data?.locals.quorate_hosts ?? [];
   return listed.flatMap(({ address, login }) => host.safeParse({ ...UNSET, ...login, address }).data ?? []);
 }

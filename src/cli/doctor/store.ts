@@ -34,7 +34,7 @@ export async function checkStore({ project, environment: name, configuration }: 
 }
 
 /** The endpoint of a new cluster on the user's own servers, if the stack specifies it literally. */
-function endpointOf(configuration: unknown) {
+export function endpointOf(configuration: unknown) {
   const resource = synthesised.safeParse(configuration).data?.resource;
   const [machine] = Object.values({ ...resource?.quorate_stock_machine, ...resource?.quorate_hosted_machine });
   if (!resource || !machine) return null;

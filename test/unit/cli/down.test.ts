@@ -1,12 +1,16 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import path from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { downCommand } from '../../../src/cli/down.js';
+import { selfSigned } from '../../../src/custody/x509/authority.js';
+import { takeDown } from '../../../src/operations/destroy/take-down.js';
 import { OperationLock } from '../../../src/state/index.js';
 import { call } from '../../support/cli/called.js';
-import { deployedProject, emptyProject } from '../../support/cli/project.js';
+import { deployedProject, emptyProject, projectWith } from '../../support/cli/project.js';
 
 test('succeeds if the environment does not exist, so that it can be repeated', async () => {
   const { exitCode, stderr } = await call(downCommand, await emptyProject(), ['lab']);
@@ -98,4 +102,45 @@ test('keeps a Terraform state that holds other resources, and says which of ours
 test('says what is left to do in a state that is kept elsewhere', async () => {
   const { folder } = await withState({ type: 's3', config: { bucket: 'states' } }, []);
   expect((await call(downCommand, folder, ['test'])).stderr).toContain('The state of test is in a remote backend (s3)');
+});
+
+test('--force first stops a Terraform that would create the directory again', async () => {
+  const { folder, environment } = await deployedProject();
+  const { home } = environment.paths;
+  const script =
+    'open(F, ">", "$ARGV[0]/terraform.tfstate") && flock(F, 2) or die; $| = 1; print "\\n"; <STDIN>; mkdir $ARGV[0]';
+  const terraform = spawn('perl', ['-e', script, home]);
+  const ended = once(terraform, 'close');
+  await once(terraform.stdout, 'data');
+  const { exitCode } = await call(downCommand, folder, ['test', '--force']);
+  terraform.stdin.destroy();
+  await ended;
+  expect([exitCode, terraform.signalCode, existsSync(home)]).toEqual([0, 'SIGTERM', false]);
+});
+
+test('says what to do when another process keeps writing to the directory', async () => {
+  const { environment } = await deployedProject();
+  environment.driver.sweep = () => Promise.reject(Object.assign(new Error('rmdir'), { code: 'ENOTEMPTY' }));
+  await expect(takeDown(environment, true)).rejects.toMatchObject({ code: 'QRT-LOCKED' });
+});
+
+test('in a new clone, refuses while the cluster answers, and never reports it as gone', async () => {
+  const { certificate: cert, key } = await selfSigned('Quorate prod server authority', '127.0.0.1', 600_000);
+  const engine = createServer({ cert, key }, (_, response) => response.end('{"initialized":true,"sealed":false}'));
+  onTestFinished(() => void engine.close());
+  await once(engine.listen(0, '127.0.0.1'), 'listening');
+  const resource = {
+    quorate_operator: { operator: { site: { type: 'machines' } } },
+    quorate_stock_machine: { a: {} },
+    quorate_cluster: { cluster: { balancer_address: '127.0.0.1', port: (engine.address() as AddressInfo).port } },
+  };
+  const folder = await projectWith({ resource });
+  mkdirSync(path.join(folder, '.quorate/prod'), { recursive: true, mode: 0o700 });
+  expect(await call(downCommand, folder, ['prod'])).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('QRT-STORE-MISSING'),
+  });
+  expect((await call(downCommand, folder, ['prod', '--force'])).stderr).toBe(
+    'prod has no cluster in this project: only .quorate/prod was removed\n',
+  );
 });
