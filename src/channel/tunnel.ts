@@ -68,9 +68,7 @@ export class Tunnel {
   async connect(to: string | { readonly host: string; readonly port: number }, signal: AbortSignal): Promise<Duplex> {
     const opening = new Promise<Duplex>((resolve, reject) => {
       const opened = (error: Error | undefined, stream: Duplex) =>
-        error
-          ? reject(new Error(`nothing accepts connections at ${typeof to === 'string' ? to : `${to.host}:${to.port}`}`))
-          : resolve(stream);
+        error ? reject(notAccepted(typeof to === 'string' ? to : `${to.host}:${to.port}`, error)) : resolve(stream);
       if (typeof to === 'string') this.client.openssh_forwardOutStreamLocal(to, opened);
       else this.client.forwardOut('127.0.0.1', 0, to.host, to.port, opened);
     });
@@ -150,4 +148,13 @@ export function tunnelChannel(tunnel: () => Promise<Tunnel>, socketPath: string)
       }
     },
   };
+}
+
+/** Only the server's own rejection has a numeric reason. Without one, the tunnel failed and nothing is known. */
+function notAccepted(destination: string, error: Error): Error {
+  const isRefused = 'reason' in error && typeof error.reason === 'number';
+  return Object.assign(
+    new Error(`nothing accepts connections at ${destination}`),
+    isRefused && { code: 'ECONNREFUSED' },
+  );
 }

@@ -224,6 +224,7 @@ export const moment = z.object({
   voters: z.int().nullable(),
   quorum: z.int().nullable(),
   tolerance: z.int().nullable(),
+  shortfall: membershipStep.shape.shortfall,
 });
 export type Moment = z.infer<typeof moment>;
 

@@ -6,7 +6,7 @@ export const nodeMoment = z.object({
   member: z.enum(['voter', 'non-voter', 'outside']),
   /** Whether its engine answers as the active node, or as a standby that hears the active node. */
   live: z.boolean(),
-  /** False while its engine does not tell its state: `live` keeps its last value, or is false after a long silence. */
+  /** False while its engine does not tell its state: `live` keeps its last value. */
   told: z.boolean().default(true),
   /** Version of its engine; null while the engine does not tell it. */
   version: z.string().nullable(),
@@ -22,11 +22,17 @@ export const membershipMoment = z.object({
 });
 export type MembershipMoment = z.infer<typeof membershipMoment>;
 
-/** Number of voters, the quorum, and the tolerance: how many live voters may still fail. */
-export function quorumOf({ nodes }: MembershipMoment): { voters: number; quorum: number; tolerance: number } {
+/** Number of voters, the quorum, and how many voters may still fail. A silent voter is not counted as lost. */
+export function quorumOf({ nodes }: MembershipMoment): {
+  voters: number;
+  quorum: number;
+  tolerance: number;
+  isLost: boolean;
+} {
   const voters = nodes.filter(({ member }) => member === 'voter');
   const quorum = voters.length === 0 ? 0 : Math.floor(voters.length / 2) + 1;
-  return { voters: voters.length, quorum, tolerance: voters.filter(({ live }) => live).length - quorum };
+  const spare = voters.filter(({ live, told }) => live || !told).length - quorum;
+  return { voters: voters.length, quorum, tolerance: Math.max(0, spare), isLost: spare < 0 };
 }
 
 /** The leaders in order. A node that leads several moments in a row counts once. */

@@ -3,9 +3,9 @@ import semver from 'semver';
 import { isOfType, stepOf } from '../schema/index.js';
 import { type JournalEntry, WHOLE } from '../state/index.js';
 import { gapOf, type Sample } from './canary/sample.js';
-import { leadersOf, type MembershipMoment, quorumOf } from './membership.js';
+import { leadersOf, type MembershipMoment } from './membership.js';
 import type { Release, ReportedCanary, ReportedStep, ReportedWindow, RolloutReport } from './schema.js';
-import { longestUnheard, type MembershipSighting, withSilenceJudged } from './silence.js';
+import { longestUnheard, lowestTolerance, type MembershipSighting, withSilenceJudged } from './silence.js';
 
 /** What was recorded of an operation while it ran. */
 export interface RolloutRecord {
@@ -26,10 +26,9 @@ export interface RolloutRecord {
 /** The report of an operation. Pure: the same record always gives the same report. */
 export function rolloutReport(record: RolloutRecord): RolloutReport {
   const { environment, cluster, operation, before, after, ended, failure, canary } = record;
-  const membership = withSilenceJudged(record.membership, ended);
+  const membership = withSilenceJudged(record.membership);
   const entries = record.entries.filter((entry) => entry.operation === operation);
   const began = entries[0] ? Date.parse(entries[0].when) : (membership[0]?.at ?? ended);
-  const tolerances = membership.map((moment) => quorumOf(moment)).filter(({ voters }) => voters > 0);
   const kind = kindOf(before, after, membership[0]);
   const forward = kind === 'upgrade' && !isReturn({ before, after });
   const steps = stepsOf(entries, ended);
@@ -46,7 +45,7 @@ export function rolloutReport(record: RolloutRecord): RolloutReport {
     after,
     replaced: leaving(before, after).length,
     leaders: leadersOf(membership),
-    lowest_tolerance: tolerances.length === 0 ? null : Math.min(...tolerances.map(({ tolerance }) => tolerance)),
+    lowest_tolerance: lowestTolerance(membership, ended),
     unheard_ms: longestUnheard(membership, ended),
     risk_window: forward ? riskWindow(steps, ended) : null,
     no_return: forward ? noReturn(membership, before, after) : null,

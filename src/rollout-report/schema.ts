@@ -3,6 +3,13 @@ import { stepRecord } from '../schema/index.js';
 import { sample } from './canary/sample.js';
 import { membershipMoment } from './membership.js';
 
+/** Earlier releases stored negative numbers. */
+const tolerance = z
+  .number()
+  .int()
+  .overwrite((value) => Math.max(0, value))
+  .nullable();
+
 /** What a cluster ran before or after; `version` is null where it could not be read. */
 export const release = z.object({
   engine: z.string(),
@@ -24,7 +31,7 @@ export const reportedStep = z.object({
   to: z.number(),
   voters: z.number().int().nullable(),
   quorum: z.number().int().nullable(),
-  tolerance: z.number().int().nullable(),
+  tolerance,
   /** Error of a failed step. */
   result: z.string().nullable(),
 });
@@ -74,11 +81,11 @@ export const rolloutReportSchema = z.object({
   after: release,
   replaced: z.number().int(),
   leaders: z.array(z.string()),
-  /** Lowest number of live voters that could still have failed, at any recorded moment; null when none was recorded. */
-  lowest_tolerance: z.number().int().nullable(),
+  /** Lowest number of live voters that could still have failed, at any recorded moment; null when that is unknown. */
+  lowest_tolerance: tolerance,
   /**
    * Longest time, in milliseconds, for which a voter did not tell its state (it was silent, or heard no leader) and
-   * counted by its last known state. After a longer silence, it counts as lost in `lowest_tolerance`.
+   * counted by its last known state. From ten seconds on, `lowest_tolerance` is unknown unless it is 0.
    */
   unheard_ms: z.number().default(0),
   /** Time in which an unplanned election could have made the new version lead; null when there was no such risk. */

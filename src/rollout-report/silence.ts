@@ -1,20 +1,19 @@
-import type { MembershipMoment, NodeMoment } from './membership.js';
+import { type MembershipMoment, type NodeMoment, quorumOf } from './membership.js';
 
 /** A node at one look. `live` is null when its engine did not tell its state: it was silent, or heard no leader. */
 export type NodeSighting = Omit<NodeMoment, 'live' | 'told'> & { readonly live: boolean | null };
 
-/** The membership as it was seen at one moment, before it is known how long a silence lasted. */
+/** The membership as it was seen at one moment. */
 export type MembershipSighting = Omit<MembershipMoment, 'nodes'> & { readonly nodes: readonly NodeSighting[] };
 
-/** The engine's own autopilot also takes a peer for lost after this long without contact. */
+/** After this long, a voter's last known state says nothing any more. Autopilot uses the same limit. */
 export const SILENCE_MS = 10_000;
 
 /**
- * Decides what silence meant. A node that is silent for less than {@link SILENCE_MS} keeps its last known state: a busy
- * machine answers late, and standbys hear no leader while leadership moves. A node that is silent for longer counts as
- * lost from its first silent moment on.
+ * Gives a silent node its last known state: a busy machine or workstation is late, and standbys hear no leader while
+ * leadership moves.
  */
-export function withSilenceJudged(sightings: readonly MembershipSighting[], ended: number): MembershipMoment[] {
+export function withSilenceJudged(sightings: readonly MembershipSighting[]): MembershipMoment[] {
   const told = (index: number, id: string): boolean | null =>
     sightings[index]?.nodes.find((node) => node.id === id)?.live ?? null;
   return sightings.map((sighting, index) => ({
@@ -25,25 +24,32 @@ export function withSilenceJudged(sightings: readonly MembershipSighting[], ende
       while (first > 0 && told(first - 1, node.id) === null) first -= 1;
       let next = index;
       while (next < sightings.length && told(next, node.id) === null) next += 1;
-      const silence = (sightings[next]?.at ?? ended) - (sightings[first]?.at ?? ended);
       const known = told(first - 1, node.id) ?? told(next, node.id) ?? false;
-      return { ...node, live: silence < SILENCE_MS && known, told: false };
+      return { ...node, live: known, told: false };
     }),
   }));
 }
 
-/** Longest time, in milliseconds, for which a voter did not tell its state and still counted as live. */
+/** Longest time, in milliseconds, for which a voter did not tell its state. */
 export function longestUnheard(moments: readonly MembershipMoment[], ended: number): number {
   const since = new Map<string, number>();
   let longest = 0;
   moments.forEach(({ at, nodes }, index) => {
     const end = moments[index + 1]?.at ?? ended;
-    for (const { id, member, live, told } of nodes) {
-      const unheard = member === 'voter' && live && !told;
+    for (const { id, member, told } of nodes) {
+      const unheard = member === 'voter' && !told;
       if (!unheard) since.delete(id);
       else if (!since.has(id)) since.set(id, at);
       longest = Math.max(longest, end - (since.get(id) ?? end));
     }
   });
   return longest;
+}
+
+/** The lowest tolerance of these moments; null without any, and when a long silence may hide a lower one. */
+export function lowestTolerance(moments: readonly MembershipMoment[], ended: number): number | null {
+  const figures = moments.map(quorumOf).filter(({ voters }) => voters > 0);
+  if (figures.length === 0) return null;
+  const lowest = Math.min(...figures.map(({ tolerance }) => tolerance));
+  return lowest > 0 && longestUnheard(moments, ended) >= SILENCE_MS ? null : lowest;
 }

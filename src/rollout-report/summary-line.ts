@@ -1,4 +1,5 @@
 import { seconds as inSeconds } from '../schema/index.js';
+import { quorumOf } from './membership.js';
 import { isReturn } from './rollout-report.js';
 import type { RolloutReport } from './schema.js';
 
@@ -9,11 +10,22 @@ import type { RolloutReport } from './schema.js';
  * upgraded vault 1.19.0 → 1.21.1: 3 machines replaced, write gap 0.56 s, 0 acknowledged writes lost, lowest tolerance 1
  */
 export function summaryLine(report: RolloutReport): string {
-  const { lowest_tolerance: tolerance, failure } = report;
+  const { failure } = report;
+  const tolerance = lowestToleranceText(report);
   if (failure !== null) return `${headline(report)}: ${failure}`;
   const figures = [...replacedOf(report), ...measuredOf(report)];
   if (tolerance !== null) figures.push(`lowest tolerance ${tolerance}`);
   return figures.length === 0 ? done(report) : `${done(report)}: ${figures.join(', ')}`;
+}
+
+/** The lowest tolerance for people; null when no membership was recorded. */
+export function lowestToleranceText({
+  lowest_tolerance: lowest,
+  unheard_ms: unheard,
+  membership,
+}: RolloutReport): string | null {
+  if (lowest === null) return unheard > 0 ? `unknown (a voter did not answer for ${seconds(unheard)})` : null;
+  return membership.some((moment) => quorumOf(moment).isLost) ? '0 (no quorum)' : String(lowest);
 }
 
 /** What was done, without figures and without the message of a failure. */

@@ -123,7 +123,12 @@ export const journalEntry = z.object({
   reason: words.optional(),
   voters: z.number().int().optional(),
   quorum: z.number().int().optional(),
-  tolerance: z.number().int().optional(),
+  /** Earlier releases stored negative numbers. */
+  tolerance: z
+    .number()
+    .int()
+    .overwrite((value) => Math.max(0, value))
+    .optional(),
   /** The result: the id of a new node, or the code and message of an error. */
   result: words.optional(),
   /** At the start of an operation: who approved it, as whoever ran it says. */

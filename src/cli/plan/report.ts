@@ -75,7 +75,8 @@ export function planReportOf(
     outcome,
     paused: look.observed.paused,
     nodes: nodes(spec, look, new Set(replaced)),
-    steps,
+    // Voters that were not seen are missing from these figures, so they are a lower bound.
+    steps: steps.map((step) => ({ ...step, tolerance: Math.max(0, step.tolerance) })),
     risks: sealing ? [...risks, sealing] : risks,
     problem: problem && { code: problem.code, message: problem.message, fix: problem.cure },
   };

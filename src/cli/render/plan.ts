@@ -49,7 +49,7 @@ function steps(report: PlanReport, paint: Paint): string[] {
     step,
     String(voters),
     String(quorum),
-    { text: String(tolerance), colour: tolerance < 0 ? 'red' : tolerance === 0 ? 'yellow' : 'green' } as const,
+    { text: String(tolerance), colour: tolerance === 0 ? 'yellow' : 'green' } as const,
     reason,
   ]);
   return [...table(['STEP', 'WHAT', 'VOTERS', 'QUORUM', 'TOLERANCE', 'REASON'], rows, paint), ''];

@@ -58,7 +58,9 @@ export class MembershipWatch {
 
   async #look(): Promise<void> {
     const at = Date.now();
-    const machines = (await this.access.platform.machines()).filter(({ state }) => state === 'running');
+    const machines = (await this.access.platform.machines()).filter(
+      ({ state }) => state === 'running' || state === 'unknown',
+    );
     const sights = await Promise.all(machines.map((machine) => this.#sight(machine)));
     const before = this.#servers;
     const active = sights.find((sight) => sight.active)?.machine;
@@ -72,7 +74,7 @@ export class MembershipWatch {
 
   async #sight(machine: MachineView): Promise<Sight> {
     const unseen = { machine, active: false, version: null };
-    if (this.#hasLeft(machine.id)) return { ...unseen, live: null };
+    if (machine.state === 'unknown' || this.#hasLeft(machine.id)) return { ...unseen, live: null };
     try {
       const client = await this.access.logins.connect('observer', machine.address);
       const { code, body } = await client.health({ signal: this.signal, deadlineMs: HEALTH_MS });
@@ -83,7 +85,7 @@ export class MembershipWatch {
         version: body?.version ?? null,
       };
     } catch (error) {
-      return { ...unseen, live: failureOf(error) === 'timeout' ? null : false };
+      return { ...unseen, live: failureOf(error) === 'refused' ? false : null };
     }
   }
 

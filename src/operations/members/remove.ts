@@ -48,7 +48,7 @@ export function removeJob(node: string, lost: boolean): Preparation<RemovedMembe
     const after = isOut ? afterRemoval(situation, node) : assertMayBeRemoved(situation, node, leader);
     return {
       steps: lost ? [declareLost(node), out] : [out],
-      conclude: async () => ({ removed: node, ...after }),
+      conclude: async () => ({ removed: node, ...after, tolerance: Math.max(0, after.tolerance) }),
     };
   };
 }

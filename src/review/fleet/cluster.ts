@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isInSecondPlace, membershipStep } from '../../schema/index.js';
+import { isInSecondPlace, membershipStep, spareVoters } from '../../schema/index.js';
 import { field, isRecord, type JsonRecord, listField, stringField } from '../value/json.js';
 import { anyMarked, markOf } from '../value/marks.js';
 import type { Fact } from './fact.js';
@@ -75,5 +75,13 @@ function engineOf(values: unknown): string | null {
 function planOf(after: unknown, unknown: unknown): MembershipPlan {
   if (anyMarked(markOf(unknown, 'membership_plan'))) return { state: 'unknown' };
   const steps = z.array(membershipStep).safeParse(field(after, 'membership_plan'));
-  return steps.success ? { state: 'known', steps: steps.data } : { state: 'none' };
+  return steps.success
+    ? {
+        state: 'known',
+        steps: steps.data.map(({ shortfall, ...step }) => ({
+          ...step,
+          tolerance: spareVoters({ ...step, shortfall }),
+        })),
+      }
+    : { state: 'none' };
 }

@@ -19,17 +19,16 @@ export function phasesOf(moments: readonly Moment[]): Phase[] {
   }
   return runs.map(([first, ...rest]) => {
     const last = rest.at(-1);
-    const { voters, quorum, tolerance } = first;
     const what =
       last === undefined
         ? briefly(first.what)
         : say`${briefly(first.what)} … ${briefly(last.what)} (${counted(rest.length + 1, 'step')})`;
-    return { what, voters, quorum, tolerance, length: rest.length + 1 };
+    return { ...first, what, length: rest.length + 1 };
   });
 }
 
 function alike(a: Moment, b: Moment): boolean {
-  return a.voters === b.voters && a.quorum === b.quorum && a.tolerance === b.tolerance;
+  return a.voters === b.voters && a.quorum === b.quorum && a.tolerance === b.tolerance && a.shortfall === b.shortfall;
 }
 
 /** A step without its reason, which follows a dash. */

@@ -1,3 +1,6 @@
+import { spareVoters } from '../../schema/index.js';
+import type { Moment } from '../model.js';
+
 /** More votes than this are written as a number. */
 const MOST_DOTS = 15;
 
@@ -5,14 +8,10 @@ const MOST_DOTS = 15;
 export type Vote = 'needed' | 'spare' | 'lost';
 
 /** The votes of one moment, for drawing; null where they are unknown, or too many to be counted at a glance. */
-export function votesOf(moment: {
-  readonly voters: number | null;
-  readonly quorum: number | null;
-  readonly tolerance: number | null;
-}): Vote[] | null {
+export function votesOf(moment: Omit<Moment, 'what'>): Vote[] | null {
   const { voters, quorum, tolerance } = moment;
   if (voters === null || quorum === null || tolerance === null || voters > MOST_DOTS) return null;
-  const live = Math.max(0, quorum + tolerance);
+  const live = Math.max(0, quorum + spareVoters(moment));
   return Array.from({ length: Math.max(voters, live) }, (_, index) => {
     if (index >= live) return 'lost';
     return index < quorum ? 'needed' : 'spare';

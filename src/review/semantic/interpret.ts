@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { membershipStep } from '../../schema/index.js';
+import { describeTolerance, membershipStep } from '../../schema/index.js';
 import type { Masker } from '../mask/masker.js';
 import { counted, say } from '../mask/safe-text.js';
 import { isSecretOption } from '../mask/sensitive-attributes.js';
@@ -152,9 +152,9 @@ const MOST_LINES = 60;
 function stepsMeaning(value: unknown, masker: Masker): Interpretation | undefined {
   const steps = z.array(membershipStep).safeParse(value);
   if (!steps.success) return undefined;
-  const lines = steps.data.map(({ step, voters, quorum, tolerance }) => ({
+  const lines = steps.data.map(({ step, voters, quorum, ...figures }) => ({
     sign: '+' as const,
-    text: say`${masker.text(step)} (voters ${voters}, quorum ${quorum}, tolerance ${tolerance})`,
+    text: say`${masker.text(step)} (voters ${voters}, quorum ${quorum}, tolerance ${masker.text(describeTolerance(figures))})`,
   }));
   return {
     meaning: {

@@ -1,6 +1,7 @@
+import { quorumOf } from '../membership.js';
 import type { ReportedCanary, ReportedStep, RolloutReport } from '../schema.js';
 import { SILENCE_MS } from '../silence.js';
-import { headline, seconds, summaryLine } from '../summary-line.js';
+import { headline, lowestToleranceText, seconds, summaryLine } from '../summary-line.js';
 import { escaped, type Frame, frameOf, label, type Strip, tag, titled, WIDTH } from './frame.js';
 import { figureList, htmlPage } from './html-page.js';
 import { canaryStrip, nodeLegend, nodeStrip, quorumLegend, quorumStrip, safetyStrip, stepStrip } from './strips.js';
@@ -49,7 +50,8 @@ function cells(step: ReportedStep, begin: number): string {
 
 /** The most important figures of the operation. */
 function figures(report: RolloutReport): string {
-  const { canary, lowest_tolerance: tolerance, leaders } = report;
+  const { canary, leaders, membership } = report;
+  const tolerance = lowestToleranceText(report);
   const shown: [name: string, value: string, bad: boolean][] = [['took', seconds(report.to - report.from), false]];
   if (canary?.gap) shown.push(['write gap', seconds(canary.gap.ms), false]);
   if (canary) {
@@ -58,7 +60,8 @@ function figures(report: RolloutReport): string {
   }
   const { risk_window: risk } = report;
   if (risk) shown.push(['risk window', seconds(risk.to - risk.from), false]);
-  if (tolerance !== null) shown.push(['lowest tolerance', String(tolerance), tolerance < 0]);
+  if (tolerance !== null)
+    shown.push(['lowest tolerance', tolerance, membership.some((moment) => quorumOf(moment).isLost)]);
   shown.push(['leadership moves', String(Math.max(0, leaders.length - 1)), false]);
   return figureList(shown);
 }
@@ -90,7 +93,7 @@ function silence({ unheard_ms: unheard }: RolloutReport): string {
   if (unheard === 0) return '';
   const text =
     `For up to ${seconds(unheard)} a voter did not report its state: it answered late, or had not heard from the new leader yet. ` +
-    `Its last known state counts meanwhile; after ${seconds(SILENCE_MS)} of silence, or when it refuses, it counts as lost.`;
+    `Its last known state counts meanwhile; after ${seconds(SILENCE_MS)} of silence the tolerance is unknown.`;
   return tag('p', { class: 'meta' }, escaped(text));
 }
 

@@ -87,8 +87,8 @@ function lookOf({ leader, nodes }: MembershipMoment, id: string): string {
   if (!node) return 'absent';
   if (id === leader) return 'leader';
   if (node.member === 'outside') return node.member;
-  if (!node.live) return dead(node);
-  return node.told ? node.member : `${node.member} unheard`;
+  if (!node.told) return `${node.member} unheard`;
+  return node.live ? node.member : dead(node);
 }
 
 const dead = ({ member }: NodeMoment): string => `${member} dead`;
@@ -99,7 +99,7 @@ export function nodeLegend(frame: Frame): string {
   return looks
     .map((look, index) => {
       const x = frame.left + index * 110;
-      const name = { outside: 'no member', dead: 'member, no answer' }[look] ?? look;
+      const name = { outside: 'no member', dead: 'member, down' }[look] ?? look;
       return tag('rect', { x, y: 6, width: 14, height: 10, class: `node ${look}` }) + label(x + 20, 15, name);
     })
     .join('');
@@ -112,9 +112,8 @@ const LINES = ['voters', 'quorum', 'tolerance'] as const;
 export function quorumStrip({ membership, to }: RolloutReport, frame: Frame): Strip {
   const moments = membership.map((moment) => ({ at: moment.at, ...quorumOf(moment) }));
   const highest = Math.max(1, ...moments.map(({ voters }) => voters));
-  const lowest = Math.min(0, ...moments.map(({ tolerance }) => tolerance));
   const y = (value: number) => (highest - value) * UNIT + 6;
-  const grid = Array.from({ length: highest - lowest + 1 }, (_, index) => lowest + index).map(
+  const grid = Array.from({ length: highest + 1 }, (_, index) => index).map(
     (value) =>
       tag('line', { x1: frame.left, x2: frame.right, y1: y(value), y2: y(value), class: 'grid' }) +
       label(frame.left - 12, y(value) + 4, String(value), { 'text-anchor': 'end', class: 'faint' }),
@@ -126,7 +125,7 @@ export function quorumStrip({ membership, to }: RolloutReport, frame: Frame): St
     });
     return tag('path', { d: path.join(''), class: `line ${name}` }, hint(name));
   });
-  return { height: (highest - lowest) * UNIT + 12, markup: [...grid, ...lines].join('') };
+  return { height: highest * UNIT + 12, markup: [...grid, ...lines].join('') };
 }
 
 export function quorumLegend(frame: Frame): string {

@@ -41,19 +41,19 @@ describe('a voter that does not tell its state', () => {
     ]);
   });
 
-  test('counts as lost from its first silent moment on when the silence lasts as long as autopilot waits', () => {
+  test('makes the tolerance unknown when the silence lasts as long as autopilot waits', () => {
     const report = seen(
       look(0, true, true, true, true),
       look(5, true, null, true, true),
       look(9, true, null, null, true),
       look(15, true, true, true, true),
     );
-    expect(report).toMatchObject({ lowest_tolerance: 0, unheard_ms: 6_000 });
-    expect(report.membership.map(({ nodes }) => nodes[1]?.live)).toEqual([true, false, false, true]);
+    expect(report).toMatchObject({ lowest_tolerance: null, unheard_ms: 10_000 });
+    expect(renderReport(report)).toContain('lowest tolerance unknown (a voter did not answer for 10.00 s)');
   });
 
-  test('counts as lost when the record ends in a long silence', () => {
-    expect(seen(look(0, true, true, true, true), look(10, true, true, true, null)).lowest_tolerance).toBe(0);
+  test('is no outage when the record ends in a long silence', () => {
+    expect(seen(look(0, true, true, true, true), look(10, null, null, null, null)).lowest_tolerance).toBeNull();
     expect(seen(look(0, true, true, true, true), look(11, true, true, true, null)).lowest_tolerance).toBe(1);
   });
 
@@ -69,7 +69,9 @@ test('a voter that reports that it is down counts as lost at once, even for a mo
     look(5, true, false, false, true),
     look(5.2, true, true, true, true),
   );
-  expect(report).toMatchObject({ lowest_tolerance: -1, unheard_ms: 0 });
+  expect(report).toMatchObject({ lowest_tolerance: 0, unheard_ms: 0 });
+  expect(renderReport(report)).toContain('lowest tolerance 0 (no quorum)');
+  expect(rolloutReportSchema.parse({ ...report, lowest_tolerance: -1 })).toEqual(report);
 });
 
 test('a report from before silence was recorded can still be read', () => {

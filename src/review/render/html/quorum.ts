@@ -1,3 +1,4 @@
+import { describeTolerance, spareVoters } from '../../../schema/index.js';
 import { engineChange, type Moment, type QuorumVerdict } from '../../model.js';
 import { type Phase, phasesOf } from '../phases.js';
 import { votesOf } from '../votes.js';
@@ -58,10 +59,10 @@ function table(moments: readonly (Moment | Phase)[]): string {
 
 function row(moment: Moment | Phase, index: number): string {
   const { what, quorum, tolerance } = moment;
-  const low = tolerance === null ? '' : tolerance < 0 ? ' lost' : tolerance === 0 ? ' low' : '';
+  const low = tolerance === null ? '' : spareVoters(moment) < 0 ? ' lost' : tolerance === 0 ? ' low' : '';
   return (
     `<tr><td class="n">${index + 1}</td><td>${text(what)}</td><td>${votes(moment)}</td>` +
-    `<td class="q">${quorum ?? '?'}</td><td><span class="tol${low}">${tolerance ?? '?'}</span></td></tr>`
+    `<td class="q">${quorum ?? '?'}</td><td><span class="tol${low}">${describeTolerance(moment)}</span></td></tr>`
   );
 }
 
@@ -111,8 +112,9 @@ export function chartOf(moments: readonly Moment[]): string {
   );
 }
 
-function knownOf({ quorum, tolerance }: Moment): Known | null {
-  return quorum === null || tolerance === null ? null : { live: Math.max(0, quorum + tolerance), quorum };
+function knownOf(moment: Moment): Known | null {
+  const { quorum, tolerance } = moment;
+  return quorum === null || tolerance === null ? null : { live: Math.max(0, quorum + spareVoters(moment)), quorum };
 }
 
 /** One step of a line, drawn from right to left. */

@@ -1,3 +1,4 @@
+import { describeTolerance, spareVoters } from '../../../schema/index.js';
 import { engineChange, type Moment, type QuorumVerdict } from '../../model.js';
 import { phasesOf } from '../phases.js';
 import { votesText } from '../votes.js';
@@ -49,7 +50,7 @@ function addMoments(sheet: Sheet, moments: readonly Moment[], limit: number): vo
   sheet.add('', '| # | What happens | Voters | Quorum | Tolerance |', '| ---: | --- | --- | ---: | ---: |');
   moments.slice(0, limit).forEach((moment, index) => {
     const { what, quorum, tolerance } = moment;
-    const low = tolerance !== null && tolerance < 0 ? `**${tolerance}** 🔴` : figure(tolerance);
+    const low = spareVoters(moment) < 0 ? `**${describeTolerance(moment)}** 🔴` : figure(tolerance);
     sheet.add(`| ${index + 1} | ${prose(what)} | ${votesText(moment)} | ${figure(quorum)} | ${low} |`);
   });
   const more = moments.length - limit;

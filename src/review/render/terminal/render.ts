@@ -1,4 +1,4 @@
-import { type Colour, type Paint, paintFor } from '../../../schema/index.js';
+import { type Colour, describeTolerance, type Paint, paintFor, spareVoters } from '../../../schema/index.js';
 import { counted, listed, type SafeText } from '../../mask/safe-text.js';
 import { type Change, type Decision, engineChange, type Review, type Severity } from '../../model.js';
 import { projectsOf } from '../../projects/join.js';
@@ -174,8 +174,8 @@ function quorum({ quorum: verdicts }: Review, paint: Paint, verbose: boolean): s
     const wide = Math.max(0, ...shown.map((moment) => votesText(moment).length));
     const rows = shown.map((moment, index) => {
       const { what, quorum: needed, tolerance } = moment;
-      const figures = `voters ${votesText(moment).padEnd(wide)}  quorum ${needed ?? '?'}  tolerance ${tolerance ?? '?'}`;
-      const colour = tolerance === null || tolerance > 0 ? 'dim' : tolerance === 0 ? 'yellow' : 'red';
+      const figures = `voters ${votesText(moment).padEnd(wide)}  quorum ${needed ?? '?'}  tolerance ${describeTolerance(moment)}`;
+      const colour = tolerance === null || tolerance > 0 ? 'dim' : spareVoters(moment) === 0 ? 'yellow' : 'red';
       return `    ${String(index + 1).padStart(2)}  ${paint(colour, figures)}  ${what}`;
     });
     return [`  ${paint('bold', cluster)}: ${headline}${versions}`, ...rows];

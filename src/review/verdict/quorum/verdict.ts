@@ -1,3 +1,4 @@
+import { withShortfall } from '../../../schema/index.js';
 import { leaves, type MachineFact } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { counted, joined, type SafeText, say } from '../../mask/safe-text.js';
@@ -43,9 +44,9 @@ export function judgeQuorum(situation: Situation, masker: Masker): Judgement {
       headline: headlineOf(verdict, situation, findings, lowest),
       engine: { before: optional(cluster?.engineBefore), after: optional(cluster?.engineAfter) },
       voters: { before: situation.votersBefore, after: situation.votersAfter },
-      lowest_tolerance: lowest,
+      lowest_tolerance: lowest === null ? null : Math.max(0, lowest),
       machines: situation.members.slice(0, MOST_MACHINES).map((machine) => machineOf(machine, masker)),
-      moments: verdict === 'untouched' ? [] : moments,
+      moments: verdict === 'untouched' ? [] : moments.map(withShortfall),
       membership_plan: membershipPlanOf(situation, masker),
     },
   };
@@ -132,7 +133,7 @@ function machineOf(machine: MachineFact, masker: Masker): QuorumVerdict['machine
 function membershipPlanOf({ cluster }: Situation, masker: Masker): QuorumVerdict['membership_plan'] {
   if (cluster?.membershipPlan.state !== 'known') return null;
   return cluster.membershipPlan.steps.map((step) => ({
-    ...step,
+    ...withShortfall(step),
     step: masker.text(step.step),
     reason: masker.text(step.reason),
   }));

@@ -5,7 +5,7 @@ import { MembershipWatch } from '../../../../src/operations/measure/membership-w
 import { until } from '../../../support/until.js';
 
 /** What an engine answers: a code, or how it cannot be reached. */
-type Answer = number | 'timeout' | 'refused';
+type Answer = number | 'timeout' | 'refused' | 'other' | 'unknown';
 type Voters = readonly string[];
 
 /** A cluster with other answers at every look. The last ones are repeated. */
@@ -24,11 +24,16 @@ class Answers {
   get access(): Pick<ClusterAccess, 'platform' | 'logins'> {
     const machines = async () => {
       this.#look += 1;
-      return Object.keys(this.now.health).map((id) => ({ id, address: id, state: 'running' }));
+      return Object.keys(this.now.health).map((id) => ({
+        id,
+        address: id,
+        state: this.now.health[id] === 'unknown' ? 'unknown' : 'running',
+      }));
     };
     const health = async (id: string) => {
       const answer = this.now.health[id];
       if (typeof answer === 'number') return { code: answer, body: { version: '1.21.1' } };
+      if (answer === 'unknown') return await new Promise(() => undefined);
       throw new EngineUnreachable(id, 'GET', 'sys/health', answer ?? 'refused', false, 'as this test wants it');
     };
     const configuration = async () => this.now.voters.map((node_id) => ({ node_id, voter: true }));
@@ -74,4 +79,8 @@ test('a node that is down while its vote changes is in an unknown state: it may 
 test('a removed node is not asked any more: its engine shuts down, and requests would time out', async () => {
   await expectSeen([look(429), look(530, ['a', 'c']), look(429, ['a', 'c']), look(429, ['a', 'c'])], [true, null]);
   await expectSeen([look(429), look(530, ['a', 'c']), look(429), look(429)], [true, null, null, true]);
+});
+
+test('a node whose machine missed a probe, or whose tunnel failed, is in an unknown state', async () => {
+  await expectSeen([look(429), look('unknown'), look(429), look('other')], [true, null, true, null]);
 });

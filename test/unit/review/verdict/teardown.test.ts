@@ -12,7 +12,7 @@ describe('the review of a destroy', () => {
       ...everything,
       ...machines.map((one) => ({ ...one, deposed: '1234abcd' })),
     ]).quorum;
-    expect(verdict?.moments.at(-1)).toMatchObject({ voters: 3, quorum: 2, tolerance: -2 });
+    expect(verdict?.moments.at(-1)).toMatchObject({ voters: 3, quorum: 2, tolerance: 0, shortfall: 2 });
   });
 
   it('asks for approval after a failed first deploy, and counts no voters', () => {
