@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { quotedWord } from '../../lib/index.js';
-import { environmentName, MACHINE_IDENTITY, machineId, SERVICES_HOME } from '../../schema/index.js';
+import { environmentName, MACHINE_IDENTITY, machineId, QuorateError, SERVICES_HOME } from '../../schema/index.js';
 import type { MachineState } from '../driver.js';
 import type { HostShell } from './shell.js';
 import { HOSTED, type HostedName } from './unit.js';
@@ -42,7 +42,7 @@ for home in ${SERVICES_HOME}/*; do [ ! -e "$home/image/manifest.json" ] || list 
   });
 }
 
-/** What `systemctl is-active` says, or that the node's directory is gone. Anything else is on its way. */
+/** What `systemctl is-active` says, or that the node's directory and unit are gone. Anything else is on its way. */
 const STATES: Readonly<Record<string, MachineState>> = {
   active: 'running',
   inactive: 'stopped',
@@ -87,10 +87,21 @@ export abstract class HostedNode {
     await this.shell.run(`stop ${this.name.id}`, `${kill}systemctl stop ${name}.service`);
   }
 
+  /** @throws QuorateError `QRT-HOST-DISK` when its unit exists without its files: {@link wipe} removes the unit first */
   async state(): Promise<MachineState> {
-    const { home, watched } = this.places;
-    const script = `if [ -d ${home} ]; then systemctl is-active ${watched} || true; else echo gone; fi`;
-    return STATES[(await this.shell.run(`look at ${this.name.id}`, script)).trim()] ?? 'unknown';
+    const { home, name, watched } = this.places;
+    const unit = `/etc/systemd/system/${name}.service`;
+    const script = `if [ -z "$(ls -A ${home} 2>/dev/null)" ] && [ -e ${unit} ]; then echo unmounted
+elif [ -d ${home} ]; then systemctl is-active ${watched} || true
+else echo gone; fi`;
+    const { id, environment } = this.name;
+    const state = (await this.shell.run(`look at ${id}`, script)).trim();
+    if (state !== 'unmounted') return STATES[state] ?? 'unknown';
+    throw new QuorateError(
+      'QRT-HOST-DISK',
+      `${this.shell.host.address} has the unit of ${id}, but not its files in ${home}: a disk may not be mounted`,
+      `Mount the disk, then deploy. If its data is lost, run \`quorate remove ${environment} ${id} --lost\` first, or, if it is no longer a member, delete ${unit}.`,
+    );
   }
 
   /** The end of the journal of its units. */

@@ -61,6 +61,10 @@ describe.runIf(HAS_RIG)('on a stock server', () => {
     place: { type: 'hosts' },
     create,
     stop: async (id) => void (await rig.run(server.name, `systemctl stop quorate-lab-${id}`)),
-    lose: async (id) => void (await rig.run(server.name, `rm -r /var/lib/quorate-nodes/lab-${id}`)),
+    lose: async (id) =>
+      void (await rig.run(
+        server.name,
+        `rm -r /var/lib/quorate-nodes/lab-${id} /etc/systemd/system/quorate-lab-${id}.service`,
+      )),
   }));
 });
