@@ -38,7 +38,7 @@ export {
   whoServes,
 } from './observe/current-situation.js';
 export { observeNodes } from './observe/nodes.js';
-export { type Look, leaderOf, observe } from './observe/observe.js';
+export { type Look, leaderOf, observe, observeWithRetry } from './observe/observe.js';
 export { deletePause, readPause, writePause } from './pause-store.js';
 export { heardStates, keysOf } from './peer-seal/give.js';
 export {
@@ -56,6 +56,7 @@ export {
   beginOperation,
   custodyRefusal,
   joiningProblem,
+  leaderProblem,
   list,
   mayStop,
   noteObservation,
@@ -64,11 +65,13 @@ export {
   type PriorMember,
   plan,
   planAtPlanTime,
+  possibleLeaders,
   problemAtPlanTime,
   type RollbackRequest,
   type Situation,
   situationOf,
   stackRefusal,
+  unknownLeader,
 } from './plan/index.js';
 export { noteBeforeStep } from './plan/memory-step.js';
 export { hasUsableData, isProvenDead, unseenVoters, vaultBesideOpenBao } from './plan/node-state.js';

@@ -147,7 +147,11 @@ function summary({ leader, voters, quorum, failure_tolerance: tolerance }: Statu
 
 function leaderOf({ leader, environment }: StatusReport): string {
   if (leader !== null) return leader;
-  throw new QuorateError('QRT-NO-LEADER', `${environment} has no leader`, `Run \`npx quorate deploy ${environment}\`.`);
+  throw new QuorateError(
+    'QRT-NO-LEADER',
+    `no node of ${environment} answers as the leader`,
+    `Run \`npx quorate deploy ${environment}\`.`,
+  );
 }
 
 function standbyOf({ nodes, environment }: StatusReport): string {

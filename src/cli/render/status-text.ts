@@ -32,17 +32,30 @@ export function renderStatus(report: Status, paint: Paint = plain, now = Date.no
   ].join('\n');
 }
 
+/** Whether too few nodes answered to tell if the cluster is healthy. */
+export function isUndetermined(report: StatusReport): boolean {
+  const states: NodeState[] = isLeaderUnknown(report) ? ['unknown', 'standby'] : ['unknown'];
+  return report.nodes.length > 0 && report.nodes.every(({ state }) => states.includes(state));
+}
+
+function isLeaderUnknown({ leader, problems }: StatusReport): boolean {
+  return leader === null && problems.some(({ code }) => code === 'QRT-LEADER-UNKNOWN');
+}
+
 function headline(report: StatusReport, paint: Paint): string[] {
   const { environment, engine, healthy, voters, quorum, failure_tolerance, leader, seal, paused } = report;
   const state = healthy
     ? paint('green', 'healthy')
     : isWaiting(report)
       ? paint('yellow', 'standby')
-      : paint('red', 'not healthy');
+      : isUndetermined(report)
+        ? paint('yellow', 'unknown')
+        : paint('red', 'not healthy');
+  const isLowerBound = report.nodes.some((node) => node.voter && node.state === 'unknown');
   const what = engine ? `${engine.name} ${engine.version}` : 'no engine';
   return [
     `${environment}: ${state}, ${what}, seal ${seal?.type ?? 'none'}, cluster ${report.cluster_id ?? 'not initialized'}`,
-    `leader ${leader ?? 'none'}; ${voters} voters, quorum ${quorum}, tolerance ${failure_tolerance}`,
+    `leader ${leader ?? (isLeaderUnknown(report) ? 'unknown' : 'none')}; ${voters} voters, quorum ${quorum}, tolerance ${failure_tolerance}${isLowerBound ? ' without the unknown voters' : ''}`,
     ...releaseLine(report, paint),
     ...pauseLine(environment, paused, paint),
   ];

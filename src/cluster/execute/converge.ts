@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { AgentUnreachable } from '../../channel/index.js';
-import { describeStep, QuorateError, reasonOf, type Step } from '../../schema/index.js';
+import { describeStep, QuorateError, reasonOf, type Step, slownessOf } from '../../schema/index.js';
 import { FactsStore } from '../facts-store.js';
 import { headOf, isMutating, type OperationFacts, type PlannedStep, problemError } from '../model/index.js';
 import { type Look, leaderOf, observe } from '../observe/observe.js';
@@ -115,7 +115,7 @@ async function untilConverged(convergence: Running): Promise<Look> {
     } catch (error) {
       if (!isLeaderless(error)) throw error;
       leaderlessSince ??= now;
-      if (Date.now() - leaderlessSince > LEADERLESS_MS) throw error;
+      if (Date.now() - leaderlessSince > LEADERLESS_MS * slownessOf(spec.settings)) throw error;
       facts = await memory.read();
       await delay(pauseMs, undefined, { signal });
     }
@@ -165,7 +165,7 @@ async function runOne(
     await delay(Math.max(pauseMs, step.until === 'hook' ? CALM_PAUSE_MS : 0), undefined, { signal });
     return { outcome: { ok: true } };
   }
-  const entry = { step, reason, voters, quorum, tolerance };
+  const entry = { step, reason, voters, quorum, tolerance: Math.max(0, tolerance) };
   convergence.follow?.(step);
   convergence.progress(`${describeStep(step)}: ${reason}`);
   await convergence.journal.record({ ...entry, state: 'started' });

@@ -52,6 +52,12 @@ export interface Timing {
   readonly silence: number;
   /** How long a member's engine may be silent before it is restarted. An election or a start takes only seconds. */
   readonly hang: number;
+  /** How long a join may take to show in the Raft configuration, and a member to be found healthy by its leader. */
+  readonly contact: number;
+  /** How long a restarted joiner may be without its seal configuration: an engine that starts shows none for a moment. */
+  readonly firstLog: number;
+  /** Time for auto-unseal: an engine tries it every 5 s from its start on, but never after it was sealed manually. */
+  readonly autoUnseal: number;
   /** How long a node that gets no new traffic may keep its connections before it is removed anyway. */
   readonly drain: number;
   /** Minimum time between the two readings that prove a removal: one autopilot update and one reconcile interval. */
@@ -74,6 +80,9 @@ export function timingFor(autopilotInterval: number, changes: Partial<Timing> = 
     patience: 60_000,
     silence: 30_000,
     hang: 20_000,
+    contact: 10_000,
+    firstLog: 15_000,
+    autoUnseal: 7_000,
     drain: 30_000,
     confirmation: 2 * autopilotInterval,
     leadershipSpacing: STEP_DOWN_SLEEP,

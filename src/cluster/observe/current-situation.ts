@@ -1,9 +1,9 @@
 import type { EngineClient } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { deployCommand, QuorateError, REMOVED_CODE, reasonOf } from '../../schema/index.js';
+import { deployCommand, QuorateError, REMOVED_CODE, reasonOf, slownessOf } from '../../schema/index.js';
 import { FactsStore } from '../facts-store.js';
-import { NO_FACTS, NO_NODE_FACTS, type OperationFacts } from '../model/index.js';
-import { noteObservation, type Situation, situationOf } from '../plan/index.js';
+import { NO_FACTS, NO_NODE_FACTS, type OperationFacts, problemError } from '../model/index.js';
+import { leaderProblem, noteObservation, possibleLeaders, type Situation, situationOf } from '../plan/index.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
 import { activeAddress, type JobContext, type StepContext } from '../steps/context.js';
 import { observe } from './observe.js';
@@ -49,11 +49,17 @@ async function situationOnce(
     seen = await situationNow(context);
     return undefined;
   };
-  await waitUntil(settled, { deadlineMs, intervalMs: 300, signal: context.signal });
+  await waitUntil(settled, {
+    deadlineMs: deadlineMs * slownessOf(context.spec.settings),
+    intervalMs: 300,
+    signal: context.signal,
+  });
   return seen;
 }
 
-function isLed({ observed: { cluster, nodes } }: Situation): boolean {
+function isLed({ observed }: Situation): boolean {
+  const { cluster, nodes } = observed;
+  if (possibleLeaders(observed).length > 0) return false;
   return cluster?.membership != null || !nodes.some(({ report }) => report?.hasData === true);
 }
 
@@ -112,7 +118,7 @@ export async function awaitSituation<T>(context: JobContext, { what, deadlineMs,
 /** The leader, and how many voters serve, in a few words. */
 export function whoServes({ leader, live, voters }: Situation): string {
   const serving = voters.filter((id) => live.has(id));
-  return `${leader === null ? 'no leader' : `${leader} leads`}, ${serving.length} of ${voters.length} voters live`;
+  return `${leader === null ? 'no leader seen' : `${leader} leads`}, ${serving.length} of ${voters.length} voters live`;
 }
 
 const ACTIVE_MS = 60_000;
@@ -160,9 +166,16 @@ const LEADER_MS = 20_000;
 export async function leaderAddress(context: Pick<StepContext, 'access' | 'spec' | 'signal'>): Promise<string> {
   const look = () => activeAddress(context).catch(() => undefined);
   // Without a running machine there is nothing to wait for.
-  const isRunning = (await context.access.platform.machines()).some(({ state }) => state === 'running');
+  const isRunning = (await context.access.platform.machines()).some(
+    ({ state }) => state === 'running' || state === 'unknown',
+  );
   const found =
-    isRunning && (await waitUntil(look, { deadlineMs: LEADER_MS, intervalMs: 300, signal: context.signal }));
+    isRunning &&
+    (await waitUntil(look, {
+      deadlineMs: LEADER_MS * slownessOf(context.spec.settings),
+      intervalMs: 300,
+      signal: context.signal,
+    }));
   return found || (await activeAddress(context));
 }
 
@@ -210,12 +223,10 @@ export function assertOneVersion({ observed, voters, desired }: Situation): void
   );
 }
 
-/** @throws QuorateError `QRT-NO-LEADER` when no node is active, or the operator cannot read the members there. */
+/** @throws QuorateError `QRT-NO-LEADER`, `QRT-LEADER-UNKNOWN` or `QRT-MEMBERSHIP-UNREADABLE` */
 export function assertLed({ leader, observed, desired }: Situation): string {
   if (leader !== null && observed.cluster?.membership != null) return leader;
-  throw new QuorateError(
-    'QRT-NO-LEADER',
-    'no node is active, and only an active one can change membership or leadership',
-    `\`quorate status ${desired.environment}\` shows what is wrong with the nodes.`,
+  throw problemError(
+    leaderProblem(observed, desired.environment, 'only an active one can change membership or leadership'),
   );
 }

@@ -12,6 +12,7 @@ import type {
 } from '../model/index.js';
 import { readPause } from '../pause-store.js';
 import { findPeerSeal } from '../peer-seal/record.js';
+import { possibleLeaders, unanswered } from '../plan/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 import { observeNodes, type SeenNode } from './nodes.js';
 
@@ -61,6 +62,27 @@ export async function observe(
     ...(peers && { peerSeal: { ...peers, members: peers.members.map(({ id }) => id) } }),
   };
   return { observed, nodes };
+}
+
+/**
+ * Like {@link observe}, for a command that reports what it sees. If a node does not answer it observes again, and a
+ * third time while that hides the leader. A rejected login is not repeated.
+ */
+export async function observeWithRetry(
+  access: ClusterView,
+  spec: ClusterSpec,
+  facts: OperationFacts,
+  progress?: (line: string) => void,
+): Promise<Look> {
+  let look = await observe(access, spec, facts);
+  for (const awaited of [unanswered, possibleLeaders]) {
+    const { observed, nodes } = look;
+    const silent = awaited(observed).filter((id) => !nodes.some(({ machine }) => machine.id === id && machine.refusal));
+    if (silent.length === 0) break;
+    progress?.(`no answer from ${silent.join(', ')}: asking again …`);
+    look = await observe(access, spec, facts);
+  }
+  return look;
 }
 
 /** The node that was asked to initialize, reported as gone when the platform no longer has it: planning must know. */

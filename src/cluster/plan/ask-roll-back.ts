@@ -1,10 +1,10 @@
 import type { EngineCapabilities } from '../../engine/index.js';
 import { deployCommand } from '../../schema/index.js';
-
 import type { Desired, Observed, PlanProblem, RollbackFact } from '../model/index.js';
 import { wayBackOf } from './downgrade.js';
 import { isProvenDead } from './node-state.js';
 import { list, nodeOf, type Situation, situationOf, verb } from './situation.js';
+import { leaderProblem } from './unanswered.js';
 
 /** A rollback that an operator can start, or the reason why there is none. */
 export type RollbackRequest =
@@ -26,11 +26,8 @@ export function askRollback(
   const { environment, engine } = desired;
   const restore = `quorate rollback ${environment} --restore shows what restoring the pre-upgrade snapshot would lose.`;
   if (observed.cluster?.membership == null) {
-    return impossible(
-      'QRT-NO-LEADER',
-      'No active node reports the membership, so no node can be removed now.',
-      `quorate status ${environment} shows what is missing.`,
-    );
+    const { code, message, cure } = leaderProblem(observed, environment, 'only an active one can remove nodes');
+    return impossible(code, message, cure);
   }
   const situation = situationOf(desired, { ...observed, facts: calm(observed) }, capabilities, now);
   const { established, founding } = situation;

@@ -25,6 +25,24 @@ export function findingOf(situation: Situation, id: string): string | null {
   );
 }
 
+/**
+ * What is wrong with the new nodes once one of them has failed the gate; empty before. They pass it together, so a
+ * healthy one runs out of time while it waits for a faulty one, and is not named then.
+ */
+export function findingsOf(situation: Situation): readonly string[] {
+  const failed = situation.newcomers.filter((id) => findingOf(situation, id) !== null);
+  if (failed.length === 0) return [];
+  const faulty = situation.newcomers.filter((id) => !hasArrived(situation, id) && !isWaiting(situation, id));
+  const named = [failed.filter((id) => !isWaiting(situation, id)), faulty].find((ids) => ids.length > 0) ?? failed;
+  return named.map((id) => `${id}: ${findingOf(situation, id) ?? lastState(situation, id)}`);
+}
+
+/** Whether a node serves in sync, and nothing but the time speaks against it. */
+function isWaiting(situation: Situation, id: string): boolean {
+  const isHealthy = situation.live.has(id) && isInSync(nodeOf(situation, id), situation.observed);
+  return isHealthy && [null, overdue(situation, id)].includes(findingOf(situation, id));
+}
+
 function hasArrived(situation: Situation, id: string): boolean {
   const { report } = nodeOf(situation, id);
   const proven = factsOf(situation, id).writeProvenAt !== null;
@@ -104,6 +122,7 @@ function lastState(situation: Situation, id: string): string {
   const lag = lagOf(node, situation.observed);
   if (!isInSync(node, situation.observed)) return `it is ${lag ?? 'an unknown number of'} entries behind the leader`;
   if (report.admitted && isTrusted(situation, id)) return `it has no vote yet (load balancer target: ${node.target})`;
+  if (situation.live.has(id)) return 'it is healthy and in sync now';
   return `its health code is ${report.healthCode ?? 'unknown'}`;
 }
 

@@ -11,3 +11,4 @@ export { custodyRefusal, stackRefusal } from './refusal.js';
 export { Repetition } from './repetition.js';
 export { list, type Situation, situationOf } from './situation.js';
 export { mayStop } from './tally.js';
+export { leaderProblem, possibleLeaders, unanswered, unknownLeader } from './unanswered.js';

@@ -95,7 +95,7 @@ function risksOf(situation: Situation): readonly Risk[] {
   if (observed.cluster !== null && down.length > 0) {
     risks.push({
       code: 'QRT-RISK-VOTER-DOWN',
-      message: `${list(down)} does not serve: tolerance is ${voters.length - down.length - (Math.floor(voters.length / 2) + 1)}.`,
+      message: `${list(down)} was not seen serving: tolerance is ${Math.max(0, tally(situation).tolerance)}.`,
     });
   }
   if (situation.voting.length === 1) {

@@ -57,5 +57,8 @@ function slowed(timing: Timing, slowness: number): Timing {
     patience: timing.patience * slowness,
     silence: timing.silence * slowness,
     hang: timing.hang * slowness,
+    contact: timing.contact * slowness,
+    firstLog: timing.firstLog * slowness,
+    autoUnseal: timing.autoUnseal * slowness,
   };
 }

@@ -156,6 +156,7 @@ function sealed(spec: ClusterSpec, observed: Observed, nodes: Nodes): Problem | 
 /** Problems that each of these causes brings with it. */
 const SYMPTOMS = new Set([
   'QRT-NO-LEADER',
+  'QRT-LEADER-UNKNOWN',
   'QRT-NOT-JOINED',
   'QRT-NOT-A-VOTER',
   'QRT-REMOVED',

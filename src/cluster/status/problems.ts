@@ -10,6 +10,7 @@ import {
 } from '../../schema/index.js';
 import type { MachineView } from '../access.js';
 import type { Look } from '../observe/observe.js';
+import { unknownLeader } from '../plan/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
 /** The transit server that members unseal with, as its own agent reports it. */
@@ -29,6 +30,10 @@ type Facts = Omit<StatusReport, 'problems' | 'healthy'> & {
   readonly running?: readonly string[];
   /** Nodes whose host does not answer. No deploy brings them back. @default none */
   readonly silent?: readonly Pick<MachineView, 'refusal'>[];
+  /** Voters that did not answer in time. */
+  readonly unanswered: readonly string[];
+  /** Those of them that may be the leader. */
+  readonly possibleLeaders: readonly string[];
 };
 
 /** What is wrong, each with its fix; empty when nothing is. */
@@ -42,9 +47,21 @@ export function problemsOf(facts: Facts): readonly Problem[] {
   ];
 }
 
-function leadership({ leader, environment, nodes, voters, quorum, silent = [], running = [] }: Facts): Problem[] {
-  // The leader may be on a host that rejects the login.
-  if (leader || silent.some(({ refusal }) => refusal)) return [];
+function leadership({
+  leader,
+  environment,
+  nodes,
+  voters,
+  quorum,
+  possibleLeaders,
+  silent = [],
+  running = [],
+}: Facts): Problem[] {
+  if (leader) return [];
+  if (possibleLeaders.length > 0) {
+    const { code, message, cure } = unknownLeader(possibleLeaders, environment);
+    return [{ code, message, fix: silent.find(({ refusal }) => refusal)?.refusal?.fix ?? cure }];
+  }
   const deploy = `\`${deployCommand(environment)}\``;
   const down = nodes.filter(({ voter, state }) => voter && state === 'down').map(({ id }) => id);
   // An engine that does not start on a running machine still has its data.
@@ -108,9 +125,9 @@ export function removed(id: string, environment: string): Problem {
   return { code: 'QRT-REMOVED', message: `${id} was removed from the cluster and still runs`, fix };
 }
 
-function tolerance({ failure_tolerance, desired, voters, environment, silent = [] }: Facts): Problem[] {
+function tolerance({ failure_tolerance, desired, voters, environment, unanswered, silent = [] }: Facts): Problem[] {
   const designed = Math.floor((desired.length - 1) / 2);
-  if (failure_tolerance + silent.length >= designed && voters >= desired.length) return [];
+  if (failure_tolerance + Math.max(silent.length, unanswered.length) >= designed && voters >= desired.length) return [];
   return [
     {
       code: 'QRT-TOLERANCE',

@@ -25,7 +25,7 @@ import { faultProblem } from '../node-faults.js';
 import type { SeenNode } from '../observe/nodes.js';
 import { type Look, leaderOf } from '../observe/observe.js';
 import { wrappingProblems } from '../peer-seal/wrapping.js';
-import { decide, joiningProblem, noteObservation } from '../plan/index.js';
+import { decide, joiningProblem, noteObservation, possibleLeaders, unanswered } from '../plan/index.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
 import { compareVersions } from '../versions.js';
@@ -98,6 +98,8 @@ export function statusOf(
       ...silent.map(({ id }) => id),
     ],
     silent,
+    unanswered: unanswered(look.observed).filter((id) => voters.includes(id)),
+    possibleLeaders: possibleLeaders(look.observed),
     running: look.nodes.filter(({ status }) => status !== null).map(({ machine }) => machine.id),
   };
   const { joining } = look.observed.facts;
@@ -175,7 +177,7 @@ function silentHosts(
     return (
       there.find(({ refusal }) => refusal)?.refusal ?? {
         code: 'QRT-HOST-UNREACHABLE',
-        message: `neither ${ids.join(', ')} nor its host ${host} answers; ${spare} more hosts may fail`,
+        message: `neither ${ids.join(', ')} nor its host ${host} answers; without it, ${spare} more hosts may fail`,
         fix: `If the host is off, switch it on: its node starts by itself. If it is dead, run ${removals}, put another host in its place in the stack, and deploy.`,
       }
     );

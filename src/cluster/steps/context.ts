@@ -1,10 +1,12 @@
 import type { AgentClient } from '../../channel/index.js';
-import { type EngineClient, EngineError } from '../../engine/index.js';
+import { type EngineClient, EngineError, EngineUnreachable } from '../../engine/index.js';
 import type { Step } from '../../schema/index.js';
 import { type EngineRelease, hasCode, QuorateError, type SnapshotManifest, slownessOf } from '../../schema/index.js';
 import type { HeldLock, Journal } from '../../state/index.js';
-import type { ClusterAccess } from '../access.js';
+import type { ClusterAccess, MachineView } from '../access.js';
+import { problemError } from '../model/index.js';
 import type { Look } from '../observe/observe.js';
+import { unknownLeader } from '../plan/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
 /** What a step works with. */
@@ -74,21 +76,30 @@ export async function activeEngine(context: StepContext): Promise<EngineClient> 
   return await context.access.logins.as('operator', await activeAddress(context));
 }
 
-/** Address of the node that is active now. @throws QuorateError `QRT-NO-LEADER` */
-export async function activeAddress(context: Pick<StepContext, 'access' | 'spec' | 'signal'>): Promise<string> {
+/**
+ * Address of the node that is active now. If a node does not answer in time, all are asked again with twice the time.
+ *
+ * @throws QuorateError `QRT-NO-LEADER`, or `QRT-LEADER-UNKNOWN` when a silent node may be the active one
+ */
+export async function activeAddress(context: JobContext, attempt = 1): Promise<string> {
   const { platform, logins } = context.access;
-  const deadlineMs = 3_000 * slownessOf(context.spec.settings);
-  const running = (await platform.machines()).filter(({ state }) => state === 'running');
+  const deadlineMs = 3_000 * slownessOf(context.spec.settings) * attempt;
+  const machines = await platform.machines();
+  const silent = machines.filter(({ state }) => state === 'unknown').map(({ id }) => id);
+  const ask = async ({ id, address }: MachineView) => {
+    const client = await logins.connect('operator', address);
+    const { code } = await client.health({ deadlineMs, signal: context.signal }).catch((error: unknown) => {
+      if (error instanceof EngineUnreachable && !['refused', 'tls'].includes(error.kind)) silent.push(id);
+      throw error;
+    });
+    if (code === 200) return address;
+    throw new Error(`${address} answers ${code}`);
+  };
   // All are asked at once: one that hangs, as a leader does while it hands over, must not delay the others.
-  const found = await Promise.any(
-    running.map(async ({ address }) => {
-      const client = await logins.connect('operator', address);
-      const { code } = await client.health({ deadlineMs, signal: context.signal });
-      if (code === 200) return address;
-      throw new Error(`${address} answers ${code}`);
-    }),
-  ).catch(() => null);
+  const found = await Promise.any(machines.filter(({ state }) => state === 'running').map(ask)).catch(() => null);
   if (found !== null) return found;
+  if (silent.length > 0 && attempt === 1) return await activeAddress(context, 2);
+  if (silent.length > 0) throw problemError(unknownLeader(silent.sort(), context.spec.environment));
   throw new QuorateError(
     'QRT-NO-LEADER',
     'no node of the cluster is active at this moment',
@@ -96,8 +107,8 @@ export async function activeAddress(context: Pick<StepContext, 'access' | 'spec'
   );
 }
 
-/** Whether a step failed because nobody leads at the moment. A standby that knows of no leader answers 500 and says so. */
+/** Whether a step failed because it found no leader. A standby that knows of no leader answers 500 and says so. */
 export function isLeaderless(error: unknown): boolean {
   if (error instanceof EngineError) return error.says('active cluster node not found');
-  return hasCode(error, 'QRT-NO-LEADER');
+  return hasCode(error, 'QRT-NO-LEADER', 'QRT-LEADER-UNKNOWN');
 }

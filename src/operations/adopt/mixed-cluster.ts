@@ -66,8 +66,8 @@ export class MixedCluster {
     if (found !== undefined) return found;
     throw new QuorateError(
       'QRT-NO-LEADER',
-      `cluster ${where.clusterId} has no leader, according to ${where.address} and the machines of ${context.spec.environment}`,
-      'Bring back a majority of its members, then run the same command again.',
+      `no leader of cluster ${where.clusterId} was found through ${where.address} or the machines of ${context.spec.environment}`,
+      'Check that this host reaches them and that a majority of its members runs, then run the same command again.',
     );
   }
 

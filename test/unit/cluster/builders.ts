@@ -12,8 +12,9 @@ import {
   timingFor,
 } from '../../../src/cluster/model/index.js';
 import { decide } from '../../../src/cluster/plan/index.js';
-import { capabilitiesNow } from '../../../src/cluster/spec/desired.js';
+import { capabilitiesNow, desiredOf } from '../../../src/cluster/spec/desired.js';
 import { inShort } from '../../support/cluster/shorthand.js';
+import { spec, THREE } from '../../support/cluster/spec/example.js';
 
 /** The time of every look in these examples. The leader has been active for a quarter of an hour. */
 export const NOW = 1_000_000_000;
@@ -76,7 +77,9 @@ export function desiredNode(id: string): DesiredNode {
 }
 
 /** The limits of a cluster with a high performance multiplier. */
-export const SLOW = { timing: timingFor(200, { gate: 360_000, patience: 180_000, silence: 90_000, hang: 60_000 }) };
+export const SLOW = {
+  timing: desiredOf(spec(THREE, { settings: { performance_multiplier: 5, ui: false, measure: true } })).timing,
+};
 
 export function desired(ids: readonly string[], change: Partial<Desired> = {}): Desired {
   return {

@@ -2,9 +2,6 @@ import { faultProblem } from '../../node-faults.js';
 import { held, type Stage, waitFor } from '../decision.js';
 import { nodeOf } from '../situation.js';
 
-/** Time for the leader's agent to hand over and for the election, milliseconds. */
-const HANDOVER = 20_000;
-
 /** A leader that cannot write its audit log rejects every login. Its agent hands over if another node is ready. */
 export const awaitAudit: Stage = (situation) => {
   const { leader, observed, desired } = situation;
@@ -17,7 +14,7 @@ export const awaitAudit: Stage = (situation) => {
     until: 'new-leader',
     nodes: [leader],
     reason: `${leader} cannot write its audit log: another node takes over`,
-    patience: HANDOVER,
+    patience: desired.timing.hang,
     late: () => held(code, `${message}. No other node took over.`, cure),
   });
 };

@@ -17,11 +17,6 @@ export type Outsider =
   | 'joining'
   | 'ready';
 
-/** How long a join may take to show in the configuration, milliseconds. */
-const JOIN_TIME = 10_000;
-/** How long a joiner may take to unseal with shares that need no person, milliseconds. */
-const UNSEAL_TIME = 60_000;
-
 /** Judges a node that is not in the configuration. */
 export function outsiderState(situation: Situation, id: string): Outsider {
   const node = nodeOf(situation, id);
@@ -35,7 +30,7 @@ export function outsiderState(situation: Situation, id: string): Outsider {
   if (report.process !== 'running' || report.initialized === null) return 'silent';
   if (!report.hasData && !report.initialized) return 'ready';
   if (isPending(situation, id, report)) return 'pending';
-  const recent = joinAskedAt !== null && situation.now - joinAskedAt < JOIN_TIME;
+  const recent = joinAskedAt !== null && situation.now - joinAskedAt < situation.desired.timing.contact;
   if (recent) return 'joining';
   const ours = report.clusterId !== null && report.clusterId === situation.observed.cluster?.clusterId;
   if (resetAskedAt !== null) return 'silent';
@@ -52,7 +47,7 @@ function isPending(situation: Situation, id: string, report: NodeReport): boolea
   const { joinAskedAt, removeAskedAt } = factsOf(situation, id);
   if (desired.seal !== 'shamir' || joinAskedAt === null || removeAskedAt !== null) return false;
   if (report.sealed !== true || report.removed === true) return false;
-  return !report.hasData || !desired.unattendedUnseal || now - joinAskedAt < UNSEAL_TIME;
+  return !report.hasData || !desired.unattendedUnseal || now - joinAskedAt < desired.timing.patience;
 }
 
 /** Whether a node passes every check that is possible before the join (law 4): empty, configured, closed, answering. */

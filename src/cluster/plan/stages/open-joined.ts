@@ -7,15 +7,6 @@ import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 import { unsealOrHold } from './unseal.js';
 import { awaitDisks, wakeMember } from './wake.js';
 
-/**
- * How long a restarted joiner may be without shares, milliseconds: an engine that starts shows none for a moment. The
- * first log takes a tenth of a second to arrive with little data, and minutes with 1 GB.
- */
-const FIRST_LOG_LATE = 15_000;
-
-/** Time for auto-unseal: an engine tries it every 5 s from its start on, but never after it was sealed manually. */
-export const UNSEAL_LATE = 7_000;
-
 /** Brings joined nodes from their first log to a public listener and an unsealed engine. */
 export const openJoined: Stage = (situation) => {
   const arriving = situation.wanted.filter((id) => situation.members.has(id) && nodeOf(situation, id).report !== null);
@@ -51,7 +42,7 @@ export const openJoined: Stage = (situation) => {
 
 /** Restarts nodes that stay sealed for longer than auto-unseal takes, each of them once. */
 function startAgain(situation: Situation, sealed: readonly string[]): Decision | null {
-  if (waitedFor(situation, 'unsealed', sealed) <= UNSEAL_LATE) return null;
+  if (waitedFor(situation, 'unsealed', sealed) <= situation.desired.timing.autoUnseal) return null;
   const stuck = sealed.filter((id) => {
     const { report } = nodeOf(situation, id);
     const untried = factsOf(situation, id).startAskedAt === null;
@@ -98,7 +89,7 @@ function isBricked(situation: Situation, id: string): boolean {
   const { report } = nodeOf(situation, id);
   if (report === null || situation.voters.includes(id)) return false;
   const asked = factsOf(situation, id).joinAskedAt ?? factsOf(situation, id).memberSince;
-  const late = asked !== null && situation.now - asked > FIRST_LOG_LATE;
+  const late = asked !== null && situation.now - asked > situation.desired.timing.firstLog;
   const started = report.process === 'running' && report.restarted === true;
   return started && report.sealed === true && report.shares === 0 && late;
 }

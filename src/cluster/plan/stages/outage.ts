@@ -3,8 +3,8 @@ import { type Decision, held, type Stage, step, together, waitedFor, waitFor } f
 import { outageCause } from '../outage-cause.js';
 import { isLeftBehind, takesShares } from '../seal-change.js';
 import { factsOf, list, nodeOf, type Situation } from '../situation.js';
+import { possibleLeaders, unknownLeader } from '../unanswered.js';
 import { configureFallen, startFallen } from './configuration.js';
-import { UNSEAL_LATE } from './open-joined.js';
 import { unsealOrHold } from './unseal.js';
 import { memberHangs, wakeDeaf, wakeLeader } from './wake.js';
 
@@ -41,6 +41,9 @@ export const endOutage: Stage = (situation) => {
   const woken = wakeDeaf(situation, idsOf(holders)) ?? startAgain(situation) ?? wakeLeader(situation);
   if (woken !== null) return woken;
   const nodes = (facts.lastServers.length > 0 ? facts.lastServers : observed.nodes).map(({ id }) => id);
+  // An engine that stays silent to its own agent for the whole wait serves nobody.
+  const unseen = possibleLeaders(observed).filter((id) => nodeOf(situation, id).report === null);
+  if (unseen.length > 0) return awaitAnswers(situation, unseen);
   const { cure, patience } = outageCause(situation);
   return waitFor(situation, {
     phase: 'initialize',
@@ -51,6 +54,18 @@ export const endOutage: Stage = (situation) => {
     late: () => held('QRT-NO-LEADER', `No node of ${list(nodes)} became active: ${describe(observed.nodes)}.`, cure),
   });
 };
+
+function awaitAnswers(situation: Situation, unseen: readonly string[]): Decision {
+  const problem = unknownLeader(unseen, situation.desired.environment);
+  const cure = `${problem.cure} If clients are not served either: ${outageCause(situation).cure}`;
+  return waitFor(situation, {
+    phase: 'initialize',
+    until: 'leader',
+    nodes: [],
+    reason: problem.message,
+    late: () => held(problem.code, problem.message, cure),
+  });
+}
 
 /**
  * Unseals voters first, because they elect a leader. Other nodes may be unable to unseal, and waiting for them would
@@ -77,7 +92,7 @@ function followSeal(situation: Situation, node: string): Decision {
  * auto-seal only when it starts, and one that exits may wait half a minute for its next attempt.
  */
 function startAgain(situation: Situation): Decision | null {
-  if (waitedFor(situation, 'leader', []) <= UNSEAL_LATE) return null;
+  if (waitedFor(situation, 'leader', []) <= situation.desired.timing.autoUnseal) return null;
   const stuck = situation.facts.lastServers.filter(({ id, voter }) => {
     const { report } = nodeOf(situation, id);
     if (!voter || !report?.hasData || report.removed === true || report.listener !== 'public') return false;

@@ -2,7 +2,7 @@ import { deployCommand } from '../../../schema/index.js';
 import { votingOf } from '../../model/index.js';
 import { type Decision, held, type Stage, step } from '../decision.js';
 import { isPastReturn, leastToGoBackTo } from '../downgrade.js';
-import { findingOf } from '../gate.js';
+import { findingOf, findingsOf } from '../gate.js';
 import { isProvenDead } from '../node-state.js';
 import { isRollout } from '../rollout.js';
 import { factsOf, list, nodeOf, type Situation } from '../situation.js';
@@ -22,10 +22,7 @@ export const checkWayBack: Stage = ({ facts, noWayBack, desired, observed }) => 
 /** If one new node fails a gate, all new nodes are taken out again, as long as a rollback is possible (law 7). */
 export const judgeNewcomers: Stage = (situation) => {
   if (situation.rollingBack) return null;
-  const findings = situation.newcomers.flatMap((id) => {
-    const finding = findingOf(situation, id);
-    return finding === null ? [] : [`${id}: ${finding}`];
-  });
+  const findings = [...findingsOf(situation)];
   const { hookFinding } = situation.facts;
   if (hookFinding !== null && isRollout(situation)) findings.push(`the hook rejected them: ${hookFinding}`);
   if (findings.length === 0) return null;

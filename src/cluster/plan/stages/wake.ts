@@ -30,9 +30,6 @@ export function wakeMember(situation: Situation, silent: readonly string[]): Dec
   return step('join', { type: 'wake', node: hanging }, `${hanging} does not answer although its engine runs`);
 }
 
-/** A member that follows its leader is found healthy within this time, milliseconds. */
-const FOLLOWS = 10_000;
-
 /** Restarts members that have no cluster port, because it was taken when they started, and so get no log. */
 export function wakeDeaf(situation: Situation, nodes: readonly string[]): Decision | null {
   const deaf = nodes.filter((id) => {
@@ -49,7 +46,7 @@ export function wakeDeaf(situation: Situation, nodes: readonly string[]): Decisi
  * may hang. If that does not help, something outside keeps the log away.
  */
 export function wakeStandingStill(situation: Situation, missing: readonly string[]): Decision | null {
-  if (waitedFor(situation, 'live', missing) < FOLLOWS) return null;
+  if (waitedFor(situation, 'live', missing) < situation.desired.timing.contact) return null;
   const still = missing.find((id) => {
     const { report } = nodeOf(situation, id);
     const runs = report?.process === 'running' && report.sealed === false && report.removed !== true;

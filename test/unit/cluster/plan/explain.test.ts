@@ -45,7 +45,7 @@ describe('a plan', () => {
   test('names the risk of a down voter', () => {
     const down = withNode(running(OLD), 'b-1', { report: null, machine: 'gone' });
     const lines = explain(plan(desired(['a-1', 'c-1', 'd-1']), plus(down, node('d-1', EMPTY)), CAPABILITIES, NOW));
-    expect(lines).toContainEqual('risk QRT-RISK-VOTER-DOWN: b-1 does not serve: tolerance is 0.');
+    expect(lines).toContainEqual('risk QRT-RISK-VOTER-DOWN: b-1 was not seen serving: tolerance is 0.');
   });
 
   test('with nothing to do says so', () => {

@@ -142,6 +142,14 @@ describe('without a leader', () => {
     expect(decided(desired(OLD), { ...down, facts })).toBe('held QRT-NO-LEADER');
   });
 
+  test('a silent voter may be the leader, unless too many others are known to be down', () => {
+    const facts = { ...down.facts, waiting: { key: 'leader', since: NOW - 61_000 } };
+    const silent = withNode({ ...down, facts }, 'a-1', { report: null, machine: 'unknown' });
+    expect(decided(desired(OLD), silent)).toBe('held QRT-LEADER-UNKNOWN');
+    const alone = ['b-1', 'c-1'].reduce((seen, id) => withNode(seen, id, { report: null, machine: 'stopped' }), silent);
+    expect(decided(desired(OLD), alone)).toBe('held QRT-NO-LEADER');
+  });
+
   test('a leader that answers nothing is restarted, but only once, and only if another node answers', () => {
     const facts = { ...down.facts, waiting: { key: 'leader', since: NOW - 21_000 } };
     const hanging: Observed = { ...withReport(down, 'b-1', { healthCode: null, sealed: null }), facts };

@@ -13,6 +13,7 @@ import {
   STANDBY,
   withMembership,
   withNode,
+  withReport,
   withServers,
 } from '../builders.js';
 
@@ -218,4 +219,34 @@ test('a new engine of a slow cluster may be silent for longer', () => {
     joined({ inSyncSince: null, silentSince: NOW - ms }, { healthCode: null, sealed: null, appliedIndex: null }, 3_600);
   expect(decided(desired(NEW, SLOW), silent(89_000))).toMatch(/^wait /);
   expect(decided(desired(NEW, SLOW), silent(91_000))).toMatch(/^roll/);
+});
+
+test.for([121_000, 100_000])(
+  'a rollback names only the faulty joiner, a member for %i ms, and not those that waited',
+  (ms) => {
+    const late = withReport(joined({ memberSince: NOW - 121_000 }, {}, 600), 'b-2', { sealed: true, healthCode: 503 });
+    const nodes = { ...late.facts.nodes, 'b-2': { ...NO_NODE_FACTS, memberSince: NOW - ms } };
+    const [first] = plan(
+      WANTED,
+      { ...late, facts: { ...late.facts, nodes } },
+      engineCapabilities(WANTED.engine),
+      NOW,
+    ).steps;
+    expect(first?.reason).toMatch(/^the new nodes are rejected: b-2: [^;]*it is sealed$/);
+  },
+);
+
+describe('a slow cluster waits longer', () => {
+  const asked = { joinAskedAt: NOW - 20_000, inSyncSince: null };
+  const unhealthy = withServers(running(NEW), (all) => all.map((one) => ({ ...one, healthy: one.id !== 'c-2' })));
+  const waiting = { key: 'live c-2', since: NOW - 20_000 };
+
+  test.for([
+    ['for a join to show', withServers(joined(asked, {}, 600), (all) => all.filter(({ voter }) => voter))],
+    ['for the first log entry', joined(asked, { restarted: true, sealed: true, shares: 0 }, 600)],
+    ['for a member to replicate', { ...unhealthy, facts: { ...unhealthy.facts, waiting } }],
+  ] as const)('%s', ([, seen]) => {
+    expect(decided(WANTED, seen)).toMatch(/^(reset|wake) /);
+    expect(decided(desired(NEW, SLOW), seen)).toMatch(/^wait /);
+  });
 });

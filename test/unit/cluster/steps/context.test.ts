@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { activeEngine, addressOf, isLeaderless } from '../../../../src/cluster/steps/context.js';
-import { EngineError } from '../../../../src/engine/index.js';
+import { EngineError, EngineUnreachable } from '../../../../src/engine/index.js';
 import { THREE } from '../../../support/cluster/spec/example.js';
 import { context, engine } from './support/context.js';
 
@@ -36,4 +36,27 @@ it('an engine that knows of no leader is no reason to end', () => {
   expect(isLeaderless(failed(500, 'local node not active but active cluster node not found'))).toBe(true);
   expect(isLeaderless(failed(500, 'internal error'))).toBe(false);
   expect(isLeaderless(new Error('active cluster node not found'))).toBe(false);
+});
+
+describe('a leader that does not answer in time', () => {
+  const answeringAfter = (ms: number) => ({
+    health: async ({ deadlineMs }: { deadlineMs: number }) => {
+      if (deadlineMs < ms) throw new EngineUnreachable(A, 'GET', 'sys/health', 'timeout', false, 'timeout');
+      return { code: 200 };
+    },
+  });
+
+  it('is asked again, with more time', async () => {
+    const slow = answeringAfter(5_000);
+    expect(await activeEngine(context({ engines: { [A]: slow } }))).toBe(slow);
+  });
+
+  it.each(['running', 'unknown'] as const)(
+    'is unknown on a machine that is %s, and the deploy tries again',
+    async (state) => {
+      const steps = context({ machines: { [A]: state }, engines: { [A]: answeringAfter(60_000), [B]: engine(429) } });
+      const error = await activeEngine(steps).catch((failure) => failure);
+      expect([error.code, isLeaderless(error)]).toEqual(['QRT-LEADER-UNKNOWN', true]);
+    },
+  );
 });

@@ -1,0 +1,51 @@
+// A node that did not answer in time is unknown, not down (law 9): the workstation or its network may be the slow part.
+import { hasLeft, type Observed, type ObservedNode, type PlanProblem, quorumOf } from '../model/index.js';
+import { isProvenDead } from './node-state.js';
+import { list } from './situation.js';
+
+/** The nodes whose agent or engine gave no answer, and of which nothing else is known that would explain it. */
+export function unanswered(observed: Observed): readonly string[] {
+  const { nodes, facts } = observed;
+  return nodes
+    .filter((node) => isSilent(node) && !isProvenDead(node, observed))
+    .map(({ id }) => id)
+    .filter((id) => !hasLeft(facts, id) && !facts.stale.includes(id));
+}
+
+function isSilent({ report }: ObservedNode): boolean {
+  if (report === null) return true;
+  const isExplained = report.certificateExpired || report.faults.length > 0;
+  return report.process === 'running' && report.healthCode === null && !isExplained;
+}
+
+/** The silent voters of which one may be the leader. Empty if the leader was seen, or too many voters are known to be down. */
+export function possibleLeaders(observed: Observed): readonly string[] {
+  if (observed.cluster !== null) return [];
+  const voters = observed.facts.lastServers.filter(({ voter }) => voter).map(({ id }) => id);
+  const silent = unanswered(observed).filter((id) => voters.includes(id));
+  const unsealed = observed.nodes.filter(({ id, report }) => voters.includes(id) && report?.sealed === false);
+  return new Set([...silent, ...unsealed.map(({ id }) => id)]).size >= quorumOf(voters.length) ? silent : [];
+}
+
+/** No leader was seen, but one of these nodes may be it. */
+export function unknownLeader(silent: readonly string[], environment: string): PlanProblem {
+  return {
+    code: 'QRT-LEADER-UNKNOWN',
+    message: `${list(silent)} did not answer in time, so it is unknown whether the cluster has a leader`,
+    cure: `The cluster may be serving. Check the load of this host and its connection to the nodes (\`quorate doctor ${environment}\`), then try again.`,
+  };
+}
+
+/** Why no leader has reported the membership. @param consequence completes "no node is active, and …" */
+export function leaderProblem(observed: Observed, environment: string, consequence: string): PlanProblem {
+  const silent = possibleLeaders(observed);
+  if (silent.length > 0) return unknownLeader(silent, environment);
+  const cure = `\`quorate status ${environment}\` shows what is wrong with the nodes.`;
+  if (observed.cluster === null)
+    return { code: 'QRT-NO-LEADER', message: `no node is active, and ${consequence}`, cure };
+  return {
+    code: 'QRT-MEMBERSHIP-UNREADABLE',
+    message: `${observed.cluster.active} is active, but did not report the membership`,
+    cure: `Try again. If it lasts, ${cure}`,
+  };
+}
