@@ -228,6 +228,21 @@ export const moment = z.object({
 });
 export type Moment = z.infer<typeof moment>;
 
+/** One edit of a cluster's stack, in the stack's terms. */
+export const stackChange = z.object({
+  /** The option, for example `engine`, `policies.app` or `options.logLevel`. */
+  option: safeText,
+  /** One line that stands by itself, for example `openbao 2.7.1 → 2.7.2` or `port: 8200 → 8300`. */
+  summary: safeText,
+  /** What clients will notice; null when nothing, apart from the restarts and elections of the membership plan. */
+  client_impact: safeText.nullable(),
+  /** What reverting the edit does not undo; null when it undoes everything. */
+  irreversible: safeText.nullable(),
+  /** Codes of the findings that the edit causes. */
+  findings: z.array(z.string()),
+});
+export type StackChange = z.infer<typeof stackChange>;
+
 /** Whether one cluster keeps quorum at every moment of the apply. */
 export const quorumVerdict = z.object({
   /** Project that it belongs to, in a review of several; absent otherwise. */
@@ -244,6 +259,8 @@ export const quorumVerdict = z.object({
   moments: z.array(moment),
   /** Steps that the convergence has planned; null when they are not known before the apply. */
   membership_plan: z.array(membershipStep.extend({ step: safeText, reason: safeText })).nullable(),
+  /** The edits of the stack, the engine first. Empty for a repair or a first deploy; absent in older reviews. */
+  stack_changes: z.array(stackChange).optional(),
 });
 export type QuorumVerdict = z.infer<typeof quorumVerdict>;
 
