@@ -12,6 +12,15 @@ describe('destroying objects that cannot be recreated', () => {
     );
   });
 
+  it('needs approval for snapshots that fit on no member, and names them', () => {
+    const [before, after] = [{ stranded_snapshots: ['20260101T000000Z-42'] }, { stranded_snapshots: null }];
+    const review = reviewSynthetic([update('quorate_cluster.cluster', before, after)]);
+    expect(findingWith(review, 'QRV-DATA-DESTROYED')).toMatchObject({
+      severity: 'approval',
+      title: expect.stringContaining('20260101T000000Z-42'),
+    });
+  });
+
   it('blocks the plan when the seal key would be replaced, in either order', () => {
     for (const actions of [
       ['create', 'delete'],
