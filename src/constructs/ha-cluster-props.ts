@@ -154,33 +154,3 @@ export interface HaClusterProps {
    */
   readonly measure?: boolean;
 }
-
-/** Their names, for programs whose types nobody checks: `tsx` and JavaScript take whatever is written. */
-export const PROPERTIES: Readonly<Record<keyof HaClusterProps, true>> = {
-  engine: true,
-  platform: true,
-  image: true,
-  nodes: true,
-  followers: true,
-  seal: true,
-  custody: true,
-  deletionProtection: true,
-  names: true,
-  certificate: true,
-  port: true,
-  performanceMultiplier: true,
-  ui: true,
-  standbyReads: true,
-  maxEntrySize: true,
-  snapshots: true,
-  audit: true,
-  proxy: true,
-  autopilot: true,
-  policies: true,
-  authMethods: true,
-  hook: true,
-  replication: true,
-  standbyOf: true,
-  allowUnknownVersionPair: true,
-  measure: true,
-};

@@ -1,4 +1,4 @@
-import { Annotations, TerraformStack } from 'cdktf';
+import { TerraformStack } from 'cdktf';
 import { Construct } from 'constructs';
 import { systemFor } from '../engine/index.js';
 import { assetsFolder, readImageInputs } from '../image/index.js';
@@ -16,10 +16,12 @@ import { autopilotOf } from './autopilot.js';
 import type { ClusterResource } from './cluster-resource.js';
 import { engineOptionsOf } from './engine-options.js';
 import { followerZonesOf } from './followers.js';
-import { type HaClusterProps, PROPERTIES } from './ha-cluster-props.js';
+import type { HaClusterProps } from './ha-cluster-props.js';
 import { hookOf } from './hook.js';
 import { imageOptions } from './image.js';
 import { QuorateCluster } from './l1/index.js';
+import { CLUSTER_OPTIONS } from './options/cluster.js';
+import { withOptionWarnings } from './options/unknown.js';
 import { pinned } from './pinned.js';
 import type { ImageProps } from './placement.js';
 import type { Platform } from './platform.js';
@@ -45,7 +47,7 @@ const NO_REPLICATION =
  * new HaCluster(stack, 'vault', { engine: Engine.vault('1.21.4'), platform: Platform.local() });
  */
 export class HaCluster extends Construct {
-  /** Address at which clients reach the cluster: that of the load balancer, or without one, of the first host. */
+  /** Address at which clients reach the cluster: that of the load balancer, or without one, the lowest of the hosts. */
   readonly address: string;
   /** URL at which clients reach the cluster: the first of `names`, else the address, with the port. */
   readonly url: string;
@@ -56,8 +58,11 @@ export class HaCluster extends Construct {
     super(scope, id);
     if (props.replication !== undefined) throw new Error(NO_REPLICATION);
     refuseSecond(this);
-    const unknown = Object.keys(props).filter((name) => !Object.hasOwn(PROPERTIES, name));
-    if (unknown.length > 0) Annotations.of(this).addWarning(`HaCluster has no ${unknown.join(', ')}: it is ignored`);
+    const declared = withOptionWarnings(this, 'HaCluster', props, CLUSTER_OPTIONS, () => this.#declare(id, props));
+    [this.address, this.url, this.cluster] = [declared.address, declared.url, declared.cluster];
+  }
+
+  #declare(id: string, props: HaClusterProps): Pick<HaCluster, 'address' | 'url' | 'cluster'> {
     const rehearsal = isRehearsal(process.env);
     const stack = TerraformStack.of(this);
     const environment = environmentOf(stack, rehearsal);
@@ -106,8 +111,6 @@ export class HaCluster extends Construct {
       deletionProtection: props.deletionProtection ?? true,
     });
     const audit = props.audit ?? placement.audit;
-    this.address = placement.address;
-    this.url = `https://${names[0] ?? placement.address}:${port}`;
     const cluster = new QuorateCluster(this, 'cluster', {
       environment,
       name: id,
@@ -158,8 +161,9 @@ export class HaCluster extends Construct {
       deletionProtection: !rehearsal && (props.deletionProtection ?? true),
       dependsOn: placement.dependsOn,
     });
-    this.cluster = pinned(cluster, 'cluster');
     cluster.addOverride('members', placement.members);
+    const { address } = placement;
+    return { address, url: `https://${names[0] ?? address}:${port}`, cluster: pinned(cluster, 'cluster') };
   }
 }
 

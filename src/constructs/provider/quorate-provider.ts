@@ -4,6 +4,8 @@ import { Annotations, App, type ISynthesisSession, TerraformProvider, TerraformS
 import type { Construct } from 'constructs';
 import { mirrorObstacle, type ProviderPackage, providerPackage, writeImpliedMirror } from '../../distribution/index.js';
 import { PROVIDER } from '../../schema/resources/index.js';
+import type { NamesOf } from '../options/names.js';
+import { withOptionWarnings } from '../options/unknown.js';
 import { REGISTRY, type RequiredProvider, renderLockFile } from './lock-file.js';
 
 /** cdktf's hook for constructs that write files during synthesis; `cdktn` has the same. */
@@ -25,6 +27,8 @@ export interface QuorateProviderProps {
    */
   readonly lockFile?: string;
 }
+
+const OPTIONS: NamesOf<QuorateProviderProps> = { assets: true, projectDir: true, lockFile: true };
 
 /**
  * Quorate's Terraform provider in a stack. `HaCluster` adds it automatically. Synthesis copies the provider into the
@@ -56,6 +60,7 @@ export class QuorateProvider extends TerraformProvider {
     Object.defineProperty(this, CUSTOM_SYNTHESIS, {
       value: { onSynthesize: (session: ISynthesisSession) => this.#layBesideStack(session) },
     });
+    withOptionWarnings(this, 'QuorateProvider', props, OPTIONS, () => undefined);
     const obstacle = mirrorObstacle(process.env);
     if (obstacle) Annotations.of(this).addWarning(obstacle);
   }

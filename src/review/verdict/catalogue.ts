@@ -98,6 +98,7 @@ export const CATALOGUE = {
   'QRV-ENGINE-UNSUPPORTED': rule('security', 'note', 'The engine gets no more fixes, or has known vulnerabilities.'),
   'QRV-INTERNET-FACING': rule('security', 'note', 'Something new is meant to be reached from the internet.'),
   'QRV-IAM-UNSEEN': rule('security', 'note', 'The permissions of a new principal are unknown until the apply.'),
+  'QRV-OPTION-UNKNOWN': rule('plan', 'note', 'The stack sets an option that does not exist, and is ignored.'),
   'QRV-PLAN-OLD': rule('plan', 'note', 'The plan is of Terraform 0.12 to 1.0, whose format has less information.'),
   'QRV-NOT-JUDGED': rule('plan', 'note', 'Resources of providers without rules are not judged.'),
   'QRV-ACK-EXPIRED': rule('plan', 'note', 'An acknowledgement has expired and no longer counts.'),

@@ -12,7 +12,7 @@ import { situationOf } from './quorum/situation.js';
 import { judgeQuorum } from './quorum/verdict.js';
 import { securityFindings } from './security/index.js';
 import { Surroundings } from './security/surroundings.js';
-import { actionFindings, checkFindings, soundnessFindings } from './soundness.js';
+import { actionFindings, checkFindings, optionFindings, soundnessFindings } from './soundness.js';
 import { unjudgedFindings } from './unjudged.js';
 import { vaultFindings } from './vault/index.js';
 
@@ -63,6 +63,7 @@ export function judge(evidence: Evidence, masker: Masker): { findings: Finding[]
     ...securityFindings(plan, items, around, masker),
     ...checkFindings(evidence.checks),
     ...actionFindings(evidence.actions),
+    ...optionFindings(plan, masker),
     ...unjudgedFindings(items, masker),
   ];
   const findings = drafts.map(findingOf);

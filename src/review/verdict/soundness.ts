@@ -1,5 +1,7 @@
+import { UNKNOWN_OPTIONS } from '../../schema/resources/index.js';
 import type { Reviewed } from '../changes/resource-change.js';
 import type { Fleet } from '../fleet/index.js';
+import type { Masker } from '../mask/masker.js';
 import { say } from '../mask/safe-text.js';
 import type { Action, Check, DeferredChange } from '../model.js';
 import type { PlanDocument } from '../plan/format.js';
@@ -67,6 +69,16 @@ export function soundnessFindings({ plan, items, fleets, deferred, refreshed }: 
     });
   }
   return drafts;
+}
+
+/** Options that synthesis did not know: the plan lacks what they were meant to do. */
+export function optionFindings({ variables }: PlanDocument, masker: Masker): Draft[] {
+  const messages = [variables?.[UNKNOWN_OPTIONS]?.value].flat().filter((one) => typeof one === 'string');
+  return messages.map((message) => ({
+    code: 'QRV-OPTION-UNKNOWN',
+    title: masker.text(message),
+    cure: say`The option is ignored. Correct its name in the stack, or remove it.`,
+  }));
 }
 
 /** Checks that do not hold. */

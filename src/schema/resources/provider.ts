@@ -14,6 +14,9 @@ export const providerAttributes = {
   }),
 };
 
+/** The Terraform variable in which synthesis lists a stack's unknown options for the review. */
+export const UNKNOWN_OPTIONS = 'quorate_unknown_options';
+
 /** The program that plans and applies. */
 export type TerraformTool = 'terraform' | 'opentofu';
 

@@ -53,19 +53,6 @@ describe('a cluster’s resources', () => {
     }
   });
 
-  it('come with a warning when a property does not exist, which tsx and JavaScript take', () => {
-    folder.assets = assetsWith({ 'provider.mjs': 'the provider' });
-    const stack = new TerraformStack(new App({ outdir: folder.assets }), 'lab');
-    const props = { engine: Engine.vault('1.21.1'), platform: Platform.local(), deletionProtecton: true };
-    const { node } = new HaCluster(stack, 'vault', props);
-    const known = new HaCluster(new TerraformStack(new App({ outdir: folder.assets }), 'lab'), 'vault', {
-      engine: Engine.vault('1.21.1'),
-      platform: Platform.local(),
-    });
-    expect(node.metadata.map(({ data }) => data)).toEqual(['HaCluster has no deletionProtecton: it is ignored']);
-    expect(known.node.metadata).toEqual([]);
-  });
-
   it('include one machine per slot, spread over the zones', () => {
     const machines = synth({ nodes: 5, platform: Platform.local({ zones: 3 }) })['quorate_machine']?.['machines'];
     expect(machines).toMatchObject({
