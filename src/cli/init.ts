@@ -37,7 +37,10 @@ interface InitOptions extends TargetOptions {
 
 /** `quorate init`: creates a small project that works as it is, or adds to an existing one what it lacks. */
 export function initCommand(shell: Shell = processShell): Command {
-  const hosts = new Option('--hosts <list>', 'write the stack prod for 1, 3, 5 or 7 servers: [user@]host[:port],…');
+  const hosts = new Option(
+    '--hosts <list...>',
+    'write the stack prod for 1, 3, 5 or 7 servers: [ssh://][user@]host[:port], separated by commas or spaces',
+  ).argParser((word: string, before = '') => `${before} ${word}`);
   const platform = new Option('--platform <name>', 'write the stack prod for this platform');
   const command = new Command('init')
     .addOption(hosts.conflicts(['platform', 'withConfiguration']))

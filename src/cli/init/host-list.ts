@@ -3,7 +3,7 @@ import { type Host, host, QuorateError } from '../../schema/index.js';
 const SIZES = [1, 3, 5, 7];
 const ENTRY = /^(?:(.+)@)?([^@:]+)(?::(\d+))?$/;
 const FORM =
-  'Separate the servers with commas, each as [user@]host[:port]. The host is an IPv4 address, a DNS name, or an alias of ~/.ssh/config.';
+  'Separate the servers with commas or spaces, each as [ssh://][user@]host[:port]. The host is an IPv4 address, a DNS name, or an alias of ~/.ssh/config.';
 
 /**
  * Parses the value of `--hosts`.
@@ -11,7 +11,7 @@ const FORM =
  * @throws QuorateError `QRT-HOST-LIST`
  */
 export function parseHosts(list: string): readonly Host[] {
-  const hosts = list.split(',').map((entry) => parseEntry(entry.trim()));
+  const hosts = (list.match(/[^\s,]+/g) ?? []).map(parseEntry);
   if (!SIZES.includes(hosts.length)) {
     throw new QuorateError(
       'QRT-HOST-LIST',
@@ -29,7 +29,7 @@ export function parseHosts(list: string): readonly Host[] {
 }
 
 function parseEntry(entry: string): Host {
-  const [, user = null, address, port] = ENTRY.exec(entry) ?? [];
+  const [, user = null, address, port] = ENTRY.exec(entry.replace(/^ssh:\/\/(.*?)\/?$/i, '$1')) ?? [];
   const given = { address, user, port: port === undefined ? null : Number(port), host_key: null, identity_file: null };
   const { data, error } = host.safeParse(given);
   if (data) return data;

@@ -3,6 +3,7 @@ import { parseHosts } from '../../../../src/cli/init/host-list.js';
 import { hostsStack } from '../../../../src/cli/init/hosts-stack.js';
 import { prodStack } from '../../../../src/cli/init/prod-stack.js';
 import type { Server } from '../../../../src/cli/init/servers.js';
+import { initCommand } from '../../../../src/cli/init.js';
 
 const PRIVATE = "'10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'";
 const DNS: Record<string, string> = { 'one.example.com': '203.0.113.1', localhost: '127.0.0.1' };
@@ -92,7 +93,9 @@ describe('is refused:', () => {
 
   test.each([
     ['a,b', 'lists 2 servers, expected 1, 3, 5 or 7'],
-    ['a,b,', '"" in --hosts is not a server'],
+    ['a,b,', 'lists 2 servers'],
+    [',', 'lists 0 servers'],
+    ['ssh://a/srv', 'is not a server'],
     ['a,x@a:2222,b', 'lists a twice'],
     ['a:70000', 'port:'],
     ['a:ssh', 'is not a server'],
@@ -102,3 +105,12 @@ describe('is refused:', () => {
     expect(() => parseHosts(list)).toThrow(message);
   });
 });
+
+test.each([[['a,x@b:2222,c,']], [['a x@b:2222\r\nc']], [['a,', 'x@b:2222', 'c']], [['ssh://a,ssh://x@b:2222/,c']]])(
+  '--hosts takes the arguments %j',
+  (words) => {
+    const command = initCommand();
+    expect(command.parseOptions(['--hosts', ...words, '--yes'])).toEqual({ operands: [], unknown: [] });
+    expect(parseHosts(command.opts()['hosts'])).toEqual(parseHosts('a,x@b:2222,c'));
+  },
+);
