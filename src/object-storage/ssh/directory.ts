@@ -9,6 +9,7 @@ import { definitionsFor, EXIT } from './script.js';
 /** A shell holds an object in memory, and some read it byte by byte. */
 const LARGEST_BYTES = 16 * 1024 ** 2;
 const LOGIN_FIX = 'Check that `ssh` logs in to it without a prompt, and its entry in cdktf.json.';
+const HOST_KEY_FIX = 'Confirm its fingerprint on a terminal, or pin its key with `quorate store move --host-key`.';
 
 class Refused extends Error {
   constructor(readonly refusal: Refusal) {
@@ -154,19 +155,21 @@ export class SshDirectory implements Omit<Bucket, 'upload'> {
   }
 }
 
-/** On a terminal, `ssh` may ask for a passphrase. */
+/** On a terminal, `ssh` may ask for a passphrase, and whether to trust an unknown host key. */
 async function logInToStore(host: Host, project: string): Promise<SystemSsh> {
   return await SystemSsh.open(host, project, {}).catch((error: unknown) => {
-    if (!hasCode(error, 'QRT-HOST-LOGIN') || !process.stdin.isTTY || !process.stderr.isTTY) throw error;
-    return SystemSsh.open(host, project, { interactive: true });
+    if (!hasCode(error, 'QRT-HOST-LOGIN', 'QRT-HOST-UNKNOWN') || !process.stdin.isTTY || !process.stderr.isTTY)
+      throw error;
+    return SystemSsh.open(host, project, { interactive: true, unknownKey: 'ask' });
   });
 }
 
 /** The errors of a login speak of the stack's hosts, and their codes would make a node count as unreachable. */
-function asStoreError({ message, cure }: QuorateError): QuorateError {
+function asStoreError({ code, message, cure }: QuorateError): QuorateError {
   const command = /`ssh [^`]+`/.exec(cure)?.[0];
   const reason = message.replace('has no hostKey in the stack, and its key is not', 'has a key that is not');
-  return problem(reason, command ? `${LOGIN_FIX} Try ${command}.` : LOGIN_FIX);
+  const fix = code === 'QRT-HOST-UNKNOWN' ? HOST_KEY_FIX : LOGIN_FIX;
+  return problem(reason, command ? `${fix} Try ${command}.` : fix);
 }
 
 function problem(reason: string, fix: string): QuorateError {

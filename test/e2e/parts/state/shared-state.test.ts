@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { CreateBucketCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3';
 import { execa } from 'execa';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { storeCommand } from '../../../../src/cli/store.js';
 import { openEnvironment, placesOf } from '../../../../src/environment/index.js';
 import { withAws } from '../../../support/aws/aws-server.js';
@@ -56,6 +56,26 @@ describe.runIf(HAS_ROOT_SSHD)('store and state on a server', () => {
     const station = await Workstation.create();
     return { station, sshd: await storeServer(station, 'ops'), directory: await serverDirectory() };
   }
+
+  test('on a terminal, ssh asks whether to trust an unknown host key', async () => {
+    const [{ station, directory }, { move }] = [await server(), await deployed()];
+    await station.write('.ssh/known_hosts', '');
+    const askpass = join(await serverDirectory(), 'askpass');
+    const answering = (answer: string) => {
+      writeFileSync(askpass, `#!/bin/sh\necho ${answer}\n`, { mode: 0o755 });
+      return move('--ssh', `ops:${directory}`);
+    };
+    vi.stubEnv('SSH_ASKPASS', askpass).stubEnv('SSH_ASKPASS_REQUIRE', 'force');
+    const refused = { exitCode: 1, stderr: expect.stringContaining('--host-key') };
+    expect(await answering('yes')).toMatchObject(refused);
+    for (const stream of [process.stdin, process.stderr]) {
+      const { isTTY } = stream;
+      onTestFinished(() => void Object.assign(stream, { isTTY }));
+      stream.isTTY = true;
+    }
+    expect(await answering('no')).toMatchObject(refused);
+    expect(await answering('yes')).toMatchObject({ exitCode: 0 });
+  });
 
   test('two clones share the state and its lock; what a lost connection kept from being saved is sent later', async () => {
     const [{ station, directory, sshd }, { folder, move }] = [await server(), await deployed()];
