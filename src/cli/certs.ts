@@ -59,15 +59,18 @@ function renewCommand(shell: Shell): Command {
     .argument('[node]', 'renew only this node (default: all)')
     .option('--reissue', 'get a new certificate for the names of the stack even if the current one is not due', false);
   return dayTwoOptions(command).action(
-    (name: string, node: string | undefined, options: { plan: boolean; json: boolean; reissue: boolean }) =>
-      runDayTwo(shell, name, options, {
+    (name: string, node: string | undefined, options: { plan: boolean; json: boolean; reissue: boolean }) => {
+      const failures: Error[] = [];
+      return runDayTwo(shell, name, options, {
         kind: 'certs-renew',
         prepare: (environment) =>
           renewCertificatesJob(node ?? null, (spec, progress) =>
-            renewNamesCertificate(environment, spec, progress, options.reissue),
+            renewNamesCertificate(environment, spec, progress, options.reissue, (error) => void failures.push(error)),
           ),
         render: (all) => all.map(({ node: id, not_after }) => `${id} has a certificate until ${not_after}`).join('\n'),
-      }),
+        failure: () => failures[0],
+      });
+    },
   );
 }
 

@@ -20,6 +20,8 @@ export interface DayTwoCommand<R> {
   readonly prepare: (environment: Environment, spec: ClusterSpec) => Preparation<R> | Promise<Preparation<R>>;
   /** The result in one or a few lines. */
   readonly render: (result: R) => string;
+  /** The error of a part that failed without stopping the others. It follows the result, and sets the exit code. */
+  readonly failure?: () => Error | undefined;
 }
 
 /** Adds `--plan`, `--json` and the exit codes to a command that changes a running cluster. */
@@ -36,7 +38,7 @@ export function runDayTwo<R>(
   shell: Shell,
   name: string,
   { plan, json }: DayTwoOptions,
-  { kind, prepare, render }: DayTwoCommand<R>,
+  { kind, prepare, render, failure }: DayTwoCommand<R>,
 ): Promise<void> {
   return ending(shell, EXIT.failed, async () => {
     const { environment, spec } = await deployed(shell.cwd, name);
@@ -51,6 +53,8 @@ export function runDayTwo<R>(
       const result = await runOperation(environment, spec, kind, preparation, { signal, progress });
       shell.print(json ? JSON.stringify(result, null, 2) : render(result));
     });
+    const error = failure?.();
+    if (error) throw error;
     return EXIT.done;
   });
 }

@@ -36,6 +36,7 @@ const RECORD = 'cluster/names-certificate';
  * are over, its files have changed, or the names have. While the current one can be used, a failure is only told.
  *
  * @param reissue gets a new one in any case
+ * @param onFailure receives such a failure
  * @returns undefined when the stack names no source for one
  * @throws QuorateError `QRT-NAMES-CERTIFICATE` when there is none that can be used
  */
@@ -44,6 +45,7 @@ export async function renewNamesCertificate(
   spec: Wanted,
   progress: (line: string) => void,
   reissue = false,
+  onFailure = ({ message, cure }: QuorateError): void => progress(`${message}. ${cure}`),
 ): Promise<KeptNamesCertificate | undefined> {
   const { names_certificate: source, names } = spec;
   if (source === null || names === null) {
@@ -59,7 +61,7 @@ export async function renewNamesCertificate(
   } catch (error) {
     const refusal = refused(names, source, error);
     if (state === 'unusable' || reissue) throw refusal;
-    progress(`${refusal.message}; the current one stays in use. ${refusal.cure}`);
+    onFailure(new QuorateError(refusal.code, `${refusal.message}; the current one stays in use`, refusal.cure));
   }
   const kept = await namesCertificate(working);
   if (kept) await store.put(RECORD, encodeJson(recordOf(kept.certificate)));
@@ -122,8 +124,14 @@ async function obtained(projectDir: string, environment: string, source: Source,
 
 /** Whether the file has another certificate than the current one. A file that is not here changes nothing. */
 async function isOther(root: string, source: Source, present: KeptNamesCertificate | undefined): Promise<boolean> {
-  const file = await leafIn(dirname(root), source).catch(() => undefined);
-  return file !== undefined && file.serialNumber !== (present && new X509Certificate(present.certificate).serialNumber);
+  const file = await readFile(resolve(dirname(root), source.certificate ?? '')).catch(() => undefined);
+  if (file === undefined) return false;
+  try {
+    return new X509Certificate(file).serialNumber !== new X509Certificate(present?.certificate ?? '').serialNumber;
+  } catch {
+    // Loading it reports what is wrong with it.
+    return true;
+  }
 }
 
 async function leafIn(projectDir: string, { certificate }: Source): Promise<X509Certificate> {

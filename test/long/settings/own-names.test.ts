@@ -173,7 +173,8 @@ describe.each(ENGINES)('a cluster of %s that clients know by a name of their own
     expect(await pids()).toEqual(before);
     copyFileSync(corporate.roots, at('leaf.pem'));
     const { exitCode, text } = await lab.quorate(['certs', 'renew', lab.environment]);
-    expect(exitCode, text).toBe(0);
+    expect(exitCode, text).toBe(1);
+    for (const { id } of report.nodes) expect(text).toContain(`${id} has a certificate until`);
     expect(text).toContain('the current one stays in use');
   });
 

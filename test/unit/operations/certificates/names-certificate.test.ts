@@ -83,6 +83,11 @@ test('files are taken when they hold another certificate; where they are not, th
   const elsewhere = source({ certificate: 'gone.pem', key: 'gone.key' });
   await renew(elsewhere);
   expect([await serial(), await due(elsewhere)]).toEqual([second, null]);
+  expect(told).toEqual([]);
+  writeFileSync(path.join(folder, 'leaf.pem'), 'no certificate');
+  const onFailure = vi.fn();
+  await renewNamesCertificate(environment, spec(THREE, { names, names_certificate: files }), vi.fn(), false, onFailure);
+  expect([await serial(), onFailure.mock.calls]).toMatchObject([second, [[{ code: 'QRT-NAMES-CERTIFICATE' }]]]);
 });
 
 test('nothing of it is kept once the stack names no source', async () => {
