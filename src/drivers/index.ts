@@ -12,7 +12,7 @@ export { firewallCommands, firewallFix, unreachedFrom } from './hosted/firewall.
 export { HostedMachine } from './hosted/machine.js';
 export { HostedNode, type NodeOnHost, nodesOnHost } from './hosted/node.js';
 export { assertHostFit, lackedByHost } from './hosted/requirements.js';
-export { ServicesNode, tunnelScript } from './hosted/services.js';
+export { missingNft, ServicesNode, tunnelScript } from './hosted/services.js';
 export { HostShell } from './hosted/shell.js';
 export { LocalDriver } from './local-driver.js';
 export { machineLogs } from './machine-logs.js';

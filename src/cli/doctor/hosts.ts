@@ -1,5 +1,12 @@
 import * as z from 'zod';
-import { firewallCommands, firewallFix, HostShell, lackedByHost, unreachedFrom } from '../../drivers/index.js';
+import {
+  firewallCommands,
+  firewallFix,
+  HostShell,
+  lackedByHost,
+  missingNft,
+  unreachedFrom,
+} from '../../drivers/index.js';
 import { openEnvironment } from '../../environment/index.js';
 import {
   architecture,
@@ -61,7 +68,10 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
     const { address, login, node_addresses: addresses } = host;
     const name = `host ${address}`;
     const needs = { architecture: machines.architecture, addresses, port: services?.port, wrapping };
-    const lacked = await logIn(host, (shell) => lackedByHost(shell, needs));
+    const lacked = await logIn(host, async (shell) => {
+      const found = await lackedByHost(shell, needs);
+      return found.length === 0 && services ? await checkNft(shell) : found;
+    });
     if (lacked.length > 0) return lacked.map(({ lacks, cure }) => fail(name, lacks, cure));
     await hosting?.assertFree({ ...login, address }, { nodes: addresses, virtual: virtual_ip?.address });
     const fit = `can run a node on ${addresses.join(' and ')}${wrapping ? `, with its ${wrapping.wrap.toUpperCase()}` : ''}`;
@@ -77,6 +87,14 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
   const found = await Promise.all(hosts.map((host) => check(host).catch(failure(`host ${host.address}`))));
   const fit = hosts.filter((host, at) => host.node_addresses.some(hasPortBlock) && found[at]?.every(isNoFailure));
   return [...found.flat(), ...(await checkFirewalls(fit, hosts, Object.values(access).flat(), logIn))];
+}
+
+const NOTE_AFTER_MS = 2_000;
+
+async function checkNft(shell: HostShell): ReturnType<typeof missingNft> {
+  const note = () => process.stderr.write(`checking the package mirror of ${shell.host.address} …\n`);
+  const slow = process.stderr.isTTY ? setTimeout(note, NOTE_AFTER_MS) : undefined;
+  return await missingNft(shell).finally(() => clearTimeout(slow));
 }
 
 const isNoFailure = ({ result }: Finding) => result !== 'fail';

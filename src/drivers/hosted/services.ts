@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
-import { quotedWord } from '../../lib/index.js';
+import { endOfOutput, quotedWord } from '../../lib/index.js';
 import {
   type IdentityDocument,
   type ImageManifest,
@@ -12,6 +12,7 @@ import {
   TUNNEL_PROGRAM,
 } from '../../schema/index.js';
 import { HostedNode, LOCK } from './node.js';
+import type { HostLack } from './requirements.js';
 import type { HostShell } from './shell.js';
 import type { HostedName } from './unit.js';
 
@@ -60,6 +61,23 @@ libraries=$(uname -m)-linux-gnu
 printf '#!/bin/sh\\nLD_LIBRARY_PATH=%s exec %s "$@"\\n' "$PWD/files/usr/lib/$libraries:$PWD/files/lib/$libraries" "$PWD/files/usr/sbin/nft" > nft
 chmod 0755 nft`;
 
+const NFT_FIX = "Install the package nftables on it, or let it reach its distribution's mirror.";
+const MIRROR_SECONDS = 120;
+
+/** Whether a deploy could give a node `nft`. Only a download shows that; it goes to a temporary directory. */
+export async function missingNft(shell: HostShell): Promise<readonly HostLack[]> {
+  const script = `if command -v nft > /dev/null || ls -d ${SERVICES_HOME}/*/nft/files > /dev/null 2>&1; then exit 0; fi
+scratch=$(mktemp -d /var/tmp/quorate-nft.XXXXXX)
+trap 'rm -rf "$scratch"' EXIT
+trap exit HUP PIPE TERM
+# apt downloads as another user.
+chmod 0755 "$scratch"
+cd "$scratch"
+timeout ${MIRROR_SECONDS} sh -euc ${quotedWord(NFT)} > log 2>&1 || grep -m 1 '^[EW]: ' log || echo 'apt did not finish'`;
+  const reason = endOfOutput(await shell.run('check its package mirror', script));
+  return reason === '' ? [] : [{ lacks: `nft is not installed, and cannot be downloaded: ${reason}`, cure: NFT_FIX }];
+}
+
 /** `has FILE SHA256`. OpenSSL uses the processor's SHA instructions, and is five times as fast as Debian's coreutils. */
 const HAS = `has() { [ "$({ openssl dgst -sha256 -r "$1" || sha256sum "$1"; } 2>/dev/null | cut -c 1-64)" = "$2" ]; }`;
 
@@ -105,8 +123,7 @@ echo $agent`;
   async provideNft(): Promise<void> {
     await this.shell.run('download nftables', `cd ${this.#layout.root}\n${NFT}`).catch((cause: unknown) => {
       if (!(cause instanceof QuorateError && cause.code === 'QRT-HOST-COMMAND')) throw cause;
-      const fix = "Install the package nftables on it, or let it reach its distribution's mirror; then deploy again.";
-      throw new QuorateError('QRT-HOST-UNFIT', reasonOf(cause), fix, { cause });
+      throw new QuorateError('QRT-HOST-UNFIT', reasonOf(cause), `${NFT_FIX} Then deploy again.`, { cause });
     });
   }
 
