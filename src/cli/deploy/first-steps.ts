@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import * as z from 'zod';
+import { type ClusterSpec, membersOf } from '../../cluster/index.js';
 import { sharedStateOf } from '../../environment/index.js';
 import type { Shell } from '../../lib/index.js';
-import { isRehearsal } from '../../schema/index.js';
+import { hasPortBlock, ipOf, isInSecondPlace, isRehearsal, PORTS } from '../../schema/index.js';
 import { DiskStore } from '../../state/index.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
 import { deployed } from '../day-two.js';
@@ -40,10 +41,23 @@ export async function firstSteps(
     `snapshots    \`npx quorate snapshot take ${name}\`, \`npx quorate snapshot pull ${name} latest --to snapshots\``,
   ];
   return [
+    ...clientAddresses(spec),
     ...login,
     '\nBack up (node_modules/quorate/docs/guides/restore.md):',
     ...backups.map((line) => `  ${line}`),
     ...(isLab || !(isLocal || stateFile) ? [] : sharing(name, isLocal ? 'store' : 'Terraform state')),
+  ];
+}
+
+/** Without an endpoint, the output `address` is that of a single server. */
+function clientAddresses(spec: ClusterSpec): readonly string[] {
+  const servers = membersOf(spec).filter(({ slot, address }) => hasPortBlock(address) && !isInSecondPlace(slot));
+  if (spec.balancer_address !== null || servers.length < 2) return [];
+  return [
+    '\nEvery server takes clients:',
+    ...servers.map(({ address }) => `  https://${ipOf(address)}:${spec.port ?? PORTS.api}`),
+    '  A client that knows only one is down while that server is off. Give clients a DNS name with',
+    '  all addresses, or a load balancer (node_modules/quorate/docs/guides/entry.md).',
   ];
 }
 

@@ -80,7 +80,7 @@ export class HostsPlatform implements Platform {
     );
     const members = this.#machines(scope, request, bySlot, [image, operator]);
     return {
-      address: this.#entry?.address ?? ipOf(hosts[0]?.nodeAddresses[0] ?? ''),
+      address: this.#entry?.address ?? lowestAddress(hosts),
       hasNoBalancer: this.#entry === undefined,
       members: MEMBERS,
       hosts: Token.asAny(`\${{ for slot, h in ${bySlot} : slot => { ${ADDRESSES} } }}`),
@@ -128,6 +128,13 @@ export class HostsPlatform implements Platform {
 
 /** A host, and whether it is in one of `followers.zones`. */
 type PlacedHost = CheckedHost & { readonly follower: boolean };
+
+/** An address that does not depend on the order of the list. Non-voters get no traffic. */
+function lowestAddress(hosts: readonly PlacedHost[]): string {
+  const voters = hosts.filter(({ follower }) => !follower);
+  const addresses = (voters.length > 0 ? voters : hosts).map(({ nodeAddresses: [first = ''] }) => ipOf(first));
+  return addresses.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }))[0] ?? '';
+}
 
 /**
  * Declares the hosts and the resource that gives them their slots: only Terraform's state knows which host has which.

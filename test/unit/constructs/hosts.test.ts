@@ -112,3 +112,12 @@ test('followers get the hosts of their zones, wherever those are in the list', (
   const single = { ...far, nodeAddresses: ['10.0.0.24'] };
   expect(() => synth([single, ...THREE], {}, { followers })).toThrow('two nodeAddresses');
 });
+
+test('the address of a cluster without an endpoint does not depend on the order of its servers', () => {
+  const urlOf = (...numbers: number[]) => {
+    const platform = Platform.hosts(numbers.map((n) => ({ address: `10.0.0.${n}` })));
+    const props = { engine: Engine.openbao('2.7.2'), platform, custody: Custody.lab() };
+    return new HaCluster(new TerraformStack(Testing.app(), 'prod'), 'vault', props).url;
+  };
+  expect([urlOf(9, 10, 11), urlOf(11, 10, 9)]).toEqual(['https://10.0.0.9:8200', 'https://10.0.0.9:8200']);
+});
