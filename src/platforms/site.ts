@@ -102,8 +102,10 @@ export interface Hosting {
   create(order: HostedOrder): Promise<string>;
   /** Starts a machine that is off or waits, and waits for its agent. */
   start(id: string, signal?: AbortSignal): Promise<void>;
-  /** The machines that have an address, or wait for one. */
-  holders(): Promise<readonly Pick<Machine, 'id' | 'slot' | 'address'>[]>;
+  /** The machines that have an address, or wait for one. `createdOn` is the name that the server had then. */
+  holders(): Promise<readonly (Pick<Machine, 'id' | 'slot' | 'address'> & { readonly createdOn: string })[]>;
+  /** Whether this login leads to a server that has the machine. @throws QuorateError of the login */
+  isOn(id: string, host: Host, signal: AbortSignal): Promise<boolean>;
   /** Whether the machine shuts out a server that was added while its own was off. {@link start} corrects that. */
   lacksMembers(id: string): Promise<boolean>;
   /** Records another login to the machine's server. */

@@ -63,7 +63,11 @@ export function planMembership(
     return true;
   }
   const request = requestOf(work, returnTo, secondLeads);
-  const before = priorMembers(prior, request?.members ?? [], voters, secondLeads);
+  const before = priorMembers(prior, request?.members ?? [], voters, secondLeads).map((member) => {
+    // The old and the new node share a server that was renamed, too.
+    const [host, address = ''] = [hostsOf(config)?.[member.slot], prior?.members[member.slot]?.address];
+    return host?.node_addresses.includes(address) ? { ...member, host: host.address } : member;
+  });
   // The engine that runs now decides how membership can change, not the new one.
   const capabilities = request && engineCapabilities(prior?.engine ?? request.settings.engine);
   const problem = request && capabilities && problemAtPlanTime(before, request.members, request.settings, capabilities);

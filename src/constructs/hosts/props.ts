@@ -2,7 +2,10 @@ import type { Entry } from '../entry.js';
 
 /** An existing server: Linux with systemd, and an SSH login that is root or may use `sudo` without a password. */
 export interface HostProps {
-  /** What `ssh` is given: an IPv4 address, a DNS name or a `Host` of `~/.ssh/config`. A change replaces its node. */
+  /**
+   * What `ssh` is given: an IPv4 address, a DNS name, or a `Host` that every operator has in `~/.ssh/config`. Another
+   * name for the same server keeps its node; with `nodeAddresses`, that needs a `hostKey`.
+   */
   readonly address: string;
   /**
    * IPv4 address of one of its interfaces, at which the other servers reach its node. A change replaces the node.

@@ -31,7 +31,8 @@ export function hostingOf(owner: SiteOwner, servers: Servers, boot: Hosting['sta
     const { host, slot, zone, image, address, waits, progress } = order;
     await assertNoOtherNodes(shell, owner, order.addresses ?? { nodes: [address], virtual: undefined });
     const isHere = (pin: Pin) =>
-      pin.instance === host.address || (hasPortBlock(address) && ipOf(pin.address) === ipOf(address));
+      [pin.instance, pin.host?.address].includes(host.address) ||
+      (hasPortBlock(address) && ipOf(pin.address) === ipOf(address));
     for (const pin of (await leftBehind()).filter(isHere)) {
       await wipeIn(shell, pin);
       progress(`machine ${pin.id} was left on ${host.address} with old data, and is wiped`);
@@ -75,7 +76,10 @@ export function hostingOf(owner: SiteOwner, servers: Servers, boot: Hosting['sta
       servers.logIn(host, (shell) => assertNoOtherNodes(shell, owner, addresses), { signal }),
     create: (order) =>
       servers.logIn(order.host, (shell) => make(shell, order), { signal: order.signal, patient: true }),
-    holders: async () => (await servers.nodes()).map(({ id, slot, address }) => ({ id, slot, address })),
+    holders: async () =>
+      (await servers.nodes()).map(({ id, slot, address, instance }) => ({ id, slot, address, createdOn: instance })),
+    isOn: async (id, host, signal) =>
+      (await servers.logIn(host, nodesOnHost, { signal, patient: true })).some((node) => node.id === id),
     lacksMembers: async (id) => {
       const nodes = await servers.nodes();
       return nodes.some((pin) => pin.id === id && lacksMembers(pin, nodes));

@@ -220,7 +220,10 @@ export class ServersSite implements Site {
     const answers = hasPortBlock(pin.address) ? await this.#answers(pin).catch(failed) : await listens(pin.address);
     if (answers) return ['running', false];
     // Plans and monitors may have a route to the nodes, and no login.
-    if (answers === null && (await healthAt(pin.address, DIRECT_MS, pin.id))) return ['running', true];
+    if (answers === null && (await healthAt(pin.address, DIRECT_MS, pin.id))) {
+      if (!this.#refusals.has(pin.id)) this.#refusals.set(pin.id, onlySshFails(pin));
+      return ['running', true];
+    }
     // A silent host proves nothing (law 9), but the operator's word does.
     if ((await new FactsStore(this.owner.store).read()).declaredLost.includes(pin.id)) return ['stopped', true];
     const state = answers === null ? null : await this.#servers.node(pin, (node) => node.state()).catch(failed);
@@ -251,11 +254,20 @@ export class ServersSite implements Site {
   }
 }
 
-function listed({ id, slot, zone, image, address, claimed, instance, phase }: Pin): ListedMachine {
+function listed({ id, slot, zone, image, address, claimed, instance, host, phase }: Pin): ListedMachine {
   const about = { id, slot, zone, image, address, claimed };
   const waits = phase === 'waiting';
   // One that waits has no data yet, and asking it for snapshots would reach the machine that has its address.
-  return { ...about, role: 'member', ownDisk: !waits, host: instance, waits };
+  return { ...about, role: 'member', ownDisk: !waits, host: host?.address ?? instance, waits };
+}
+
+function onlySshFails(pin: Pin): Problem {
+  const { host } = listed(pin);
+  return {
+    code: 'QRT-HOST-LOGIN',
+    message: `${pin.id} answers on ${ipOf(pin.address)}, but ssh does not reach its host ${host} from this workstation`,
+    fix: `Try \`ssh ${host}\`. Every operator needs the stack's SSH aliases and jump hosts in ~/.ssh/config.`,
+  };
 }
 
 async function noPartition(): Promise<never> {

@@ -39,6 +39,8 @@ export interface PlanWork<A extends Attributes, TContext> extends Work<TContext>
    * on what is known both times.
    */
   set<N extends PlannedName<A>>(name: N, value: Planned<PlannedOf<A>[N]>): void;
+  /** Plans the prior value of a configured attribute, for a change that means nothing. */
+  keep(name: keyof A & string): void;
   /** Plans computed attributes as known after apply, which also makes an update of an unchanged object. */
   unknown(...names: PlannedName<A>[]): void;
   /** Makes Terraform replace the object, provided that the attribute's planned value differs from the prior one. */

@@ -75,6 +75,9 @@ class Draft<A extends Attributes> {
       set: (name, value) => {
         this.object[name] = value as CtyValue;
       },
+      keep: (name) => {
+        if (this.prior) this.object[name] = this.prior[name] ?? null;
+      },
       unknown: (...names) => {
         for (const name of names) this.object[name] = UNKNOWN;
       },

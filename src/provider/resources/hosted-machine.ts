@@ -5,12 +5,13 @@ import { drain, type Environment, noteImage, updateMonitoring } from '../../envi
 import { imageFolder } from '../../image/index.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import type { Hosting } from '../../platforms/index.js';
-import { hasPortBlock, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { hasCode, hasPortBlock, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { type ConfigOf, quorateHostedMachine } from '../../schema/resources/index.js';
 import { bootable } from '../bootable.js';
 import { defineResource } from '../deployment.js';
 import { noteEndpoint } from '../first-deploy.js';
 import { isWhollyKnown } from '../protocol/index.js';
+import { assertRenamed, isSameServer } from '../renamed-host.js';
 import { assertMayStop } from '../stop-guard.js';
 import { bakeOnDemand } from './image.js';
 
@@ -23,7 +24,7 @@ const seed = z.looseObject({
 
 /** A machine in a server that exists. One that is off is started; one whose host does not answer is kept (law 9). */
 export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
-  plan: async ({ prior, provider, config, signal, set, replace, warn }) => {
+  plan: async ({ prior, provider, config, signal, set, keep, replace, warn }) => {
     noteEndpoint(provider, config.environment, config.seed);
     if (prior === null) {
       if (isConfig(config) && !provider.run.hasApplied)
@@ -33,6 +34,19 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     const addresses = config.node_addresses;
     if (isWhollyKnown(addresses) && Array.isArray(addresses) && !addresses.includes(prior.address)) {
       replace('node_addresses');
+    }
+    const server = { host: config.host, login: config.login, node_addresses: addresses };
+    if (!isServer(server) || !isSameServer(prior, server)) {
+      if (config.host !== prior.host) replace('host');
+    } else if (prior.status !== 'stopped' && (server.host !== prior.host || config.zone !== prior.zone)) {
+      const hosting = await hostingOf(provider.environment(prior.environment));
+      // If a plan cannot log in, the update checks that.
+      await assertRenamed(hosting, prior, { ...server.login, address: server.host }, signal).catch((error: unknown) => {
+        if (hasCode(error, 'QRT-HOST-RENAMED')) throw error;
+      });
+      // The default zone is the server's name. A machine keeps the zone that it has booted with.
+      const { createdOn } = (await hosting.holders()).find(({ id }) => id === prior.id) ?? {};
+      if (config.zone === server.host && prior.zone === createdOn) keep('zone');
     }
     if (prior.status === 'running') return;
     const { movedTo } = await new FactsStore(provider.environment(prior.environment).store).read();
@@ -61,9 +75,13 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     const { imagePath } = await bootable(environment.paths.images, config.image);
     const told = seed.parse(JSON.parse(config.seed));
     const host = { ...config.login, address: config.host };
-    // Terraform does not tell the machine that is replaced of a new login or host key.
-    const beside = (await (await environment.site()).machines()).filter((one) => one.host === config.host);
-    await Promise.all(beside.map(({ id }) => hosting.logIn(id, host)));
+    // Terraform does not tell the machine that is replaced of a new name, login or host key.
+    for (const old of await (await environment.site()).machines()) {
+      const isHere =
+        old.host === config.host ||
+        (config.node_addresses.includes(old.address) && (await hosting.isOn(old.id, host, signal)));
+      if (isHere) await hosting.logIn(old.id, host);
+    }
     const { address, waits } = await addressFor(environment, config, progress);
     const id = await hosting.create({
       ...config,
@@ -79,7 +97,9 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
   },
   update: async ({ provider, prior, config, planned, signal }) => {
     const hosting = await hostingOf(provider.environment(prior.environment));
-    await hosting.logIn(prior.id, { ...config.login, address: config.host });
+    const host = { ...config.login, address: config.host };
+    await assertRenamed(hosting, prior, host, signal);
+    await hosting.logIn(prior.id, host);
     if (prior.status === 'halted' && planned.status === 'running') await hosting.start(prior.id, signal);
     return {};
   },
@@ -117,6 +137,10 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
 
 function isConfig(config: object): config is Config {
   return isWhollyKnown(config);
+}
+
+function isServer(server: object): server is Pick<Config, 'host' | 'login' | 'node_addresses'> {
+  return isWhollyKnown(server);
 }
 
 function addressesOf({ node_addresses: nodes, seed: json }: Config) {

@@ -8,7 +8,7 @@ import { machineStatus } from './machine.js';
 
 const fixed = { requiresReplace: true };
 
-/** A machine inside a server that exists already. Only the login to the server can change during its life. */
+/** A machine inside a server that exists already. Only the server's name and login can change during its life. */
 export const quorateHostedMachine = resourceSchema('quorate_hosted_machine', 'A machine on an existing server.', {
   environment: required(environmentName, { ...fixed, description: 'Name of the environment that it belongs to.' }),
   slot: required(z.string(), {
@@ -21,7 +21,9 @@ export const quorateHostedMachine = resourceSchema('quorate_hosted_machine', 'A 
     description: 'Its `quorate_image` as JSON. That image is baked if this workstation does not have it.',
   }),
   architecture: optional(architecture, { ...fixed, description: 'Architecture of its image; amd64 by default.' }),
-  host: required(host.shape.address, { ...fixed, description: 'Address or name of the server that runs it.' }),
+  host: required(host.shape.address, {
+    description: 'Address or name of the server that runs it. Another server replaces it; another name does not.',
+  }),
   login: required(hostLogin, { description: 'How deploys log in to the server with SSH.' }),
   node_addresses: required(z.array(nodeAddress).min(1), {
     description:

@@ -14,6 +14,8 @@ const NOISE =
 /** Exact, since the output also has the server's banner. */
 const TIMED_OUT = /(Connection|Operation) timed out|Connection to \S+ port \d+ timed out|Timeout, server \S+ not resp/;
 const NO_CONNECTION = /ssh: connect to host |open failed: connect failed/;
+/** On the workstation, or on its jump host. That shows nothing about the server. */
+const UNKNOWN_NAME = /ssh: Could not resolve hostname|connect failed: (Name or service not known|.* name resolution)/;
 
 /** How a server is written in messages. */
 export function loginName({ user, address }: Host): string {
@@ -35,9 +37,9 @@ export function loginError(host: Host, identityFile: string | null, failed: Fail
     return cannotLogIn(host, `the connection to its jump host failed: ${timedOut ? 'timed out' : quote}`, tryIt);
   }
   if (timedOut !== null) return unreachable(host, 'timed out', identityFile);
-  if (said.includes('ssh: Could not resolve hostname')) {
-    const fix = `Check the host's \`address\` in the stack, and your SSH configuration. ${tryIt}`;
-    return new QuorateError('QRT-HOST-UNREACHABLE', `the host ${host.address} was not found: ${quote}`, fix);
+  if (UNKNOWN_NAME.test(said)) {
+    const fix = `If ${host.address} is a colleague's SSH alias, copy its \`Host\` entry into your ~/.ssh/config. Otherwise check the host's \`address\` in the stack, and your DNS. ${tryIt}`;
+    return cannotLogIn(host, `the name is not known here: ${quote}`, fix);
   }
   if (TIMED_OUT.test(said) || NO_CONNECTION.test(said)) return unreachable(host, quote, identityFile);
   if (/IDENTIFICATION HAS CHANGED|REVOKED HOST KEY|revoked by file/.test(said) || isOtherKeyType(host, said)) {
