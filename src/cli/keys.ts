@@ -4,7 +4,6 @@ import { processShell, type Shell } from '../lib/index.js';
 import { recordExport } from '../operations/backup/records.js';
 import { peerSealShares } from '../operations/keys/peer-seal.js';
 import { type KeysReport, readKeys, readShares } from '../operations/keys/report.js';
-import { rotateKeyJob } from '../operations/keys/rotate.js';
 import { operatorKeyJob } from '../operations/keys/rotate-operator-key.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
 import { recorded } from './backup-record.js';
@@ -13,6 +12,7 @@ import { EXIT, ending, withExitCodes } from './exit.js';
 import { rekeyCommand, rootCommand } from './keys/ceremonies.js';
 import { credentialsCommand } from './keys/credentials.js';
 import { decryptCommand } from './keys/decrypt.js';
+import { rotateCommand } from './keys/rotate.js';
 import { verifyCommand } from './keys/verify.js';
 import { ownInput, type ShareInput } from './unseal/read-share.js';
 import { writeShares } from './unseal/write-shares.js';
@@ -21,7 +21,7 @@ import { writeShares } from './unseal/write-shares.js';
 export function keysCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
   return new Command('keys')
     .addCommand(statusCommand(shell))
-    .addCommand(rotateCommand(shell))
+    .addCommand(rotateCommand(shell, input))
     .addCommand(rekeyCommand(shell, input))
     .addCommand(verifyCommand(shell, input))
     .addCommand(sshCommand(shell))
@@ -46,20 +46,6 @@ function statusCommand(shell: Shell): Command {
       }),
     );
   return withExitCodes(command, { 0: 'shown', 1: 'failed, or there are no keys' });
-}
-
-function rotateCommand(shell: Shell): Command {
-  const command = new Command('rotate')
-    .description('rotate the encryption key; key shares and seal stay as they are')
-    .summary('rotate the encryption key')
-    .argument('<environment>', 'environment, for example lab');
-  return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
-    runDayTwo(shell, name, options, {
-      kind: 'keys-rotate',
-      prepare: () => rotateKeyJob,
-      render: ({ term, term_before }) => `encryption key ${term} is now in use; it replaces key ${term_before}`,
-    }),
-  );
 }
 
 function renderKeys({

@@ -40,7 +40,7 @@ export {
 export { observeNodes } from './observe/nodes.js';
 export { type Look, leaderOf, observe, observeWithRetry } from './observe/observe.js';
 export { deletePause, readPause, writePause } from './pause-store.js';
-export { heardStates, keysOf } from './peer-seal/give.js';
+export { heardStates, keysFromStore, keysOf } from './peer-seal/give.js';
 export {
   adoptPeerSeal,
   type PeerSealOrigin,
@@ -49,6 +49,7 @@ export {
   resumePeerSeal,
 } from './peer-seal/prepare.js';
 export { caughtUp, deletePeerSeal, findPeerSeal, readPeerSeal, recordLost } from './peer-seal/record.js';
+export { replaceMasterKey } from './peer-seal/replace.js';
 export { wrappingProblem, wrappingProblems } from './peer-seal/wrapping.js';
 export { isInSync } from './plan/gate.js';
 export {

@@ -24,12 +24,13 @@ import {
   credentialsIdOf,
   type ImagePlugin,
   isOwnTransit,
+  masterFingerprints,
   QuorateError,
   type SealConfiguration,
   type SealKey,
   type SnapshotManifest,
 } from '../schema/index.js';
-import { generationsIn } from '../snapshots/index.js';
+import { peerKeysIn } from '../snapshots/index.js';
 import { KEYS } from './enclosure.js';
 import { PLUGINS } from './isolation.js';
 import { endpointIn, keyServicesOf } from './key-services.js';
@@ -175,10 +176,12 @@ function operatorIdentity(seal: SealConfiguration): EngineIdentity {
  * agent: in files, or with `token` through a transit server.
  */
 async function peerKeys({ store, working, snapshots }: Environment, { id }: SnapshotManifest, transitAt: Endpoint) {
-  const { fingerprint, stanza: type } = await readPeerSeal(store);
-  const master = await masterKey(working, fingerprint);
-  const { storage, sums } = await generationsIn(snapshots.archiveOf(id), fingerprint);
-  const keys = [...new Set([storage, sums])].map((generation) => master.keyOf(generation));
+  const record = await readPeerSeal(store);
+  const [type, known] = [record.stanza, masterFingerprints(record)];
+  const { storage, sums } = await peerKeysIn(snapshots.archiveOf(id), known);
+  const isMixed = sums.generation !== storage.generation && known.includes(sums.fingerprint);
+  const derive = async (key: typeof storage) => (await masterKey(working, key.fingerprint)).keyOf(key.generation);
+  const keys = await Promise.all((isMixed ? [storage, sums] : [storage]).map(derive));
   if (type === 'static') {
     const files = keys.map((key) => ({ id: key.id, file: join(KEYS, key.id) }));
     return { secrets: { ...NONE, peers: { type, keys: files } }, keys, token: undefined };

@@ -3,6 +3,7 @@ import { QuorateError } from './errors.js';
 import { type SealConfiguration, sealKey } from './seal-type.js';
 
 const generation = z.number().int().min(1);
+const fingerprint = z.string().regex(/^[0-9a-f]{16}$/);
 
 /**
  * Which keys of a peer seal are in use, and who gets them. Nothing in it is secret: the environment's store has it, and
@@ -10,7 +11,9 @@ const generation = z.number().int().min(1);
  */
 export const peerSealState = z.object({
   /** Names the master key, from which the key of each generation is derived. */
-  fingerprint: z.string().regex(/^[0-9a-f]{16}$/),
+  fingerprint,
+  /** The earlier master keys of this cluster, which older snapshots need. */
+  replaces: z.array(fingerprint).optional(),
   /** The engine's seal stanza. The storage records it, so it stays when the cluster moves to another engine. */
   stanza: z.enum(['static', 'transit']),
   /** Grows with every change of this state. */
@@ -19,6 +22,8 @@ export const peerSealState = z.object({
   generation,
   /** The other key that opens: that of the generation before, or that of a snapshot. */
   previous: generation.nullable(),
+  /** The master key of `previous`, if that is an earlier one. */
+  previous_fingerprint: fingerprint.optional(),
   members: z.array(z.object({ id: z.string(), address: z.string() })),
 });
 export type PeerSealState = z.infer<typeof peerSealState>;
@@ -33,6 +38,8 @@ export const peerSealStatus = z.object({
   state: peerSealState.nullable(),
   /** Whether the keys of that state are in its memory. */
   has_keys: z.boolean(),
+  /** Left out by agents that refuse a new master key. */
+  takes_new_master: z.boolean().optional(),
   /** Why the last check could not unwrap the copy on its disk, null if it could. Left out without a TPM or an HSM. */
   wrapped: z.object({ by: z.enum(['tpm', 'hsm']), failure: z.string().nullable() }).optional(),
 });
@@ -54,6 +61,20 @@ export type PeerKeysReply = z.infer<typeof peerKeysReply>;
 /** Id of the key of this generation. The engine writes it beside everything that the key seals. */
 export function peerKeyId(fingerprint: string, generation: number): string {
   return `g${generation}-${fingerprint}`;
+}
+
+/** Ids of the keys that nodes have with this state, the one that seals first. */
+export function peerKeyIds(state: PeerSealState): readonly string[] {
+  const { fingerprint, generation, previous, previous_fingerprint = fingerprint } = state;
+  return [
+    peerKeyId(fingerprint, generation),
+    ...(previous === null ? [] : [peerKeyId(previous_fingerprint, previous)]),
+  ];
+}
+
+/** Fingerprints of the master key and of those that it has replaced. */
+export function masterFingerprints({ fingerprint, replaces = [] }: PeerSealState): readonly string[] {
+  return [fingerprint, ...replaces];
 }
 
 /** The seals that a stack names. */

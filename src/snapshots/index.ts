@@ -5,7 +5,7 @@ export type { SnapshotCopies, StoredCopy } from './copies/snapshot-copies.js';
 export { SnapshotFolder } from './folder.js';
 export { freeSpace } from './free-space.js';
 export { peerFingerprintIn } from './peer-fingerprint.js';
-export { generationsIn } from './peer-generations.js';
+export { generationsIn, peerKeysIn } from './peer-generations.js';
 export { isOrdinary, retained, superfluous } from './retention.js';
 export { sealInUse, sealKeyOf } from './seal-key.js';
 export { readArchive, type SnapshotFacts, verifyArchive } from './verify/archive.js';

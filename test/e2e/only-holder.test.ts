@@ -2,8 +2,13 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createPersonalKey, decryptMessage } from '../../src/custody/index.js';
+import { deployed } from '../../src/cli/day-two.js';
+import { readPeerSeal } from '../../src/cluster/index.js';
+import { createPersonalKey, decryptMessage, masterKey } from '../../src/custody/index.js';
 import { openEnvironment } from '../../src/environment/index.js';
+import { runOperation } from '../../src/operations/job/run.js';
+import { rotateRootJob } from '../../src/operations/keys/rotate-root.js';
+import { opensKeyring, reachableKeys, rootKeyIn, storageOf } from '../support/engine/keyring.js';
 import { Lab } from '../support/labs/lab.js';
 import { mainOf } from '../support/labs/main-of.js';
 import { engineOf } from '../support/labs/openbao.js';
@@ -53,6 +58,7 @@ const commandsIn = (text: string) => [...text.matchAll(/`([^`]+)`/g)].map(([, co
 describe('the only holder of a cluster with the peer seal', () => {
   const { lab, key, type } = clusterOfOneHolder('Seal.peers()', 3);
   let steps: string;
+  let secondShare: string;
 
   test('is told by the first deploy how to get an admin token, and what to back up', async () => {
     const { text } = await lab.deploy();
@@ -113,8 +119,37 @@ describe('the only holder of a cluster with the peer seal', () => {
     expect(await type('npx quorate keys decrypt ENV --new | npx quorate keys verify ENV')).toContain('1/2 shares');
     const his = await type('npx quorate keys export ENV --new --to new >/dev/null; base64 new/share-2-*');
     const input = await decryptMessage(his, bob.pair);
+    secondShare = input;
     expect((await lab.quorate(['keys', 'verify', lab.environment], { input })).text).toContain('new shares are in use');
     expect((await lab.quorate(['login', lab.environment])).text).toContain('2 of the 2 holders');
+  });
+
+  test('rotates the root key with the second holder, and the old keys do not open a later snapshot', async () => {
+    const { environment, spec } = await deployed(lab.folder, lab.environment);
+    const { store, working, snapshots } = environment;
+    const sealKey = async () => {
+      const { fingerprint, generation } = await readPeerSeal(store);
+      const master = await masterKey(working, fingerprint);
+      return { current: master.keyOf(generation).key, next: master.keyOf(generation + 1).key };
+    };
+    const before = await sealKey();
+    expect(await type('npx quorate keys decrypt ENV | npx quorate keys rotate ENV --root')).toContain('1/2 shares');
+    // The engine deletes its upgrade entry after two minutes, for which only long/root-key waits.
+    const withoutWait: ReturnType<typeof rotateRootJob> = async (...given) => {
+      const job = await rotateRootJob(secondShare)(...given);
+      return { ...job, steps: job.steps.filter(({ step }) => step.type !== 'await-keyring-cleanup') };
+    };
+    const quiet = { signal: new AbortController().signal, progress: () => undefined };
+    const { rotated } = await runOperation(environment, spec, 'keys-rotate-root', withoutWait, quiet);
+    const later = new Map(await storageOf(snapshots.archiveOf(rotated?.snapshot ?? '')));
+    later.delete('core/upgrade/1');
+
+    const first = (await snapshots.list()).find(({ reason }) => reason === 'before the root key was rotated');
+    const old = await storageOf(snapshots.archiveOf(first?.id ?? ''));
+    expect(opensKeyring(old, rootKeyIn(old, before.current) ?? '')).toBe(true);
+    const known = reachableKeys(later, reachableKeys(old, [before.current, before.next]));
+    expect(known.some((one) => opensKeyring(later, one))).toBe(false);
+    expect(opensKeyring(later, rootKeyIn(later, (await sealKey()).current) ?? '')).toBe(true);
   });
 });
 

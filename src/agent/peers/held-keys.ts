@@ -40,7 +40,12 @@ export class HeldKeys {
   }
 
   get status(): PeerSealStatus {
-    return { state: this.#state, has_keys: this.#held !== null, ...(this.wrapped && { wrapped: this.wrapped }) };
+    return {
+      state: this.#state,
+      has_keys: this.#held !== null,
+      takes_new_master: true,
+      ...(this.wrapped && { wrapped: this.wrapped }),
+    };
   }
 
   /** Replaces the keys; null forgets them with their state. */

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { Server as TlsServer } from 'node:https';
 import type { ListenOptions, Server } from 'node:net';
 import { transitServer } from '../../engine/index.js';
-import { listenerOf, type PeerKeys, reasonOf } from '../../schema/index.js';
+import { listenerOf, masterFingerprints, type PeerKeys, reasonOf } from '../../schema/index.js';
 import { isEnrolled, type Node } from '../node.js';
 import { askPeers } from './ask-peers.js';
 import { ownHardware } from './hardware.js';
@@ -73,7 +73,7 @@ async function exchange(node: Node, ports: PeerPorts): Promise<string> {
   const { replies, failures } = await askPeers(node);
   // The storage may be sealed with the generation that this node knew last.
   const fits = ({ state: theirs }: PeerKeys) =>
-    theirs.fingerprint === state.fingerprint && theirs.generation >= state.generation;
+    masterFingerprints(theirs).includes(state.fingerprint) && theirs.generation >= state.generation;
   const offered = replies.flatMap(({ newer }) => newer ?? []).filter(fits);
   const [newest] = offered.toSorted((a, b) => b.state.revision - a.state.revision);
   if (newest) await node.changes.run(async () => node.peerKeys.state && (await takeKeys(node, newest)));

@@ -1,4 +1,4 @@
-import { hasPeerSeal, type PeerKeys, QuorateError } from '../../schema/index.js';
+import { hasPeerSeal, masterFingerprints, type PeerKeys, QuorateError } from '../../schema/index.js';
 import { isEnrolled, type Node, writeConfiguration } from '../node.js';
 import { startConfigured } from '../verbs/configure.js';
 
@@ -6,12 +6,12 @@ import { startConfigured } from '../verbs/configure.js';
  * Takes keys from an operator, a peer or the hardware, and starts the engine if it has waited for them. A running engine continues with
  * the keys that it has read, until it is told to restart.
  *
- * @throws QuorateError `QRT-SEAL-OTHER-KEY` when the node's data is sealed with another master key
+ * @throws QuorateError `QRT-SEAL-OTHER-KEY` when the node's data is sealed with an unrelated master key
  */
 export async function takeKeys(node: Node, given: PeerKeys): Promise<void> {
   const { peerKeys, memory, identity, log } = node;
   const { state, held } = peerKeys;
-  const isOther = state !== null && state.fingerprint !== given.state.fingerprint;
+  const isOther = state !== null && !masterFingerprints(given.state).includes(state.fingerprint);
   if (isOther && memory.get().used) {
     throw new QuorateError(
       'QRT-SEAL-OTHER-KEY',

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
 import { Serializer } from '../../lib/index.js';
-import { digestOf, type KeyWrapping, type PeerKeys, peerKeyId, reasonOf, wrappingOf } from '../../schema/index.js';
+import { digestOf, type KeyWrapping, type PeerKeys, peerKeyIds, reasonOf, wrappingOf } from '../../schema/index.js';
 import { DurableDocument } from '../durable-document.js';
 import type { Node } from '../node.js';
 import type { Hardware } from './hardware.js';
@@ -90,8 +90,7 @@ export class WrappedKeys {
 
   get #ids(): readonly string[] {
     const { state } = this.node.peerKeys;
-    if (state === null) return [];
-    return [state.generation, state.previous].flatMap((one) => (one === null ? [] : peerKeyId(state.fingerprint, one)));
+    return state === null ? [] : peerKeyIds(state);
   }
 
   async #reconcile(wrapping: KeyWrapping | undefined): Promise<PeerKeys | undefined> {

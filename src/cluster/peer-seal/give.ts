@@ -1,13 +1,19 @@
-import { type MasterKey, masterKey } from '../../custody/index.js';
+import { findMasterKey, type MasterKey, masterKey, type WorkingStore } from '../../custody/index.js';
 import { hasPeerSeal, type PeerKeys, type PeerSealState, peerSealState, reasonOf } from '../../schema/index.js';
 import type { ClusterAccess, ClusterPlatform } from '../access.js';
 import type { StepContext } from '../steps/context.js';
 import { type PeerSealRecord, readPeerSeal, writePeerSeal } from './record.js';
 
-/** What nodes get with this state. */
-export function keysOf(master: MasterKey, state: PeerSealState): PeerKeys {
-  const generations = [state.generation, ...(state.previous === null ? [] : [state.previous])];
-  return { state: peerSealState.parse(state), keys: generations.map((generation) => master.keyOf(generation)) };
+/** What nodes get with this state. @param earlier the master key of the previous generation */
+export function keysOf(master: MasterKey, state: PeerSealState, earlier = master): PeerKeys {
+  const previous = state.previous === null ? [] : [earlier.keyOf(state.previous)];
+  return { state: peerSealState.parse(state), keys: [master.keyOf(state.generation), ...previous] };
+}
+
+/** The same, without the previous key if the store has lost its master key: the current shares alone have to unseal. */
+export async function keysFromStore(working: WorkingStore, master: MasterKey, state: PeerSealState): Promise<PeerKeys> {
+  const earlier = state.previous_fingerprint ? await findMasterKey(working, state.previous_fingerprint) : master;
+  return keysOf(master, earlier ? state : { ...state, previous: null }, earlier);
 }
 
 /** The states that the nodes which answer have. */
@@ -33,13 +39,12 @@ export async function changePeerSeal(
 ): Promise<void> {
   const work = async () => {
     const before = await readPeerSeal(access.store);
-    const master = await masterKey(access.working, before.fingerprint);
     const changed = change(before);
     const isSame = Object.keys(changed).length === 0;
     const record = isSame ? before : { ...before, ...changed, revision: before.revision + 1 };
+    const keys = await keysFromStore(access.working, await masterKey(access.working, record.fingerprint), record);
     await lock.assertHeld();
     if (!isSame) await writePeerSeal(access.store, record);
-    const keys = keysOf(master, record);
     const running = (await access.platform.machines()).filter(({ state }) => state === 'running');
     const members = running.filter(({ id }) => record.members.some((member) => member.id === id));
     const failures: unknown[] = [];
@@ -81,6 +86,7 @@ export async function rotateSealKey(context: StepContext, from: number, nodes: r
       ? {
           generation: from + 1,
           previous: from,
+          previous_fingerprint: undefined,
           members: members.filter(({ id }) => nodes.includes(id)),
           exposed: false,
         }

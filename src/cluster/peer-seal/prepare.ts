@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   ensureKeyPair,
+  findMasterKey,
   keepMasterKey,
   keepMasterShares,
   MasterKey,
@@ -40,6 +41,10 @@ export async function adoptPeerSeal(context: Context, from: Pick<ClusterAccess, 
   const [theirs, own] = await Promise.all([readPeerSeal(from.store), readPeerSeal(access.store)]);
   if (theirs.fingerprint === own.fingerprint) return;
   const master = await masterKey(from.working, theirs.fingerprint);
+  for (const fingerprint of theirs.replaces ?? []) {
+    const earlier = await findMasterKey(from.working, fingerprint);
+    if (earlier) await keepMasterKey(access.working, earlier);
+  }
   await keepMasterKey(access.working, master);
   await keepWithHolders(context, master);
   await writePeerSeal(access.store, { ...theirs, revision: own.revision + 1, members: own.members, exposed: true });
@@ -73,6 +78,7 @@ export async function resumePeerSeal(context: Context, master: MasterKey, origin
     stanza,
     generation,
     previous: storage,
+    previous_fingerprint: undefined,
     revision: own.revision + 1,
   });
 }
@@ -92,7 +98,8 @@ async function firstRecord({ store, working, sealed }: ClusterAccess, spec: Clus
   return { fingerprint, stanza, revision: 0, generation: 1, previous: null, members: [], exposed: false };
 }
 
-async function keepWithHolders({ access: { store, working }, spec, progress }: Context, master: MasterKey) {
+/** Splits the key for the holders that the stack specifies, unless they have it. */
+export async function keepWithHolders({ access: { store, working }, spec, progress }: Context, master: MasterKey) {
   const { type, shares, threshold, recipients } = spec.custody;
   const named =
     type === 'lab'

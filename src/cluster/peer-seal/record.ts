@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { type PeerSealState, peerSealState, QuorateError } from '../../schema/index.js';
+import { masterFingerprints, type PeerSealState, peerSealState, QuorateError } from '../../schema/index.js';
 import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 
 const KEY = 'cluster/peer-seal';
@@ -51,7 +51,7 @@ export function caughtUp(
   kept: PeerSealRecord | undefined,
   heard: readonly PeerSealState[],
 ): PeerSealRecord | undefined {
-  const ours = heard.filter(({ fingerprint }) => fingerprint === (kept?.fingerprint ?? fingerprint));
+  const ours = heard.filter((state) => kept === undefined || masterFingerprints(state).includes(kept.fingerprint));
   const [newest] = ours.toSorted((a, b) => b.revision - a.revision);
   if (newest === undefined || newest.revision <= (kept?.revision ?? -1)) return kept;
   return { ...newest, revision: newest.revision + 1, exposed: true };

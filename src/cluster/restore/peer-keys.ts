@@ -1,5 +1,6 @@
-import type { SnapshotManifest } from '../../schema/index.js';
-import { generationsIn } from '../../snapshots/index.js';
+import { masterKey } from '../../custody/index.js';
+import { masterFingerprints, peerKeyId, peerKeyIds, type SnapshotManifest } from '../../schema/index.js';
+import { peerKeysIn } from '../../snapshots/index.js';
 import { situationNow } from '../observe/current-situation.js';
 import { changePeerSeal, giveSealKey } from '../peer-seal/give.js';
 import { readPeerSeal } from '../peer-seal/record.js';
@@ -22,22 +23,32 @@ export async function giveKeyOfSnapshot(
   if (manifest.seal.type !== 'peers') return false;
   const { access, progress } = work;
   await ensureLocal(access, manifest);
-  const { fingerprint, generation, previous } = await readPeerSeal(access.store);
-  const { storage, sums } = await generationsIn(access.snapshots.archiveOf(manifest.id), fingerprint);
+  const record = await readPeerSeal(access.store);
+  const { storage, sums } = await peerKeysIn(access.snapshots.archiveOf(manifest.id), masterFingerprints(record));
+  const earlier = storage.fingerprint === record.fingerprint ? undefined : storage.fingerprint;
+  if (earlier !== undefined) {
+    await masterKey(access.working, earlier);
+    progress(
+      `snapshot ${manifest.id} brings back a root key that was replaced: afterwards, run \`quorate keys rotate ${work.spec.environment} --root\` again`,
+    );
+  }
   const live = 'live' in into ? into.live : [];
   await giveSealKey(work, 'live' in into ? live : [into.empty]);
   // Until a rotation is finished, the current storage needs the previous key.
   await restartForKeys(work, live);
-  let held = [generation, previous];
-  if (!held.includes(storage)) {
-    progress(`snapshot ${manifest.id} is sealed with key ${storage} of the seal: the nodes get it`);
+  const isHeld = async ({ fingerprint, generation }: typeof storage) =>
+    peerKeyIds(await readPeerSeal(access.store)).includes(peerKeyId(fingerprint, generation));
+  if (!(await isHeld(storage))) {
+    progress(`snapshot ${manifest.id} is sealed with key ${storage.generation} of the seal: the nodes get it`);
     // A snapshot is ahead of the record only if the store was brought back from a copy.
-    const keys = { generation: Math.max(generation, storage), previous: Math.min(generation, storage) };
-    await changePeerSeal(work, () => ({ ...keys, ...(storage > generation && { exposed: true }) }), live);
+    const keys =
+      earlier === undefined && storage.generation > record.generation
+        ? { generation: storage.generation, previous: record.generation, exposed: true }
+        : { previous: storage.generation };
+    await changePeerSeal(work, () => ({ ...keys, previous_fingerprint: earlier }), live);
     await restartForKeys(work, live);
-    held = [generation, storage];
   }
-  return !held.includes(sums);
+  return !(await isHeld(sums));
 }
 
 /** Restarts the engines that have not read their keys yet: one at a time, the leader last. */

@@ -97,7 +97,14 @@ export async function putBack(
   const agent = await sendAhead(context, leader, manifest);
   const engine = await access.logins.as('restore', await addressOf(context, leader));
   await upload(context, manifest, { engine, agent, force, hungMs });
-  const outcome = await awaitReplaced((request) => isDenied(engine.token.lookupSelf(request)), hungMs, signal);
+  // With the Shamir seal, an engine seals itself over a snapshot whose encryption key it does not have.
+  const maySeal = force && manifest.seal.type === 'shamir';
+  const outcome = await awaitReplaced(
+    async (request) =>
+      (await isDenied(engine.token.lookupSelf(request))) || (maySeal && (await engine.sealStatus(request)).sealed),
+    hungMs,
+    signal,
+  );
   access.logins.forget();
   if (outcome === 'replaced') return;
   if (outcome === 'hung') throw await wokenUp(context, leader, hungMs);

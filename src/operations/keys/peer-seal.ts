@@ -1,4 +1,11 @@
-import { type ClusterSpec, caughtUp, findPeerSeal, heardStates, keysOf, recordLost } from '../../cluster/index.js';
+import {
+  type ClusterSpec,
+  caughtUp,
+  findPeerSeal,
+  heardStates,
+  keysFromStore,
+  recordLost,
+} from '../../cluster/index.js';
 import { findMasterKey, keepMasterKey, type MasterKey, masterKeyFrom, readMasterShares } from '../../custody/index.js';
 import { clusterPlatform, type Environment } from '../../environment/index.js';
 import { waitUntil } from '../../lib/index.js';
@@ -83,7 +90,7 @@ async function giveTo(
     const machine = await (await environment.site()).state(node);
     if (machine === 'stopped' || machine === 'gone') return { node, state: 'off', reason: `its machine is ${machine}` };
     const agent = await environment.agent(node);
-    await agent.givePeerKeys(keysOf(master, state));
+    await agent.givePeerKeys(await keysFromStore(environment.working, master, state));
     const slowness = slownessOf(spec.settings);
     let last: string | null = null;
     const opened = async () => {

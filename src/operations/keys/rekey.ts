@@ -124,7 +124,8 @@ async function begun(
   return { nonce: fresh.nonce };
 }
 
-function waiting(environment: string): QuorateError {
+/** The error for a ceremony while new shares wait for their verification. */
+export function waiting(environment: string): QuorateError {
   return new QuorateError(
     'QRT-REKEY-WAITS',
     'new shares were already generated, and their holders have to verify them',

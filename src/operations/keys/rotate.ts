@@ -19,7 +19,7 @@ export const rotateKeyJob: Preparation<RotatedKey> = async (context): Promise<Jo
     steps: [
       {
         step: { type: 'rotate-encryption-key' },
-        reason: `${leader} encrypts with a new key from now on; older keys still decrypt, and shares and seal do not change${gap}`,
+        reason: `${leader} encrypts with a new key from now on; older keys still decrypt${gap}`,
         run: async (work) => {
           const { encryptionKey } = await activeEngine(work);
           const { term: before } = await encryptionKey.status();

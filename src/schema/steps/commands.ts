@@ -49,6 +49,9 @@ export type CommandStep =
   | { readonly type: 'give-shares'; readonly shares: number }
   | { readonly type: 'cancel-rekeying' }
   | { readonly type: 'rotate-encryption-key' }
+  | { readonly type: 'rotate-root-key' }
+  | { readonly type: 'replace-master-key' }
+  | { readonly type: 'await-keyring-cleanup' }
   | { readonly type: 'revoke-root-token' }
   | { readonly type: 'mend-settings' }
   | { readonly type: 'renew-certificate'; readonly node: string }

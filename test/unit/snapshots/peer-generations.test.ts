@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { generationsIn } from '../../../src/snapshots/index.js';
+import { generationsIn, peerKeysIn } from '../../../src/snapshots/index.js';
 import { folder } from '../../support/agent/folder.js';
 
 const FINGERPRINT = '0123456789abcdef';
@@ -23,4 +23,13 @@ test('the keys of a snapshot from within a rotation are both found, also across 
 test('a snapshot of another peer seal is refused', async () => {
   const found = generationsIn(archiveOf(`g1-${'f'.repeat(16)}`), FINGERPRINT);
   await expect(found).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-OTHER-SEAL' });
+});
+
+test('a snapshot from within the replacement of the master key has a key of each', async () => {
+  const next = 'a'.repeat(16);
+  const archive = archiveOf(`auth/g7-${'f'.repeat(16)} g2-${FINGERPRINT} g3-${next}`);
+  expect(await peerKeysIn(archive, [next, FINGERPRINT])).toEqual({
+    storage: { fingerprint: FINGERPRINT, generation: 2 },
+    sums: { fingerprint: next, generation: 3 },
+  });
 });

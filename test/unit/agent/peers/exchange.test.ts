@@ -126,6 +126,21 @@ describe('a node with a peer seal', () => {
     expect(readFileSync(file, 'utf8')).toBe('');
   });
 
+  test('takes the keys of a master key that replaces its own, and never goes back', async () => {
+    const { a } = await pair();
+    a.memory.update({ used: true });
+    const [next, { fingerprint }] = [new MasterKey(), MASTER];
+    const state = {
+      ...keysFor([a], 3, next).state,
+      replaces: [fingerprint],
+      previous: 2,
+      previous_fingerprint: fingerprint,
+    };
+    await takeKeys(a, keysOf(next, state, MASTER));
+    await expect(takeKeys(a, keysFor([a], 4))).rejects.toMatchObject({ code: 'QRT-SEAL-OTHER-KEY' });
+    expect(a.peerKeys.held?.keys).toEqual([next.keyOf(3), MASTER.keyOf(2)]);
+  });
+
   test('keeps its keys when older ones arrive late, or those of another cluster', async () => {
     const { a, b } = await pair();
     a.memory.update({ used: true });

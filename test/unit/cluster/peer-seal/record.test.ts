@@ -21,3 +21,8 @@ test('the record of a peer seal stays when nodes know no more, or know of anothe
 test.each([KEPT, undefined])('a record from an old copy, or none, follows the nodes and is rotated', (kept) => {
   expect(caughtUp(kept, [STATE, LATER])).toEqual({ ...LATER, revision: 10, exposed: true });
 });
+
+test('a record from before the master key was replaced follows the nodes', () => {
+  const replaced = { ...LATER, fingerprint: 'f'.repeat(16), replaces: [STATE.fingerprint] };
+  expect(caughtUp(KEPT, [replaced])).toEqual({ ...replaced, revision: 10, exposed: true });
+});

@@ -1,0 +1,54 @@
+import { Command } from 'commander';
+import type { Shell } from '../../lib/index.js';
+import { rotateKeyJob } from '../../operations/keys/rotate.js';
+import { type RootTurn, rotateRootJob } from '../../operations/keys/rotate-root.js';
+import { dayTwoOptions, runDayTwo } from '../day-two.js';
+import { personalShare, renderTurn, type ShareInput } from '../unseal/read-share.js';
+
+/** `quorate keys rotate ENV [--root]` */
+export function rotateCommand(shell: Shell, input: ShareInput): Command {
+  const command = new Command('rotate')
+    .description('rotate the encryption key; when somebody has left, add --root')
+    .summary('rotate the encryption key, or the root key too')
+    .argument('<environment>', 'environment, for example lab')
+    .option(
+      '--root',
+      "also replace the root key and a peer seal's master key; reads one share from standard input",
+      false,
+    );
+  return dayTwoOptions(command).action((name: string, options: { root: boolean; plan: boolean; json: boolean }) =>
+    options.root
+      ? runDayTwo(shell, name, options, {
+          kind: 'keys-rotate-root',
+          prepare: async (environment, spec) => {
+            const which = spec.seal.type === 'shamir' ? 'pending' : 'in force';
+            return rotateRootJob(await personalShare(environment, spec, input, which));
+          },
+          render: (turn) => renderRoot(name, turn),
+        })
+      : runDayTwo(shell, name, options, {
+          kind: 'keys-rotate',
+          prepare: () => rotateKeyJob,
+          render: ({ term, term_before }) => `encryption key ${term} is now in use; it replaces key ${term_before}`,
+        }),
+  );
+}
+
+function renderRoot(name: string, { rotated, ...turn }: RootTurn): string {
+  if (rotated === null) return renderTurn(turn);
+  const { seal, term, snapshot, taken_meanwhile: meanwhile } = rotated;
+  const lines = [
+    `a new root key and encryption key ${term} are in use; ${snapshot} is the first snapshot that needs them`,
+    meanwhile.length > 0 &&
+      `Warning: with the old keys, a snapshot taken during the rotation reveals the new ones: ${meanwhile.join(', ')}. Rotate again between two scheduled snapshots.`,
+    seal === 'peers' &&
+      `Hand out the new seal shares now: \`quorate keys export ${name} --to rotated-shares\`. Without the store, only they open new snapshots. Keep the old files for older snapshots.`,
+    seal !== 'peers' &&
+      seal !== 'shamir' &&
+      `The ${seal} key was not changed: whoever can use it opens every snapshot.`,
+    seal === 'shamir'
+      ? 'The new shares are in use.'
+      : `Old snapshots contain the recovery key. Replace it next: \`quorate keys rekey ${name}\`.`,
+  ];
+  return lines.filter(Boolean).join('\n');
+}

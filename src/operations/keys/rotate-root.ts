@@ -1,0 +1,199 @@
+// Each key of the storage leads to the others, so they are replaced together (docs/decisions/052-rotating-the-root-key.md).
+import {
+  assertLed,
+  assertOneVersion,
+  availableShares,
+  confirmedKeys,
+  converge,
+  givingShares,
+  type JobContext,
+  list,
+  nodeOf,
+  readPeerSeal,
+  replaceMasterKey,
+  shareHolders,
+  situationOnceSettled,
+  snapshot,
+} from '../../cluster/index.js';
+import { masterKey } from '../../custody/index.js';
+import type { EngineClient } from '../../engine/index.js';
+import { deployCommand, QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import type { JobStep, Preparation } from '../job/job.js';
+import { leaderWithoutToken, shareGiving } from './give-shares.js';
+import { waiting } from './rekey.js';
+import { type RotatedKey, rotateKeyJob } from './rotate.js';
+import { awaitUpgradeRemoved, type RotationEnd, rotationEnd } from './rotation-end.js';
+
+/** Progress of a root key rotation after one share holder's turn. */
+export interface RootTurn {
+  readonly given: number;
+  readonly required: number;
+  /** Null until the last share is given. */
+  readonly rotated: (RotatedKey & RotationEnd & { readonly seal: string }) | null;
+}
+
+/** The engine's ceremony whose last share replaces the root key. */
+interface Ceremony {
+  status(): Promise<Omit<RootTurn, 'rotated'>>;
+  /** @returns whether the root key was replaced */
+  give(share: string): Promise<boolean>;
+}
+
+/**
+ * One share holder's turn in replacing the root key, the encryption key and the master key of a peer seal.
+ *
+ * @param share a recovery share or, with the Shamir seal, a new share of a rekey; null where the lab's key decrypts them
+ * @throws QuorateError `QRT-ROTATION-REFUSED`, `QRT-NO-REKEY` or `QRT-REKEY-WAITS` before any change; `QRT-WRONG-SHARE`
+ */
+export function rotateRootJob(share: string | null): Preparation<RootTurn> {
+  return async (context, interrupted) => {
+    const { access, spec } = context;
+    const { seal, kind, pending } = await confirmedKeys(access, spec);
+    await assertReady(context, seal);
+    const sealSteps = seal === 'peers' ? await masterKeySteps(context) : [];
+    const { leader, ceremonies, caution } = await leaderWithoutToken(context);
+    const isShamir = kind === 'unseal';
+    const isRekeying = pending !== null && (await ceremonies.rekey(kind).status()).verification_nonce !== '';
+    if (isShamir !== isRekeying) throw isShamir ? rekeyFirst(spec.environment) : waiting(spec.environment);
+    const ceremony = isShamir ? withNewShares(context, ceremonies) : withRecoveryShares(ceremonies);
+    const shares = await availableShares(access, share, isShamir ? 'pending' : 'in force');
+    const giveAll = async () => {
+      for (const one of shares) if (await ceremony.give(one)) return true;
+      return false;
+    };
+    const { given, required } = await ceremony.status();
+    const reason = `${leader} generates a new root key once it has ${required} of the ${isShamir ? 'new' : 'recovery'} shares${caution}`;
+    if (given + shares.length < required) {
+      return shareGiving<RootTurn>(shares, reason, async () => {
+        await giveAll();
+        return { ...(await ceremony.status()), rotated: null };
+      });
+    }
+
+    const encryption = await rotateKeyJob(context, interrupted);
+    const root: JobStep = {
+      step: { type: 'rotate-root-key' },
+      reason,
+      run: async () => {
+        if (!(await giveAll())) throw givenTwice();
+      },
+    };
+    const taken: SnapshotManifest[] = [];
+    const take = (when: string, why: string): JobStep => ({
+      step: { type: 'take-snapshot', verify: true },
+      reason: why,
+      run: async (work) => void taken.push(await snapshot(work, 'manual', `${when} the root key was rotated`)),
+    });
+    return {
+      steps: [
+        take('before', 'the engine does not replace its root key atomically'),
+        // A rekey stores the new unseal key under the encryption key of that moment, and never encrypts it again.
+        ...(isShamir ? [...encryption.steps, root] : [root, ...encryption.steps]),
+        ...sealSteps,
+        {
+          step: { type: 'await-keyring-cleanup' },
+          reason: 'for two minutes the storage has the new encryption key under the old one, for the standbys',
+          run: awaitUpgradeRemoved,
+        },
+        take('after', 'it is the first one that needs the new keys'),
+      ],
+      conclude: async (work) => {
+        const [before, after] = taken;
+        if (!before || !after) throw new Error('both snapshots exist once the steps have run');
+        const end = await rotationEnd(work, before, after);
+        return { given: required, required, rotated: { seal, ...(await encryption.conclude(work)), ...end } };
+      },
+    };
+  };
+}
+
+/** Under an auto-seal, a rekey of the barrier takes recovery shares and returns nothing, whoever has started it. */
+function withRecoveryShares(engine: EngineClient): Ceremony {
+  const api = engine.rekey('unseal');
+  return {
+    status: () => api.status().then(({ progress, required }) => ({ given: progress, required })),
+    give: async (share) => {
+      const status = await api.status();
+      const { nonce } = status.started ? status : await api.start({ secret_shares: 1, secret_threshold: 1 });
+      return (await givingShares(() => api.update(share, nonce)))?.complete === true;
+    },
+  };
+}
+
+/** With the Shamir seal, the engine replaces the root key when the new shares of a rekey are verified. */
+function withNewShares({ access }: JobContext, engine: EngineClient): Ceremony {
+  const api = engine.rekey('unseal');
+  return {
+    status: () => api.verificationStatus().then(({ progress, t }) => ({ given: progress, required: t })),
+    give: async (share) => {
+      const { nonce } = await api.verificationStatus();
+      if (!(await givingShares(() => api.verify(share, nonce)))?.complete) return false;
+      await access.sealed.apply({ event: 'rekey-proven' });
+      return true;
+    },
+  };
+}
+
+/** An unsealed standby that is cut off would miss the new encryption key. A sealed one reads it when it unseals. */
+async function assertReady(context: JobContext, seal: string): Promise<void> {
+  const situation = await situationOnceSettled(context);
+  assertLed(situation);
+  assertOneVersion(situation);
+  if (seal !== context.spec.seal.type) throw refused(context, 'a seal migration is in progress');
+  const absent = situation.voters.filter(
+    (id) => !situation.live.has(id) && nodeOf(situation, id).report?.sealed !== true,
+  );
+  if (absent.length > 0) throw refused(context, `${list(absent)} would miss the new keys`);
+}
+
+/** Checks first what would stop these steps halfway. */
+async function masterKeySteps(context: JobContext): Promise<readonly JobStep[]> {
+  const { store, working, platform } = context.access;
+  const { fingerprint, members } = await readPeerSeal(store);
+  await masterKey(working, fingerprint);
+  for (const { id } of members) {
+    const { peer_seal } = await (await platform.agent(id)).status({ engine: false });
+    if (!peer_seal?.takes_new_master) throw refused(context, `${id} runs the agent of an earlier release`);
+  }
+  const holders = new Set((await shareHolders(context.spec, working)).map(({ name }) => name));
+  return [
+    {
+      step: { type: 'replace-master-key' },
+      reason: `its shares go to ${[...holders].join(', ')}; the store keeps ${fingerprint} for older snapshots`,
+      run: async (work) => {
+        // An engine has two seal keys, so an interrupted rotation is finished first.
+        await converge(work);
+        await replaceMasterKey(work);
+      },
+    },
+    {
+      step: { type: 'restart-where-needed' },
+      reason: 'the next leader seals the root key with the new seal key',
+      run: async (work) => void (await converge(work)),
+    },
+  ];
+}
+
+function refused({ spec: { environment } }: JobContext, why: string): QuorateError {
+  return new QuorateError(
+    'QRT-ROTATION-REFUSED',
+    `the root key of ${environment} cannot be rotated now: ${why}`,
+    `Nothing was changed. Run \`${deployCommand(environment)}\`, and this command again once the cluster is healthy.`,
+  );
+}
+
+function rekeyFirst(environment: string): QuorateError {
+  return new QuorateError(
+    'QRT-NO-REKEY',
+    'with the Shamir seal, the root key is replaced together with the shares, and no new shares are waiting',
+    `Run \`quorate keys rekey ${environment}\` first. The holders then give their new shares to this command instead of \`keys verify\`.`,
+  );
+}
+
+function givenTwice(): QuorateError {
+  return new QuorateError(
+    'QRT-WRONG-SHARE',
+    'the engine needs another share: this one was already entered, or the ceremony was restarted',
+    'The root key was not replaced. Another share holder runs the same command.',
+  );
+}
