@@ -71,6 +71,15 @@ describe('the only holder of a cluster with the peer seal', () => {
     expect(said).toMatch(/seal-share-1-.*snapshots\/\S+\.snap/s);
   });
 
+  test('verifies those files against each other, which closes a risk that doctor and status report', async () => {
+    expect(await type('npx quorate doctor ENV')).toMatch(/^warn +if store lost .*not verified/m);
+    const verify = 'npx quorate keys verify ENV --snapshot snapshots/*.snap';
+    expect(await type(`npx quorate keys decrypt --file shares/*.pgp | ${verify}`)).toContain(
+      'verified: the seal shares',
+    );
+    expect(await type('npx quorate status ENV')).toMatch(/^recovery risks: store only on this computer; /m);
+  });
+
   test('is told the same by login', async () => {
     const { exitCode, stdout, stderr } = await lab.quorate(['login', lab.environment]);
     expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
