@@ -113,7 +113,7 @@ async function main({ home, layout }: Station): Promise<void> {
   await followAdmission(node);
   // Machines that are processes share one directory of snapshots.
   const replicates = layout !== undefined;
-  const ports = new PeerPorts(node);
+  const ports = new PeerPorts(node, replicates);
   peerKeys.onArrival = () => ports.open();
   const { socket, showCertificate } = await serve(node, ports, layout && join(layout.run, AGENT_SOCKET));
   const refused = (reason: string) => log.warn({ reason }, 'the engine did not get its cloud credentials');

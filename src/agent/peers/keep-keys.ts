@@ -15,18 +15,22 @@ const WITHOUT_KEYS_MS = 1_000;
 /** A node that a deploy did not reach learns within this time of a removal, and of a new key. */
 const WITH_KEYS_MS = 10_000;
 
-/** The two ports of a peer seal. They are opened when a node first has keys, so that other seals have neither. */
+/** The port for other members, and the local transit port of a peer seal. Each is opened when it is first needed. */
 export class PeerPorts {
   #peers: TlsServer | undefined;
   #transit: Server | undefined;
 
-  constructor(private readonly node: Node) {}
+  /** @param replicates whether other members fetch snapshots from this node */
+  constructor(
+    private readonly node: Node,
+    private readonly replicates: boolean,
+  ) {}
 
   /** Opens what is not open yet. @throws Error when another program has a port */
   async open(): Promise<void> {
     const { peerKeys, identity } = this.node;
-    if (peerKeys.held === null || !isEnrolled(this.node)) return;
-    if (peerKeys.held.state.stanza === 'transit' && !this.#transit) {
+    if ((peerKeys.held === null && !this.replicates) || !isEnrolled(this.node)) return;
+    if (peerKeys.held?.state.stanza === 'transit' && !this.#transit) {
       const server = transitServer(peerKeys.token, () => peerKeys.held?.keys ?? []);
       this.#transit = await listening(server, peerKeys.transit);
     }
