@@ -73,7 +73,7 @@ trap exit HUP PIPE TERM
 # apt downloads as another user.
 chmod 0755 "$scratch"
 cd "$scratch"
-timeout ${MIRROR_SECONDS} sh -euc ${quotedWord(NFT)} > log 2>&1 || grep -m 1 '^[EW]: ' log || echo 'apt did not finish'`;
+timeout ${MIRROR_SECONDS} sh -euc ${quotedWord(NFT)} > log 2>&1 || grep -Em 1 '^(E:|W: Failed)' log || echo 'apt did not finish'`;
   const reason = endOfOutput(await shell.run('check its package mirror', script));
   return reason === '' ? [] : [{ lacks: `nft is not installed, and cannot be downloaded: ${reason}`, cure: NFT_FIX }];
 }

@@ -36,8 +36,8 @@ describe.runIf(HAS_RIG)("a new team's mistakes with one server", () => {
     list(one.address);
     const settings = '/etc/apt/apt.conf.d/zz-no-mirror';
     await run(`echo 'Dir::Etc::SourceList "/dev/null"; Dir::Etc::SourceParts "-";' > ${settings}`);
-    expect(await quorate(1, 'doctor')).toContain('nft is not installed, and cannot be downloaded: E: ');
-    await run(`rm ${settings}`);
+    const text = await quorate(1, 'doctor').finally(() => run(`rm ${settings}`));
+    expect(text).toContain('nft is not installed, and cannot be downloaded: E: ');
     expect(await quorate(0, 'doctor')).toContain('can run a node');
     expect(await run("touch /var/tmp/quorate-seen; find /var/tmp -name 'quorate-*'")).toBe('/var/tmp/quorate-seen');
   });
