@@ -16,6 +16,7 @@ import { assertMayStop } from '../stop-guard.js';
 import { bakeOnDemand } from './image.js';
 
 type Config = ConfigOf<(typeof quorateHostedMachine)['attributes']>;
+type Position = Pick<Config, 'environment' | 'host' | 'slot' | 'node_addresses'>;
 
 const seed = z.looseObject({
   access: z.looseObject({}),
@@ -29,6 +30,10 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     if (prior === null) {
       if (isConfig(config) && !provider.run.hasApplied)
         await checkHost(provider.environment(config.environment), config, signal);
+      const { environment, host, slot, node_addresses } = config;
+      const position = { environment, host, slot, node_addresses };
+      if (isPosition(position) && !provider.run.hasApplied)
+        await assertAddressLeft(provider.environment(position.environment), position);
       return set('status', 'running');
     }
     const addresses = config.node_addresses;
@@ -143,6 +148,10 @@ function isServer(server: object): server is Pick<Config, 'host' | 'login' | 'no
   return isWhollyKnown(server);
 }
 
+function isPosition(position: object): position is Position {
+  return isWhollyKnown(position);
+}
+
 function addressesOf({ node_addresses: nodes, seed: json }: Config) {
   return { nodes, virtual: seed.parse(JSON.parse(json)).virtual_ip?.address };
 }
@@ -174,9 +183,10 @@ async function hostingOf({ name, site }: Environment): Promise<Hosting> {
  */
 async function addressFor(
   environment: Environment,
-  { host, slot, node_addresses: addresses }: Config,
+  position: Position,
   progress: (line: string) => void,
 ): Promise<{ readonly address: string; readonly waits: boolean }> {
+  const { slot, node_addresses: addresses } = position;
   const [site, hosting] = [await environment.site(), await hostingOf(environment)];
   const { lastServers } = await new FactsStore(environment.store).read();
   let holders = (await hosting.holders()).filter(({ address }) => addresses.includes(address));
@@ -194,11 +204,29 @@ async function addressFor(
   if (address !== undefined) return { address, waits: false };
   const [only] = holders;
   if (only?.slot === slot && holders.length === 1) return { address: only.address, waits: true };
-  throw new QuorateError(
+  throw noAddress(position, holders);
+}
+
+/** Refuses the plan of a machine whose addresses all belong to members. @throws QuorateError `QRT-NO-ADDRESS` */
+async function assertAddressLeft({ store, site }: Environment, position: Position): Promise<void> {
+  const { lastServers } = await new FactsStore(store).read();
+  const { node_addresses: addresses } = position;
+  if (addresses.length < 2 || lastServers.length === 0) return;
+  const members = ((await (await site()).hosting?.holders()) ?? []).filter(
+    ({ id, address }) => addresses.includes(address) && lastServers.some((server) => server.id === id),
+  );
+  if (addresses.every((one) => members.some(({ address }) => address === one))) throw noAddress(position, members);
+}
+
+function noAddress(
+  { environment, host, slot, node_addresses: addresses }: Position,
+  holders: Awaited<ReturnType<Hosting['holders']>>,
+): QuorateError {
+  return new QuorateError(
     'QRT-NO-ADDRESS',
     `${host} has no address for a new node of slot ${slot}: ${holders.map((one) => `${one.id} has ${one.address}`).join(', ')}`,
     addresses.some(hasPortBlock)
-      ? `Both are members: an upgrade is unfinished. Deploy the stack that began it, or run \`quorate rollback ${environment.name}\`.`
+      ? `Both are members: an upgrade is unfinished. Deploy the stack that began it, or run \`quorate rollback ${environment}\`.`
       : 'Give it one more in `nodeAddresses`.',
   );
 }

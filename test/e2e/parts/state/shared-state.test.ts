@@ -106,6 +106,28 @@ describe.runIf(HAS_ROOT_SSHD)('store and state on a server', () => {
     expect(readFileSync(join(first.folder, '.terraform/terraform.tfstate'), 'utf8')).toContain('"password": null');
   }, 300_000);
 
+  test('Terraform is stopped when a colleague has had the lock, and what it had done is saved', async () => {
+    const [{ directory }, { folder, move }] = [await server(), await deployed()];
+    await move('--ssh', `ops:${directory}`);
+    const clone = await cloneOf(folder);
+    const apply = clone.terraform('apply', '-auto-approve');
+    onTestFinished(clone.go);
+    await clone.waits();
+    // What a laptop finds after it has slept: its lease was taken over, and released again.
+    const locks = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) => /\block$/.test(name));
+    const held = locks
+      .map((name) => join(directory, name))
+      .filter((file) => readFileSync(file).includes('terraform-apply'));
+    expect(held).toHaveLength(1);
+    for (const file of held)
+      writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), holder: null }));
+    expect(await apply).toMatchObject({
+      exitCode: 1,
+      all: expect.stringContaining('QRT-LOCK-LOST: Terraform was stopped'),
+    });
+    expect((await clone.terraform('state', 'list')).stdout).toContain('terraform_data.second');
+  }, 300_000);
+
   test("is refused on the cluster's host and where its snapshots go, under any name", async () => {
     const { station, directory } = await server();
     const config = readFileSync(join(station.home, '.ssh/config'), 'utf8');

@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest';
+import { FactsStore, NO_FACTS, writeSpec } from '../../../../src/cluster/index.js';
+import { openEnvironment } from '../../../../src/environment/index.js';
+import { writePlace } from '../../../../src/platforms/index.js';
+import { Pins } from '../../../../src/platforms/pins.js';
+import { UNKNOWN } from '../../../../src/provider/protocol/index.js';
+import { hostedMachine } from '../../../../src/provider/resources/hosted-machine.js';
+import { quorateHostedMachine } from '../../../../src/schema/resources/index.js';
+import { emptyProject } from '../../../support/cli/project.js';
+import { spec, THREE } from '../../../support/cluster/spec/example.js';
+import { called } from '../../../support/provider/resources/harness.js';
+
+const NODES = [
+  { id: 'a-00000001', address: '127.64.205.1:8210' },
+  { id: 'a-00000002', address: '127.64.205.1:8220' },
+];
+const MACHINE = { slot: 'a', zone: 'one', image: `sha256:${'1'.repeat(64)}` };
+
+test.each([
+  [2, ['QRT-NO-ADDRESS']],
+  [1, []],
+])('the plan of a third node on a server with %i members reports %j', async (members, codes) => {
+  const folder = await emptyProject();
+  const { store } = openEnvironment(folder, 'test');
+  await writeSpec(store, spec(THREE));
+  await writePlace(store, { type: 'hosts' });
+  const recorded = {
+    ...MACHINE,
+    instance: '127.64.205.1',
+    host_key: '',
+    pinned_at: '',
+    claimed: true,
+    released: false,
+  };
+  for (const node of NODES) await new Pins(store).add({ ...recorded, ...node });
+  const lastServers = NODES.slice(0, members).map((node) => ({ ...node, voter: true, healthy: true }));
+  await new FactsStore(store).write({ ...NO_FACTS, lastServers });
+  const { diagnostics } = await called(quorateHostedMachine, hostedMachine, folder).plan(null, {
+    ...{ ...MACHINE, environment: 'test', host: '127.64.205.1', login: UNKNOWN, seed: UNKNOWN },
+    node_addresses: NODES.map(({ address }) => address),
+  });
+  expect(diagnostics.map(({ summary }) => summary.split(':')[0])).toEqual(codes);
+});
