@@ -1,8 +1,15 @@
 import { Command } from 'commander';
-import type { ClusterAccess, ClusterSpec, MachineView } from '../cluster/index.js';
+import {
+  type ClusterSpec,
+  FactsStore,
+  leaderOf,
+  leaderProblem,
+  observeWithRetry,
+  problemError,
+} from '../cluster/index.js';
 import { type Environment, withCluster } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
-import { type AgentStatus, type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
+import { type Paint, paintFor, plain } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { type Cell, table } from './render/table.js';
@@ -48,33 +55,31 @@ interface PeersReport {
   readonly peers: readonly Peer[];
 }
 
-interface Node {
-  readonly machine: MachineView;
-  readonly engine: AgentStatus['engine'] | null;
-}
-
 /**
  * Reads the Raft configuration from the active node, with the role observer. A standby might answer with outdated
  * state.
  *
- * @throws QuorateError `QRT-NO-LEADER` when no node is active.
+ * @throws QuorateError `QRT-NO-LEADER` or `QRT-LEADER-UNKNOWN`
  */
 async function readPeers(environment: Environment, spec: ClusterSpec): Promise<PeersReport> {
   return await withCluster(environment, spec, async (access) => {
-    const nodes = await askNodes(access);
-    const active = nodes
-      .filter(({ engine }) => engine?.health_code === 200)
-      .sort((a, b) => (b.engine?.applied_index ?? 0) - (a.engine?.applied_index ?? 0))[0];
-    if (!active) throw noLeader(environment.name);
+    const look = await observeWithRetry(
+      { ...access, reader: 'observer' },
+      spec,
+      await new FactsStore(access.store).read(),
+    );
+    const { nodes, observed } = look;
+    const active = leaderOf(look);
+    if (!active) throw problemError(leaderProblem(observed, environment.name, 'only the active node knows the peers'));
     const client = await access.logins.as('observer', active.machine.address);
     const [servers, autopilot] = await Promise.all([
       client.raft.configuration(),
       client.autopilot.state().catch(() => null),
     ]);
-    const head = active.engine?.applied_index ?? null;
+    const head = active.status?.engine.applied_index ?? null;
     const peers = servers.map(({ node_id, address, voter, leader }): Peer => {
       const node = nodes.find(({ machine }) => machine.id === node_id);
-      const index = node?.engine?.applied_index ?? null;
+      const index = node?.status?.engine.applied_index ?? null;
       return {
         id: node_id,
         slot: node?.machine.slot ?? null,
@@ -89,26 +94,6 @@ async function readPeers(environment: Environment, spec: ClusterSpec): Promise<P
     });
     return { environment: environment.name, leader: active.machine.id, peers };
   });
-}
-
-async function askNodes({ platform }: ClusterAccess): Promise<readonly Node[]> {
-  return await Promise.all(
-    (await platform.machines()).map(async (machine) => {
-      const status = await platform
-        .agent(machine.id)
-        .then((agent) => agent.status())
-        .catch(() => null);
-      return { machine, engine: status?.engine ?? null };
-    }),
-  );
-}
-
-function noLeader(environment: string): QuorateError {
-  return new QuorateError(
-    'QRT-NO-LEADER',
-    'no node is active, and only the active node knows the peers',
-    `\`quorate status ${environment}\` shows what is wrong with the nodes.`,
-  );
 }
 
 /** The Raft configuration as a table. */

@@ -5,7 +5,7 @@ import { processShell, REDRAW, type Shell } from '../lib/index.js';
 import { readStatus } from '../operations/status/status.js';
 import { paintFor, type StatusReport } from '../schema/index.js';
 import { EXIT, printError, withExitCodes } from './exit.js';
-import { renderRefusal, renderStatus } from './render/status-text.js';
+import { isUndetermined, renderRefusal, renderStatus } from './render/status-text.js';
 
 const WATCH_MS = 1_000;
 
@@ -33,7 +33,7 @@ export function statusCommand(shell: Shell = processShell): Command {
 async function show(shell: Shell, name: string, { json, watch }: StatusOptions): Promise<number> {
   try {
     const environment = environmentOf(shell.cwd, name);
-    const report = await readStatus(environment);
+    const report = await readStatus(environment, watch ? undefined : shell.note);
     if (!report) {
       const refusal = await lastRefusal(environment);
       if (refusal) shell.note(renderRefusal(refusal));
@@ -49,9 +49,8 @@ async function show(shell: Shell, name: string, { json, watch }: StatusOptions):
   }
 }
 
-/** If no node answers, nothing is known, which is not the same as "not healthy". */
+/** Unknown is not the same as "not healthy". */
 export function exitOf(report: StatusReport): number {
   if (report.healthy) return EXIT.done;
-  const blind = report.nodes.length > 0 && report.nodes.every(({ state }) => state === 'unknown');
-  return blind ? EXIT.cannotTell : EXIT.failed;
+  return isUndetermined(report) ? EXIT.cannotTell : EXIT.failed;
 }

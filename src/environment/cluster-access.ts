@@ -7,7 +7,7 @@ import {
   Logins,
   type Look,
   type OperationFacts,
-  observe,
+  observeWithRetry,
   readSpec,
   type SealableNamespace,
   SettingsCheck,
@@ -64,23 +64,24 @@ export async function withCluster<T>(
   }
 }
 
-/** Observes the last deployed cluster once, without changing anything; undefined before the first deploy. */
+/** Observes the last deployed cluster, without changing anything; undefined before the first deploy. */
 export async function observeCluster(
   environment: Environment,
 ): Promise<{ readonly spec: ClusterSpec; readonly look: Look } | undefined> {
-  return await looked(environment, (access, spec, facts) => observe(access, spec, facts));
+  return await looked(environment, observeWithRetry);
 }
 
 /** Like {@link observeCluster}, but also checks the engine's settings: it logs in as `configure`, and takes longer. */
 export async function observeWithSettings(
   environment: Environment,
   scope?: SettingsScope,
+  progress?: (line: string) => void,
 ): Promise<
   { readonly spec: ClusterSpec; readonly look: Look; readonly namespaces: readonly SealableNamespace[] } | undefined
 > {
   let namespaces: readonly SealableNamespace[] = [];
   const seen = await looked(environment, async (access, spec, facts) => {
-    const look = await observe(access, spec, facts);
+    const look = await observeWithRetry(access, spec, facts, progress);
     const differences = await new SettingsCheck(access, spec, 'configure', scope).differences(look);
     namespaces = await sealableNamespaces(access, look);
     return { ...look, observed: { ...look.observed, differences } };

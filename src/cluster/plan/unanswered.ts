@@ -1,4 +1,5 @@
 // A node that did not answer in time is unknown, not down (law 9): the workstation or its network may be the slow part.
+import { deployCommand } from '../../schema/index.js';
 import { hasLeft, type Observed, type ObservedNode, type PlanProblem, quorumOf } from '../model/index.js';
 import { isProvenDead } from './node-state.js';
 import { list } from './situation.js';
@@ -27,12 +28,16 @@ export function possibleLeaders(observed: Observed): readonly string[] {
   return new Set([...silent, ...unsealed.map(({ id }) => id)]).size >= quorumOf(voters.length) ? silent : [];
 }
 
-/** No leader was seen, but one of these nodes may be it. */
-export function unknownLeader(silent: readonly string[], environment: string): PlanProblem {
+/** No leader was seen, but one of these nodes may be it. @param ifDown the fix for a real outage */
+export function unknownLeader(
+  silent: readonly string[],
+  environment: string,
+  ifDown = `Run \`${deployCommand(environment)}\`.`,
+): PlanProblem {
   return {
     code: 'QRT-LEADER-UNKNOWN',
     message: `${list(silent)} did not answer in time, so it is unknown whether the cluster has a leader`,
-    cure: `The cluster may be serving. Check the load of this host and its connection to the nodes (\`quorate doctor ${environment}\`), then try again.`,
+    cure: `The cluster may be serving. Check the load of this host and its connection to the nodes, then try again. If clients fail too: ${ifDown}`,
   };
 }
 

@@ -8,6 +8,7 @@ import {
   NO_FACTS,
   namespaceRisk,
   observe,
+  observeWithRetry,
   type Risk,
   readSpec,
   registeredPlugins,
@@ -91,7 +92,7 @@ async function lookAsObserver(
   const view = await viewToPlan(environment, spec, access, { elsewhere: await isRemote(environment) });
   const { logins } = view;
   try {
-    const look = await observe(view, spec, await new FactsStore(store).read());
+    const look = await observeWithRetry(view, spec, await new FactsStore(store).read());
     const leader = leaderOf(look);
     if (leader && access.keys.secured && !(await isLetIn(logins, leader.machine.address))) return undefined;
     const signer = new KnownAuthorities(access.authorities, access.issuers);

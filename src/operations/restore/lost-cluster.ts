@@ -1,4 +1,12 @@
-import { type JobContext, list, nodeOf, type Situation } from '../../cluster/index.js';
+import {
+  type JobContext,
+  list,
+  nodeOf,
+  possibleLeaders,
+  problemError,
+  type Situation,
+  unknownLeader,
+} from '../../cluster/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
 import { throwawayOn } from './throwaway.js';
 
@@ -48,6 +56,8 @@ function assertNothingLeft(
 ): void {
   const holders = observed.nodes.filter(({ id, report }) => report?.hasData === true && !leftovers.has(id));
   if (holders.length > 0) {
+    const unseen = possibleLeaders(observed).filter((id) => !declaredLost.includes(id));
+    if (unseen.length > 0) throw problemError(unknownLeader(unseen, environment));
     const ids = holders.map(({ id }) => id);
     throw new QuorateError(
       'QRT-NO-LEADER',

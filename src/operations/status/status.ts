@@ -23,12 +23,15 @@ export interface Status extends StatusReport {
 }
 
 /** The report of `quorate status`; undefined before the first deploy. Changes nothing. */
-export async function readStatus(environment: Environment): Promise<Status | undefined> {
+export async function readStatus(
+  environment: Environment,
+  progress?: (line: string) => void,
+): Promise<Status | undefined> {
   await assertOwnStore(environment);
   const isOlder = await hasOlderPolicies(environment.store);
   const [seen, balancer, sealServer, drill, snapshots, last_refusal] = await Promise.all([
     // Drift is a problem. Settings that only a newer Quorate wants are not.
-    observeWithSettings(environment, isOlder ? 'stack' : 'all'),
+    observeWithSettings(environment, isOlder ? 'stack' : 'all', progress),
     environment.site().then((site) => site.balancer()),
     sealServerOf(environment),
     lastDrill(environment.store),

@@ -56,14 +56,13 @@ export const endOutage: Stage = (situation) => {
 };
 
 function awaitAnswers(situation: Situation, unseen: readonly string[]): Decision {
-  const problem = unknownLeader(unseen, situation.desired.environment);
-  const cure = `${problem.cure} If clients are not served either: ${outageCause(situation).cure}`;
+  const problem = unknownLeader(unseen, situation.desired.environment, outageCause(situation).cure);
   return waitFor(situation, {
     phase: 'initialize',
     until: 'leader',
     nodes: [],
     reason: problem.message,
-    late: () => held(problem.code, problem.message, cure),
+    late: () => held(problem.code, problem.message, problem.cure),
   });
 }
 

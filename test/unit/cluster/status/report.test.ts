@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { renderStatus } from '../../../../src/cli/render/status-text.js';
+import { exitOf } from '../../../../src/cli/status.js';
 import { statusOf } from '../../../../src/cluster/index.js';
 import { NO_NODE_FACTS } from '../../../../src/cluster/model/index.js';
 import { type StatusReport, statusReport } from '../../../../src/schema/index.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
-import { running, withServers } from '../builders.js';
+import { running, withNode, withServers } from '../builders.js';
 import { look } from './look.js';
 
 const [A, B, C] = THREE;
@@ -123,6 +125,14 @@ describe('a cluster', () => {
     expect([seen.leader, seen.voters, seen.healthy]).toEqual([null, 3, false]);
     expect(codes(seen)).toContain('QRT-NO-LEADER');
     expect(seen.cluster_id).toBe('the-cluster');
+  });
+
+  it('whose leader did not answer in time is unknown, and has neither an outage nor a lower tolerance', () => {
+    const seen = report(
+      look({ [A]: { silent: true } }, withNode({ ...running(THREE), cluster: null }, A, { report: null })),
+    );
+    expect([codes(seen), exitOf(seen)]).toEqual([['QRT-LEADER-UNKNOWN', 'QRT-UNREACHABLE'], 2]);
+    expect(renderStatus(seen)).toMatch(/^test: unknown, .*\nleader unknown; .* without the unknown voters/);
   });
 
   it('with a voter that has no machine counts its vote and names it', () => {
