@@ -13,7 +13,7 @@ import {
   votingOf,
 } from '../cluster/index.js';
 import { engineCapabilities, isUnknownRelease } from '../engine/index.js';
-import { readAtStart } from '../schema/index.js';
+import { readAtStart, withShortfall } from '../schema/index.js';
 import type { quorateCluster, StateOf } from '../schema/resources/index.js';
 import { isOnlyDrift } from './convergence.js';
 import type { Deployment } from './deployment.js';
@@ -86,7 +86,11 @@ export function planMembership(
   // Neither members nor settings explain why the cluster differs.
   const isUnexplained = prior?.converged === false && steps.length === 0 && !isOnlyDrift(prior.drift);
   if (steps === 'unknown' || isUnexplained) giveUp(work);
-  else work.set('membership_plan', steps);
+  else
+    work.set(
+      'membership_plan',
+      steps.map((step) => withShortfall(step)),
+    );
   return true;
 }
 
@@ -159,7 +163,7 @@ function restartsFor(prior: StateOf<ClusterAttributes>, config: Work['config']):
 }
 
 /**
- * Plans one step with a tolerance below zero, which reviews block. It is not an error, because that would refuse a
+ * Plans one step without a quorum, which reviews block. It is not an error, because that would refuse a
  * destroy as well. A deploy that starts a stopped survivor may run: the recovery needs that machine.
  */
 function planNoQuorum(
@@ -172,7 +176,7 @@ function planNoQuorum(
   const quorum = quorumOf(all.length);
   const step = { step: 'stop', reason: message, voters: all.length, quorum, tolerance: left.length - quorum };
   if (down.some((slot) => left.includes(members[slot]?.machine_id ?? ''))) work.unknown('membership_plan');
-  else work.set('membership_plan', [step]);
+  else work.set('membership_plan', [withShortfall(step)]);
 }
 
 /** Whether the configuration has changed, or the cluster differs from it. */

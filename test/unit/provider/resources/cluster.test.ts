@@ -166,7 +166,7 @@ describe('the plan of a cluster', () => {
     );
     onTestFinished(() => void vi.restoreAllMocks());
     const { planned, diagnostics } = await plan({ ...STATE, converged: false, down: ['b', 'c'] }, CONFIG);
-    expect(planned).toMatchObject({ membership_plan: [{ step: 'stop', voters: 3, tolerance: -1 }] });
+    expect(planned).toMatchObject({ membership_plan: [{ step: 'stop', voters: 3, tolerance: 0, shortfall: 1 }] });
     expect(diagnostics).toMatchObject([{ detail: expect.stringContaining('recover quorum lab') }]);
   });
 
