@@ -27,7 +27,7 @@ export interface Site {
   machine(id: string): Promise<Machine | null>;
   /** `gone` and `stopped` are what the platform itself says, never a guess (law 9). */
   state(id: string): Promise<MachineState>;
-  /** Why the last login to the machine's server was rejected, although the server answers. Absent without such logins. */
+  /** Why the machine's state is unknown although its server answers: a rejected login, or a missing disk. */
   refusal?(id: string): Problem | undefined;
   /** The channel to the machine's agent. It connects when it is first used. @throws QuorateError `QRT-NO-MACHINE` */
   channel(id: string): Promise<AgentChannel>;

@@ -1,6 +1,6 @@
 import { FactsStore } from '../../cluster/index.js';
 import { assertHostFit, type HostShell, type NodeOnHost, newMachineId, nodesOnHost } from '../../drivers/index.js';
-import { hasPortBlock, identityDocument, ipOf, QuorateError } from '../../schema/index.js';
+import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError } from '../../schema/index.js';
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
 import { hasRecordOf, type Pin } from '../pins.js';
 import type { SiteOwner } from '../platform.js';
@@ -19,7 +19,13 @@ export function hostingOf(owner: SiteOwner, servers: Servers, boot: Hosting['sta
     await boot(id, signal);
   }
 
+  /** @throws QuorateError `QRT-HOST-DISK`, unless the operator has declared the node lost */
+  async function assertMounted(shell: HostShell, node: Pick<Pin, 'id' | 'address'>): Promise<void> {
+    if (!(await lost()).includes(node.id)) await servers.nodeIn(shell, node).state();
+  }
+
   async function wipeIn(shell: HostShell, node: Pick<Pin, 'id' | 'address'>): Promise<void> {
+    await assertMounted(shell, node);
     await servers.nodeIn(shell, node).wipe();
     await pins.change(node.id, { phase: 'wiped' });
   }
@@ -33,6 +39,8 @@ export function hostingOf(owner: SiteOwner, servers: Servers, boot: Hosting['sta
     const isHere = (pin: Pin) =>
       [pin.instance, pin.host?.address].includes(host.address) ||
       (hasPortBlock(address) && ipOf(pin.address) === ipOf(address));
+    // Mounting the disk would hide a node that was created without it.
+    for (const pin of (await servers.nodes()).filter(isHere)) await assertMounted(shell, pin);
     for (const pin of (await leftBehind()).filter(isHere)) {
       await wipeIn(shell, pin);
       progress(`machine ${pin.id} was left on ${host.address} with old data, and is wiped`);
@@ -96,7 +104,7 @@ export function hostingOf(owner: SiteOwner, servers: Servers, boot: Hosting['sta
           return [];
         } catch (error) {
           // Of a host that answers, any other error is one that the next deploy may get over.
-          if (!isAbsent(error)) throw error;
+          if (!isAbsent(error) && !hasCode(error, 'QRT-HOST-DISK')) throw error;
           return [{ id: pin.id, reason: error.message }];
         }
       });

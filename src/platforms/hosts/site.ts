@@ -6,6 +6,7 @@ import {
   AGENT_SOCKET,
   endOfLog,
   type HostsSite,
+  hasCode,
   hasPortBlock,
   ipOf,
   listenerOf,
@@ -212,7 +213,7 @@ export class ServersSite implements Site {
   async #look(pin: Pin): Promise<readonly [MachineState, silent: boolean]> {
     this.#refusals.delete(pin.id);
     const failed = (error: unknown) => {
-      if (isAbsent(error) && error.code !== 'QRT-HOST-UNREACHABLE') {
+      if (hasCode(error, 'QRT-HOST-DISK') || (isAbsent(error) && error.code !== 'QRT-HOST-UNREACHABLE')) {
         this.#refusals.set(pin.id, { code: error.code, message: error.message, fix: error.cure });
       }
       return null;

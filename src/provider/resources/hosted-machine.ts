@@ -62,6 +62,8 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       );
     }
     if (prior.status === 'unknown') {
+      const cause = (await provider.environment(prior.environment).site()).refusal?.(prior.id);
+      if (cause) return warn(`${cause.code}: ${cause.message}`, cause.fix);
       return warn(
         `neither ${prior.id} nor its host ${prior.host} answers`,
         `It may still run, so it stays a member. If the host is dead, declare it lost first: quorate remove ${prior.environment} ${prior.id} --lost`,
