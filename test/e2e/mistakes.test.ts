@@ -13,7 +13,7 @@ describe('ordinary mistakes with a cluster on the local host', () => {
   beforeAll(async () => {
     site = await Site.prepare('local');
     await site.bootstrap();
-    for (const part of ['store', 'state'] as const) site.backUp(part, OLD);
+    for (const part of ['store', 'state'] as const) await site.backUp(part, OLD);
   });
   afterAll(() => site.end());
 
@@ -46,21 +46,21 @@ describe('ordinary mistakes with a cluster on the local host', () => {
   mistakesOfEveryPlatform(() => site);
 
   test('reverting a deploy whose end Terraform never saved brings the protection back', async () => {
-    site.backUp('state', 'protected');
+    await site.backUp('state', 'protected');
     const back = site.edit({ deletionProtection: false });
     await site.deployed();
-    site.backUp('state', 'unprotected');
-    site.putBack('state', 'protected');
+    await site.backUp('state', 'unprotected');
+    await site.putBack('state', 'protected');
     back();
     expect(await site.deployed()).toContain('a deploy that did not finish');
     expectRefused(await site.quorate('down', '--yes'), 'QRT-PROTECTED');
   });
 
   test('a state from before the protection does not get around it', async () => {
-    site.backUp('state', 'protected');
-    site.putBack('state', 'unprotected');
+    await site.backUp('state', 'protected');
+    await site.putBack('state', 'unprotected');
     expectRefused(await site.terraform('destroy'), 'QRT-PROTECTED');
-    site.putBack('state', 'protected');
+    await site.putBack('state', 'protected');
     await site.serving();
   });
 
@@ -75,10 +75,10 @@ describe('ordinary mistakes with a cluster on the local host', () => {
   test.each(seeds(1))('the random mistakes of seed %d cost nothing', (seed) => playSequence(site, seed));
 
   test.runIf(EVERYTHING)('a store and a state from before all of its machines lead to no restore', async () => {
-    for (const part of ['store', 'state'] as const) site.backUp(part, OLD);
+    for (const part of ['store', 'state'] as const) await site.backUp(part, OLD);
     site.edit({ generation: 1 });
     await site.deployed();
-    const undo = MISTAKES['state aged'](site);
+    const undo = await MISTAKES['state aged'](site);
     await harmless(site, 'store aged', async () => {
       const { text } = await site.quorate('diff');
       expect(text).toContain('QRT-STORE-OUTDATED');

@@ -58,6 +58,10 @@ describe.runIf(HAS_RIG)('Vault on Debian 12, Debian 13 with firewalld and Ubuntu
     for (const server of servers) await rented.counting(server, async () => undefined);
   });
 
+  test("a lab's custody has an admin login, through the jump host", async () => {
+    expect((await rented.quorate('login')).stdout).toMatch(/^(hv)?s\.\S+$/);
+  });
+
   test('an upgrade loses no write', async () => {
     await rented.counting(ufw, () => rented.deploy(servers, NEW));
   });

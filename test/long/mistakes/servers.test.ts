@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { flat } from '../../support/mistakes/deployment.js';
 import { expectRefused, harmless, identityOf, mistakesOfEveryPlatform } from '../../support/mistakes/everywhere.js';
 import { HARMFUL, MISTAKES, OLD, playSequence, seeds } from '../../support/mistakes/sequences.js';
-import { flat, Site } from '../../support/mistakes/site.js';
+import { Site } from '../../support/mistakes/site.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
 for (const kind of ['machines', 'hosts'] as const) {
@@ -13,7 +14,7 @@ for (const kind of ['machines', 'hosts'] as const) {
     beforeAll(async () => {
       site = await Site.prepare(kind);
       await site.bootstrap();
-      for (const part of ['store', 'state'] as const) site.backUp(part, OLD);
+      for (const part of ['store', 'state'] as const) await site.backUp(part, OLD);
     }, 1_200_000);
     afterAll(() => site?.end());
 
@@ -91,7 +92,7 @@ for (const kind of ['machines', 'hosts'] as const) {
     test('a store from before that is reported as outdated, and nothing recovers the healthy cluster', async () => {
       await harmless(site, 'store aged', async () => {
         expectRefused(await site.deploy(), 'QRT-STORE-OUTDATED');
-        const undo = MISTAKES['state aged'](site);
+        const undo = await MISTAKES['state aged'](site);
         try {
           const { stdout } = await site.quorate('status', '--json');
           expect(JSON.parse(stdout).problems).toMatchObject([{ code: 'QRT-STORE-OUTDATED' }]);
@@ -99,7 +100,7 @@ for (const kind of ['machines', 'hosts'] as const) {
           expectRefused(await site.deploy(), 'QRT-STORE-OUTDATED');
           expectRefused(await site.quorate('restore', '--snapshot', 'latest'), 'QRT-STORE-OUTDATED');
         } finally {
-          undo();
+          await undo();
         }
       });
     });
@@ -114,7 +115,7 @@ for (const kind of ['machines', 'hosts'] as const) {
       '--rebuild-state moves it to new machines: %s',
       async (mistake) => {
         const before = await site.serving();
-        MISTAKES[mistake](site);
+        await MISTAKES[mistake](site);
         await site.deployed('--rebuild-state');
         expect((await site.serving()).filter((id) => before.includes(id))).toEqual([]);
         // Only Terraform deletes servers, and it has lost these.

@@ -17,7 +17,7 @@ export async function harmless(site: Site, mistake: keyof typeof MISTAKES, work:
     expect(records).toMatchObject(store);
     expect(await site.machines()).toEqual(machines);
   } finally {
-    undo();
+    await undo();
   }
   expect(await site.serving()).toEqual(voters);
 }

@@ -3,26 +3,27 @@ import fc from 'fast-check';
 import { expect } from 'vitest';
 import { EVERYTHING } from '../everything.js';
 import type { Outcome } from '../labs/lab.js';
-import type { Site } from './site.js';
+import type { Deployment } from './deployment.js';
 
-type Undo = () => void;
+type Undo = () => void | Promise<void>;
 
 /** The backup of store and state from before all machines were replaced. */
 export const OLD = 'old';
 
 function replaced(part: 'store' | 'state', backup: string) {
-  return (site: Site): Undo => {
-    site.backUp(part, 'current');
-    site.putBack(part, backup);
+  return async (site: Deployment): Promise<Undo> => {
+    await site.backUp(part, 'current');
+    await site.putBack(part, backup);
     return () => site.putBack(part, 'current');
   };
 }
 
 /** Each makes a mistake and returns how to undo it. Two that begin with the same word are never made together. */
 export const MISTAKES = {
-  'stack renamed': (site: Site) => site.edit({ id: `${site.name}-new`, stateOf: site.name }),
-  'stack moved to another platform': (site: Site) => site.edit({ platform: site.kind === 'local' ? 'hosts' : 'local' }),
-  'stack of a copy': async (site: Site): Promise<Undo> => {
+  'stack renamed': (site: Deployment) => site.edit({ id: `${site.name}-new`, stateOf: site.name }),
+  'stack moved to another platform': (site: Deployment) =>
+    site.edit({ platform: site.kind === 'local' ? 'hosts' : 'local' }),
+  'stack of a copy': async (site: Deployment): Promise<Undo> => {
     const copy = `${site.lab.store}-copy`;
     await site.lab.run('cp', ['-a', site.lab.store, copy]);
     const back = site.edit({ id: `${site.name}-copy` });
@@ -31,29 +32,29 @@ export const MISTAKES = {
       rmSync(copy, { recursive: true });
     };
   },
-  'stack renamed with its state path': (site: Site): Undo => {
+  'stack renamed with its state path': (site: Deployment): Undo => {
     const back = site.edit({ id: `${site.name}-next` });
     return () => {
       back();
       rmSync(`${site.lab.store}-next`, { recursive: true, force: true });
     };
   },
-  'stack in a clone': (site: Site) => site.clone(),
+  'stack in a clone': (site: Deployment) => site.clone(),
   'store lost': replaced('store', 'never made'),
   'store aged': replaced('store', OLD),
   'state lost': replaced('state', 'never made'),
   'state aged': replaced('state', OLD),
-  'credentials wrong': (site: Site): Undo => {
+  'credentials wrong': (site: Deployment): Undo => {
     site.variables = { RIG_ACCOUNT: 'other' };
     return () => {
       site.variables = {};
     };
   },
-} satisfies Record<string, (site: Site) => Undo | Promise<Undo>>;
-type Mistake = keyof typeof MISTAKES;
+} satisfies Record<string, (site: Deployment) => Undo | Promise<Undo>>;
+export type Mistake = keyof typeof MISTAKES;
 
 /** A lab of another name or in another checkout is simply another lab, and only servers have a provider. */
-function mistakesOn({ kind }: Site): readonly Mistake[] {
+export function mistakesOn({ kind }: Deployment): readonly Mistake[] {
   const harmless: readonly Mistake[] = [
     ...(kind === 'local' ? (['stack renamed with its state path', 'stack in a clone'] as const) : []),
     ...(kind === 'machines' ? [] : (['credentials wrong'] as const)),
@@ -62,7 +63,7 @@ function mistakesOn({ kind }: Site): readonly Mistake[] {
 }
 
 /** Whether the other mistakes leave nothing that ties this stack to the cluster. It then deploys a lab, as it should. */
-function isNewLab({ kind }: Site, mistake: Mistake, all: readonly Mistake[]): boolean {
+function isNewLab({ kind }: Deployment, mistake: Mistake, all: readonly Mistake[]): boolean {
   if (!all.includes('state lost')) return false;
   return kind === 'local'
     ? mistake === 'stack renamed'
@@ -78,15 +79,15 @@ const MACHINE = {
 
 /** What people then run. */
 const COMMANDS = {
-  deploy: (site: Site) => site.deploy(),
-  diff: (site: Site) => site.quorate('diff'),
-  destroy: (site: Site) => site.quorate('destroy', '--auto-approve'),
-  heal: (site: Site) => site.quorate('heal', '--patience', '0'),
-  'terraform apply': (site: Site) => site.terraform('apply'),
-  'terraform destroy': (site: Site) => site.terraform('destroy'),
-  'terraform apply -target': (site: Site) => site.terraform('apply', `-target=${MEMBER}`),
-  'terraform destroy -target': (site: Site) => site.terraform('destroy', `-target=${MACHINE[site.kind]}`),
-} satisfies Record<string, (site: Site) => Promise<Outcome>>;
+  deploy: (site: Deployment) => site.deploy(),
+  diff: (site: Deployment) => site.quorate('diff'),
+  destroy: (site: Deployment) => site.quorate('destroy', '--auto-approve'),
+  heal: (site: Deployment) => site.quorate('heal', '--patience', '0'),
+  'terraform apply': (site: Deployment) => site.terraform('apply'),
+  'terraform destroy': (site: Deployment) => site.terraform('destroy'),
+  'terraform apply -target': (site: Deployment) => site.terraform('apply', `-target=${MEMBER}`),
+  'terraform destroy -target': (site: Deployment) => site.terraform('destroy', `-target=${MACHINE[site.kind]}`),
+} satisfies Record<string, (site: Deployment) => Promise<Outcome>>;
 type Command = keyof typeof COMMANDS;
 
 /** Advice that discards data or voters. */
@@ -98,12 +99,21 @@ export function seeds(inCi: number): readonly number[] {
   return given ? given.split(',').map(Number) : Array.from({ length: EVERYTHING ? 30 : inCi }, (_, index) => index + 1);
 }
 
+/** What differs between the sequences of two stacks. */
+interface Choices {
+  /** @default all that are mistakes on this platform */
+  readonly among?: readonly Mistake[];
+  /** Makes one more mistake, before the others, which may then be none. @default none */
+  readonly first?: (() => Undo) | undefined;
+}
+
 /** Makes some mistakes, runs some commands, undoes the mistakes, and checks the invariants after every step. */
-export async function playSequence(site: Site, seed: number): Promise<void> {
+export async function playSequence(site: Deployment, seed: number, choices: Choices = {}): Promise<void> {
+  const { among = mistakesOn(site), first } = choices;
   const sequence = fc.record({
-    mistakes: fc.uniqueArray(fc.constantFrom(...mistakesOn(site)), {
-      minLength: 1,
-      maxLength: 3,
+    mistakes: fc.uniqueArray(fc.constantFrom(...among), {
+      minLength: first ? 0 : 1,
+      maxLength: first ? 1 : 3,
       selector: (name) => name.split(' ')[0],
     }),
     commands: fc.array(fc.constantFrom(...(Object.keys(COMMANDS) as Command[])), { minLength: 2, maxLength: 3 }),
@@ -117,6 +127,7 @@ export async function playSequence(site: Site, seed: number): Promise<void> {
   const undos: Undo[] = [];
   try {
     const before = await site.machines();
+    if (first) undos.push(first());
     for (const name of mistakes.filter((one) => !isNewLab(site, one, mistakes))) {
       undos.unshift(await MISTAKES[name](site));
     }
@@ -133,11 +144,11 @@ export async function playSequence(site: Site, seed: number): Promise<void> {
       // A lab whose state is lost moves to new machines. Everywhere else nothing is created or destroyed.
       if (site.kind !== 'local') expect(await site.machines()).toEqual(before);
     }
-    for (const undo of undos.splice(0)) undo();
+    for (const undo of undos.splice(0)) await undo();
     story.push(`after undoing it: ${await site.deployed()}`);
     await site.healthy();
   } catch (error) {
-    for (const undo of undos) undo();
+    for (const undo of undos) await undo();
     throw new Error(story.join('\n\n'), { cause: error });
   }
 }

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { CHECKOUT } from '../support/package/project.js';
-import { Newcomer, twoCommands } from '../support/platforms/hosts/newcomer.js';
-import { makeServers, type Server } from '../support/platforms/hosts/servers.js';
-import { HAS_RIG, type Rig, startRig } from '../support/stock/rig.js';
+import { CHECKOUT } from '../../support/package/project.js';
+import { Newcomer, twoCommands } from '../../support/platforms/hosts/newcomer.js';
+import { makeServers, type Server } from '../../support/platforms/hosts/servers.js';
+import { HAS_RIG, type Rig, startRig } from '../../support/stock/rig.js';
 
 const timeout = 900_000;
 

@@ -1,0 +1,62 @@
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { CHECKOUT } from '../../support/package/project.js';
+import { footprintOf } from '../../support/platforms/hosts/servers.js';
+import { deployResult, type Scenario } from './scenario.js';
+
+/** From an empty directory to a cluster with a secret. */
+export function firstDeploy(scenario: Scenario): void {
+  test('after init, the doctor finds a port that is in use, and neither changes a server', async () => {
+    const { team } = scenario;
+    const [, two] = team.servers;
+    await team.init();
+    await team.run(two, 'systemd-run --quiet --collect --unit=other systemd-socket-activate --listen=8200 true');
+    const taken = await team.quorate('doctor');
+    await team.run(two, 'systemctl stop other');
+    expect(taken.exitCode).toBe(1);
+    expect(taken.text).toMatch(new RegExp(`^fail +host ${two.address} +another program listens on port 8200`, 'm'));
+    expect(taken.text.match(/^ok +firewall .* the other servers can connect/gm)).toHaveLength(2);
+    for (const [server, footprint] of team.footprints) expect(await footprintOf(team.rig, server)).toBe(footprint);
+  });
+
+  test("the README's second command needs only SSH, and its last lines give an admin token", async () => {
+    const { team } = scenario;
+    const readme = readFileSync(join(CHECKOUT, 'README.md'), 'utf8').split('\n').slice(0, 30).join('\n');
+    expect(readme).toMatch(/^npx quorate init --hosts \S+.*\nnpx quorate deploy prod/m);
+    const printed = await team.deploy();
+    await team.logIn(printed);
+    expect(printed).toMatch(/only on this computer.*quorate store move/s);
+    expect(await (await team.admin()).read('auth/token/lookup-self')).toMatchObject({ policies: ['root'] });
+    for (const { address } of team.servers) expect(printed).toContain(`  https://${address}:8200`);
+    const status = await team.succeeds(team.lab, 'status');
+    expect(status).toMatch(/^prod: healthy, openbao .*, seal peers.*\n.*3 voters/);
+    expect(status).toMatch(/^recovery risks: no snapshot copy outside the cluster, store only on this computer/m);
+    const [lowest] = team.servers.map(({ address }) => address).sort();
+    expect(await team.succeeds(team.lab, 'env')).toContain(`VAULT_ADDR='https://${lowest}:8200'`);
+  });
+
+  test('the next deploy has nothing to do, even without the image', async () => {
+    const images = join(scenario.team.lab.folder, '.quorate', 'images');
+    rmSync(images, { recursive: true });
+    expect(await deployResult(scenario.team)).toBe('nothing');
+    expect(existsSync(images)).toBe(false);
+  });
+}
+
+/** The end of the cluster. */
+export function destroy(scenario: Scenario): void {
+  test('once the protection is off, destroy leaves every server as it was', async () => {
+    const { team } = scenario;
+    const running = () => team.onAll("find /run -maxdepth 1 -name 'quorate*'; pgrep -l nft || [ $? = 1 ]");
+    team.edit('deletionProtection: true', 'deletionProtection: false');
+    await team.deploy();
+    expect(await running()).toEqual(Array(3).fill(expect.stringMatching(/^\/run\/quorate.* nft$/s)));
+    for (const server of team.servers)
+      expect(await footprintOf(team.rig, server)).not.toBe(team.footprints.get(server));
+
+    expect((await team.quorate('destroy', '--auto-approve')).exitCode).toBe(0);
+    expect(await running()).toEqual(['', '', '']);
+    for (const server of team.servers) expect(await footprintOf(team.rig, server)).toBe(team.footprints.get(server));
+  });
+}

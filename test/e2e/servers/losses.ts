@@ -1,0 +1,71 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { MOUNT } from '../../support/labs/lab-access.js';
+import { SERVERS } from '../../support/labs/platform.js';
+import { losingNothing, retained, snapshotsOf } from '../../support/platforms/hosts/inventory.js';
+import { nodeOn, quorateIn } from '../../support/platforms/hosts/jump-host.js';
+import type { Server } from '../../support/platforms/hosts/servers.js';
+import { expectBackUnattended } from '../../support/stock/hardware.js';
+import { journalOf, type Scenario } from './scenario.js';
+
+/** All servers lose their power. */
+export function powerCut(scenario: Scenario): void {
+  test.runIf(SERVERS !== 'qemu')('with their TPMs, the servers come back from a power cut by themselves', async () => {
+    const { team } = scenario;
+    // The next deploy switches it off again: the spare server has no TPM.
+    const undo = team.edit('Seal.peers()', 'Seal.peers({ tpm: true })');
+    await team.deploy().finally(undo);
+    const names = team.servers.map(({ name }) => name);
+    await expectBackUnattended(team.rig, names, team.access, team.servers[0].address);
+    await team.expectHealthy();
+  });
+}
+
+/** The server that took the first snapshots is lost, and the oldest one is needed. */
+export function lostServer(scenario: Scenario): void {
+  test("the loss of the former leader's server is one problem, costs no snapshot, and another takes its place", async () => {
+    const { team, formerLeader, timeout } = scenario;
+    const others = team.servers.filter((server) => server !== formerLeader);
+    const [before, snapshots] = await Promise.all([team.lab.status(), snapshotsOf(team)]);
+    const lost = nodeOn(before, formerLeader).id;
+    const replace = async () => {
+      await team.rig.cutPower(formerLeader.name);
+      const spare = await team.rent('spare');
+      const codes = async () => (await team.lab.status()).problems.map(({ code, fix }) => `${code} ${fix}`);
+      await expect
+        .poll(codes, { timeout: timeout / 10 })
+        .toEqual([expect.stringMatching(`^QRT-HOST-UNREACHABLE .*${lost} --lost`)]);
+      const left = await snapshotsOf(team, team.colleague);
+      expect(left).toEqual(expect.arrayContaining(retained(snapshots, left)));
+
+      expect((await team.quorate('remove', lost, '--lost')).exitCode).toBe(0);
+      rmSync(join(team.lab.folder, '.quorate', 'images'), { recursive: true, force: true });
+      await team.replace(formerLeader, spare);
+      expect(await team.deploy()).toContain(`its data is still on ${formerLeader.address}`);
+    };
+    await losingNothing(team, () => team.counting(others[0] as Server, replace));
+
+    const after = await team.lab.status();
+    for (const server of others) expect(nodeOn(after, server).id).toBe(nodeOn(before, server).id);
+    const members = team.servers.map(({ address }) => address).sort();
+    expect(await team.onAll('cat /var/lib/quorate-services/*/members')).toEqual(Array(3).fill(members.join(', ')));
+  });
+
+  test('the colleague restores the oldest snapshot, and the journal says who did what', async () => {
+    const { team, oldest } = scenario;
+    const secrets = (await team.admin()).kv2(MOUNT);
+    await secrets.put('kept', { value: 'a mistake' });
+    expect((await snapshotsOf(team, team.colleague))[0]?.id).toBe(oldest);
+    await losingNothing(team, async () => {
+      expect((await quorateIn(team.colleague, 'restore', '--snapshot', oldest)).exitCode).toBe(0);
+      await team.expectHealthy();
+      await expect.poll(async () => (await secrets.get('kept'))?.data).toEqual({ value: 'from the beginning' });
+    });
+
+    const done = (await journalOf(team)).filter(({ result }) => result === 'done');
+    const told = [...new Set(done.map(({ who, kind }) => `${who.split('@')[0]} ${kind}`))];
+    const expected = ['nobody deploy', 'nobody store-move', 'operator deploy', 'operator restore'];
+    expect(told.filter((one) => / (deploy|store-move|restore)$/.test(one))).toEqual(expected);
+  });
+}

@@ -1,0 +1,23 @@
+import type { Server } from '../../support/platforms/hosts/servers.js';
+import type { Team } from '../../support/platforms/hosts/team.js';
+
+/** What the parts of the scenario share. Only `timeout` is set before the tests run. */
+export interface Scenario {
+  /** Of one test, in milliseconds. */
+  readonly timeout: number;
+  team: Team;
+  /** The server whose node was the leader before the upgrade, and at first the only one with the oldest snapshot. */
+  formerLeader: Server;
+  /** Id of that snapshot. */
+  oldest: string;
+}
+
+/** The operations in the store's journal, oldest first. */
+export async function journalOf(team: Team): Promise<{ kind: string; who: string; result: string }[]> {
+  return JSON.parse(await team.succeeds(team.lab, 'store log', '--json')).operations;
+}
+
+/** What a deploy by this operator reports as its result. */
+export async function deployResult(team: Team, by = team.lab): Promise<string> {
+  return JSON.parse(await team.succeeds(by, 'deploy', '--auto-approve', '--json')).result;
+}

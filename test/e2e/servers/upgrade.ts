@@ -1,0 +1,105 @@
+import { expect, test } from 'vitest';
+import { ENGINE } from '../../support/labs/engine.js';
+import { InitStack } from '../../support/mistakes/init-stack.js';
+import { losingNothing, snapshotsOf } from '../../support/platforms/hosts/inventory.js';
+import { nodeOn } from '../../support/platforms/hosts/jump-host.js';
+import { footprintOf } from '../../support/platforms/hosts/servers.js';
+import { TEAM_DIRECTORY, type Team } from '../../support/platforms/hosts/team.js';
+import { deployResult, journalOf, type Scenario } from './scenario.js';
+
+const PROCESSES = "systemctl show -P MainPID 'quorate-*-agent.service' 'quorate-*-engine.service' | grep . | sort";
+/** The files of all nodes, without those that a running node writes by itself. */
+const FILES = `cd /var/lib/quorate-services
+find . -type d \\( -name data -o -name logs -o -name snapshots \\) -prune -o -type f -printf '%p %s %T@\\n' | sort`;
+const RECORDS = `cd ${TEAM_DIRECTORY}
+find state/terraform.tfstate store/cluster store/custody store/machines -type f -exec sha256sum {} + | sort -k 2`;
+
+/** All that an upgrade changes, and a refused deploy must not. */
+async function observe(team: Team) {
+  const { engine, healthy, problems, nodes } = await team.lab.status();
+  return {
+    status: { engine, healthy, problems },
+    nodes: nodes.map(({ id, address, version, image, voter }) => ({ id, address, version, image, voter })),
+    processes: await team.onAll(PROCESSES),
+    files: await team.onAll(FILES),
+    footprints: await Promise.all(team.servers.map((server) => footprintOf(team.rig, server))),
+    records: await team.run(team.jump, RECORDS),
+  };
+}
+
+/** For each server, the user ids of its agent and its engine. */
+async function usersOf(team: Team): Promise<string[][]> {
+  const ids = await team.onAll(`for pid in $(${PROCESSES}); do awk '/^Uid/ { print $2 }' /proc/$pid/status; done`);
+  for (const two of ids) expect(two).toMatch(/^\d+\n\d+$/);
+  return ids.map((two) => two.split('\n'));
+}
+
+/** An upgrade by the colleague, and its revert by the first operator. */
+export function upgrade(scenario: Scenario): void {
+  let old: Awaited<ReturnType<typeof observe>>;
+  let oldUsers: string[][];
+
+  test("the colleague's upgrade locks the first operator out, and loses no write and no snapshot", async () => {
+    const { team, timeout } = scenario;
+    const [one] = team.servers;
+    [old, oldUsers] = [await observe(team), await usersOf(team)];
+    await new InitStack(team).backUpBoth();
+    await team.succeeds(team.colleague, 'upgrade', '--to', ENGINE.version, '--no-review');
+    team.commit('Upgrade prod', team.colleague);
+    expect(team.version).toBe(ENGINE.version);
+
+    const collide = async () => {
+      await expect
+        .poll(async () => (await journalOf(team)).at(-1), { timeout: timeout / 2, interval: 3_000 })
+        .toMatchObject({ kind: 'deploy', result: 'running' });
+      const refused = [await team.quorate('step-down'), await team.quorate('deploy', '--auto-approve')];
+      for (const { exitCode, text } of refused) {
+        expect(text).toMatch(/QRT-LOCKED: ssh:\/\/jump\S+ is locked by operator@/);
+        expect(exitCode).toBe(1);
+      }
+    };
+    const deploy = async () => {
+      const deployed = team.deploy(team.colleague);
+      await Promise.all([deployed, collide()]).finally(() => deployed);
+      return await deployed;
+    };
+    const text = await losingNothing(team, () => team.counting(one, deploy));
+    expect(text).toContain('for a moment no host may fail');
+    // Only what has changed is sent.
+    expect(text).toContain('engine/bao');
+    expect(text).not.toContain('bin/node');
+    expect(nodeOn(await team.lab.status(), one).address).toBe(`${one.address}:8220`);
+  });
+
+  test('old and new nodes of a server had different user ids', async () => {
+    const users = await usersOf(scenario.team);
+    expect(users.map((ids, server) => new Set([...ids, ...(oldUsers[server] ?? [])]).size)).toEqual([4, 4, 4]);
+  });
+
+  test('both operators see the oldest snapshot, and the one from before the upgrade', async () => {
+    const { team, oldest } = scenario;
+    const lists = await Promise.all([team.lab, team.colleague].map((by) => snapshotsOf(team, by)));
+    const [first, second] = lists.map((list) => list.filter(({ id, kind }) => id === oldest || kind === 'upgrade'));
+    expect(first?.map(({ kind }) => kind)).toEqual(['scheduled', 'upgrade']);
+    expect(second).toEqual(first);
+  });
+
+  test('a git revert of the upgrade is refused with nothing changed, and undoing it has nothing to do', async () => {
+    const { team } = scenario;
+    const before = await observe(team);
+    for (const part of Object.keys(before) as (keyof typeof before)[])
+      expect(before[part], part).not.toEqual(old[part]);
+
+    team.revert();
+    try {
+      expect(team.version).toBe(ENGINE.older);
+      const { exitCode, text } = await losingNothing(team, () => team.quorate('deploy', '--auto-approve'));
+      expect(text).toContain('QRT-DOWNGRADE');
+      expect(exitCode).toBe(1);
+      expect(await observe(team)).toEqual(before);
+    } finally {
+      team.revert();
+    }
+    expect(await deployResult(team)).toBe('nothing');
+  });
+}

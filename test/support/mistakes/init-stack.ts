@@ -1,0 +1,106 @@
+import { expect } from 'vitest';
+import type { Outcome } from '../labs/lab.js';
+import type { LabAccess } from '../labs/lab-access.js';
+import { losingNothing } from '../platforms/hosts/inventory.js';
+import { TEAM_DIRECTORY, type Team } from '../platforms/hosts/team.js';
+import { Deployment, type Placement } from './deployment.js';
+import { type Mistake, mistakesOn, OLD, playSequence } from './sequences.js';
+
+/** These concern the directory `.quorate/prod`, which a shared environment does not need. */
+const ONLY_LOCAL: readonly Mistake[] = ['stack renamed', 'stack of a copy', 'stack in a clone'];
+
+/** Mistakes with the stack that `init --hosts` wrote. Its store is in the project or on the jump host. */
+export class InitStack extends Deployment {
+  readonly access: LabAccess;
+  stack: Placement;
+  entry: string;
+
+  constructor(private readonly team: Team) {
+    super('hosts', team.lab);
+    this.access = team.access;
+    this.stack = { id: this.name, platform: 'hosts' };
+    this.entry = team.servers[0].address;
+  }
+
+  /** Call it before an upgrade, after which sequences put these backups back by mistake. */
+  async backUpBoth(): Promise<void> {
+    for (const part of ['store', 'state'] as const) await this.backUp(part, OLD);
+  }
+
+  /**
+   * Plays a sequence, and expects that snapshots, renewal roles and shares survive it.
+   *
+   * @param engine `upgraded`: the stack gets the next release first, which the deploy at the end applies. `reverted`:
+   *   one of the mistakes is a revert of the last upgrade
+   */
+  async play(seed: number, engine: 'unchanged' | 'upgraded' | 'reverted'): Promise<void> {
+    const { team } = this;
+    const { version, releases } = team;
+    const at = releases.indexOf(version);
+    // Before the first upgrade, no backup is outdated.
+    const among = mistakesOn(this).filter(
+      (name) => !(team.isShared && ONLY_LOCAL.includes(name)) && !(at === 0 && name.endsWith('aged')),
+    );
+    const revert = () => team.edit(`openbao('${version}')`, `openbao('${releases[at - 1]}')`);
+    this.clusterId = (await (await team.admin()).health()).body?.cluster_id ?? '';
+    await losingNothing(team, async () => {
+      if (engine === 'upgraded') {
+        await team.succeeds(team.lab, 'upgrade', '--to', `${releases[at + 1]}`, '--no-review');
+        team.commit('Upgrade prod');
+      }
+      const voters = await this.serving();
+      await playSequence(this, seed, { among, first: engine === 'reverted' ? revert : undefined });
+      if (engine === 'upgraded') await team.expectHealthy();
+      else expect(await this.serving()).toEqual(voters);
+    });
+  }
+
+  edit(change: Partial<Placement>): () => void {
+    const { team, stack: before } = this;
+    const undos = [
+      change.id && team.edit(`(app, '${before.id}')`, `(app, '${change.id}')`, 'main.ts'),
+      change.stateOf && team.edit(/\.quorate\/\$\{id\}/, `.quorate/${change.stateOf}`),
+      change.platform && team.edit(/Platform\.hosts\(.*?^ {6}\}\),/ms, 'Platform.local(),'),
+    ];
+    this.stack = { ...before, ...change };
+    return () => {
+      for (const undo of undos.toReversed()) if (undo) undo();
+      this.stack = before;
+    };
+  }
+
+  clone(): () => void {
+    this.here = this.team.clone();
+    return () => {
+      this.here = this.lab;
+    };
+  }
+
+  async machines(): Promise<readonly string[]> {
+    const names = (await this.team.onAll('ls /var/lib/quorate-services')).flatMap((lines) => lines.split('\n'));
+    return names.map((name) => name.replace(`${this.name}-`, '')).sort();
+  }
+
+  override backUp(part: 'store' | 'state', backup: string): Promise<void> {
+    if (!this.team.isShared) return super.backUp(part, backup);
+    return this.#mirror(`${TEAM_DIRECTORY}/${part}`, `/var/backups/${backup}/${part}`);
+  }
+
+  override putBack(part: 'store' | 'state', backup: string): Promise<void> {
+    if (!this.team.isShared) return super.putBack(part, backup);
+    return this.#mirror(`/var/backups/${backup}/${part}`, `${TEAM_DIRECTORY}/${part}`);
+  }
+
+  /** Only `store exec` serves a shared state. */
+  protected override initAndRun(args: readonly string[]): Promise<Outcome> {
+    if (!this.team.isShared || this.stack.id !== this.name) return super.initAndRun(args);
+    const script = `cd cdktf.out/stacks/${this.name}; terraform init -reconfigure -input=false >/dev/null; terraform "$@"`;
+    return this.here.quorate(['store', 'exec', this.name, '--', 'sh', '-ec', script, 'sh', ...args]);
+  }
+
+  /** Makes one directory of the jump host like another, which may not exist. */
+  async #mirror(from: string, to: string): Promise<void> {
+    const script = `set -e; rm -rf '${to}'; mkdir -p "$(dirname '${to}')"; [ ! -d '${from}' ] || cp -a '${from}' '${to}'`;
+    await this.team.run(this.team.jump, script);
+  }
+}
