@@ -52,13 +52,14 @@ export async function readStatus(
   const inEscrow = snapshots.find(({ kind, cluster_id }) => kind === 'escrow' && cluster_id === report.cluster_id);
   const escrow = inEscrow ? { when: inEscrow.taken, snapshot: inEscrow.id } : null;
   const now = Date.now();
+  const engine = report.engine ?? seen.spec.engine;
   const releases = await knownReleaseData(process.env, now);
   return {
     ...report,
     ...((await isRemote(environment)) && { problems: withDoubt(report.problems) }),
     ...(await ifOutdated(environment, seen.look)),
-    engine_support: supportGap(seen.spec.engine, releases),
-    engine_safety: safetyOf(seen.spec.engine, releases, now),
+    engine_support: supportGap(engine, releases),
+    engine_safety: safetyOf(engine, releases, now),
     restore_drill: restoreDrill,
     escrow,
     recovery: await readRecovery(environment, seen.spec, report).catch(() => null),
