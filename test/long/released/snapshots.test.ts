@@ -31,7 +31,8 @@ const stack = (environment: string) => `
 describe.runIf(HAS_MACHINES && (await hasRelease(RELEASE)))(`snapshots on the machines of ${RELEASE}`, () => {
   let lab: Lab;
   let oldest: string;
-  const listed = async () => JSON.parse((await lab.quorate(['snapshot', 'list', lab.environment, '--json'])).stdout);
+  const listed = async (): Promise<{ id: string; kind: string; machines: string[] }[]> =>
+    JSON.parse((await lab.quorate(['snapshot', 'list', lab.environment, '--json'])).stdout);
   const holders = async () => (await listed()).find(({ id }) => id === oldest)?.machines.toSorted();
   const voters = async () => (await lab.status()).nodes.filter(({ voter }) => voter).map(({ id }) => id);
 
@@ -39,7 +40,7 @@ describe.runIf(HAS_MACHINES && (await hasRelease(RELEASE)))(`snapshots on the ma
     lab = Lab.create({ label: 'replicas', main: stack, checkout: await releasedCheckout(RELEASE) });
     await lab.deploy();
     await expect.poll(listed, { interval: 2_000 }).toHaveLength(1);
-    oldest = (await listed())[0].id;
+    oldest = (await listed())[0]?.id ?? '';
     lab.takeSources();
   });
   afterAll(() => lab?.remove());

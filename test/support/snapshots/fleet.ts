@@ -2,7 +2,7 @@ import { createHash, randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { onTestFinished } from 'vitest';
-import { dispatch } from '../../../src/agent/http/router.js';
+import { dispatch, type Route } from '../../../src/agent/http/router.js';
 import { verbs } from '../../../src/agent/http/verbs.js';
 import { certificateRequest, ensureKeys } from '../../../src/agent/keys/keys.js';
 import { peerServer } from '../../../src/agent/peers/peer-server.js';
@@ -10,9 +10,9 @@ import { Replication } from '../../../src/agent/snapshots/keep-replicating.js';
 import { Replicas } from '../../../src/agent/snapshots/replicas.js';
 import { enrol } from '../../../src/agent/verbs/configure.js';
 import { AgentClient, unixChannel } from '../../../src/channel/index.js';
-import { FactsStore, NO_FACTS } from '../../../src/cluster/index.js';
+import { FactsStore, NO_FACTS, type StepContext } from '../../../src/cluster/index.js';
 import { bundle, FileSigner, WorkingStore } from '../../../src/custody/index.js';
-import { DEFAULT_RETENTION, PORTS } from '../../../src/schema/index.js';
+import { DEFAULT_RETENTION, PORTS, type SnapshotKind, type SnapshotManifest } from '../../../src/schema/index.js';
 import { SnapshotFolder } from '../../../src/snapshots/index.js';
 import { fakeNode } from '../agent/fake-node.js';
 import { CONFIGURATION, IDENTITY } from '../agent/machine.js';
@@ -28,13 +28,24 @@ const NOW = Date.now();
 export const SIZE = (await archiveOf()).byteLength;
 
 /** Stores a snapshot of this age. */
-export async function put(disk: SnapshotFolder, hoursAgo: number, kind = 'scheduled', state?: string) {
+export async function put(disk: SnapshotFolder, hoursAgo: number, kind: SnapshotKind = 'scheduled', state?: string) {
   const archive = await archiveOf(42, state);
   const taken = new Date(NOW - hoursAgo * HOUR).toISOString();
   const id = `${taken.replace(/[-:]|\.\d+/g, '')}-42`;
   const sha256 = createHash('sha256').update(archive).digest('hex');
   const size = archive.byteLength;
-  const manifest = { ...ORIGIN, schema: 1, id, kind, shares: null, index: 42, term: 3, size, sha256, taken };
+  const manifest: SnapshotManifest = {
+    ...ORIGIN,
+    schema: 1,
+    id,
+    kind,
+    shares: null,
+    index: 42,
+    term: 3,
+    size,
+    sha256,
+    taken,
+  };
   await disk.adopt(manifest, Readable.from([archive]));
   return manifest;
 }
@@ -85,7 +96,7 @@ export async function fleet(keep = DEFAULT_RETENTION) {
     }
     const disk = node.replicas.folder;
     const list = { method: 'GET', path: '/v1/snapshots', answer: async () => ({ snapshots: await disk.list() }) };
-    const isOld = ({ method, path }) => method !== 'PUT' && /\/(verify|hold|piece)$/.test(path);
+    const isOld = ({ method, path }: Route) => method !== 'PUT' && /\/(verify|hold|piece)$/.test(path);
     const routes = released ? [list, ...verbs(node).filter(isOld)] : verbs(node);
     const socket = await serve((request, response) => {
       world.requests.push(`${request.method} ${request.url?.split('?')[0]}`);
@@ -111,7 +122,7 @@ export async function fleet(keep = DEFAULT_RETENTION) {
     for (const { node } of members) node.memory.update({ admitted: true, configuration });
     world.raft = peers.map(({ id }) => id);
     spec.members = Object.fromEntries(members.map(({ id, slot }) => [slot, { slot, machine_id: id }]));
-    await new FactsStore(store).write({ ...NO_FACTS, lastServers: peers });
+    await new FactsStore(store).write({ ...NO_FACTS, lastServers: peers.map((peer) => ({ ...peer, voter: true })) });
   }
 
   const platform = {
@@ -123,6 +134,6 @@ export async function fleet(keep = DEFAULT_RETENTION) {
   const context = {
     ...{ access, spec, lock: { assertHeld: async () => undefined }, signal: new AbortController().signal },
     progress: (line: string) => void lines.push(line),
-  };
-  return { add, form, nodes, world, access, spec, context, lines };
+  } as unknown as StepContext;
+  return { add, form, nodes, world, access: context.access, spec, context, lines };
 }

@@ -53,7 +53,7 @@ test('a node outside the cluster gets only the snapshot that an operator offers,
   const { a, add } = await three();
   const joiner = await add('a-11111111');
   const [offered, other] = [await put(a.disk, 1), await put(a.disk, 2)];
-  const fetch = (manifest) => replicate(joiner.node, { manifest, from: a });
+  const fetch = (manifest: typeof offered) => replicate(joiner.node, { manifest, from: a });
   await a.agent.offerSnapshot({ id: offered.id, to: { id: joiner.id, address: joiner.address } });
   await expect(fetch(other)).rejects.toThrow('gets no snapshots');
   await fetch(offered);
@@ -75,7 +75,10 @@ test('on a full disk, only a snapshot that another member has makes space for th
 test('status reports a snapshot that stays on one node for ten minutes', async () => {
   const { a, b } = await three();
   const problems = () =>
-    unreplicatedSnapshots({ nodes: [{ machine: a, status: { unreplicated_snapshots: a.node.unreplicated } }] }, 'prod');
+    unreplicatedSnapshots(
+      { nodes: [{ machine: a, status: { unreplicated_snapshots: a.node.unreplicated } }] } as never,
+      'prod',
+    );
   await put(a.disk, 1);
   await a.round();
   expect(problems()).toEqual([]);
@@ -90,7 +93,7 @@ test('a replica from before a restore does not stop new snapshots with a lower i
   const { a, b } = await three();
   await put(a.disk, 1);
   await b.round();
-  const take = async ({ disk }) => await disk.keep(Readable.from([await archiveOf(7)]), ORIGIN);
+  const take = async ({ disk }: typeof a) => await disk.keep(Readable.from([await archiveOf(7)]), ORIGIN);
   await expect(take(a)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-BACKWARDS' });
   expect(await take(b)).toMatchObject({ index: 7 });
 });

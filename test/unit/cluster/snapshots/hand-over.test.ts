@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { truncateSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { collectSnapshots, FactsStore, NO_FACTS, saveLastCopies } from '../../../../src/cluster/index.js';
+import { collectSnapshots, FactsStore, saveLastCopies } from '../../../../src/cluster/index.js';
 import { shareSnapshot } from '../../../../src/cluster/snapshots/share.js';
 import { pruneSnapshotsJob } from '../../../../src/operations/snapshots/prune.js';
 import { fleet, idsOn, put } from '../../../support/snapshots/fleet.js';
@@ -14,10 +14,10 @@ const UPLOAD = 'PUT /v1/snapshots/piece';
 /** Two servers after an upgrade, whose old nodes are not destroyed yet. */
 async function upgraded(old = {}) {
   const made = await fleet();
-  const blue = [await made.add('a-00000000', old), await made.add('b-00000000', old)];
-  const green = [await made.add('a-11111111'), await made.add('b-11111111')];
+  const blue = [await made.add('a-00000000', old), await made.add('b-00000000', old)] as const;
+  const green = [await made.add('a-11111111'), await made.add('b-11111111')] as const;
   await made.form(...green);
-  const destroy = async (machine) => {
+  const destroy = async (machine: (typeof blue)[number]) => {
     await saveLastCopies(made.access, made.spec, machine, { deadlineMs: 0 });
     made.nodes.delete(machine.id);
   };
@@ -84,7 +84,7 @@ test("a destroy saves the snapshots in the environment's directory", async () =>
   const { green, destroy, access } = await upgraded();
   const { id } = await put(green[0].disk, 1);
   await put(green[1].disk, 1);
-  await new FactsStore(access.store).write({ ...NO_FACTS, lastServers: [{ id: green[1].id }], dissolved: true });
+  await new FactsStore(access.store).write({ ...(await new FactsStore(access.store).read()), dissolved: true });
   await destroy(green[0]);
   expect(await idsOn(access.snapshots)).toEqual([id]);
 });
@@ -127,7 +127,7 @@ test('law 18: no step destroys the last copy of a retained snapshot', async () =
   const outcomes = new Set<string>();
   const history = fc.record({
     old: fc.record({ released: fc.boolean(), closed: fc.boolean() }),
-    holders: fc.array(fc.subarray([0, 1], { minLength: 1 }), { minLength: 1, maxLength: 4 }),
+    holders: fc.array(fc.subarray<0 | 1>([0, 1], { minLength: 1 }), { minLength: 1, maxLength: 4 }),
     capacity: fc.integer({ min: 0, max: 6 }),
     answers: fc.array(fc.oneof(fc.constant(999), fc.nat(6)), { minLength: 4, maxLength: 4 }),
     collects: fc.boolean(),
@@ -139,7 +139,7 @@ test('law 18: no step destroys the last copy of a retained snapshot', async () =
       for (const at of indexes) wanted.add((await put(blue[at].disk, age)).id);
     const left = async () => new Set((await Promise.all([...nodes.values()].map(({ disk }) => idsOn(disk)))).flat());
     world.capacity = capacity;
-    for (const [index, one] of [...blue, ...green].entries()) one.answers = answers[index];
+    for (const [index, one] of [...blue, ...green].entries()) one.answers = answers[index] ?? 0;
     if (collects) await collect().catch(() => undefined);
     for (const { status } of await Promise.allSettled(blue.map(destroy))) outcomes.add(status);
     expect(await left()).toEqual(wanted);

@@ -33,6 +33,7 @@ const STATE: Values = {
   plugins: [],
   executable_audit: [],
   second_leads: null,
+  stranded_snapshots: null,
   membership_plan: null,
 };
 
