@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { forJobLog, processShell, wrap } from '../lib/index.js';
-import { render } from '../review/index.js';
+import { render, renderOptionsFor } from '../review/index.js';
 import { noteHolders } from './deploy/new-custody.js';
 import { EXIT, printError } from './exit.js';
 import { addReportOptions, type ReportOptions } from './review-options.js';
@@ -16,10 +16,10 @@ export function diffCommand(): Command {
     )
     .action(async (name: string, options: ReportOptions) => {
       try {
-        const { plan, review } = await reviewStack(name, options);
+        const { plan, review } = await reviewStack(name, options, processShell, processShell.interactive);
         plan.dispose();
         const colour = process.stdout.isTTY === true && !process.env['NO_COLOR'];
-        const text = await render(review, 'terminal', { colour, verbose: options.verbose });
+        const text = await render(review, 'terminal', { ...renderOptionsFor(options), colour });
         process.stdout.write(forJobLog(wrap(text, processShell.columns)));
         await noteHolders(processShell, plan);
         process.exitCode = review.exit_code;

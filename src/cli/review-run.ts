@@ -1,6 +1,15 @@
 import { existsSync } from 'node:fs';
 import { processShell } from '../lib/index.js';
-import { isReviewJson, type Review, reviewPlan, securityOnly, toPlan, toReview } from '../review/index.js';
+import {
+  isRefusal,
+  isReviewJson,
+  type PlanError,
+  type Review,
+  reviewPlan,
+  securityOnly,
+  toPlan,
+  toReview,
+} from '../review/index.js';
 import { plannedEnvironment, QuorateError } from '../schema/index.js';
 import type { PlanOptions, StackPlan } from '../terraform/stack-plan.js';
 import { logInToHosts } from './host-logins.js';
@@ -14,6 +23,7 @@ export interface Source {
   readonly environment?: string | undefined;
   readonly refreshed?: boolean | undefined;
   readonly configurationFile?: string;
+  readonly errors?: readonly PlanError[];
   readonly approvalKey?: string | undefined;
 }
 
@@ -25,11 +35,16 @@ export function reviewSource(source: Source, options: ReportOptions): Review {
   return options.securityOnly ? securityOnly(whole) : whole;
 }
 
-/** Plans a stack and reviews the plan; the caller has to dispose of the plan. */
+/**
+ * Plans a stack and reviews the plan; the caller has to dispose of the plan.
+ *
+ * @param isOnScreen whether the review will be shown on the terminal, where a refusal need not be printed twice
+ */
 export async function reviewStack(
   name: string,
   options: ReportOptions,
   planning: PlanOptions = processShell,
+  isOnScreen = false,
 ): Promise<{ plan: StackPlan; review: Review }> {
   planning.note(`planning ${name} …`);
   const { planStack } = await import('../terraform/stack-plan.js');
@@ -40,7 +55,9 @@ export async function reviewStack(
       await logInToHosts(stack, planning.cwd);
     },
   });
-  if (plan.complaint !== null) planning.note(plan.complaint);
+  const { errors = [] } = plan;
+  const isRepeated = isOnScreen && errors.length > 0 && errors.every(isRefusal);
+  if (plan.complaint !== null && !isRepeated) planning.note(plan.complaint);
   try {
     const source = { ...plan, environment: name };
     const review = reviewSource(source, options);
@@ -55,7 +72,7 @@ export async function reviewStack(
   }
 }
 
-function optionsOf({ environment, refreshed, configurationFile, approvalKey }: Source, options: ReportOptions) {
+function optionsOf({ environment, refreshed, configurationFile, approvalKey, errors }: Source, options: ReportOptions) {
   const { baseConfig } = options;
   const after =
     configurationFile !== undefined && existsSync(configurationFile) ? readJsonFile(configurationFile) : undefined;
@@ -70,6 +87,7 @@ function optionsOf({ environment, refreshed, configurationFile, approvalKey }: S
     environment,
     refreshed,
     approvalKey,
+    errors,
     strict: options.fail,
     acknowledgements: readAcknowledgements(options.ack),
     configurations:

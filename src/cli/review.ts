@@ -126,7 +126,8 @@ async function reviewOf(plans: readonly string[], options: Options): Promise<Rev
     );
   }
   if (options.stack !== undefined) {
-    const { plan, review } = await reviewStack(options.stack, options);
+    const isOnScreen = processShell.interactive && options.format === 'terminal' && !options.fingerprint;
+    const { plan, review } = await reviewStack(options.stack, options, processShell, isOnScreen);
     plan.dispose();
     const approved = options.out.find(({ format }) => format === 'json');
     const command = `quorate deploy ${options.stack}`;

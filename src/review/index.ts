@@ -19,3 +19,4 @@ export { FORMATS, type Format, type RenderOptions, render, renderOptionsFor } fr
 export { isReviewJson, toReview } from './render/json.js';
 export { securityOnly } from './render/security-only.js';
 export { reviewPlan } from './review.js';
+export { isRefusal, type PlanError } from './verdict/failed-plan.js';

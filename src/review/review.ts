@@ -13,6 +13,7 @@ import { described } from './naming/subject.js';
 import { isRefreshOnly, type PlanDocument } from './plan/format.js';
 import { topologyOf } from './topology/build.js';
 import { decide } from './verdict/decide.js';
+import { isRefused, judgeFailure, type PlanError } from './verdict/failed-plan.js';
 import { headlineOf } from './verdict/headline.js';
 import { judge } from './verdict/index.js';
 
@@ -29,6 +30,8 @@ export interface ReviewOptions {
    * @default judged by what the plan shows
    */
   readonly refreshed?: boolean | undefined;
+  /** Why planning failed. The plan itself does not say. @default not known */
+  readonly errors?: readonly PlanError[] | undefined;
   /** Every change needs approval, for jobs that expect none. @default false */
   readonly strict?: boolean;
   /**
@@ -60,7 +63,8 @@ export function reviewPlan(plan: PlanDocument, options: ReviewOptions = {}): Rev
   const actions = actionsOf(plan, masker);
   const outputs = outputsOf(plan, masker);
   const { configurations, refreshed } = options;
-  const judged = judge({ plan, items, fleets, checks, deferred, actions, configurations, refreshed }, masker);
+  const verdicts = judge({ plan, items, fleets, checks, deferred, actions, configurations, refreshed }, masker);
+  const judged = plan.errored === true ? judgeFailure(verdicts, options.errors ?? [], masker) : verdicts;
   const environment = options.environment ?? onlyOne(fleets.map((fleet) => fleet.environment));
   const now = options.now ?? new Date();
   const findings = acknowledge(judged.findings, options.acknowledgements ?? [], environment, now, masker);
@@ -105,7 +109,7 @@ export function reviewPlan(plan: PlanDocument, options: ReviewOptions = {}): Rev
     ...substance,
     irrelevant_drift: drift.irrelevant,
     checks,
-    topology: topologyOf(fleets, items, masker),
+    topology: isRefused(findings) ? { nodes: [], edges: [], omitted: 0 } : topologyOf(fleets, items, masker),
     fingerprint: fingerprintOf(canonicalChanges(substance), approval),
     approval,
   };

@@ -9,9 +9,10 @@ import {
   projectFolder,
 } from '../environment/index.js';
 import type { StoredObject } from '../platforms/index.js';
-import { parseJson, planMaskOf } from '../review/index.js';
+import { isRefusal, type PlanError, parseJson, planMaskOf } from '../review/index.js';
 import { environmentName, hasCode, plannedEnvironment } from '../schema/index.js';
 import { chooseTerraform } from './choose-binary.js';
+import { ownErrors, ownWarnings, planErrors } from './diagnostics.js';
 import { toBeReviewed } from './large-plan.js';
 import { privateFolder } from './private-directory.js';
 import { assertTerraform, planningFailed, runTerraform, showPlan, terraformBinary, terraformVersion } from './run.js';
@@ -33,6 +34,8 @@ export interface StackPlan {
   readonly refreshed: boolean;
   /** Terraform's errors when planning failed but still left a plan, else null. */
   readonly complaint: string | null;
+  /** The same errors one by one, not masked. @default none */
+  readonly errors?: readonly PlanError[];
   /** Where its apply is recorded while it runs. @default nowhere */
   readonly paths?: EnvironmentPaths | undefined;
   /** The provider that made it, and continues running for its apply. */
@@ -177,10 +180,13 @@ async function planFolder(
       halfMade.length === 0 ? (ownErrors(planned.output) ?? planned.output) : `${planned.output}\n${wayOut(halfMade)}`;
     const cure = STATE_LOCKED.test(said) ? lockedCure(stack.name) : undefined;
     const failure = planned.succeeded ? null : planningFailed(`planning ${stack.name} failed`, said, cure);
-    // A plan that failed but left a file is shown, together with its errors.
-    if (failure && (planned.interrupted || !existsSync(file))) throw failure;
+    const errors = failure ? planErrors(planned.output) : [];
+    const isMissing = failure !== null && !existsSync(file);
+    // A failed plan is reviewed with its errors. Without its file, only Quorate's errors are known to hold no secret.
+    if (failure && (planned.interrupted || (isMissing && !(errors.length > 0 && errors.every(isRefusal)))))
+      throw failure;
     closePlan(file);
-    const json = parseJson(toBeReviewed(await showPlan(file, folder, terraformBinary(), env)));
+    const json = isMissing ? NO_PLAN : parseJson(toBeReviewed(await showPlan(file, folder, terraformBinary(), env)));
     if (planned.succeeded && !destroy)
       for (const text of ownWarnings(planned.output)) note?.(planMaskOf(json).message(text));
     return {
@@ -190,6 +196,7 @@ async function planFolder(
       configurationFile,
       refreshed: !skipsRefresh(process.env),
       complaint: failure && planMaskOf(json).message(failure.message),
+      errors,
       dispose,
     };
   } catch (error) {
@@ -197,6 +204,9 @@ async function planFolder(
     throw error;
   }
 }
+
+/** Stands in for a plan that was refused before Terraform could save it. */
+const NO_PLAN = { format_version: '1.2', errored: true, planned_values: {}, resource_changes: [] };
 
 /** Closes a plan to other users: `cdktf diff` leaves one in the stack's directory, and earlier versions of Quorate did. */
 function closePlan(file: string): void {
@@ -233,24 +243,4 @@ function interrupted(name: string): Error {
 
 function skipsRefresh(env: NodeJS.ProcessEnv): boolean {
   return ['TF_CLI_ARGS', 'TF_CLI_ARGS_plan'].some((name) => /-refresh=(?:false|0)\b/i.test(env[name] ?? ''));
-}
-
-// What Quorate's provider says in the text output of `terraform plan -no-color`.
-
-/** The warnings of Quorate's provider in Terraform's output, without the lines that quote the configuration. */
-function ownWarnings(output: string): readonly string[] {
-  const warning = /^(Warning: .+(?:\n.+)*)\n\n {2}with \S*quorate_.+(?:\n.+)*\n\n((?!Warning: ).+(?:\n.+)*)/gm;
-  return [...output.matchAll(warning)].map(
-    ([, summary = '', detail = '']) => `${summary.replaceAll('\n', ' ')}\n  ${detail.replaceAll('\n', ' ')}`,
-  );
-}
-
-/**
- * Its errors, each once and without the lines that quote the configuration. Null if there is none, or if anything else
- * failed too.
- */
-export function ownErrors(output: string): string | null {
-  const errors = output.split(/^(?=(?:Error|Warning): )/m).filter((block) => block.startsWith('Error: '));
-  if (errors.length === 0 || !errors.every((error) => error.startsWith('Error: QRT-'))) return null;
-  return [...new Set(errors.map((error) => error.replace(/\n\n {2}with .+(?:\n.+)*/, '').trim()))].join('\n');
 }

@@ -64,9 +64,9 @@ describe('the approved upgrade', () => {
 
   test('is not undone by a downgrade: the plan is refused and names the alternative', async () => {
     const reviewed = await lab.quorate(['review', '--stack', lab.environment], { variables: OLD });
-    expect(reviewed.exitCode, reviewed.text).toBe(3);
+    expect(reviewed.exitCode, reviewed.text).toBe(4);
     expect(reviewed.stderr).toContain('QRT-DOWNGRADE');
-    expect(reviewed.stdout).toContain('QRV-PLAN-ERRORED');
+    expect(reviewed.stdout).toMatch(/QRV-PLAN-REFUSED QRT-DOWNGRADE.*--restore.*^BLOCKED {2}QRT-DOWNGRADE/ms);
     const { exitCode, text } = await lab.tryDeploy({ variables: OLD });
     expect(exitCode).toBe(1);
     expect(text).toContain('QRT-DOWNGRADE');

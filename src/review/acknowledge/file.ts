@@ -90,7 +90,8 @@ export function acknowledge(
 }
 
 function matches(entry: AcknowledgementEntry, finding: Finding, environment: string | null): boolean {
-  if (entry.code !== finding.code) return false;
+  // Terraform cannot apply a refused plan, whoever accepts it.
+  if (entry.code !== finding.code || finding.code === 'QRV-PLAN-REFUSED') return false;
   if (entry.environment !== undefined && entry.environment !== environment) return false;
   if (finding.address === null) return entry.address === undefined;
   // Brackets of for_each keys are ordinary characters; only * is special.

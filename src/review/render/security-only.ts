@@ -21,7 +21,8 @@ export function securityOnly(review: Review): Review {
     findings,
     decision,
     exit_code: EXIT_CODES[decision],
-    headline: headlineOf(decision, findings, weaker),
+    // A failed plan is too incomplete to show that security is no weaker.
+    headline: review.plan.errored ? review.headline : headlineOf(decision, findings, weaker),
     changes: review.changes.filter(({ address }) => about.has(address)),
     drift: [],
     outputs: [],

@@ -14,6 +14,7 @@ const rule = (area: FindingArea, severity: Severity, summary: string): Rule => (
  * first one is the headline. Codes never change, because acknowledgements and scripts of users rely on them.
  */
 export const CATALOGUE = {
+  'QRV-PLAN-REFUSED': rule('plan', 'blocked', 'Quorate refuses the plan, so it cannot be applied.'),
   'QRV-SEAL-DESTROYED': rule(
     'destruction',
     'blocked',

@@ -1,5 +1,6 @@
-import { counted, joined, type SafeText, say } from '../mask/safe-text.js';
-import type { Counts, Decision, Finding, QuorumVerdict } from '../model.js';
+import { counted, joined, listed, type SafeText, say } from '../mask/safe-text.js';
+import { type Counts, type Decision, engineChange, type Finding, type QuorumVerdict } from '../model.js';
+import { isRefused } from './failed-plan.js';
 
 /** The whole review in one line, worst news first. */
 export function headlineOf(
@@ -8,19 +9,45 @@ export function headlineOf(
   findings: readonly Finding[],
   quorum: readonly QuorumVerdict[],
 ): SafeText {
-  const parts = [say`${summaryOf(counts)}`];
+  const refused = isRefused(findings);
+  // A refused plan ends at its error, so its counts mean nothing.
+  const parts = refused ? [] : [summaryOf(counts)];
   const kept = quorum.filter(({ verdict }) => verdict !== 'untouched');
   const first = kept[0];
   if (first !== undefined && (first.verdict === 'kept' || first.verdict === 'bootstrap')) parts.unshift(first.headline);
+  // A finding about an edit names it already.
+  const edits = first && !refused ? (engineHeadline(first) ?? (decision === 'changes' ? editsOf(first) : null)) : null;
+  if (edits !== null) parts.unshift(edits);
   if (decision !== 'nothing' && decision !== 'changes') {
     const worst = findings.filter(
       ({ severity, acknowledged }) => severity === decision && (acknowledged === null || decision === 'unclear'),
     );
     const title = worst[0] === undefined ? say`acknowledged findings` : titleOf(worst[0], quorum.length > 1);
     const more = worst.length > 1 ? say` (and ${counted(worst.length - 1, 'other finding')})` : say``;
+    if (edits !== null && title.includes(edits)) parts.shift();
     parts.unshift(say`${title}${more}`);
   }
   return joined(parts, ' · ');
+}
+
+/** Whether the cluster moves between Vault and OpenBao. */
+export function changesProduct({ engine: { before, after } }: QuorumVerdict): boolean {
+  return before !== null && after !== null && before.split(' ')[0] !== after.split(' ')[0];
+}
+
+/** "openbao 2.7.1 → 2.7.2", or "vault 1.21.3 → openbao 2.7.2, no way back"; null when the engine stays. */
+export function engineHeadline(cluster: QuorumVerdict): SafeText | null {
+  const change = engineChange(cluster.engine);
+  return change !== null && changesProduct(cluster) ? say`${change}, no way back` : change;
+}
+
+function editsOf({ stack_changes: edits = [] }: QuorumVerdict): SafeText | null {
+  return edits.length === 0
+    ? null
+    : listed(
+        edits.map(({ summary }) => summary),
+        1,
+      );
 }
 
 /** The title with its address. With only one cluster, findings about quorum need no address. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ownErrors } from '../../../src/terraform/stack-plan.js';
+import { ownErrors, planErrors } from '../../../src/terraform/diagnostics.js';
 
 const REFRESH = `quorate_image.image: Refreshing state... [id=sha256:ccb3]
 
@@ -25,6 +25,11 @@ test('an error that several resources report is shown once, with its fix', () =>
     diagnostic(OURS, 'quorate_load_balancer.balancer'),
   ].join('');
   expect(ownErrors(output)).toBe(`${OURS}\n\nNothing was changed.`);
+});
+
+test('errors are read without the configuration that they quote', () => {
+  const output = `${REFRESH}${diagnostic('Error: No credentials', 'aws_instance.a')}Releasing state lock. This may take`;
+  expect(planErrors(output)).toEqual([{ summary: 'No credentials', detail: 'Nothing was changed.' }]);
 });
 
 test("other failures need Terraform's whole output", () => {
