@@ -6,6 +6,7 @@ export interface ReportOptions {
   readonly securityOnly: boolean;
   readonly fail: boolean;
   readonly verbose: boolean;
+  readonly details?: boolean;
   readonly ack?: string;
   readonly baseConfig?: string;
 }
@@ -15,9 +16,15 @@ export function addReportOptions(command: Command): Command {
   return command
     .option('--security-only', 'show only whether security gets weaker', false)
     .option('--fail', 'exit 3 for any change, for jobs that expect none', false)
-    .option('--verbose', 'also list attributes that do not change', false)
+    .addOption(detailsOption())
+    .option('--verbose', 'like --details, with attributes that do not change', false)
     .option('--ack <file>', 'acknowledged findings (default: review-acknowledgements.json, where there is one)')
     .option('--base-config <file>', 'cdk.tf.json of the base branch, to see whether prevent_destroy was removed');
+}
+
+/** `--details`, for every command that prints a review. */
+export function detailsOption(): Option {
+  return new Option('--details', 'show every changed attribute and every step in the review').default(false);
 }
 
 /** `--format`, as one of the known forms. */

@@ -8,6 +8,7 @@ import { deployCommand, type EngineRelease, QuorateError } from '../schema/index
 import { hasStacks, synthesise } from '../terraform/synthesis.js';
 import { lockingReleases, lockRelease, nowLocked } from './engine/lock.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
+import { detailsOption } from './review-options.js';
 import { reviewStack } from './review-run.js';
 import { chooseRelease } from './upgrade/choose.js';
 import { editStack } from './upgrade/edit-stack.js';
@@ -19,6 +20,7 @@ interface Options {
   readonly to?: string;
   readonly review: boolean;
   readonly json: boolean;
+  readonly details: boolean;
 }
 
 /** What became of the stack. It is also the output of `--json`. */
@@ -43,6 +45,7 @@ export function upgradeCommand(shell: Shell = processShell): Command {
     .argument('<environment>', 'stack of the project, for example lab')
     .option('--to <release>', 'this release instead, for example 2.7.3 or openbao@2.7.3')
     .option('--no-review', 'do not plan, which needs access to state and cluster')
+    .addOption(detailsOption())
     .option('--json', 'print the result as JSON', false)
     .action((name: string, options: Options) => ending(shell, EXIT.failed, () => upgrade(shell, name, options)));
   return withExitCodes(command, {
@@ -53,7 +56,7 @@ export function upgradeCommand(shell: Shell = processShell): Command {
   });
 }
 
-async function upgrade(shell: Shell, name: string, { to, json, review: reviews }: Options): Promise<number> {
+async function upgrade(shell: Shell, name: string, { to, json, details, review: reviews }: Options): Promise<number> {
   const isStack = hasStacks(shell.cwd);
   const outcome = await (isStack ? upgradeStack : upgradeHcl)(shell, name, to);
   if (!json) shell.print(describe(outcome));
@@ -62,7 +65,7 @@ async function upgrade(shell: Shell, name: string, { to, json, review: reviews }
   if (json) shell.print(JSON.stringify({ ...outcome, decision }, null, 2));
   else if (review) {
     const colour = shell.interactive && !shell.env['NO_COLOR'];
-    shell.print(wrap((await render(review, 'terminal', { colour })).trimEnd(), shell.columns));
+    shell.print(wrap((await render(review, 'terminal', { colour, details })).trimEnd(), shell.columns));
   }
   if (outcome.result === 'manual') return MANUAL;
   if (decision === 'blocked') return BLOCKED;
@@ -127,7 +130,7 @@ async function lock(
 async function reviewOf(shell: Shell, name: string): Promise<Review> {
   const { plan, review } = await reviewStack(name, { securityOnly: false, fail: false, verbose: false }, shell);
   plan.dispose();
-  if (plan.complaint === null) return review;
+  if (plan.complaint === null || review.decision === 'blocked') return review;
   throw new QuorateError(
     'QRT-REVIEW-PLAN',
     `planning ${name} failed, see above`,

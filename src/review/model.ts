@@ -261,6 +261,8 @@ export const quorumVerdict = z.object({
   membership_plan: z.array(membershipStep.extend({ step: safeText, reason: safeText })).nullable(),
   /** The edits of the stack, the engine first. Empty for a repair or a first deploy; absent in older reviews. */
   stack_changes: z.array(stackChange).optional(),
+  /** The main settings of a new cluster, as lines; absent for every other. */
+  settings: z.array(safeText).optional(),
 });
 export type QuorumVerdict = z.infer<typeof quorumVerdict>;
 

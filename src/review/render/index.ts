@@ -17,10 +17,16 @@ export interface RenderOptions extends MarkdownOptions, TerminalOptions {}
 /** Converts options of a command line to options of a report. */
 export function renderOptionsFor(options: {
   readonly verbose?: boolean | undefined;
+  readonly details?: boolean | undefined;
   readonly reportUrl?: string | undefined;
   readonly next?: readonly SafeText[] | undefined;
 }): RenderOptions {
-  return { verbose: options.verbose ?? false, fullReport: options.reportUrl, next: options.next };
+  return {
+    verbose: options.verbose ?? false,
+    details: options.details ?? false,
+    fullReport: options.reportUrl,
+    next: options.next,
+  };
 }
 
 /** Renders a review in the given format. */

@@ -1,4 +1,4 @@
-import type { Change, ChangeKind, Decision, Finding, Severity } from '../model.js';
+import type { Change, ChangeKind, Decision, Finding, Review, Severity } from '../model.js';
 
 /** Decisions as readers see them. */
 export const DECISIONS: Readonly<Record<Decision, string>> = {
@@ -16,7 +16,7 @@ export const SEVERITIES: Readonly<Record<Severity, string>> = {
   note: 'note',
 };
 
-/** True when somebody has to decide on a finding. Then the findings are shown first; notes can wait. */
+/** True when somebody has to decide on a finding. */
 export function isHeavy(findings: readonly Finding[]): boolean {
   return findings.some(({ severity, acknowledged }) => severity !== 'note' && acknowledged === null);
 }
@@ -30,6 +30,11 @@ export const SIGNS: Readonly<Record<Decision | Severity, string>> = {
   unclear: '🟣',
   blocked: '🔴',
 };
+
+/** The heading of the list of changes. */
+export function changesTitle({ plan }: Review): string {
+  return plan.errored ? 'Planned before the error' : 'Changes';
+}
 
 /** Kinds of change as verbs. */
 export const KINDS: Readonly<Record<ChangeKind, string>> = {

@@ -24,12 +24,13 @@ export function reviews({ lab }: SharedLab): void {
     const outcome = await review([path.join(stack(), 'plan'), '--out', 'report.html', '--out', 'report.json'], NEW);
     expect(outcome.exitCode, outcome.text).toBe(2);
     expect(outcome.stdout).toContain('3 machines replaced, quorum kept: lowest tolerance 1');
-    expect(outcome.stdout).toContain('vault 1.19.0 → 1.21.4');
+    expect(outcome.stdout).toContain('vault 1.19.0 → 1.21.4, blue/green');
+    expect(outcome.stdout.split('\n').length, outcome.stdout).toBeLessThanOrEqual(30);
     expect(readFileSync(path.join(lab.folder, 'report.html'), 'utf8')).toMatch(/class="node k(-|&#45;)machine create"/);
   });
 
   test('plans and reviews in one step', async () => {
-    const outcome = await lab.quorate(['diff', lab.environment], { variables: NEW });
+    const outcome = await lab.quorate(['diff', lab.environment, '--details'], { variables: NEW });
     expect(outcome.exitCode, outcome.text).toBe(2);
     const quorum = outcome.stdout.split('\n').filter((line) => / {2}voters .+ quorum /.test(line));
     expect(quorum.map((line) => line.replace(/\b[abc]\b/g, 'X'))).toEqual([

@@ -36,7 +36,7 @@ const socketOf = (variables: Readonly<Record<string, string>>): string =>
 test('Terraform starts no provider of Quorate for a plan, and the second plan needs no initialization', async () => {
   const { variables, started } = watched(lab.folder);
   const first = await lab.quorate(['diff', lab.environment], { variables });
-  expect(first.text).toContain('create quorate_cluster.cluster');
+  expect(first.text).toMatch(/\+ create .*quorate_cluster/);
   expect(started()).toEqual(['init', 'plan']);
   expect((await lab.quorate(['diff', lab.environment], { variables })).stdout).toBe(first.stdout);
   expect(started()).toEqual(['plan']);

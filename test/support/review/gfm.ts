@@ -85,7 +85,7 @@ function pageProblems(page: Node): string[] {
       ? []
       : [`the footer is not the last element: ${text.slice(0, 200)}`];
   const headings = all(page, 'element').filter(({ tagName }) => /^h[1-6]$/.test(tagName ?? ''));
-  const known = /^(?:.{0,4}Quorate (?:review|deploy)|Findings|Quorum|Changes|Projects)/u;
+  const known = /^(?:.{0,4}Quorate (?:review|deploy)|Findings|Quorum|Changes|Planned before the error|Notes|Projects)/u;
   return [
     ...problems,
     ...headings

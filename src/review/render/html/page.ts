@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { Change, ChangeKind, Finding, Review } from '../../model.js';
 import { projectsOf } from '../../projects/join.js';
+import { isRefused } from '../../verdict/failed-plan.js';
 import { type FindingGroup, findingGroups } from '../groups.js';
 import { typesOf } from '../modules.js';
-import { DECISIONS, isHeavy, KINDS, SEVERITIES } from '../words.js';
+import { type Overview, overviewsOf, splitFindings } from '../overview.js';
+import { changesTitle, DECISIONS, KINDS, SEVERITIES } from '../words.js';
 import { changeRows } from './changes.js';
 import { text } from './escape.js';
 import { otherSections } from './others.js';
@@ -53,13 +55,23 @@ export function* renderPage(review: Review, picture: string, pictures: readonly 
 
 /** @param prefix - keeps the ids of several projects apart */
 function* bodyOf(review: Review, picture: string, prefix: string, withFindings: boolean): Generator<string> {
-  const [findings, quorum] = [withFindings ? findingsSection(review.findings) : '', quorumSection(review.quorum)];
+  const overviews = overviewsOf(review);
+  const { caused, notes } = splitFindings(withFindings ? review.findings : [], overviews.length > 0);
   yield lines(
-    ...(isHeavy(review.findings) ? [findings, quorum] : [quorum, findings]),
+    ...overviews.map(overviewSection),
+    findingsSection(caused),
+    isRefused(review.findings) ? '' : quorumSection(review.quorum),
     topologySection(picture, review.topology.omitted),
   );
   yield* changesSection(review, prefix);
-  yield lines(otherSections(review, prefix));
+  yield lines(otherSections(review, prefix), findingsSection(notes, 'Notes'));
+}
+
+function overviewSection({ title, rows }: Overview): string {
+  const items = rows.map(
+    ({ label, lines: texts }) => `<dt>${label}</dt>${texts.map((line) => `<dd>${text(line)}</dd>`).join('')}`,
+  );
+  return `<section><h2>${text(title)}</h2><dl class="card overview">${items.join('')}</dl></section>`;
 }
 
 function projectHeading(name: string, { decision, headline }: Review): string {
@@ -78,7 +90,7 @@ function policy(): string {
   return `default-src 'none'; style-src ${hash(STYLE)}; script-src ${hash(SCRIPT)}; base-uri 'none'; form-action 'none'`;
 }
 
-function banner({ decision, headline, environment, counts, plan }: Review): string {
+function banner({ decision, headline, environment, counts, plan, findings }: Review): string {
   const figures: [string, string, number][] = [
     ['create', 'to create', counts.create],
     ['update', 'to update', counts.update],
@@ -104,7 +116,7 @@ function banner({ decision, headline, environment, counts, plan }: Review): stri
   return (
     `<header class="banner"><div class="wrap"><div class="eyebrow">${where}${made}</div>` +
     `<h1><span class="pill ${decision}">${DECISIONS[decision]}</span><span>${text(first)}</span></h1>` +
-    `${rest.length === 0 ? '' : `<p>${text(rest.join(' · '))}</p>`}<ul class="figures">${list}</ul></div></header>`
+    `${rest.length === 0 ? '' : `<p>${text(rest.join(' · '))}</p>`}${isRefused(findings) ? '' : `<ul class="figures">${list}</ul>`}</div></header>`
   );
 }
 
@@ -137,8 +149,9 @@ function topologySection(picture: string, omitted: number): string {
   );
 }
 
-function* changesSection({ changes }: Review, prefix: string): Generator<string> {
-  yield `<section data-section><h2${prefix === '' || prefix === '0-' ? ' id="changes"' : ''} tabindex="-1">Changes <small>${changes.length}</small></h2><div class="card">`;
+function* changesSection(review: Review, prefix: string): Generator<string> {
+  const { changes } = review;
+  yield `<section data-section><h2${prefix === '' || prefix === '0-' ? ' id="changes"' : ''} tabindex="-1">${changesTitle(review)} <small>${changes.length}</small></h2><div class="card">`;
   if (changes.length > FEW) yield typesList(changes);
   if (changes.length === 0) yield '<p class="empty">No resource changes.</p>';
   else yield* changeRows(changes, prefix);
@@ -166,10 +179,10 @@ function footer({ fingerprint, exit_code: exitCode, counts }: Review): string {
 }
 
 /** Findings as cards, most severe first. */
-function findingsSection(findings: readonly Finding[]): string {
+function findingsSection(findings: readonly Finding[], title = 'Findings'): string {
   if (findings.length === 0) return '';
   const cards = findingGroups(findings).map(card).join('');
-  return `<section data-section><h2 id="findings">Findings <small>${findings.length}</small></h2><div class="card">${cards}</div></section>`;
+  return `<section data-section><h2 id="${title.toLowerCase()}">${title} <small>${findings.length}</small></h2><div class="card">${cards}</div></section>`;
 }
 
 /** More addresses than this are folded. */

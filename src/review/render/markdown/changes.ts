@@ -10,9 +10,15 @@ import type { Sheet } from './sheet.js';
 const MOST_MODULES = 300;
 
 /** Adds the planned changes, as detailed as the level allows. */
-export function addChanges(sheet: Sheet, changes: readonly Change[], groups: readonly Group[], level: Level): void {
+export function addChanges(
+  sheet: Sheet,
+  title: string,
+  changes: readonly Change[],
+  groups: readonly Group[],
+  level: Level,
+): void {
   if (changes.length === 0) return;
-  sheet.add('', `#### Changes (${changes.length})`);
+  sheet.add('', `#### ${title} (${changes.length})`);
   if (level.glance) addGlance(sheet, changes, groups);
   if (level.changes === 'none') return;
   if (level.changes === 'modules') addModules(sheet, changes);

@@ -1,9 +1,13 @@
 import type { SafeText } from '../../mask/safe-text.js';
 import type { Finding, Review } from '../../model.js';
 import { type ProjectReview, projectsOf } from '../../projects/join.js';
+import { isRefused } from '../../verdict/failed-plan.js';
 import { summaryOf } from '../../verdict/headline.js';
+import { isOwn } from '../fold.js';
 import { type FindingGroup, findingGroups, type Group, groupsOf } from '../groups.js';
-import { DECISIONS, isHeavy, SEVERITIES, SIGNS } from '../words.js';
+import { kindsOf } from '../modules.js';
+import { needsTimeline, type Overview, overviewsOf, splitFindings } from '../overview.js';
+import { changesTitle, DECISIONS, isHeavy, SEVERITIES, SIGNS } from '../words.js';
 import { addChanges } from './changes.js';
 import { code, fence, htmlCode, htmlProse, prose, shortCommit } from './escape.js';
 import { LEVELS, type Level } from './levels.js';
@@ -47,7 +51,7 @@ export function renderMarkdown(review: Review, options: MarkdownOptions = {}): s
 
 function write(sheet: Sheet, review: Review, groups: readonly Group[], level: Level, options: MarkdownOptions): void {
   sheet.add(...(options.preface ?? []));
-  addHeading(sheet, review);
+  addHeading(sheet, review, level);
   const projects = projectsOf(review);
   const isEmpty = review.decision === 'nothing' && review.findings.length === 0 && review.changes.length === 0;
   if (projects !== undefined) addProjects(sheet, review, projects, level);
@@ -57,12 +61,40 @@ function write(sheet: Sheet, review: Review, groups: readonly Group[], level: Le
 }
 
 function addBody(sheet: Sheet, review: Review, groups: readonly Group[], level: Level, withFindings: boolean): void {
-  const heavy = isHeavy(review.findings);
-  if (heavy && withFindings) addFindings(sheet, review.findings, level.findings);
-  addQuorum(sheet, review.quorum, level.moments);
-  if (!heavy && withFindings) addFindings(sheet, review.findings, level.findings);
-  addChanges(sheet, review.changes, groups, level);
+  const overviews = level.changes === 'none' ? [] : overviewsOf(review);
+  const isBrief = overviews.length > 0 || isRefused(review.findings);
+  const { caused, notes } = splitFindings(withFindings ? review.findings : [], isBrief);
+  for (const overview of overviews) addOverview(sheet, overview);
+  addFindings(sheet, caused, level.findings);
+  if (!isBrief || needsTimeline(review)) addQuorum(sheet, review.quorum, level.moments);
+  if (isBrief) addFolded(sheet, review, level);
+  else addChanges(sheet, changesTitle(review), review.changes, groups, level);
   addOthers(sheet, review, level);
+  addFindings(sheet, notes, level.findings, 'Notes');
+}
+
+function addOverview(sheet: Sheet, { title, rows }: Overview): void {
+  sheet.add('', `**${prose(title)}**`, '');
+  for (const { label, lines } of rows) {
+    if (lines.length === 1) sheet.add(`- **${label}:** ${lines.map(prose).join('')}`);
+    else sheet.add(`- **${label}:**`, ...lines.map((line) => `  - ${prose(line)}`));
+  }
+}
+
+/** The resources of other providers, and then the timeline and Quorate's own resources, both collapsed. */
+function addFolded(sheet: Sheet, review: Review, level: Level): void {
+  const [own, foreign] = [review.changes.filter(isOwn), review.changes.filter((change) => !isOwn(change))];
+  const title = changesTitle(review);
+  addChanges(sheet, title, foreign, groupsOf(foreign), level);
+  if (!needsTimeline(review) && review.quorum.some(({ moments }) => moments.length > 1)) {
+    sheet.add('', '<details><summary>Voters and quorum, step by step</summary>');
+    addQuorum(sheet, review.quorum, level.moments);
+    sheet.add('', '</details>');
+  }
+  if (own.length === 0) return;
+  sheet.add('', `<details><summary>Quorate's resources: ${htmlProse(kindsOf(own))}</summary>`);
+  addChanges(sheet, title, own, groupsOf(own), level);
+  sheet.add('', '</details>');
 }
 
 /** The findings of all projects, then each project as one line, which opens to show its changes. */
@@ -93,14 +125,13 @@ function addNext(sheet: Sheet, { decision }: Review, commands: readonly string[]
   sheet.add('', when, '', ...fence(commands, ''));
 }
 
-function addHeading(sheet: Sheet, review: Review): void {
+function addHeading(sheet: Sheet, review: Review, level: Level): void {
   const where = review.environment === null ? '' : ` · ${code(review.environment)}`;
   const { decision } = review;
-  sheet.add(
-    `### ${SIGNS[decision]} Quorate review${where} · ${DECISIONS[decision]}`,
-    '',
-    `**${prose(review.headline)}**`,
-  );
+  sheet.add(`### ${SIGNS[decision]} Quorate review${where} · ${DECISIONS[decision]}`);
+  // With nothing to decide, the overview says all that the headline would.
+  const hasOverview = review.projects === undefined && level.changes !== 'none' && overviewsOf(review).length > 0;
+  if (decision !== 'changes' || !hasOverview) sheet.add('', `**${prose(review.headline)}**`);
 }
 
 function addFooter(sheet: Sheet, review: Review, level: Level, { fullReport, commit }: MarkdownOptions): void {
@@ -129,9 +160,9 @@ function url(text: string): string {
 const MOST_ADDRESSES = 5;
 
 /** Findings by severity, the gravest first; beyond the limit they are counted by code. A list fits on every screen. */
-function addFindings(sheet: Sheet, findings: readonly Finding[], limit: number): void {
+function addFindings(sheet: Sheet, findings: readonly Finding[], limit: number, title = 'Findings'): void {
   if (findings.length === 0) return;
-  sheet.add('', '#### Findings');
+  sheet.add('', `#### ${title}`);
   const groups = findingGroups(findings);
   let before = '';
   for (const group of groups.slice(0, limit)) {
@@ -156,7 +187,14 @@ function itemOf({ finding, addresses }: FindingGroup): string {
   const { code: name, project, title, detail, cure, acknowledged } = finding;
   const lines = [`**${prose(title)}**`];
   if (detail !== null) lines.push(prose(detail));
-  if (cure !== null) lines.push(`*${prose(cure)}*`);
+  // Sentence by sentence, because a long text would be cut.
+  if (cure !== null)
+    lines.push(
+      `*${cure
+        .split(/(?<=\.) /)
+        .map(prose)
+        .join(' ')}*`,
+    );
   if (acknowledged !== null) {
     const by = acknowledged.by === null ? '' : ` by ${prose(acknowledged.by)}`;
     lines.push(`acknowledged${by} until ${prose(acknowledged.expires)}: ${prose(acknowledged.reason)}`);

@@ -1,20 +1,24 @@
 import { type Colour, describeTolerance, type Paint, paintFor, spareVoters } from '../../../schema/index.js';
-import { counted, listed, type SafeText } from '../../mask/safe-text.js';
-import { type Change, type Decision, engineChange, type Review, type Severity } from '../../model.js';
+import { listed, type SafeText } from '../../mask/safe-text.js';
+import { type Decision, engineChange, type Finding, type Review, type Severity } from '../../model.js';
 import { projectsOf } from '../../projects/join.js';
+import { isRefused } from '../../verdict/failed-plan.js';
 import { withSubject } from '../../verdict/headline.js';
-import { explanationOf, notListed } from '../details.js';
-import { type FindingGroup, findingGroups, rowsOf } from '../groups.js';
-import { attributeLines } from '../markdown/change.js';
+import { foldChanges } from '../fold.js';
+import { type FindingGroup, findingGroups } from '../groups.js';
+import { needsTimeline, type Overview, overviewsOf, splitFindings } from '../overview.js';
 import { phasesOf } from '../phases.js';
 import { votesText } from '../votes.js';
-import { DECISIONS, KINDS, SEVERITIES, signOf } from '../words.js';
+import { changesTitle, DECISIONS, isHeavy, SEVERITIES } from '../words.js';
+import { changeBlock, changeBlocks, changeLine, foldedBlocks, outputBlock } from './changes.js';
 
 /** What a terminal report depends on besides the review. */
 export interface TerminalOptions {
   /** @default false */
   readonly colour?: boolean;
-  /** Attributes that do not change are listed as well. @default false */
+  /** Nothing that changes is folded away. @default false */
+  readonly details?: boolean;
+  /** Like `details`, with attributes that do not change and the reason of every step. @default false */
   readonly verbose?: boolean;
   /** Commands that apply what was reviewed. @default not shown */
   readonly next?: readonly SafeText[] | undefined;
@@ -29,7 +33,13 @@ const COLOURS: Readonly<Record<Decision | Severity, Colour>> = {
   note: 'cyan',
 };
 
-/** The review for a terminal: changes first, and the verdict last, right above the prompt; so are the gravest projects. */
+/** In lines. A longer report repeats its overview above the prompt. */
+const SCREEN = 50;
+
+/**
+ * The review for a terminal. It begins with the verdict, the overview and the findings, and ends with the verdict again,
+ * right above the prompt. Of several projects, the gravest comes last.
+ */
 export function renderTerminal(review: Review, options: TerminalOptions = {}): string {
   const paint = paintFor(options.colour ?? false, {});
   const projects = projectsOf(review);
@@ -47,25 +57,77 @@ function projectLine(name: string, { decision, headline }: Review, paint: Paint)
   return `${paint('bold', `Project ${name}`)}: ${paint(COLOURS[decision], DECISIONS[decision])} ${paint('dim', `— ${headline}`)}`;
 }
 
-function bodyOf(review: Review, paint: Paint, options: TerminalOptions): string[] {
+function bodyOf(review: Review, paint: Paint, { verbose = false, details = false }: TerminalOptions): string[] {
+  const overviews = overviewsOf(review).map((overview) => overviewBlock(overview, paint));
+  const isWhole = verbose || details;
+  const isBrief = !isWhole && (overviews.length > 0 || isRefused(review.findings));
+  const { caused, notes } = splitFindings(review.findings, isBrief);
+  const findings = (title: string, list: readonly Finding[]) =>
+    section(
+      paint('bold', title),
+      findingGroups(list).map((group) => findingBlock(group, paint, isWhole)),
+    );
+  const changes = isWhole
+    ? review.changes.map((change) => changeBlock(change, paint, verbose))
+    : (isBrief ? foldedBlocks : changeBlocks)(review.changes, paint);
+  const hint = isBrief ? paint('dim', ' (--details shows every attribute and step)') : '';
+  const rest = [
+    section(`${paint('bold', changesTitle(review))}${hint}`, changes),
+    ...otherSections(review, paint, isBrief),
+    isBrief && !needsTimeline(review) ? '' : quorum(review, paint, verbose),
+    findings('Notes', notes),
+  ];
+  const isLong = rest.filter(Boolean).join('\n\n').split('\n').length > SCREEN;
   return [
-    section(paint('bold', 'Changes'), changeBlocks(review.changes, paint, options.verbose ?? false)),
+    ...overviews,
+    findings('Findings', caused),
+    ...rest,
+    ...(isLong ? [...overviews, reminder(caused, paint)] : []),
+  ];
+}
+
+function overviewBlock({ title, rows }: Overview, paint: Paint): string {
+  const width = Math.max(...rows.map(({ label }) => label.length));
+  const lines = rows.flatMap(({ label, lines: texts }) =>
+    texts.map((text, index) => `  ${paint('dim', (index === 0 ? label : '').padEnd(width))}  ${text}`),
+  );
+  return section(paint('bold', title), lines);
+}
+
+/** The titles of the open findings. */
+function reminder(findings: readonly Finding[], paint: Paint): string {
+  const lines = findingGroups(findings.filter((finding) => isHeavy([finding]))).map(
+    ({ finding, addresses }) =>
+      `  ${paint(COLOURS[finding.severity], SEVERITIES[finding.severity])}: ${addresses.length > 1 ? finding.title : withSubject(finding)}`,
+  );
+  return section(paint('bold', 'Open findings, explained at the top'), lines);
+}
+
+function otherSections(review: Review, paint: Paint, isBrief: boolean): string[] {
+  // That a resource has vanished is never routine.
+  const drift = review.drift.flatMap((change) =>
+    isBrief && change.kind === 'update' ? foldChanges([change]).shown : [change],
+  );
+  const pending = review.outputs.filter(
+    ({ attributes }) => isBrief && attributes.length > 0 && attributes.every(({ unknown }) => unknown),
+  );
+  return [
     section(
       paint('bold', 'Changed outside of Terraform'),
-      review.drift.map((change) => changeBlock(change, paint, false)),
+      drift.map((change) => changeBlock(change, paint, false)),
     ),
     section(
       paint('bold', 'Deferred'),
-      review.deferred.map(({ change, reason }) => `${line(change, paint)} (${reason})`),
+      review.deferred.map(({ change, reason }) => `${changeLine(change, paint)} (${reason})`),
     ),
     section(
       paint('bold', 'Actions'),
       review.actions.map(({ address, type }) => `  ${address} ${paint('dim', type)}`),
     ),
-    section(
-      paint('bold', 'Outputs'),
-      review.outputs.map((output) => outputBlock(output, paint)),
-    ),
+    section(paint('bold', 'Outputs'), [
+      ...review.outputs.filter((output) => !pending.includes(output)).map((output) => outputBlock(output, paint)),
+      ...(pending.length === 0 ? [] : [`  known after apply: ${pending.map(({ name }) => name).join(', ')}`]),
+    ]),
     section(
       paint('bold', 'Checks'),
       review.checks.map(
@@ -73,95 +135,19 @@ function bodyOf(review: Review, paint: Paint, options: TerminalOptions): string[
           `  ${status} ${address}${problems.map((problem) => `: ${problem}`).join('')}`,
       ),
     ),
-    quorum(review, paint, options.verbose ?? false),
-    section(
-      paint('bold', 'Findings'),
-      findingGroups(review.findings).map((group) => findingBlock(group, paint, options.verbose ?? false)),
-    ),
   ];
 }
 
-function heading({ environment, plan }: Review, paint: Paint): string {
+function heading({ environment, plan, decision }: Review, paint: Paint): string {
   const made =
     plan.tool_version === null
       ? ''
       : paint('dim', ` (${plan.tool === 'unknown' ? 'plan' : plan.tool} ${plan.tool_version})`);
-  return `${paint('bold', environment === null ? 'Review' : `Review of ${environment}`)}${made}`;
+  return `${paint('bold', environment === null ? 'Review' : `Review of ${environment}`)}${made}: ${paint(COLOURS[decision], DECISIONS[decision])}`;
 }
 
 function section(title: string, blocks: readonly string[]): string {
   return blocks.length === 0 ? '' : `${title}\n${blocks.join('\n')}`;
-}
-
-function line(change: Change, paint: Paint): string {
-  const colour = KIND_COLOURS[change.kind];
-  const explanation = explanationOf(change);
-  const why = explanation === '' ? '' : paint('dim', ` — ${explanation}`);
-  const what = change.subject === undefined ? '' : ` ${change.subject}`;
-  return `  ${paint(colour, `${signOf(change).padStart(3)} ${KINDS[change.kind]}`)} ${paint('bold', change.address)}${what}${why}`;
-}
-
-const KIND_COLOURS: Readonly<Record<Change['kind'], Colour>> = {
-  create: 'green',
-  import: 'green',
-  update: 'yellow',
-  replace: 'red',
-  delete: 'red',
-  forget: 'magenta',
-  move: 'cyan',
-  read: 'cyan',
-  'no-op': 'dim',
-};
-
-/** One block for each object. A large group of similar objects is one block, unless `verbose` asks for each. */
-function changeBlocks(changes: readonly Change[], paint: Paint, verbose: boolean): string[] {
-  if (verbose) return changes.map((change) => changeBlock(change, paint, true));
-  return rowsOf(changes).flatMap((row) => {
-    const group = typeof row === 'number' ? { places: [row] } : row;
-    const members = group.places.flatMap((place) => changes[place] ?? []);
-    const [first] = members;
-    if (first === undefined || !('name' in group)) return members.map((change) => changeBlock(change, paint, false));
-    const common = first.attributes.filter((attribute) => members.every((change) => hasSame(change, attribute)));
-    const why = group.why === '' ? '' : paint('dim', ` — ${group.why}`);
-    const head = `${paint(KIND_COLOURS[group.kind], `${signOf(first).padStart(3)} ${KINDS[group.kind]}`)} ${paint('bold', `${group.count} × ${group.name}`)}`;
-    return [
-      [
-        `  ${head}: ${listed(group.keys, MOST_ADDRESSES)}${why}`,
-        ...(group.kind === 'delete' || group.kind === 'forget' ? [] : attributes(common, paint)),
-        paint('dim', '        --verbose lists each of them'),
-      ].join('\n'),
-    ];
-  });
-}
-
-function hasSame({ attributes: list }: Change, { path, before, after }: Change['attributes'][number]): boolean {
-  return list.some((other) => other.path === path && other.before === before && other.after === after);
-}
-
-function changeBlock(change: Change, paint: Paint, verbose: boolean): string {
-  const lines = [line(change, paint)];
-  if (change.kind !== 'delete' && change.kind !== 'forget') lines.push(...attributes(change.attributes, paint));
-  const missing = notListed(change);
-  if (missing.changed > 0)
-    lines.push(paint('dim', `        not listed: ${counted(missing.changed, 'more attribute')}`));
-  if (verbose) {
-    lines.push(...change.unchanged.map(({ path, value }) => paint('dim', `          ${path}: ${value}`)));
-    if (missing.unchanged > 0) lines.push(paint('dim', `          … ${missing.unchanged} more unchanged`));
-  }
-  return lines.join('\n');
-}
-
-function attributes(list: Change['attributes'], paint: Paint): string[] {
-  return list.flatMap(attributeLines).map((text) => {
-    const shown = `        ${text.replaceAll('\n', '⏎')}`;
-    if (text.startsWith('+')) return paint('green', shown);
-    if (text.startsWith('-')) return paint('red', shown);
-    return text.startsWith('!') ? paint('yellow', shown) : paint('dim', shown);
-  });
-}
-
-function outputBlock({ name, kind, attributes: list }: Review['outputs'][number], paint: Paint): string {
-  return [`  ${paint('bold', name)} ${paint('dim', KINDS[kind])}`, ...attributes(list, paint)].join('\n');
 }
 
 function quorum({ quorum: verdicts }: Review, paint: Paint, verbose: boolean): string {

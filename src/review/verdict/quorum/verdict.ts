@@ -3,6 +3,7 @@ import { leaves, type MachineFact } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { counted, joined, type SafeText, say } from '../../mask/safe-text.js';
 import type { Finding, Moment, QuorumVerdict } from '../../model.js';
+import { describeNewCluster } from '../../naming/new-cluster.js';
 import { type Draft, findingOf } from '../draft.js';
 import { balancerFindings } from './balancer.js';
 import { membershipFindings } from './membership.js';
@@ -48,6 +49,7 @@ export function judgeQuorum(situation: Situation, masker: Masker): Judgement {
       machines: situation.members.slice(0, MOST_MACHINES).map((machine) => machineOf(machine, masker)),
       moments: verdict === 'untouched' ? [] : moments.map(withShortfall),
       membership_plan: membershipPlanOf(situation, masker),
+      ...(cluster?.fate === 'create' && { settings: describeNewCluster(cluster, masker) }),
     },
   };
 }

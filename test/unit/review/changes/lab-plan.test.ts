@@ -12,7 +12,7 @@ describe('the plan of an upgrade of the lab', () => {
 
   it('says what is replaced, and that quorum is kept', () => {
     expect(review.headline).toBe(
-      '3 machines replaced, quorum kept: lowest tolerance 1 · 9 to create, 3 to update, 9 to destroy (all replaced)',
+      'vault 1.19.0 → 1.21.1 · 3 machines replaced, quorum kept: lowest tolerance 1 · 9 to create, 3 to update, 9 to destroy (all replaced)',
     );
     expect(review.exit_code).toBe(2);
     expect(review.quorum[0]).toMatchObject({ verdict: 'kept', lowest_tolerance: 1, voters: { before: 3, after: 3 } });

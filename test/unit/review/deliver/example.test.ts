@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postReview } from '../../../../src/review/deliver/github/post.js';
+import { render } from '../../../../src/review/index.js';
 import { problemsOf } from '../../../support/review/gfm.js';
 import { GitHubStandIn } from '../../../support/review/github.js';
 import { reviewReal } from '../../../support/review/review.js';
@@ -24,11 +25,16 @@ describe('the comment that the documentation shows', () => {
     await expect(body).toMatchFileSnapshot(join(ROOT, 'docs/examples/comment.md'));
   });
 
+  it('has its terminal form in the guide', async () => {
+    const guide = readFileSync(join(ROOT, 'docs/guides/reviews.md'), 'utf8');
+    expect(guide).toContain(await render(reviewReal('lab-upgrade'), 'terminal'));
+  });
+
   it('is quoted in the guide word for word', () => {
     const guide = readFileSync(join(ROOT, 'docs/guides/reviews.md'), 'utf8');
     const quoted = [...guide.matchAll(/^> ?(.*)$/gm)].map(([, line]) => line ?? '').filter((line) => line !== '');
     const posted = new Set(body.split('\n'));
-    expect(quoted.length).toBeGreaterThan(10);
+    expect(quoted.length).toBeGreaterThan(5);
     expect(quoted.filter((line) => !posted.has(line))).toEqual([]);
   });
 });

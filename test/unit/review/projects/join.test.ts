@@ -67,7 +67,7 @@ describe('the review of several plans', () => {
     expect(comment.match(/^<details><summary>.*<code>(?:queue|store|cluster)<\/code>/gm)).toHaveLength(3);
     const text = readableText(comment);
     expect(text).toContain('nothing to do: idle');
-    expect(text).toMatch(/cluster changes — 3 machines replaced, quorum kept: lowest tolerance 1/);
+    expect(text).toMatch(/cluster changes — vault .* · 3 machines replaced, quorum kept: lowest tolerance 1/);
     for (const command of next) expect(text).toContain(command);
   });
 

@@ -126,7 +126,7 @@ describe('the terminal report', () => {
 
   it('ends with the verdict', () => {
     expect(renderTerminal(reviewSynthetic(blueGreen())).trimEnd().split('\n').at(-2)).toMatch(
-      /^CHANGES {2}3 machines replaced, quorum kept/,
+      /^CHANGES {2}vault .* · 3 machines replaced, quorum kept/,
     );
   });
 });

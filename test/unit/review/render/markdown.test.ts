@@ -66,15 +66,15 @@ describe('a Markdown report', () => {
   it('shows the verdict and what happens before any detail', () => {
     const lines = renderMarkdown(reviewSynthetic(blueGreen())).split('\n');
     expect(lines[0]).toContain('Quorate review');
-    expect(lines[2]).toContain('quorum kept: lowest tolerance 1');
-    expect(lines.findIndex((line) => line.includes('●●●●○○ 6'))).toBeLessThan(15);
+    expect(lines[4]).toContain('quorum kept: lowest tolerance 1');
+    expect(lines.findIndex((line) => line.includes('writes pause'))).toBe(5);
   });
 
-  it('shows findings that need a decision first, and notes after the quorum', () => {
+  it('shows findings that need a decision first, and unrelated notes last', () => {
     const titles = (text: string) => [...text.matchAll(/^#### (\w+)/gm)].map(([, title]) => title);
     const scaled = renderMarkdown(reviewReal('lab-scale-down'));
-    expect(titles(scaled)).toEqual(['Findings', 'Quorum', 'Changes']);
-    expect(titles(renderMarkdown(reviewReal('lab-upgrade')))).toEqual(['Quorum', 'Findings', 'Changes']);
+    expect(titles(scaled)).toEqual(['Findings', 'Quorum', 'Changes', 'Notes']);
+    expect(titles(renderMarkdown(reviewReal('lab-upgrade')))).toEqual(['Quorum', 'Changes', 'Notes']);
   });
 
   it('sums up what happens to which objects and why, where that is shorter than the list', () => {
