@@ -23,7 +23,7 @@ import { isOnThisComputer, newCustodyOf, noteHolders } from './deploy/new-custod
 import { type DeployResult, tell } from './deploy/result.js';
 import { lockingReleases } from './engine/lock.js';
 import { EXIT, ending, printError, withExitCodes } from './exit.js';
-import type { ReportOptions } from './review-options.js';
+import { detailsOption, type ReportOptions } from './review-options.js';
 import { reviewStack } from './review-run.js';
 
 /**
@@ -31,12 +31,17 @@ import { reviewStack } from './review-run.js';
  */
 const CI_VARIABLES = ['CI', 'TF_BUILD', 'JENKINS_URL', 'CODEBUILD_BUILD_ID', 'TEAMCITY_VERSION'];
 
+function isCi({ env }: Pick<Shell, 'env'>): boolean {
+  return CI_VARIABLES.some((variable) => !/^(|0|false)$/i.test(env[variable] ?? ''));
+}
+
 interface Options {
   readonly autoApprove: boolean;
   readonly approved?: string;
   readonly ack?: string;
   readonly post?: 'github';
   readonly json: boolean;
+  readonly details: boolean;
   readonly destroy?: boolean;
   readonly local?: boolean;
   readonly rebuildState?: boolean;
@@ -52,7 +57,7 @@ With --approved FILE only what was approved is applied: FILE is the review, writ
 
 Ctrl-C asks Terraform to stop: it finishes or undoes what it is doing and saves the state. Deploy again to continue.
 
-Exit codes: 0 applied or nothing to do, 1 failed, 4 refused, 64 wrong usage.`;
+Exit codes: 0 applied or nothing to do, 1 planning or applying failed, 4 refused by the review, 64 wrong usage.`;
 
 /** `quorate deploy ENV`: plan, review, confirmation, apply; with no cdktf-cli. */
 export function deployCommand(shell: Shell = processShell): Command {
@@ -64,6 +69,7 @@ export function deployCommand(shell: Shell = processShell): Command {
     .option('--rebuild-state', "Terraform's state is lost permanently: move the cluster to new machines", false)
     .option('--allow-older', 'deploy although a newer Quorate made the last deploy', false)
     .addOption(localOption())
+    .addOption(detailsOption())
     .addOption(new Option('--post <where>', 'post the result to the pull request').choices(['github']))
     .option('--json', 'print the result as JSON; needs --auto-approve or --approved', false)
     .addHelpText('after', HELP)
@@ -76,6 +82,7 @@ export function destroyCommand(shell: Shell = processShell): Command {
     .argument('<environment>', 'stack of the project, for example lab')
     .option('--auto-approve', 'destroy without asking', false)
     .addOption(localOption())
+    .addOption(detailsOption())
     .option('--json', 'print the result as JSON; needs --auto-approve', false)
     .action((name: string, options: Options) =>
       ending(shell, EXIT.failed, () => deploy(shell, name, { ...options, destroy: true })),
@@ -145,7 +152,9 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
     const refusal = approved === null ? blocked : unapproved(approved, review);
     if (!options.json && (approved === null || refusal !== null)) {
       const colour = shell.interactive && !shell.env['NO_COLOR'];
-      shell.print(wrap((await render(review, 'terminal', { colour })).trimEnd(), shell.columns));
+      shell.print(
+        wrap((await render(review, 'terminal', { colour, details: options.details })).trimEnd(), shell.columns),
+      );
       await noteHolders(shell, plan);
     }
     if (refusal !== null) {
@@ -220,8 +229,8 @@ async function apply(shell: Shell, plan: StackPlan, quiet: boolean, approved?: s
 }
 
 async function viewFor(shell: Shell, quiet: boolean): Promise<ApplyView> {
-  const { ListView } = await import('./deploy/views.js');
-  return drawsLists(shell) && !quiet ? new ListView() : new LinesView(shell.note);
+  const { PhaseView } = await import('./deploy/views.js');
+  return drawsLists(shell) && !quiet && !isCi(shell) ? new PhaseView(shell.note) : new LinesView(shell.note);
 }
 
 /** Posts the result to the pull request. If that fails, the error is printed and the deploy still counts as applied. */
@@ -280,6 +289,5 @@ function reviewDeploy(
   planning: PlanOptions & Pick<Shell, 'env'>,
 ): ReturnType<typeof reviewStack> {
   const review = () => reviewStack(name, options, planning);
-  const isCi = CI_VARIABLES.some((variable) => !/^(|0|false)$/i.test(planning.env[variable] ?? ''));
-  return isCi || planning.destroy ? review() : lockingReleases(planning, review);
+  return isCi(planning) || planning.destroy ? review() : lockingReleases(planning, review);
 }

@@ -68,6 +68,7 @@ export function versionTrial(environment: Environment): VersionTrial {
       if (needsCopy(environment, spec, work.from)) throw notTried(releaseOf(spec), spec, cause);
       progress(
         `${releaseOf(spec)} was not tried on a copy (${cause.message}); the new nodes are still verified before they vote`,
+        'notice',
       );
     }
   };
@@ -148,7 +149,7 @@ async function check(copy: ClusterCopy, { next, current }: Setting, shares: read
     return !work.core.includes(subject) && !untried.some(({ name }) => name === plugin);
   });
   if (broken.length > 0) throw unserved(release, broken.map(described));
-  progress(`${release} is active on the copy, serves every mount, and lets clients log in`);
+  progress(`${release} is active on the copy, serves every mount, and lets clients log in`, 'notice');
 }
 
 /** The engine that took the snapshot, and the image of the old machines; null for an engine that Quorate cannot run. */

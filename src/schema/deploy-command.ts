@@ -39,7 +39,7 @@ function commandOf(command: string, environment: string): string {
 
 /**
  * Variable that names the file to which the provider writes its progress, in place of the terminal. Each line begins with
- * the type of the resource that it is about.
+ * the type of the resource that it is about, and `:PHASE` if it has one. Lines of the phase `notice` stay on the screen.
  */
 export const PROGRESS_FILE = 'QUORATE_PROGRESS_FILE';
 

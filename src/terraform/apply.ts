@@ -15,8 +15,8 @@ export interface ApplyView {
   started(address: string, action: string): void;
   finished(address: string, action: string, seconds: number): void;
   failed(address: string, action: string): void;
-  /** A progress message of the Quorate provider, with the type of the resource that it is about. */
-  progress(line: string, resource: string): void;
+  /** A progress message of the Quorate provider, with the phase if it is a step of a convergence. */
+  progress(line: string, phase?: string): void;
   /** Resolves when everything has been shown. */
   close(): Promise<void>;
 }
@@ -78,8 +78,8 @@ export async function applyPlan(
   const file = join(scratch, 'progress');
   writeFileSync(file, '', { mode: 0o600 });
   const progress = new FileTail(file, (line) => {
-    const [, resource = '', said = line] = /^(\S+) (.*)$/.exec(line) ?? [];
-    view.progress(said, resource);
+    const [, phase, said = line] = /^[^\s:]+(?::(\S+))? (.*)$/.exec(line) ?? [];
+    view.progress(said, phase);
   });
   const mask = planMaskOf(plan.json);
   const problems: string[] = [];

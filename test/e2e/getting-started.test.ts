@@ -22,7 +22,7 @@ test('"Getting started" does what it says, typed at a terminal', () =>
     await reader.type('npx quorate status lab', /QRT-DOWN .*`npx quorate deploy lab`\.$/, { code: 1 });
     await reader.type(
       'npx quorate deploy lab',
-      /destroyed after [\d.]+ s repaired .* write gap .* report: .* address = .* Next:/,
+      /destroyed after [\d.]+ s repaired .* write gap .* report: .* address = (?!.*Next:)/,
     );
     await reader.type('vault kv get -field=answer kv/hello', /^42$/);
     await reader.next(/This deletes lab .* Type lab to continue: .*lab is gone/);

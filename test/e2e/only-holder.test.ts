@@ -122,8 +122,8 @@ describe('the only holder of a cluster with the peer seal', () => {
     const bob = await person('Bob');
     writeFileSync(path.join(lab.folder, 'holders/b.asc'), bob.armored);
     const { text } = await lab.deploy();
-    expect(text).toContain('Next:');
-    expect(text).not.toMatch(/admin token|Back up/);
+    expect(text).toMatch(/ destroyed after /);
+    expect(text).not.toMatch(/Next:|admin token|Back up/);
     expect(await type('npx quorate keys decrypt ENV | npx quorate keys rekey ENV')).toContain('2 new shares');
     expect(await type('npx quorate keys decrypt ENV --new | npx quorate keys verify ENV')).toContain('1/2 shares');
     const his = await type('npx quorate keys export ENV --new --to new >/dev/null; base64 new/share-2-*');

@@ -101,10 +101,12 @@ function nextOf({
   if (!cluster?.environment || cluster.verdict === 'destroyed') return [];
   const { environment, verdict } = cluster;
   const course = `  npx quorate lab exercise all ${environment}    # a tour: join, fail over, restore`;
-  const first = [`  eval "$(npx quorate env ${environment})"`, ...(isLab ? [course] : [])];
+  // Later deploys end with their result.
+  if (verdict !== 'bootstrap' && !firstSteps?.length) return [];
   return [
     '\nNext:',
     `  npx quorate status ${environment}`,
-    ...(verdict === 'bootstrap' || firstSteps?.length ? first : []),
+    `  eval "$(npx quorate env ${environment})"`,
+    ...(isLab ? [course] : []),
   ];
 }

@@ -1,38 +1,108 @@
+import type { Phase } from '../../cluster/index.js';
 import { type ApplyView, DOING } from '../../terraform/apply.js';
 import { LiveList } from '../render/live-list.js';
 
-/** A live list on a terminal: one entry per resource, with the provider's progress messages below their resource. */
-export class ListView implements ApplyView {
-  private readonly list = new LiveList();
-  private readonly running: string[] = [];
+const CREATE = 'create and update resources';
+const DESTROY = 'destroy resources';
+const CHECK = 'check the cluster';
+const SETTINGS = 'apply the engine settings';
+const RECONFIGURE = 'reconfigure nodes';
+const JOIN = 'join and verify nodes';
+const RETIRE = 'retire old nodes';
+
+/** The line of each phase of a convergence; null continues the current line. */
+const TITLES: Readonly<Record<string, string | null>> = {
+  preflight: null,
+  initialize: 'initialize the cluster',
+  secure: SETTINGS,
+  snapshot: 'take and verify a snapshot',
+  join: JOIN,
+  unseal: null,
+  sync: null,
+  trust: JOIN,
+  admit: JOIN,
+  hook: 'run the hook',
+  promote: null,
+  retire: RETIRE,
+  'move-leadership': null,
+  confirm: null,
+  'roll-back': 'roll back',
+  restart: RECONFIGURE,
+  'migrate-seal': 'migrate the seal',
+  settle: null,
+  sweep: null,
+} satisfies Record<Phase, string | null>;
+
+interface Line {
+  readonly title: string;
+  readonly since: number;
+  readonly failures: string[];
+}
+
+type List = Pick<LiveList, 'start' | 'detail' | 'finish' | 'fail' | 'afterwards' | 'close'>;
+
+/** One line per phase of a deploy on a terminal. The latest steps are shown below the phase until it ends; warnings stay. */
+export class PhaseView implements ApplyView {
+  /** An address can repeat: Terraform destroys all deposed objects of a resource at the same time. */
+  private readonly running: { readonly address: string; readonly action: string }[] = [];
+  private readonly shown = new Set<string>();
+  private line: Line | undefined;
+
+  constructor(
+    private readonly print: (line: string) => void,
+    private readonly list: List = new LiveList(),
+  ) {}
 
   started(address: string, action: string): void {
-    this.running.push(address);
-    this.list.start(address, `${DOING[action] ?? action} ${address}`);
+    const converges = address.split('.').includes('quorate_cluster') && action !== 'delete';
+    // Independent resources overlap. They count for the phase that is running.
+    if (converges && !this.isConverging()) this.enter(CHECK);
+    else if (!converges && this.running.length === 0) this.enter(action === 'delete' ? DESTROY : CREATE);
+    this.running.push({ address, action });
+    this.progress(`${DOING[action] ?? action} ${address}`);
   }
 
-  finished(address: string, _action: string, seconds: number): void {
-    this.end(address);
-    this.list.finish(address, seconds < 1 ? '' : ` (${seconds} s)`);
+  finished(address: string, action: string): void {
+    const index = this.running.findIndex((one) => one.address === address && one.action === action);
+    if (index >= 0) this.running.splice(index, 1);
   }
 
   failed(address: string, action: string): void {
-    this.end(address);
-    this.list.fail(address, `${DOING[action] ?? action} ${address}`);
+    this.finished(address, action);
+    this.line?.failures.push(`${DOING[action] ?? action} ${address}`);
   }
 
-  progress(line: string, resource: string): void {
-    const about = this.running.find((address) => address.split('.').includes(resource));
-    const shown = about ?? this.running.at(-1);
-    if (shown !== undefined) this.list.detail(shown, line);
+  progress(line: string, phase = ''): void {
+    const title = TITLES[phase];
+    // A rollout repeats these whenever the members change.
+    if (title && !([SETTINGS, RECONFIGURE].includes(title) && this.shown.has(title))) this.enter(title);
+    if (phase === 'notice' || line.startsWith('QRT-')) this.list.afterwards(() => this.print(`  ${line}`));
+    else if (this.line) this.list.detail(this.line.title, line);
   }
 
   async close(): Promise<void> {
+    if (this.running.length === 0) this.endLine();
     await this.list.close('did not end');
   }
 
-  private end(address: string): void {
-    const place = this.running.indexOf(address);
-    if (place >= 0) this.running.splice(place, 1);
+  /** The provider's messages can overtake Terraform's. */
+  private isConverging(): boolean {
+    return this.line !== undefined && ![CREATE, DESTROY].includes(this.line.title);
+  }
+
+  private enter(title: string): void {
+    if (this.line?.title === title) return;
+    this.endLine();
+    this.line = { title, since: performance.now(), failures: [] };
+    this.shown.add(title);
+    this.list.start(title, title);
+  }
+
+  private endLine(): void {
+    if (this.line === undefined) return;
+    const { title, since, failures } = this.line;
+    const seconds = Math.round((performance.now() - since) / 1000);
+    if (failures.length > 0) this.list.fail(title, `${title}: could not ${failures.join(', ')}`);
+    else this.list.finish(title, seconds < 1 ? '' : ` (${seconds} s)`);
   }
 }

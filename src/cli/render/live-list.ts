@@ -6,7 +6,9 @@ interface Running {
   readonly outcome: Promise<string>;
   readonly resolve: (detail: string) => void;
   readonly reject: (error: Error) => void;
-  /** Shows a line below the step; does nothing until the step is drawn. */
+  /** Lines that came before the step was drawn. */
+  readonly early: string[];
+  /** Shows a line below the step. */
   output: (line: string) => void;
 }
 
@@ -18,14 +20,15 @@ const OUTPUT_LINES = 8;
  * nobody knows in advance how many steps there will be.
  */
 export class LiveList {
-  /** Keys can repeat: Terraform destroys all deposed objects of a resource under one address, at the same time. */
+  /** Keys can repeat. */
   private readonly running: Running[] = [];
   private waiting: Running[] = [];
   private drawing: Promise<void> = Promise.resolve();
 
   start(key: string, title: string): void {
     const { promise, resolve, reject } = deferred<string>();
-    const step: Running = { key, title, outcome: promise, resolve, reject, output: () => undefined };
+    const early: string[] = [];
+    const step: Running = { key, title, outcome: promise, resolve, reject, early, output: (line) => early.push(line) };
     this.running.push(step);
     this.waiting.push(step);
     if (this.waiting.length === 1) this.afterwards(() => this.draw());
@@ -78,6 +81,7 @@ export class LiveList {
           step.output = (line) => {
             task.output = line;
           };
+          for (const line of step.early.slice(-OUTPUT_LINES)) step.output(line);
           task.title = `${step.title}${await step.outcome}`;
         },
         rendererOptions: { outputBar: OUTPUT_LINES },

@@ -158,7 +158,7 @@ async function runHead(
 /** A finding about a node is for the planner to judge; any other failure ends the convergence. */
 async function runOne(
   convergence: Paced,
-  { step, reason, voters, quorum, tolerance }: PlannedStep,
+  { step, phase, reason, voters, quorum, tolerance }: PlannedStep,
 ): Promise<{ outcome: StepOutcome; error?: unknown }> {
   if (step.type === 'wait') {
     const { pauseMs, signal } = convergence;
@@ -167,7 +167,7 @@ async function runOne(
   }
   const entry = { step, reason, voters, quorum, tolerance: Math.max(0, tolerance) };
   convergence.follow?.(step);
-  convergence.progress(`${describeStep(step)}: ${reason}`);
+  convergence.progress(`${describeStep(step)}: ${reason}`, phase);
   await convergence.journal.record({ ...entry, state: 'started' });
   try {
     await runStep(convergence, step);

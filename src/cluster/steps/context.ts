@@ -15,7 +15,7 @@ export interface StepContext {
   readonly spec: ClusterSpec;
   readonly lock: HeldLock;
   readonly signal: AbortSignal;
-  readonly progress: (line: string) => void;
+  readonly progress: (line: string, phase?: string) => void;
 }
 
 /** What a command needs to observe the cluster before it does anything. It holds no lock and changes nothing. */

@@ -9,5 +9,5 @@ export async function correctSettings(context: StepContext): Promise<void> {
   const engine = await access.logins.as('configure', address).catch((error: unknown) => {
     throw error instanceof EngineError && error.status < 500 ? refused(spec, error) : error;
   });
-  await keepSettings(context, engine, (difference) => progress(`corrected: ${difference}`));
+  await keepSettings(context, engine, (difference) => progress(`apply a setting: ${difference}`));
 }

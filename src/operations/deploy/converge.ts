@@ -33,7 +33,7 @@ export async function convergeCluster(
   environment: Environment,
   spec: ClusterSpec,
   signal: AbortSignal,
-  progress: (line: string) => void,
+  progress: Convergence['progress'],
   { until, strandedSnapshots = [] }: ConvergeOptions = {},
 ): Promise<Look> {
   await environment.working.check();

@@ -17,8 +17,8 @@ export interface Work<TContext> {
   readonly provider: TContext;
   /** Aborts when Terraform is stopped. The handler then has 10 ms to return; Terraform never sees a later result. */
   readonly signal: AbortSignal;
-  /** Shows one line on the terminal of the deployment. */
-  progress(line: string): void;
+  /** Shows one line on the terminal of the deployment. `quorate deploy` groups lines by their phase. */
+  progress(line: string, phase?: string): void;
   /** Adds a warning to Terraform's output. */
   warn(summary: string, detail?: string): void;
 }

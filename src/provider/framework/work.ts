@@ -22,7 +22,7 @@ export class CallWork<TContext> {
       handler({
         provider: this.provider,
         signal,
-        progress: (line) => this.context.progress(line, this.resource),
+        progress: (line, phase) => this.context.progress(line, phase ? `${this.resource}:${phase}` : this.resource),
         warn: (summary, detail = '') => void this.diagnostics.push(diagnostic('WARNING', summary, detail)),
       }),
     );

@@ -118,7 +118,7 @@ function addServices(
   shutdown: (refusedAt: number | null) => void,
 ): void {
   let refusedAt: number | null = null;
-  // `quorate deploy` names a file, and puts each line below its resource.
+  // `quorate deploy` names a file, in which each line begins with `RESOURCE` or `RESOURCE:PHASE`.
   const isRead = () => process.env[PROGRESS_FILE] !== undefined;
   const context: CallContext = {
     run: (work) => inFlight.run(work),

@@ -90,7 +90,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     // The next deploy gives the roles the policies of this version.
     const { exitCode, text } = await lab.quorate(['plan', lab.environment]);
     expect(exitCode, text).toBe(2);
-    expect(text).toMatch(/1 step to take[\s\S]*correct the settings of the engine/);
+    expect(text).toMatch(/1 step to take[\s\S]*apply the engine settings/);
   });
 
   test('keeps its machines if the hook refuses the new ones', async () => {

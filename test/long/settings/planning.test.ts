@@ -54,7 +54,7 @@ describe('a plan of a cluster that is deployed', () => {
     const shown = await withoutKeys(diff);
     expect(shown).toContain('policy quorate-operator has another text');
     expect(shown).toContain('audit device quorate-file is missing');
-    expect((await lab.deploy()).text).toContain('corrected: policy quorate-operator has another text');
+    expect((await lab.deploy()).text).toContain('apply a setting: policy quorate-operator has another text');
     expect(await withoutKeys(diff)).toContain('No changes');
   });
 

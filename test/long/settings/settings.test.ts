@@ -112,8 +112,9 @@ describe.each(ENGINES)('the settings of %s, declared in the stack', (name) => {
     expect(planned).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('policy app has another text') });
     expect('quorate-file/' in (await engine.audit.list())).toBe(!isByApi);
     const { text } = await lab.cdktfDeploy();
-    expect(text).toContain('corrected: policy app has another text');
-    if (isByApi) expect(text.indexOf('corrected: audit device')).toBeLessThan(text.indexOf('corrected: policy'));
+    expect(text).toContain('apply a setting: policy app has another text');
+    if (isByApi)
+      expect(text.indexOf('apply a setting: audit device')).toBeLessThan(text.indexOf('apply a setting: policy'));
     expect(await engine.policies.get('app')).toBe(APP);
     expect(await engine.policies.get('by-hand')).toBe(APP);
     expect((await engine.audit.list())['quorate-file/']).toBeDefined();

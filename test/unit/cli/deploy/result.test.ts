@@ -25,13 +25,11 @@ async function endOf(errors: readonly string[]): Promise<readonly string[]> {
   return shown;
 }
 
-test('a deploy that succeeds ends with its result, the address and the next command', async () => {
+test('a deploy that succeeds ends with its result and the address', async () => {
   expect(await endOf([])).toEqual([
     WARNING,
     expect.stringMatching(/^lab: .* after 2\.0 s$/),
     'address = https://127.64.0.8:8200',
-    'Next:',
-    'npx quorate status lab',
   ]);
 });
 

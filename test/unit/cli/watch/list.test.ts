@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { ListView as DeployView } from '../../../../src/cli/deploy/views.js';
 import { ListView } from '../../../../src/cli/watch/list.js';
 import type { JournalEntry } from '../../../../src/state/index.js';
 
@@ -64,16 +63,6 @@ test('an interrupted operation leaves no step that looks done', async () => {
   });
   expect(text).toContain('join b: no end was recorded');
   expect(text).toContain('deploy-1 was interrupted');
-});
-
-test('a deploy that destroys two objects of one address ends', async () => {
-  const view = new DeployView();
-  const address = 'quorate_member.members["a"]';
-  view.started(address, 'delete');
-  view.started(address, 'delete');
-  for (const seconds of [1, 2]) view.finished(address, 'delete', seconds);
-  await view.close();
-  expect(shown.join()).toMatch(/\(1 s\).*\(2 s\)/s);
 });
 
 test('closing the view while steps run ends at once and shows none of them as done', async () => {

@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest';
+import { PhaseView } from '../../../../src/cli/deploy/views.js';
+
+const CLUSTER = 'quorate_cluster.cluster';
+const MACHINES = ['a', 'b', 'c'].map((slot) => `quorate_machine.machines["${slot}"]`);
+
+/** The lines that stay on the terminal. */
+async function linesOf(deploy: (view: PhaseView) => void): Promise<string[]> {
+  const lines: string[] = [];
+  const view = new PhaseView((line) => void lines.push(line), {
+    start: () => undefined,
+    detail: () => undefined,
+    finish: (title) => void lines.push(`✔ ${title}`),
+    fail: (_, why) => void lines.push(`✖ ${why}`),
+    afterwards: (work) => void work(),
+    close: async () => undefined,
+  });
+  deploy(view);
+  await view.close();
+  return lines;
+}
+
+function applyAll(view: PhaseView, action: string, addresses = MACHINES): void {
+  for (const address of addresses) view.started(address, action);
+  for (const address of addresses) view.finished(address, action);
+}
+
+test('an upgrade takes one line per phase', async () => {
+  const phases = 'secure snapshot join trust join admit promote retire move-leadership retire secure settle';
+  const lines = await linesOf((view) => {
+    applyAll(view, 'update', ['quorate_image.image']);
+    applyAll(view, 'create');
+    view.started(CLUSTER, 'update');
+    for (const phase of phases.split(' ')) view.progress('a step', phase);
+    view.finished(CLUSTER, 'update');
+    applyAll(view, 'delete');
+  });
+  expect(lines).toEqual([
+    '✔ create and update resources',
+    '✔ check the cluster',
+    '✔ apply the engine settings',
+    '✔ take and verify a snapshot',
+    '✔ join and verify nodes',
+    '✔ retire old nodes',
+    '✔ destroy resources',
+  ]);
+});
+
+test('a failure marks its phase, and warnings stay', async () => {
+  const lines = await linesOf((view) => {
+    view.progress('join a', 'join');
+    view.started(CLUSTER, 'update');
+    view.progress('QRT-RISK: a warning');
+    view.progress('not tried', 'notice');
+    view.failed(CLUSTER, 'update');
+  });
+  expect(lines).toEqual([
+    '  QRT-RISK: a warning',
+    '  not tried',
+    `✖ join and verify nodes: could not update ${CLUSTER}`,
+  ]);
+});
+
+test('a phase is done only when all objects of one address are', async () => {
+  expect(await linesOf((view) => applyAll(view, 'delete', ['a.b', 'a.b']))).toEqual(['✔ destroy resources']);
+  const interrupted = await linesOf((view) => {
+    view.started('a.b', 'delete');
+    applyAll(view, 'delete', ['a.b']);
+  });
+  expect(interrupted).toEqual([]);
+});
