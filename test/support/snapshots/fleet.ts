@@ -10,7 +10,7 @@ import { Replication } from '../../../src/agent/snapshots/keep-replicating.js';
 import { Replicas } from '../../../src/agent/snapshots/replicas.js';
 import { enrol } from '../../../src/agent/verbs/configure.js';
 import { AgentClient, unixChannel } from '../../../src/channel/index.js';
-import { FactsStore, NO_FACTS, type StepContext } from '../../../src/cluster/index.js';
+import { type Convergence, FactsStore, NO_FACTS } from '../../../src/cluster/index.js';
 import { bundle, FileSigner, WorkingStore } from '../../../src/custody/index.js';
 import { DEFAULT_RETENTION, PORTS, type SnapshotKind, type SnapshotManifest } from '../../../src/schema/index.js';
 import { SnapshotFolder } from '../../../src/snapshots/index.js';
@@ -122,7 +122,10 @@ export async function fleet(keep = DEFAULT_RETENTION) {
     for (const { node } of members) node.memory.update({ admitted: true, configuration });
     world.raft = peers.map(({ id }) => id);
     spec.members = Object.fromEntries(members.map(({ id, slot }) => [slot, { slot, machine_id: id }]));
-    await new FactsStore(store).write({ ...NO_FACTS, lastServers: peers.map((peer) => ({ ...peer, voter: true })) });
+    await new FactsStore(store).write({
+      ...NO_FACTS,
+      lastServers: peers.map((peer) => ({ ...peer, voter: true, healthy: true })),
+    });
   }
 
   const platform = {
@@ -134,6 +137,6 @@ export async function fleet(keep = DEFAULT_RETENTION) {
   const context = {
     ...{ access, spec, lock: { assertHeld: async () => undefined }, signal: new AbortController().signal },
     progress: (line: string) => void lines.push(line),
-  } as unknown as StepContext;
+  } as unknown as Convergence;
   return { add, form, nodes, world, access: context.access, spec, context, lines };
 }
