@@ -44,7 +44,7 @@ describe.runIf(HAS_RIG)('a cluster on servers is not reported as gone', () => {
     const before = await ids();
     await rented.rig.run('three', "systemctl stop 'quorate-*'; mv /var/lib/quorate-services /var/lib/disk");
     expect((await rented.quorate('status')).text).toContain('QRT-HOST-DISK');
-    const { text } = await rented.quorate('diff');
+    const { text } = await rented.quorate('diff', '--details');
     expect(text).toContain('QRT-HOST-DISK');
     expect(text).not.toContain('create quorate_hosted_machine');
     await rented.rig.run('three', 'mv /var/lib/disk /var/lib/quorate-services');

@@ -81,7 +81,9 @@ describe.runIf(HAS_MACHINES && (await hasRelease(RELEASE)))(`snapshots on the ma
     expect(await voters()).toEqual([...filled.keys()].toSorted());
     expect(await holders()).toEqual(old);
 
-    const { findings } = JSON.parse((await lab.quorate(['diff', lab.environment, '--json'])).stdout);
+    const { findings } = JSON.parse(
+      (await lab.quorate(['review', '--stack', lab.environment, '--format', 'json'])).stdout,
+    );
     const finding = { code: 'QRV-DATA-DESTROYED', severity: 'approval', title: expect.stringContaining(oldest) };
     expect(findings).toContainEqual(expect.objectContaining(finding));
     expect((await lab.deploy()).text).toContain(`snapshot ${oldest} does not fit`);

@@ -76,7 +76,6 @@ describe.skipIf(path === undefined)(`the page, ${where}`, () => {
     await expect.poll(async () => (await shown()).length).toBe(1);
     await page.keyboard.press('Escape');
     await expect.poll(async () => (await shown()).length).toBe(11);
-    // Two findings come before the changes.
     for (const key of ['j', 'j', 'j', 'j', 'k']) await page.keyboard.press(key);
     await page.keyboard.press('Enter');
     expect(await page.locator('details.change[open]').count()).toBe(1);
