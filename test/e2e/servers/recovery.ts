@@ -7,7 +7,10 @@ export function recovery(scenario: Scenario): void {
   test('the colleague sees the recovery risks go when the holder verifies a backup', async () => {
     const { team } = scenario;
     const { lab, colleague } = team;
-    const risks = async () => (await colleague.status()).recovery?.risks.map(({ id }) => id).sort();
+    const risks = async () => {
+      const { recovery } = JSON.parse(await team.succeeds(colleague, 'status', '--json'));
+      return recovery.risks.map(({ id }: { id: string }) => id).sort();
+    };
     expect(await risks()).toEqual(['backup-not-verified', 'no-snapshot-copy', 'shares-not-exported', 'single-holder']);
 
     await team.succeeds(lab, 'keys export', '--to', join(lab.home, 'shares'));

@@ -49,8 +49,8 @@ export class InitStack extends Deployment {
         team.commit('Upgrade prod');
       }
       const voters = await this.serving();
-      await playSequence(this, seed, { among, first: engine === 'reverted' ? revert : undefined });
-      if (engine === 'upgraded') await team.expectHealthy();
+      const isTargeted = await playSequence(this, seed, { among, revert: engine === 'reverted' ? revert : undefined });
+      if (engine === 'upgraded' || isTargeted) await team.expectHealthy();
       else expect(await this.serving()).toEqual(voters);
     });
   }

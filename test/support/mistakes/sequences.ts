@@ -103,17 +103,21 @@ export function seeds(inCi: number): readonly number[] {
 interface Choices {
   /** @default all that are mistakes on this platform */
   readonly among?: readonly Mistake[];
-  /** Makes one more mistake, before the others, which may then be none. @default none */
-  readonly first?: (() => Undo) | undefined;
+  /** Reverts the last upgrade in the stack. At most one other mistake is then made. @default none */
+  readonly revert?: (() => Undo) | undefined;
 }
 
-/** Makes some mistakes, runs some commands, undoes the mistakes, and checks the invariants after every step. */
-export async function playSequence(site: Deployment, seed: number, choices: Choices = {}): Promise<void> {
-  const { among = mistakesOn(site), first } = choices;
+/**
+ * Makes some mistakes, runs some commands, undoes the mistakes, and checks the invariants after every step.
+ *
+ * @returns whether `-target` got around the refusal of a downgrade, so that the last deploy replaced a node
+ */
+export async function playSequence(site: Deployment, seed: number, choices: Choices = {}): Promise<boolean> {
+  const { among = mistakesOn(site), revert } = choices;
   const sequence = fc.record({
     mistakes: fc.uniqueArray(fc.constantFrom(...among), {
-      minLength: first ? 0 : 1,
-      maxLength: first ? 1 : 3,
+      minLength: revert ? 0 : 1,
+      maxLength: revert ? 1 : 3,
       selector: (name) => name.split(' ')[0],
     }),
     commands: fc.array(fc.constantFrom(...(Object.keys(COMMANDS) as Command[])), { minLength: 2, maxLength: 3 }),
@@ -127,7 +131,8 @@ export async function playSequence(site: Deployment, seed: number, choices: Choi
   const undos: Undo[] = [];
   try {
     const before = await site.machines();
-    if (first) undos.push(first());
+    let isTargeted = false;
+    if (revert) undos.push(revert());
     for (const name of mistakes.filter((one) => !isNewLab(site, one, mistakes))) {
       undos.unshift(await MISTAKES[name](site));
     }
@@ -141,12 +146,16 @@ export async function playSequence(site: Deployment, seed: number, choices: Choi
         expect(await site.machines()).toEqual(expect.arrayContaining([...before]));
         story.push(`terraform destroy: ${(await site.terraform('destroy', '-refresh=false')).text}`);
       }
+      // The cluster's plan also refuses a downgrade. Without it the slot gets an empty node, which never joins.
+      isTargeted ||= revert !== undefined && mistakes.length === 0 && name === 'terraform apply -target';
+      if (isTargeted) expect(await site.machines()).toEqual(expect.arrayContaining([...before]));
       // A lab whose state is lost moves to new machines. Everywhere else nothing is created or destroyed.
-      if (site.kind !== 'local') expect(await site.machines()).toEqual(before);
+      else if (site.kind !== 'local') expect(await site.machines()).toEqual(before);
     }
     for (const undo of undos.splice(0)) await undo();
     story.push(`after undoing it: ${await site.deployed()}`);
     await site.healthy();
+    return isTargeted;
   } catch (error) {
     for (const undo of undos) await undo();
     throw new Error(story.join('\n\n'), { cause: error });
