@@ -77,7 +77,8 @@ export async function observeWithRetry(
   let look = await observe(access, spec, facts);
   for (const awaited of [unanswered, possibleLeaders]) {
     const { observed, nodes } = look;
-    const silent = awaited(observed).filter((id) => !nodes.some(({ machine }) => machine.id === id && machine.refusal));
+    const rejected = nodes.filter(({ machine: { refusal } }) => refusal && refusal.code !== 'QRT-HOST-UNREACHABLE');
+    const silent = awaited(observed).filter((id) => !rejected.some(({ machine }) => machine.id === id));
     if (silent.length === 0) break;
     progress?.(`no answer from ${silent.join(', ')}: asking again …`);
     look = await observe(access, spec, facts);

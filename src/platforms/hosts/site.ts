@@ -265,7 +265,7 @@ function listed({ id, slot, zone, image, address, claimed, instance, host, phase
 function onlySshFails(pin: Pin): Problem {
   const { host } = listed(pin);
   return {
-    code: 'QRT-HOST-LOGIN',
+    code: 'QRT-HOST-UNREACHABLE',
     message: `${pin.id} answers on ${ipOf(pin.address)}, but ssh does not reach its host ${host} from this workstation`,
     fix: `Try \`ssh ${host}\`. Every operator needs the stack's SSH aliases and jump hosts in ~/.ssh/config.`,
   };

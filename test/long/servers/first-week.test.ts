@@ -64,7 +64,8 @@ describe.runIf(HAS_RIG)("a new team's mistakes with one server", () => {
     for (const own of [config, '']) {
       writeFileSync(configFile(), own);
       const { problems } = await rented.lab.status();
-      expect(problems).toMatchObject([{ code: 'QRT-HOST-LOGIN', fix: expect.stringContaining('SSH alias') }]);
+      const fix = expect.stringContaining('SSH alias');
+      expect(problems).toMatchObject(['QRT-LEADER-UNKNOWN', 'QRT-HOST-LOGIN'].map((code) => ({ code, fix })));
     }
   });
 
