@@ -123,6 +123,8 @@ function interruptionOf(cluster: QuorumVerdict): SafeText | null {
   if (moments.some(({ shortfall }) => shortfall)) return say`requests fail while there is no quorum`;
   if (steps?.some(({ step }) => step.includes(' with the seal '))) return say`writes pause while the seal migrates`;
   if (has('restart') && voters.before === 1) return say`requests fail while the only node restarts`;
+  // With a peer seal, the new nodes restart to rotate its key.
+  if (replacesAll(cluster) && has('restart')) return say`writes pause twice, for about 1 s each`;
   if (has('stepDown') || replacesAll(cluster)) return say`writes pause for about 1 s`;
   // A plan does not know which node is the leader.
   return positions(cluster, 'remove').length > votersDown(cluster) || has('restart')

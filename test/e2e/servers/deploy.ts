@@ -25,6 +25,8 @@ export function firstDeploy(scenario: Scenario): void {
     const readme = readFileSync(join(CHECKOUT, 'README.md'), 'utf8').split('\n').slice(0, 30).join('\n');
     expect(readme).toMatch(/^npx quorate init --hosts \S+.*\nnpx quorate deploy prod/m);
     const printed = await team.deploy();
+    expect(printed).toMatch(/^prod: first deploy of openbao .*servers: .*seal: peers/ms);
+    expect(/^Review of .*?^fingerprint /ms.exec(printed)?.[0].split('\n').length, printed).toBeLessThanOrEqual(30);
     await team.logIn(printed);
     expect(printed).toMatch(/only on this computer.*quorate store move/s);
     expect(await (await team.admin()).read('auth/token/lookup-self')).toMatchObject({ policies: ['root'] });

@@ -65,6 +65,9 @@ export function upgrade(scenario: Scenario): void {
     };
     const text = await losingNothing(team, () => team.counting(one, deploy));
     expect(text).toContain('for a moment no host may fail');
+    expect(text).toMatch(/^prod: openbao \S+ → \S+, blue\/green$.*writes pause twice/ms);
+    expect(/^Review of .*?^fingerprint /ms.exec(text)?.[0].split('\n').length, text).toBeLessThanOrEqual(30);
+    expect(text).not.toContain('corrected');
     // Only what has changed is sent.
     expect(text).toContain('engine/bao');
     expect(text).not.toContain('bin/node');
