@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { THIS_BUILD } from '../../src/cluster/spec/build.js';
 import { sha256 } from '../support/image/assets.js';
 import { Lab } from '../support/labs/lab.js';
 import { changeImage } from '../support/labs/other-image.js';
@@ -21,12 +22,12 @@ test('a wrong value for a construct is reported in one line, without a stack tra
   expect(text.trim().split('\n')).toHaveLength(1);
 });
 
-// If the change is meant, say so in the changelog and run with -u.
+// If the change is meant, raise `agent_revision`, say so in the changelog, and run with -u.
 test("the agent has not changed, which would replace every user's machines", () => {
   const folder = path.join(lab.folder, 'dist/assets/agent');
   const hash = createHash('sha256');
   for (const name of readdirSync(folder).toSorted()) hash.update(readFileSync(path.join(folder, name)));
-  expect(hash.digest('hex')).toMatchInlineSnapshot(
+  expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
     `"09e587b1de411a38eed21f981a1c5646cb19ad51dea45fad9c37576a7e293b68"`,
   );
 });
