@@ -2,6 +2,7 @@ import type { Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
 import type { PlanDocument } from '../../plan/format.js';
 import type { Draft } from '../draft.js';
+import { addressFindings } from './addresses.js';
 import { encryptionFindings } from './encryption.js';
 import { everybodyFindings, grantFindings } from './grants.js';
 import { keyVaultFindings } from './key-vault.js';
@@ -26,6 +27,7 @@ export function securityFindings(
     ...policyFindings(items, around, masker),
     ...grantFindings(items, around, masker),
     ...settingFindings(items, around),
+    ...addressFindings(items, around),
     ...encryptionFindings(items, around),
     ...removalFindings(items, around),
     ...detachedFindings(items, masker),

@@ -132,6 +132,11 @@ function judge(
         title: say`${path} allows everything of a service, or everything`,
         detail: evidence(unlimited),
       });
+    const sweeping = allowed.filter((one) => reachesAllData(one) && !unlimited.includes(one) && !rights.includes(one));
+    if (sweeping.length > 0) {
+      const title = say`${path} may read, overwrite or delete all secrets or data of a service`;
+      drafts.push({ code: 'QRV-IAM-WILDCARD', address, title, detail: evidence(sweeping) });
+    }
     return drafts;
   }
   if (KEY_TYPES.test(raw.type) && (policy.principalsChanged || policy.effect === 'broadened')) {
@@ -200,4 +205,33 @@ function isUnlimited({ actions, resources, conditions, namesPrincipals }: Statem
   if (namesPrincipals || conditions.length > 0) return false;
   const everything = actions.except || actions.values.some((action) => /^(?:[\w-]+:)?\*$/.test(action));
   return everything && !resources.except && resources.values.includes('*');
+}
+
+/** Actions that disclose or destroy what exists already, by service. */
+const DATA_ACTIONS = Object.entries({
+  secretsmanager: 'getsecretvalue putsecretvalue updatesecret deletesecret putresourcepolicy',
+  ssm: 'getparameter getparameters getparametersbypath putparameter deleteparameter deleteparameters',
+  kms: 'decrypt schedulekeydeletion disablekey putkeypolicy',
+  s3: 'getobject putobject deleteobject deleteobjectversion deletebucket putbucketpolicy',
+  dynamodb: 'getitem scan query deleteitem deletetable',
+  rds: 'deletedbinstance deletedbcluster deletedbsnapshot',
+  backup: 'deleterecoverypoint deletebackupvault',
+}).flatMap(([service, names]) => names.split(' ').map((name) => `${service}:${name}`));
+
+/** An ARN that names no resource, at most its type. In S3, the first part is the bucket. */
+const EVERY_RESOURCE = /^arn:[^:]*:([\w*-]+):(?:::\*(?:\/\*)?|[^:]+:[^:]*:(?:[a-z-]+[:/])?\*|\*(?::\*)?)$/;
+
+/** Conditions that narrow down how a request arrives, but not what it reaches. */
+const NOT_SCOPING = /aws:(?:securetransport|requestedregion|resourceaccount|principalaccount)/i;
+
+function reachesAllData({ actions, resources, conditions, namesPrincipals }: Statement): boolean {
+  if (namesPrincipals || conditions.some((one) => !NOT_SCOPING.test(JSON.stringify(one)))) return false;
+  const services = resources.except
+    ? ['*']
+    : resources.values.map((text) => (text === '*' ? text : EVERY_RESOURCE.exec(text)?.[1]));
+  return DATA_ACTIONS.some(
+    (action) =>
+      services.some((service) => service === '*' || action.startsWith(`${service}:`)) &&
+      actions.match.some((own) => globCovers(own, action)) !== actions.except,
+  );
 }

@@ -54,7 +54,7 @@ describe('a policy in a block', () => {
     expect(found(create('aws_iam_role.a', role(policy('*'))))).toEqual([
       'QRV-IAM-WILDCARD inline_policy allows everything of a service, or everything',
     ]);
-    expect(found(create('aws_iam_role.a', role(policy('s3:GetObject'))))).toEqual([]);
+    expect(found(create('aws_iam_role.a', role(policy('s3:ListAllMyBuckets'))))).toEqual([]);
     expect(
       found(update('aws_iam_role.a', role(policy('s3:GetObject')), role(policy('s3:GetObject'), policy('s3:*')))),
     ).toEqual(['QRV-IAM-WILDCARD inline_policy allows something new by a wildcard']);
