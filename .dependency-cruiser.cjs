@@ -39,7 +39,7 @@ const ARROWS = {
   ],
   sandbox: ['environment', 'cluster', 'custody', 'image', 'engine', 'snapshots', 'cloud-clients'],
   terraform: ['review', 'environment', 'platforms', 'cluster', 'image', 'engine', 'distribution'],
-  review: ['platforms/resources'],
+  review: ['platforms/resources', 'engine/formats'],
   environment: [
     'platforms',
     'cluster',
@@ -92,7 +92,7 @@ const OPERATIONS = {
  * of its images. Operations and terraform have no index, so that a command leads straight to its file.
  */
 const SURFACE = [
-  '^src/[^/]+/(index|resources/index|pgp/index|[a-z]+/recipe)\\.ts$',
+  '^src/[^/]+/(index|resources/index|pgp/index|formats/index|[a-z]+/recipe)\\.ts$',
   '^src/cloud-clients/[^/]+/index\\.ts$',
   '^src/(operations|terraform)/',
   '^src/environment/project\\.ts$',

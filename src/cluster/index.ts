@@ -84,6 +84,7 @@ export { type ChosenSnapshot, chooseSnapshot, type Loss, lossOf, recordedWith } 
 export { giveKeyOfSnapshot } from './restore/peer-keys.js';
 export { restoreSnapshot } from './restore/restore-snapshot.js';
 export { sendAhead, upload } from './restore/upload.js';
+export { type AuthContents, authContents } from './settings/auth-contents.js';
 export { SettingsCheck, type SettingsScope } from './settings/check.js';
 export { compareSettings, keepSettings, refused } from './settings/reconcile.js';
 export { holdersAmong, manifestsOn, snapshotDisks } from './snapshots/disks.js';

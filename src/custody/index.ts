@@ -18,7 +18,7 @@ export {
 } from './pgp/personal-keys.js';
 export { parseRecipients, type Recipient } from './pgp/recipient.js';
 export { type CertificateRole, certificateRoles } from './roles/certificate-roles.js';
-export { NAMESPACE_DEPTH, policyDocuments } from './roles/documents.js';
+export { AUTH_LISTS, NAMESPACE_DEPTH, policyDocuments } from './roles/documents.js';
 export { RENEWAL_TTL, type Renewal, renewalOf, renewedBy } from './roles/renewal.js';
 export { ROLES, type RoleName } from './roles/role.js';
 export { decideInitialization } from './sealed/decide.js';

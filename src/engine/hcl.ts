@@ -26,6 +26,12 @@ export function repeatedAttributes(policy: string): string[] {
   return [...found];
 }
 
+/** Whether two values of a list have no comma between them, which {@link parseHcl} accepts and engines do not. */
+export function lacksComma(text: string): boolean {
+  const tokens = [...text.matchAll(TOKENS)].filter(([token]) => !SKIPPED.test(token));
+  return /\[[",]*""/.test(tokens.map(([token]) => token[0]).join(''));
+}
+
 /** An attribute or a block: `seal "transit" { … }` has the keys `seal` and `transit`, and its items as value. */
 export interface HclItem {
   readonly keys: readonly string[];

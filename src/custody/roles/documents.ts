@@ -85,11 +85,22 @@ const stateRules: PolicyRules = {
   'auth/token/lookup-self': ['read'],
 };
 
+/** The lists of an auth method that plans count, each with the noun for its entries. */
+export const AUTH_LISTS = {
+  role: 'role',
+  roles: 'role',
+  users: 'user',
+  groups: 'group',
+  certs: 'certificate role',
+  'map/teams': 'team',
+  'map/users': 'user',
+} as const;
+
 /**
  * Reads the state, and the settings that a deploy keeps as declared. A plan can so show changes made manually without
  * being able to make any. Of the users' policies and auth methods it reads only those that the stack declares.
  */
-function observerRules({ policies, plugins = [] }: ConfigurableNames): PolicyRules {
+function observerRules({ policies, auth_methods, plugins = [] }: ConfigurableNames): PolicyRules {
   return {
     ...stateRules,
     'sys/policies/acl': ['list'],
@@ -105,6 +116,11 @@ function observerRules({ policies, plugins = [] }: ConfigurableNames): PolicyRul
     'identity/oidc/config': ['read'],
     ...catalogueReadingRules(plugins),
     ...Object.fromEntries(policies.map((name) => [`sys/policies/acl/${name}`, ['read'] as const])),
+    ...Object.fromEntries(
+      auth_methods.flatMap((path) =>
+        Object.keys(AUTH_LISTS).map((list) => [`auth/${path}/${list}`, ['list'] as const]),
+      ),
+    ),
   };
 }
 

@@ -1,4 +1,6 @@
 import {
+  type AuthContents,
+  authContents,
   type ClusterSpec,
   type ClusterView,
   FactsStore,
@@ -42,12 +44,14 @@ export interface PlanObservation {
   readonly special: Special | null;
 }
 
-/** What of a cluster some engines cannot serve. */
+/** What of a cluster some engines cannot serve, or an edit would delete. */
 interface Special {
   /** Plugins in use that some engines or images lack. */
   readonly plugins: readonly string[];
   /** Audit devices with an executable mode. */
   readonly executableAudit: readonly string[];
+  /** What is in the auth methods of the stack. */
+  readonly authContents: AuthContents | null;
 }
 
 /**
@@ -137,7 +141,11 @@ async function specialAt(logins: Logins, address: string, spec: ClusterSpec): Pr
     const engine = await logins.as('observer', address);
     const [plugins, audit] = await Promise.all([specialPlugins(engine), executableAudit(engine)]);
     const registered = spec.image_plugins ? await registeredPlugins(engine) : [];
-    return { plugins: [...plugins, ...registered], executableAudit: audit };
+    return {
+      plugins: [...plugins, ...registered],
+      executableAudit: audit,
+      authContents: await authContents(engine, Object.keys(spec.auth_methods)),
+    };
   } catch (error) {
     if (error instanceof EngineError || error instanceof EngineUnreachable) return null;
     throw error;

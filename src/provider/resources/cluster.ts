@@ -30,6 +30,7 @@ import { refuseEarly } from '../plan-refusal.js';
 import { refuseLackingPlugins } from '../plugin-plan.js';
 import { isUnknown, isWhollyKnown } from '../protocol/index.js';
 import { replaceInTurn } from '../rolling-replacement.js';
+import { refuseSettings } from '../settings-plan.js';
 import { warnOfMovedReads } from '../standby-reads.js';
 import { refuseProtected } from '../stop-guard.js';
 import { checkStrictness } from '../strictness.js';
@@ -46,6 +47,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     if (work.prior === null) {
       work.set('plugins', []);
       work.set('executable_audit', []);
+      work.set('auth_contents', null);
       work.set('second_leads', null);
     }
     planStrandedSnapshots(work);
@@ -55,6 +57,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     const returnTo = await returnOf(work);
     refuseLackingPlugins(work, returnTo?.done === false);
     checkStrictness(work);
+    refuseSettings(work);
     if (needsDeploy(work) && (await refuseEarly(work))) return;
     const holders = holdersOf(work.config.custody);
     const voters =
@@ -111,6 +114,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       ),
       plugins: seen.special === null ? prior.plugins : [...seen.special.plugins],
       executable_audit: seen.special === null ? prior.executable_audit : [...seen.special.executableAudit],
+      auth_contents: seen.special?.authContents ?? null,
       second_leads: seen.look.observed.facts.secondLeads || null,
       membership_plan: null,
     };
@@ -130,6 +134,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       plugins: seen.special && [...seen.special.plugins],
       executable_audit: seen.special && [...seen.special.executableAudit],
       stranded_snapshots: null,
+      auth_contents: null,
       second_leads: look.observed.facts.secondLeads || null,
       membership_plan: null,
     };

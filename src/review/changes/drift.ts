@@ -1,18 +1,28 @@
 import type { Masker } from '../mask/masker.js';
 import type { Change } from '../model.js';
-import { isRefreshOnly, type PlanDocument } from '../plan/format.js';
+import { isRefreshOnly, type PlanDocument, type ResourceChange } from '../plan/format.js';
+import { isRecord } from '../value/json.js';
 import { overlaps } from '../value/path.js';
 import { type Reviewed, reviewedChange } from './resource-change.js';
 
 /** What changed outside of Terraform, split by whether anything in the plan depends on it. */
 export function driftOf(plan: PlanDocument, masker: Masker): { relevant: Reviewed[]; irrelevant: number } {
-  const drifted = (plan.resource_drift ?? []).map((raw) => reviewedChange(raw, masker));
+  const drifted = (plan.resource_drift ?? []).map((raw) => reviewedChange(withoutCounts(raw), masker));
   // In a plan made with -refresh-only, everything that the apply would do is listed as drift, moves included.
   const whole = isRefreshOnly(plan);
   const noted = drifted.filter((item) => item.change.kind !== 'no-op' && (whole || isNoted(item)));
   const relevant = noted.filter((item) => whole || isRelevant(item, plan));
   relevant.sort((a, b) => byRank(a.change, b.change));
   return { relevant, irrelevant: noted.length - relevant.length };
+}
+
+/** Roles come and go in normal use. That is no drift, and must not void an approval. */
+function withoutCounts(raw: ResourceChange): ResourceChange {
+  if (raw.type !== 'quorate_cluster') return raw;
+  const [before, after] = [raw.change.before, raw.change.after].map((values) =>
+    isRecord(values) && values['auth_contents'] ? { ...values, auth_contents: null } : values,
+  );
+  return { ...raw, change: { ...raw.change, before, after } };
 }
 
 /** Nobody changed anything when an object only moved, or when a cluster only forgot the steps that its last deploy took. */

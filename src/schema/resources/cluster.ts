@@ -170,6 +170,14 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
   executable_audit: computed(z.array(z.string()).nullable(), {
     description: 'Audit devices with an executable mode, which newer engines refuse, for the plan of an upgrade.',
   }),
+  auth_contents: computed(
+    z
+      .record(z.string(), z.object({ type: z.string(), counts: z.record(z.string(), z.number()).nullable() }))
+      .nullable(),
+    {
+      description: 'How many roles, users and groups each declared auth method had at the last refresh, for reviews.',
+    },
+  ),
   second_leads: computed(z.boolean().nullable(), {
     description: 'True while the non-voters (followers) have taken the cluster over, for reviews; else null.',
   }),

@@ -32,6 +32,7 @@ const STATE: Values = {
   drift: [],
   plugins: [],
   executable_audit: [],
+  auth_contents: null,
   second_leads: null,
   stranded_snapshots: null,
   membership_plan: null,
