@@ -5,6 +5,7 @@ import { MOUNT } from '../support/labs/lab-access.js';
 import { NumberedWrites } from '../support/labs/numbered-writes.js';
 import { sharedLab } from '../support/labs/shared-lab.js';
 import { fewestLive, type Sighting, VoterWatch } from '../support/labs/voter-watch.js';
+import { edits } from './vault-upgrade/edits.js';
 import { NEW, OLD, reviews } from './vault-upgrade/review.js';
 
 const shared = sharedLab({ label: 'versions', variables: { ...OLD, QUORATE_LAB_SEAL: 'transit' } });
@@ -131,9 +132,12 @@ describe('the approved upgrade', () => {
 
 test('a deploy moves the cluster from Vault to OpenBao, with its data', async () => {
   const { cluster_id } = await lab.status();
-  await lab.deploy({ QUORATE_LAB_ENGINE: 'openbao@2.7.2' });
+  const { text } = await lab.deploy({ QUORATE_LAB_ENGINE: 'openbao@2.7.2' });
+  expect(text).toMatch(/vault 1\.19\.0 → openbao 2\.7\.2.*no way back/);
   const moved = await lab.status();
   expect(moved).toMatchObject({ healthy: true, voters: 3, cluster_id, engine: { name: 'openbao' } });
   expect(moved.nodes.map(({ version }) => version)).toEqual(['2.7.2', '2.7.2', '2.7.2']);
   expect(await shared.get('before the upgrade')).toBe('is kept');
 });
+
+describe('the review of an edited stack', () => edits(shared));

@@ -3,6 +3,7 @@ import type { Fleet } from '../fleet/index.js';
 import type { Masker } from '../mask/masker.js';
 import type { Action, Check, DeferredChange, Finding, QuorumVerdict, Severity } from '../model.js';
 import type { PlanDocument } from '../plan/format.js';
+import { judgeEdits } from '../stack/edits.js';
 import { CATALOGUE } from './catalogue.js';
 import { destroyedFindings, preventDestroyFindings } from './destruction/destroyed.js';
 import { safetyNetFindings } from './destruction/safety-nets.js';
@@ -66,8 +67,12 @@ export function judge(evidence: Evidence, masker: Masker): { findings: Finding[]
     ...optionFindings(plan, masker),
     ...unjudgedFindings(items, masker),
   ];
-  const findings = drafts.map(findingOf);
+  const edits = fleets.map((fleet) => judgeEdits(plan, fleet, drafts, masker));
+  const findings = [...edits.flatMap((one) => one.findings), ...drafts].map(findingOf);
   // Sorting is stable: within one code the order of the rules stays.
   findings.sort((a, b) => WEIGHT[a.severity] - WEIGHT[b.severity] || gravityOf(a) - gravityOf(b));
-  return { findings, quorum: quorum.map(({ verdict }) => verdict) };
+  return {
+    findings,
+    quorum: quorum.map(({ verdict }, at) => ({ ...verdict, stack_changes: edits[at]?.changes ?? [] })),
+  };
 }

@@ -24,12 +24,16 @@ export function shapeFindings(situation: Situation, masker: Masker): Draft[] {
     const title = say`the cluster shrinks from ${votersBefore} to ${votersAfter} voters: it tolerates ${counted(tolerance, 'failure')} then`;
     drafts.push({ code: 'QRV-QUORUM-SHRINK', address, title });
   }
-  const now = crowdedZone(
-    voting.filter((machine) => exists(machine) && !machine.deposed).map(({ zoneBefore }) => zoneBefore),
-  );
+  const zonesBefore = voting
+    .filter((machine) => exists(machine) && !machine.deposed)
+    .map(({ zoneBefore }) => zoneBefore);
+  const now = crowdedZone(zonesBefore);
   const remaining = voting.filter(({ fate, deposed }) => !deposed && fate !== 'destroy' && fate !== 'forget');
   const later = crowdedZone(remaining.map(({ zone }) => zone));
-  if (later !== undefined && now === undefined) {
+  // A cluster that has always had one zone, or begins with one, makes no promise about zones.
+  const collapses =
+    new Set(zonesBefore.filter(Boolean)).size > 1 && later?.count === remaining.length && remaining.length > 1;
+  if (later !== undefined && (collapses || (later.zones > 1 && (now?.zones ?? 1) === 1))) {
     drafts.push({
       code: 'QRV-QUORUM-ZONE',
       address,
@@ -40,13 +44,13 @@ export function shapeFindings(situation: Situation, masker: Masker): Draft[] {
   return drafts;
 }
 
-/** A zone without which the other voters have no quorum. A cluster in a single zone is not judged. */
+/** A zone without which the other voters have no quorum. */
 function crowdedZone(places: readonly (string | null)[]) {
   const zones = new Map<string, number>();
   for (const zone of places) if (zone !== null) zones.set(zone, (zones.get(zone) ?? 0) + 1);
-  if (zones.size < 2) return undefined;
   const total = places.length;
-  for (const [zone, count] of zones) if (total - count < quorumOf(total)) return { zone, count, total };
+  for (const [zone, count] of zones)
+    if (total - count < quorumOf(total)) return { zone, count, total, zones: zones.size };
   return undefined;
 }
 

@@ -90,6 +90,13 @@ export class Surroundings {
     return nameOf(found?.change.after) ?? address;
   }
 
+  /** Addresses of the objects, changed or not, that have this name in one of these lists. */
+  listing(name: string, attributes: readonly string[]): string[] {
+    return (this.#plan.resource_changes ?? [])
+      .filter(({ change }) => attributes.some((attribute) => listField(change.after, attribute).includes(name)))
+      .map(({ address }) => address);
+  }
+
   /** True when this plan destroys an object that these attributes name. */
   isGoing({ change }: ResourceChange, attributes: readonly string[]): boolean {
     this.#destroyed ??= namesOf(this.#items, 'delete');

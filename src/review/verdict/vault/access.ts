@@ -4,11 +4,12 @@ import type { Masker } from '../../mask/masker.js';
 import { listed, type SafeText, say } from '../../mask/safe-text.js';
 import { textsIn } from '../../semantic/iam/grants.js';
 import { field, isRecord, isUnset, stringField } from '../../value/json.js';
+import { markOf } from '../../value/marks.js';
 import { UNKNOWN } from '../../value/show.js';
 import type { Code } from '../catalogue.js';
 import type { Draft } from '../draft.js';
 import type { Surroundings } from '../security/surroundings.js';
-import { type Gain, gainsOf, isEscalation, parseAcl } from './acl.js';
+import { policyEffects } from './policy.js';
 
 type Found = Omit<Draft, 'address'>;
 
@@ -19,7 +20,7 @@ export function accessFindings(items: readonly Reviewed[], around: Surroundings,
   const harmless = new Set(['default', ...created.flatMap(({ after }) => textsIn(after, ['name']))]);
   return items.flatMap((item) =>
     [
-      ...policyText(item, masker),
+      ...policyText(item, around, masker),
       ...attached(item, harmless, around, masker),
       ...bindings(item, masker),
       ...switches(item, masker),
@@ -33,37 +34,26 @@ const shown = (texts: readonly string[], masker: Masker) =>
     3,
   );
 
-function policyText({ raw, after, change }: Reviewed, masker: Masker): Found[] {
+function policyText({ raw, after, change }: Reviewed, around: Surroundings, masker: Masker): Found[] {
   const path = stringField(after, 'path') ?? '';
   if (/^vault_generic_(?:endpoint|secret)$/.test(raw.type) && /^\/?(?:sys|auth|identity)\//.test(path))
     return [{ code: 'QRV-VALUE-UNKNOWN', title: say`cannot tell what a direct write to ${masker.text(path)} allows` }];
   const [old = '', text = ''] = [raw.change.before, after].map((values) => stringField(values, 'policy'));
   if (raw.type !== 'vault_policy' || text === UNKNOWN || text === old) return [];
-  const [was = new Map(), becomes] = [parseAcl(old), parseAcl(text)];
-  if (becomes === undefined) return [{ code: 'QRV-VALUE-UNKNOWN', title: say`the policy could not be read` }];
-  const gains = gainsOf(was, becomes);
-  const finding = (code: Code, title: SafeText, list: readonly Gain[]): Found[] => {
-    const lines = list.map((one) =>
-      one.capabilities.length > 0 ? `${one.capabilities.join(', ')} on ${one.path}` : one.path,
-    );
-    return list.length === 0 ? [] : [{ code, title, detail: shown(lines, masker) }];
-  };
-  // A new policy allows nothing until it is attached, but `default` is attached to every token.
-  const isUsed = change.kind !== 'create' || field(after, 'name') === 'default';
-  const rest = isUsed ? gains.filter((gain) => !isEscalation(gain)) : [];
-  return [
-    ...finding('QRV-IAM-WILDCARD', say`the policy allows everything, or to grant it`, gains.filter(isEscalation)),
-    ...finding(
-      'QRV-IAM-DENY-REMOVED',
-      say`the policy no longer denies`,
-      rest.filter(({ wasDenied }) => wasDenied),
-    ),
-    ...finding(
-      'QRV-IAM-BROADENED',
-      say`the policy allows more than before`,
-      rest.filter(({ wasDenied }) => !wasDenied),
-    ),
-  ];
+  const name = stringField(after, 'name') ?? '';
+  const roles = around.listing(name, POLICIES);
+  const holders = roles.length === 0 ? 'tokens with this policy' : `tokens of ${shown(roles, masker)}`;
+  // `default` is attached to every token.
+  const use =
+    name === 'default' ? { holders: 'all tokens', isUsed: true } : { holders, isUsed: change.kind !== 'create' };
+  const isSensitive = [raw.change.before_sensitive, raw.change.after_sensitive].some(
+    (marks) => markOf(marks, 'policy') === true,
+  );
+  return policyEffects(old, text, use).map(({ code, reason, detail }) => ({
+    code,
+    title: masker.text(reason),
+    ...(detail !== undefined && !isSensitive && { detail: masker.text(detail) }),
+  }));
 }
 
 const POLICIES = ['token_policies', 'policies', 'allowed_policies', 'allowed_policies_glob'];

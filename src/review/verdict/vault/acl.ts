@@ -1,95 +1,136 @@
-// ACL policies of Vault and OpenBao: what a text grants, and what it grants beyond another.
-import { parseEmbedded } from '../../value/embedded.js';
-import { field, isRecord, listField } from '../../value/json.js';
+// ACL policies of Vault and OpenBao: what a text grants, and where that differs from another.
+import { type PolicyRule, readPolicy } from '../../../engine/formats/index.js';
+import { canonical } from '../../value/equal.js';
+import { isRecord, isUnset } from '../../value/json.js';
+import { byPriority, commonPaths, matches, type Pattern, patternOf } from './patterns.js';
 
-/** Capabilities by path pattern. */
-export type Acl = ReadonlyMap<string, readonly string[]>;
-
-const TEXT_OR_COMMENT = /"(?:[^"\\\n]|\\.)*"|(?:#|\/\/)[^\n]*|\/\*[\s\S]*?(?:\*\/|$)/g;
-
-/** Reads a policy in HCL or JSON; undefined when a path has no list of capabilities. */
-export function parseAcl(text: string): Acl | undefined {
-  const rules = text.trimStart().startsWith('{') ? jsonRules(text) : hclRules(text);
-  if (rules === undefined || rules.some(([, capabilities]) => capabilities.length === 0)) return undefined;
-  const acl = new Map<string, readonly string[]>();
-  for (const [path, capabilities] of rules) acl.set(path, [...(acl.get(path) ?? []), ...capabilities]);
-  return acl;
-}
-
-type Rule = readonly [path: string, capabilities: readonly string[]];
-
-function hclRules(text: string): Rule[] | undefined {
-  const bare = text.replace(TEXT_OR_COMMENT, (found) => (found.startsWith('"') ? found : ' '));
-  const [start = '', ...parts] = bare.split(/(?<![\w"])path\s*"\/?([^"\n]*)"\s*\{/);
-  if (parts.length === 0 && start.trim() !== '') return undefined;
-  return parts.flatMap((path, at): Rule[] => {
-    if (at % 2 === 1) return [];
-    const list = /capabilities"?\s*=\s*\[([^\]]{0,500})\]/.exec(parts[at + 1] ?? '')?.[1];
-    // An empty list grants nothing.
-    return [[path, list === undefined ? [] : (list.match(/[a-z]+/g) ?? ['deny'])]];
-  });
-}
-
-function jsonRules(text: string): Rule[] | undefined {
-  const groups = [field(parseEmbedded(text), 'path')].flat();
-  if (!groups.every(isRecord)) return undefined;
-  return groups.flatMap((group) =>
-    Object.entries(group).map(([path, rule]): Rule => {
-      const capabilities = [rule].flat().flatMap((one) => listField(one, 'capabilities'));
-      return [path, capabilities.map(String)];
-    }),
-  );
-}
-
-/** Whether a pattern applies to a path. `+` stands for one segment, and a final `*` for any rest. */
-function matches(pattern: string, path: string): boolean {
-  const isGlob = pattern.endsWith('*');
-  const [own, other] = [(isGlob ? pattern.slice(0, -1) : pattern).split('/'), path.split('/')];
-  if (isGlob ? other.length < own.length : other.length !== own.length) return false;
-  return own.every((part, at) => {
-    const segment = other[at] ?? '';
-    if (isGlob && at === own.length - 1) return part === '+' || segment.startsWith(part);
-    return part === segment || (part === '+' && !segment.endsWith('*'));
-  });
-}
-
-/** Only the most specific pattern counts: the one with the latest wildcard, then one without a final `*`. */
-function capabilitiesAt(acl: Acl, path: string): readonly string[] {
-  const rank = (pattern: string) => 2 * `${pattern} +`.search(/[+*]/) + (pattern.endsWith('*') ? 0 : 1);
-  const applying = [...acl.keys()].filter((pattern) => matches(pattern, path));
-  const [best = ''] = applying.sort((a, b) => rank(b) - rank(a) || b.length - a.length);
-  return acl.get(path) ?? acl.get(best) ?? [];
-}
-
-/** Capabilities that a path gets. */
-export interface Gain {
-  readonly path: string;
+/** All rules for one pattern. */
+interface Grant extends Pattern {
+  /** Empty if it denies. */
   readonly capabilities: readonly string[];
-  /** Another policy of the same token may allow what this one no longer denies. */
-  readonly wasDenied: boolean;
+  readonly denies: boolean;
+  /** Each begins with its attribute. Without any one of them, more may be allowed. */
+  readonly limits: readonly string[];
 }
 
-/** What the second policy allows and the first does not. Removing a narrow rule can uncover a wider one. */
-export function gainsOf(before: Acl, after: Acl): Gain[] {
-  return [...new Set([...after.keys(), ...before.keys()])].flatMap((path) => {
-    const [had, has] = [capabilitiesAt(before, path), capabilitiesAt(after, path)];
-    if (has.includes('deny')) return [];
-    const wasDenied = had.includes('deny');
-    const capabilities = has.filter((one) => wasDenied || !had.includes(one));
-    return capabilities.length > 0 || wasDenied ? [{ path, capabilities, wasDenied }] : [];
+/** Ordered by priority. */
+type Acl = readonly Grant[];
+
+/** A comparison takes every pair of rules, at every depth. */
+const MOST_RULES = 2000;
+const MOST_SEGMENTS = 64;
+
+/** Undefined for a policy that cannot be read, or is too large to compare. */
+export function parseAcl(text: string): Acl | undefined {
+  const byPath = new Map<string, PolicyRule[]>();
+  try {
+    for (const rule of readPolicy(text)) byPath.set(rule.path, [...(byPath.get(rule.path) ?? []), rule]);
+  } catch {
+    return undefined;
+  }
+  const acl = [...byPath].map(([path, rules]) => {
+    const all = [...new Set(rules.flatMap(({ capabilities }) => capabilities))];
+    const denies = all.includes('deny');
+    return { ...patternOf(path), denies, capabilities: denies ? [] : all, limits: limitsOf(rules) };
   });
+  return acl.length > MOST_RULES || acl.some(({ segments }) => segments.length > MOST_SEGMENTS)
+    ? undefined
+    : acl.sort(byPriority);
+}
+
+function limitsOf(rules: readonly PolicyRule[]): string[] {
+  const all = rules.flatMap(({ constraints }) => constraints).filter(([, value]) => !isUnset(value));
+  return [...new Set(all.map(([name]) => name))].flatMap((name) => {
+    const parts = [...new Set(all.flatMap(([other, value]) => (other === name ? partsOf(value) : [])))].sort();
+    const addsUp = ['denied_parameters', 'required_parameters', 'mfa_methods'].includes(name);
+    return (addsUp ? parts : [parts.join()]).map((part) => `${name} ${part}`);
+  });
+}
+
+function partsOf(value: unknown): string[] {
+  if (isRecord(value))
+    return Object.entries(value).flatMap(([key, one]) => partsOf(one).map((part) => `${key}=${part}`));
+  return Array.isArray(value) && value.length > 0 ? value.flatMap(partsOf) : [canonical(value)];
+}
+
+/** The one rule that decides about a path. */
+export function grantAt(acl: Acl, path: readonly string[]): Grant | undefined {
+  return acl.find((grant) => matches(grant, path));
+}
+
+export interface AclChange {
+  /** `undenied`: another policy of the same token may allow what this one no longer denies. */
+  readonly kind: 'escalation' | 'undenied' | 'gain' | 'loss';
+  readonly what: string;
+  readonly path: string;
 }
 
 /** Whoever may write to one of these can give themselves every permission. */
 const ESCALATING = [
-  ...['sys/policies/acl/any', 'sys/policy/any', 'sys/auth/any', 'sys/raw/any', 'auth/token/roles/any'],
-  ...['auth/any/role/any', 'identity/entity/id/any', 'identity/group/id/any'],
-];
+  ...['sys/policies/acl/+', 'sys/policy/+', 'sys/auth/*', 'sys/raw/*', 'sys/plugins/catalog/*'],
+  ...['sys/storage/raft/snapshot', 'sys/storage/raft/snapshot-force', 'auth/+/config', 'auth/+/map/+/+'],
+  ...['role', 'roles', 'users', 'groups', 'certs'].flatMap((kind) => [`auth/+/${kind}/+`, `auth/+/${kind}/+/policies`]),
+  ...['entity', 'group', 'entity-alias', 'group-alias', 'alias'].flatMap((kind) => [
+    `identity/${kind}`,
+    `identity/${kind}/*`,
+  ]),
+].map(patternOf);
+/** With `sudo`, these create tokens with any policy. */
+const TOKEN_CREATION = ['auth/token/create', 'auth/token/create-orphan'].map(patternOf);
+const WRITES = ['create', 'update', 'patch', 'sudo'];
+
+/** Every difference in what two policies allow. Removing a narrow rule can uncover a wider one. */
+export function compareAcls(before: Acl, after: Acl): AclChange[] {
+  const depth = 1 + Math.max(...[...before, ...after, ...ESCALATING].map(({ segments }) => segments.length));
+  return [undefined, ...after].flatMap((has) =>
+    [undefined, ...before].flatMap((had) => {
+      const pair = [had, has].filter((one) => one !== undefined);
+      const decides = (...within: Pattern[]) =>
+        commonPaths([...pair, ...within], depth).some(
+          (path) => grantAt(before, path) === had && grantAt(after, path) === has,
+        );
+      return pair.length > 0 && decides() ? changesOf(had, has, decides) : [];
+    }),
+  );
+}
+
+const without = (all: readonly string[] = [], others: readonly string[] = []) =>
+  all.filter((one) => !others.includes(one));
+const namesOf = (limits: readonly string[]) => [...new Set(limits.map((one) => one.split(' ', 1)[0]))].join(', ');
+
+/** For the paths about which `had` decided, and `has` will. */
+function changesOf(had: Grant | undefined, has: Grant | undefined, decides: (within: Pattern) => boolean): AclChange[] {
+  const path = [had, has].filter((one) => one !== undefined).sort(byPriority)[0]?.text ?? '';
+  const [gained, lost] = [without(has?.capabilities, had?.capabilities), without(had?.capabilities, has?.capabilities)];
+  const kept = without(has?.capabilities, gained);
+  const [lifted, imposed] =
+    kept.length > 0 ? [without(had?.limits, has?.limits), without(has?.limits, had?.limits)] : [[], []];
+  const changes: AclChange[] = [];
+  const wider = lifted.length > 0 ? [...gained, ...kept] : gained;
+  if (has && escalates(has, wider, decides))
+    changes.push({ kind: 'escalation', what: has.capabilities.join(', '), path: has.text });
+  else if (wider.length > 0 && !had?.denies)
+    changes.push({
+      kind: 'gain',
+      what: `${wider.join(', ')}${lifted.length > 0 ? ` without its former ${namesOf(lifted)}` : ''}`,
+      path,
+    });
+  const mayExpire = without(has?.limits, had?.limits).some((limit) => limit.startsWith('expiration'));
+  if (had?.denies && (!has?.denies || mayExpire))
+    changes.push({ kind: 'undenied', what: gained.join(', ') || 'access', path });
+  if (has?.denies && !had?.denies) changes.push({ kind: 'loss', what: 'all access', path });
+  else if (lost.length > 0) changes.push({ kind: 'loss', what: lost.join(', '), path });
+  if (imposed.length > 0) changes.push({ kind: 'loss', what: `requests outside the new ${namesOf(imposed)}`, path });
+  return changes;
+}
 
 /** True for access to everything, or to the means to get it. */
-export function isEscalation({ path, capabilities }: Gain): boolean {
-  const writes = capabilities.some((one) => ['create', 'update', 'patch', 'sudo'].includes(one));
-  if (/^(?:\+\/)?\*$/.test(path)) return writes || capabilities.some((one) => one === 'read' || one === 'delete');
-  if (capabilities.includes('sudo') && matches(path, 'auth/token/create')) return true;
-  return writes && ESCALATING.some((one) => matches(path, one));
+function escalates(grant: Grant, gained: readonly string[], decides: (within: Pattern) => boolean): boolean {
+  if (/^(?:\+\/)*\*$/.test(grant.text)) return gained.some((one) => [...WRITES, 'read', 'delete'].includes(one));
+  if (!gained.some((one) => WRITES.includes(one))) return false;
+  if (grant.capabilities.includes('sudo') && TOKEN_CREATION.some((one) => decides(one))) return true;
+  // Users who may change only their own password.
+  if (grant.text.includes('{{') && grant.limits.includes('allowed_parameters password=[]')) return false;
+  // `+/data/*` means key-value mounts, not an auth method that is named data.
+  return !/^\+\/(data|metadata|delete|undelete|destroy)\//.test(grant.text) && ESCALATING.some((one) => decides(one));
 }

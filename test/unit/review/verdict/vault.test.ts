@@ -83,7 +83,7 @@ describe('an ACL policy', () => {
     [{ 'kv/a': 'read' }, { 'kv/a': 'read update' }, ['QRV-IAM-BROADENED']],
     [{ 'kv/a': 'read' }, { 'kv/+': 'read' }, ['QRV-IAM-BROADENED']],
     [{ 'kv/+': 'read' }, { 'kv/*': 'read' }, ['QRV-IAM-BROADENED']],
-    [{ 'kv/*': 'read update' }, { 'kv/a/+/b': 'read' }, []],
+    [{ 'kv/*': 'read update' }, { 'kv/a/+/b': 'read' }, ['QRV-ACCESS-NARROWED']],
     [{ 'kv/*': 'read update', 'kv/prod/*': 'read' }, { 'kv/*': 'read update' }, ['QRV-IAM-BROADENED']],
     [{ 'kv/prod/*': 'deny' }, { 'kv/prod/a': 'deny' }, ['QRV-IAM-DENY-REMOVED']],
     [{ 'kv/a': 'read' }, { 'kv/a': 'read', 'sys/policies/acl/*': 'update' }, ['QRV-IAM-WILDCARD']],
@@ -99,7 +99,8 @@ describe('an ACL policy', () => {
   });
 
   it('is never passed unread', () => {
-    expect(changed('', 'path "kv/*" { policy = "write" }')).toEqual(['QRV-VALUE-UNKNOWN']);
+    expect(changed('', 'path "kv/*" { policy = "write" }')).toEqual(['QRV-IAM-BROADENED']);
+    expect(changed('', 'path "kv/*" {')).toEqual(['QRV-VALUE-UNKNOWN']);
     expect(found(create('vault_generic_endpoint.a', { path: 'auth/userpass/users/a' }))).toEqual(['QRV-VALUE-UNKNOWN']);
   });
 });

@@ -1,0 +1,190 @@
+// Options of cloud platforms that only show in resources of the cloud's provider, which Quorate gives fixed names.
+import type { ResourceChange } from '../plan/format.js';
+import { filled } from '../semantic/filled.js';
+import { field } from '../value/json.js';
+import { valuesAt } from '../verdict/security/settings.js';
+import {
+  always,
+  breaks,
+  direction,
+  type Effect,
+  entries,
+  type Group,
+  type Judge,
+  listOf,
+  networks,
+  otherCode,
+  presence,
+  type Row,
+  textOf,
+  unprotected,
+} from './row.js';
+import { SEED, SMALLER } from './table.js';
+
+interface CloudOption {
+  /** Matches `type.name`. */
+  readonly resources: RegExp;
+  /** The option's value, from the values of all these resources. */
+  readonly read: (objects: readonly unknown[]) => unknown;
+  readonly row: Row;
+}
+
+const all = (path: string) => (objects: readonly unknown[]) =>
+  [...new Set(objects.flatMap((one) => valuesAt(one, path.split('.')).flat()))].filter(Boolean);
+const first = (path: string) => (objects: readonly unknown[]) => all(path)(objects)[0];
+const exists = (objects: readonly unknown[]) => objects.length > 0 || null;
+const volume = (name: string, row: Row): CloudOption => ({
+  resources: /^aws_launch_template\.machines$/,
+  read: first(`block_device_mappings.ebs.${name}`),
+  row,
+});
+const widened = (reason: string): Effect => ({ code: 'QRV-NET-WIDENED', reason });
+const CUT_OFF = breaks('logins and secrets engines that need a removed service fail');
+const DESTINATION = ['cidr_ipv4', 'from_port', 'destination_address_prefix', 'destination_port_range'];
+const OTHER_SYSTEM = otherCode('the nodes boot another system');
+
+/** The state has the image that a family led to, so that of a family only the project can be compared. */
+const bootImage: Judge = ({ before, after }) => {
+  const [had, has] = [before, after].map((image) => /projects\/([^/]+)\/global\/images\/([^/]+)/.exec(textOf(image)));
+  return had && has && (had[1] !== has[1] || (has[2] !== 'family' && had[2] !== has[2])) ? [OTHER_SYSTEM] : null;
+};
+
+const OPTIONS: Readonly<Record<string, CloudOption>> = {
+  access: { resources: /^terraform_data\.birth$/, read: first('input.access'), row: SEED.access },
+  'volume.size': volume('volume_size', { judge: direction({ down: SMALLER }) }),
+  'volume.iops': volume('iops', { judge: direction({ down: SMALLER }) }),
+  'volume.throughput': volume('throughput', { judge: direction({ down: SMALLER }) }),
+  reach: {
+    resources: /^(aws_vpc_security_group_egress|azurerm_network_security)_rule\.reach_\d+$/,
+    read: (rules) =>
+      rules.map((rule) =>
+        DESTINATION.flatMap((name) => field(rule, name) ?? [])
+          .map(textOf)
+          .join(':'),
+      ),
+    row: { judge: entries({ added: widened('engines reach more services'), removed: CUT_OFF }) },
+  },
+  endpoints: {
+    resources: /^aws_vpc_endpoint\./,
+    read: all('service_name'),
+    row: { name: 'platform.furtherEndpoints', format: 'hidden', judge: entries({ removed: CUT_OFF }) },
+  },
+  publicBalancer: {
+    resources: /^aws_vpc_security_group_ingress_rule\.public_\d+$/,
+    read: all('cidr_ipv4'),
+    row: {
+      judge: networks({
+        wider: { code: 'QRV-PUBLIC-ADDRESS', reason: 'these networks reach the cluster over the internet' },
+        narrower: breaks('clients in the former networks cannot connect'),
+      }),
+    },
+  },
+  alarmTopicArn: {
+    resources: /^aws_cloudwatch_metric_alarm\./,
+    read: all('alarm_actions'),
+    row: {
+      judge: entries({ removed: { code: 'QRV-MONITORING-OFF', reason: 'the former topic gets no more alarms' } }),
+    },
+  },
+  sealReplicaRegion: {
+    resources: /^aws_kms_replica_key\./,
+    read: exists,
+    row: {
+      format: 'hidden',
+      judge: presence({ removed: unprotected('snapshots cannot be opened while the region is down') }),
+    },
+  },
+  snapshotCopies: {
+    resources: /^aws_s3_bucket_replication_configuration\.snapshots$/,
+    read: all('rule.destination.bucket'),
+    row: {
+      judge: ({ after }) => [
+        listOf(after).length > 0
+          ? { code: 'QRV-DESTINATION-CHANGED', reason: 'another account gets every snapshot' }
+          : { related: ['QRV-PROTECTION-OFF'] },
+      ],
+    },
+  },
+  snapshotLockDays: {
+    resources: /^aws_s3_bucket_object_lock_configuration\.snapshots$/,
+    read: first('rule.default_retention.days'),
+    row: {
+      default: 0,
+      judge: direction({
+        up: { irreversible: 'nobody can delete a locked copy' },
+        down: { related: ['QRV-PROTECTION-OFF'] },
+      }),
+    },
+  },
+  storageLock: {
+    resources: /^quorate_storage_lock\./,
+    read: exists,
+    row: {
+      name: 'platform.snapshotLockDays',
+      format: 'hidden',
+      judge: presence({ added: { irreversible: 'the lock cannot be removed' } }),
+    },
+  },
+  auditDays: {
+    resources: /^aws_s3_bucket_lifecycle_configuration\.audit$/,
+    read: first('rule.expiration.days'),
+    row: {
+      default: 0,
+      judge: direction({ down: { related: ['QRV-DATA-DESTROYED'], irreversible: 'older audit logs are deleted' } }),
+    },
+  },
+  permissionsBoundary: {
+    resources: /^aws_iam_role\./,
+    read: all('permissions_boundary'),
+    row: { judge: entries({ removed: { related: ['QRV-GUARD-REMOVED'] } }) },
+  },
+  diskSize: {
+    resources: /^azurerm_linux_virtual_machine\./,
+    read: first('os_disk.disk_size_gb'),
+    row: { judge: direction({ down: SMALLER }) },
+  },
+  image: {
+    resources: /^azurerm_linux_virtual_machine\./,
+    read: first('source_image_id'),
+    row: { judge: always(OTHER_SYSTEM) },
+  },
+  bootImage: {
+    resources: /^google_compute_instance\./,
+    read: first('boot_disk.initialize_params.image'),
+    row: { name: 'platform.image', judge: bootImage },
+  },
+  peers: {
+    resources: /^(azurerm_virtual|google_compute)_network_peering\.to_/,
+    read: all('name'),
+    row: {
+      judge: entries({
+        added: widened('another network is connected'),
+        removed: breaks('clients in a removed network cannot connect'),
+      }),
+    },
+  },
+};
+
+export const CLOUD: Group = {
+  fields: Object.fromEntries(Object.entries(OPTIONS).map(([name, { row }]) => [name, row])),
+};
+
+/** These options before and after the apply, as if they were the attributes of one resource. */
+export function cloudOptions(changes: readonly ResourceChange[]): { before: unknown; after: unknown } {
+  const side = (valuesOf: (raw: ResourceChange) => unknown) =>
+    Object.fromEntries(
+      Object.entries(OPTIONS).map(([name, { resources, read }]) => [
+        name,
+        read(
+          changes
+            .filter((raw) => resources.test(`${raw.type}.${raw.name}`))
+            .map(valuesOf)
+            .filter(Boolean),
+        ),
+      ]),
+    );
+  return {
+    before: side(({ change }) => change.before),
+    after: side(({ change }) => change.after && filled(change.after, change.after_unknown)),
+  };
+}

@@ -1,0 +1,116 @@
+// Rows for the seal and for custody.
+import type { quorateCluster, StateOf } from '../../schema/resources/index.js';
+import { field } from '../value/json.js';
+import {
+  always,
+  DERIVED,
+  direction,
+  type Effect,
+  entries,
+  type Judge,
+  type Leaf,
+  listOf,
+  type Rows,
+  textOf,
+  weaker,
+} from './row.js';
+
+type Cluster = StateOf<(typeof quorateCluster)['attributes']>;
+
+const changed = (reason: string): Effect => ({ code: 'QRV-SEAL-CHANGED', reason });
+const OTHER_KEY = changed('nodes stay sealed unless this leads to the same key');
+const KEY: Leaf = { judge: always(OTHER_KEY) };
+
+const migration: Judge = ({ before, after }) => {
+  const [from, to] = [before, after].map((seal) => textOf(field(seal, 'type')));
+  if (from === to) return null;
+  const effect = {
+    summary: `seal: ${from} → ${to}`,
+    ...changed('the root key is migrated, and older snapshots still need the former seal'),
+  };
+  if (to === 'static') return [effect, weaker('the key is stored on the disk of every node')];
+  if (to !== 'shamir') return [effect];
+  return [
+    effect,
+    {
+      code: 'QRV-MANUAL-UNSEAL',
+      reason: 'people must unseal after every restart',
+      clients: 'a restarted node serves nobody until people unseal it',
+    },
+  ];
+};
+
+const sealOption: Judge = ({ key, before, after, resource }) => {
+  const [had, has] = [resource.before, resource.after].map((values) =>
+    ['seal', 'options', 'wrap'].reduce(field, values),
+  );
+  if (key === 'wrap') {
+    const summary = `seal: hardware ${textOf(before ?? 'none')} → ${textOf(after ?? 'none')}`;
+    if (after === null)
+      return [{ summary, code: 'QRV-MANUAL-UNSEAL', reason: 'people must unseal once all nodes were down' }];
+    return [{ summary, ...changed('a server unseals by itself with this hardware') }];
+  }
+  if (had !== has) return null;
+  // Rotations: the deploy keeps the former static key, and checks that the credentials are stored.
+  if (key === 'key_id' && field(field(resource.after, 'seal'), 'type') === 'static') return [];
+  return key === 'credentials_id' && before !== null && after !== null ? [] : [OTHER_KEY];
+};
+
+const SEAL: Rows<Cluster['seal']> = {
+  type: DERIVED,
+  address: KEY,
+  key_name: KEY,
+  mount_path: KEY,
+  region: KEY,
+  kms_key_id: KEY,
+  options: { name: 'seal', each: { format: 'hidden', judge: sealOption } },
+};
+
+const holders = (reason: string): Effect => ({
+  code: 'QRV-KEY-POLICY',
+  reason,
+  detail: 'the current shares stay valid until `quorate keys rekey`',
+});
+const FEWER_SPARE = holders('fewer shares can be lost');
+
+export const KEYS: Rows<Pick<Cluster, 'seal' | 'former_seal' | 'custody'>> = {
+  seal: { whole: migration, fields: SEAL },
+  former_seal: {
+    name: 'seal.after',
+    whole: ({ before, resource }) => {
+      const isBack = field(before, 'type') === field(field(resource.after, 'seal'), 'type');
+      return before === null || isBack
+        ? []
+        : [{ code: 'QRV-PROTECTION-OFF', reason: 'snapshots from before the migration need the former seal' }];
+    },
+    fields: SEAL,
+  },
+  custody: {
+    whole: ({ before, after }) => {
+      const [from, to] = [before, after].map((custody) => textOf(field(custody, 'type')));
+      if (from === to) return null;
+      const reason =
+        to === 'lab'
+          ? 'whoever reads the store gets an administrator’s login, and every new share'
+          : 'people get the shares';
+      return [{ summary: `custody: ${from} → ${to}`, ...holders(reason) }];
+    },
+    fields: {
+      type: DERIVED,
+      shares: {
+        judge: (one) =>
+          listOf(field(field(one.resource.after, 'custody'), 'recipients')).length > 0
+            ? null
+            : direction({ down: FEWER_SPARE })(one),
+      },
+      threshold: { judge: direction({ up: FEWER_SPARE, down: holders('fewer people can generate a root token') }) },
+      recipients: {
+        format: 'hidden',
+        judge: entries({
+          added: holders('a new PGP key gets a share'),
+          removed: holders('a holder gets no new share'),
+        }),
+      },
+    },
+  },
+};

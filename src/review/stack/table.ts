@@ -1,0 +1,195 @@
+// What a change of each attribute of Quorate's resources means. A resource or attribute without a row does not compile.
+import { DEFAULT_LIMITS, type IdentitySeed } from '../../schema/index.js';
+import type * as resources from '../../schema/resources/index.js';
+import { field } from '../value/json.js';
+import { CLUSTER } from './cluster.js';
+import { ARCHITECTURE, IMAGE } from './image.js';
+import {
+  always,
+  block,
+  breaks,
+  DERIVED,
+  derived,
+  direction,
+  type Effect,
+  type Group,
+  HARMLESS,
+  type Leaf,
+  listOf,
+  networks,
+  otherCode,
+  presence,
+  type Rows,
+  textOf,
+  unjudged,
+  unprotected,
+  weaker,
+} from './row.js';
+
+type Exported = typeof resources;
+type Table = {
+  readonly [Name in keyof Exported as Exported[Name] extends { attributes: unknown }
+    ? Name
+    : never]: Exported[Name] extends { attributes: infer A extends resources.Attributes }
+    ? Rows<resources.StateOf<A>>
+    : never;
+};
+
+const admitted = (name: string, narrower: Effect): Leaf => ({
+  name: `platform.${name}`,
+  judge: networks({ wider: { code: 'QRV-NET-WIDENED', reason: 'more addresses reach the nodes' }, narrower }),
+});
+
+/** What machines are told when they boot. */
+export const SEED: Rows<IdentitySeed> = {
+  ...derived('environment', 'role', 'slot', 'image', 'services', 'account', 'azure', 'google', 'balancer'),
+  access: {
+    fields: {
+      operator_key: DERIVED,
+      balancers: admitted('clients', breaks('clients outside these networks cannot connect')),
+      operators: admitted('operators', {
+        code: 'QRV-ACCESS-LOST',
+        reason: 'operators outside these networks are locked out',
+      }),
+      members: admitted('members', { code: 'QRV-ACCESS-LOST', reason: 'nodes outside these networks may be cut off' }),
+    },
+  },
+  virtual_ip: {
+    name: 'platform.entry.virtualIp',
+    whole: block({ removed: breaks('no node holds the address any more') }),
+    fields: { ...derived('address', 'port', 'node_port'), router_id: HARMLESS },
+  },
+};
+const SEED_TEXT: Group = { name: 'platform', decode: JSON.parse, fields: SEED };
+
+const RUNS = otherCode('the command runs with the credentials of whoever plans or deploys');
+const MOVED = unjudged('the cluster moves, and its keys and storage may not');
+const LOCATION: Leaf = { judge: presence({ changed: MOVED }) };
+export const SMALLER: Effect = { code: 'QRV-CAPACITY', reason: 'the cluster’s data and load may no longer fit' };
+
+const zones: Leaf = {
+  name: 'platform.zones',
+  // In a cloud the zone of a new machine may be unknown until the apply, so that the quorum's rules miss this.
+  judge: ({ before, after, resource }) => {
+    const needed = Math.min(3, new Set(listOf(before)).size, listOf(field(resource.after, 'slots')).length);
+    return new Set(listOf(after)).size < needed
+      ? [{ code: 'QRV-QUORUM-ZONE', reason: 'losing one zone would lose quorum' }]
+      : [];
+  },
+};
+
+const hostKey: Leaf = {
+  format: 'hidden',
+  judge: ({ before, after, resource }) =>
+    before === null ||
+    textOf(before).split(' ')[1] === textOf(after).split(' ')[1] ||
+    field(resource.before, 'host') !== field(resource.after, 'host')
+      ? []
+      : [weaker('another server is trusted under this address')],
+};
+
+export const TABLE: Table = {
+  quorateCluster: CLUSTER,
+  quorateImage: IMAGE,
+  quorateMachine: {
+    ...derived('environment', 'role', 'slot', 'zone', 'image', 'id', 'address', 'status'),
+    limits: {
+      name: 'platform.limits',
+      fields: {
+        memory: { default: DEFAULT_LIMITS.memory, judge: direction({ down: SMALLER }) },
+        cpus: { default: DEFAULT_LIMITS.cpus, judge: direction({ down: SMALLER }) },
+      },
+    },
+  },
+  quorateHostedMachine: {
+    ...derived('environment', 'slot', 'zone', 'image', 'bake', 'architecture', 'host', 'id', 'address', 'status'),
+    seed: SEED_TEXT,
+    login: { name: 'hosts', fields: { user: HARMLESS, port: HARMLESS, identity_file: HARMLESS, host_key: hostKey } },
+    node_addresses: { ...HARMLESS, name: 'hosts.nodeAddresses' },
+    gateway: { name: 'hosts.gateway', judge: always(unjudged('the node’s traffic takes another route')) },
+  },
+  quorateStockMachine: {
+    ...derived('environment', 'generation', 'server_id', 'address', 'slot', 'zone', 'image', 'architecture'),
+    ...derived('packages', 'provision', 'id'),
+    identity: SEED_TEXT,
+  },
+  quorateOperator: {
+    ...derived('environment', 'id', 'public_key'),
+    site: {
+      name: 'platform',
+      fields: {
+        ...derived('zones', 'services'),
+        type: LOCATION,
+        region: LOCATION,
+        subscription: LOCATION,
+        resource_group: LOCATION,
+        project: LOCATION,
+        instance_connect: {
+          whole: block({
+            added: { code: 'QRV-NET-WIDENED', reason: 'an IAM permission is enough to reach the nodes’ SSH port' },
+            removed: { code: 'QRV-ACCESS-LOST', reason: 'operators without a route to the nodes are locked out' },
+          }),
+          fields: derived('id', 'dns_name'),
+        },
+        state_command: {
+          format: 'hidden',
+          judge: presence({
+            added: RUNS,
+            changed: RUNS,
+            removed: { code: 'QRV-CHECK-REMOVED', reason: 'stopped servers are no longer replaced' },
+          }),
+        },
+        console_command: {
+          format: 'hidden',
+          judge: presence({
+            added: RUNS,
+            changed: RUNS,
+            removed: weaker('host keys are no longer verified on the console'),
+          }),
+        },
+      },
+    },
+  },
+  quoratePreflight: {
+    ...derived('environment', 'region', 'site', 'image', 'base_image_id', 'slots', 'subnet_ids', 'interfaces'),
+    ...derived('seal_key', 'names', 'disk', 'id', 'refused'),
+    zones,
+    architecture: ARCHITECTURE,
+    instance_type: { ...HARMLESS, name: 'platform.instanceType' },
+    own_network: {
+      name: 'platform.network',
+      format: 'hidden',
+      judge: always(breaks('the cluster moves to another network')),
+    },
+    tags: { ...HARMLESS, name: 'platform.tags' },
+    disk_size: {
+      name: 'platform.diskSize',
+      judge: (one) => (one.before === null ? null : direction({ down: SMALLER })(one)),
+    },
+  },
+  quorateLoadBalancer: {
+    ...derived('environment', 'port', 'named', 'id', 'status', 'address'),
+    bind_address: { name: 'platform.balancerAddress', judge: always(breaks('every client of the old address fails')) },
+  },
+  quorateStorageLock: {
+    ...derived('environment', 'site', 'container', 'id'),
+    days: {
+      name: 'platform.snapshotLockDays',
+      judge: direction({
+        up: { irreversible: 'the lock cannot be shortened' },
+        down: unprotected('copies can be deleted sooner'),
+      }),
+    },
+  },
+  quorateGeneration: {
+    ...derived('environment', 'slot', 'zone', 'image', 'settings', 'resources'),
+    ...derived('id', 'name', 'user_data', 'ssh_key', 'status'),
+  },
+  quorateMember: {
+    ...derived('environment', 'machine_id', 'address', 'slot', 'zone', 'image', 'engine_version', 'cluster_name'),
+    ...derived('balancer_address', 'names', 'id', 'enrolled'),
+  },
+  quorateAttachment: derived('environment', 'load_balancer_id', 'machine_id', 'address', 'id'),
+  quorateSeal: derived('environment', 'kind', 'image', 'id', 'status', 'address', 'key_name', 'mount_path'),
+  quorateSlots: derived('environment', 'hosts', 'id', 'by_address'),
+};

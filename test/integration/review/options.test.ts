@@ -1,0 +1,97 @@
+import { readFileSync } from 'node:fs';
+import { afterAll, expect, test } from 'vitest';
+import { Engine } from '../../../src/constructs/index.js';
+import { fleetsOf } from '../../../src/review/fleet/index.js';
+import { reviewPlan } from '../../../src/review/index.js';
+import { CLOUD } from '../../../src/review/stack/cloud.js';
+import { camelCase } from '../../../src/review/stack/compare.js';
+import { editsOf } from '../../../src/review/stack/edits.js';
+import { DERIVED, type Row } from '../../../src/review/stack/row.js';
+import { TABLE } from '../../../src/review/stack/table.js';
+import { assetsInto, replaceAssets } from '../../support/image/assets.js';
+import { CLUSTER_EDITS } from '../../support/review/cluster-edits.js';
+import { PLATFORM_EDITS } from '../../support/review/platform-edits.js';
+import { planBetween, type Resources, resourcesOf } from '../../support/review/stack-plans.js';
+import { assets, removeAssets } from '../../support/stacks/synth.js';
+
+const folder = Object.assign(replaceAssets(), {
+  assets: assetsInto(assets(), {
+    'provider.mjs': 'the provider',
+    'engines/lock.json': readFileSync('engines/lock.json', 'utf8'),
+  }),
+});
+afterAll(() => removeAssets(folder.assets));
+
+const stacks = new Map<object, Resources>();
+
+/** Many cases start from the same stack. */
+function synthesized(props: object): Resources {
+  const resources = stacks.get(props) ?? resourcesOf(folder.assets, props);
+  stacks.set(props, resources);
+  return resources;
+}
+
+const walked: { option: string; row: Row }[] = [];
+
+/** The findings of an option that must be among the edits. */
+function judged(option: string, before: Resources, after: Resources): string {
+  const plan = planBetween(before, after);
+  walked.push(...fleetsOf(plan).flatMap((fleet) => editsOf(plan, fleet)));
+  const { quorum, findings } = reviewPlan(plan);
+  const changes = quorum.flatMap(({ stack_changes = [] }) => stack_changes);
+  expect(changes.map((one) => one.option)).toContain(option);
+  const codes = [...new Set(changes.flatMap((one) => (one.option === option ? one.findings : [])))];
+  expect(findings.map(({ code }) => code)).toEqual(expect.arrayContaining(codes));
+  return codes.join(' ').replaceAll('QRV-', '');
+}
+
+test.each([...CLUSTER_EDITS, ...PLATFORM_EDITS])(
+  '%s is judged in both directions (%#)',
+  (option, one, other, forth, back) => {
+    const [first, second] = [synthesized(one), synthesized(other)];
+    expect([judged(option, first, second), judged(option, second, first)]).toEqual([forth, back]);
+  },
+);
+
+test('another id of the construct breaks clients', () => {
+  const first = resourcesOf(folder.assets, {});
+  const second = resourcesOf(folder.assets, {}, 'secrets');
+  expect([judged('name', first, second), judged('name', second, first)]).toEqual(['CLIENTS-BREAK', 'CLIENTS-BREAK']);
+});
+
+test('these edits reach every row of the table', () => {
+  const missed = (row: Row, path: string, key = ''): string[] => {
+    if (row === DERIVED) return [];
+    // Options share rows, so the name counts as well.
+    const isWalked = walked.some((one) => one.row === row && one.option.endsWith(row.name ?? camelCase(key)));
+    if ('judge' in row) return isWalked ? [] : [path];
+    return [
+      ...(row.whole && !isWalked ? [path] : []),
+      ...(row.each ? missed(row.each, `${path}.*`) : []),
+      ...Object.entries(row.fields ?? {}).flatMap(([name, inner]) => missed(inner, `${path}.${name}`, name)),
+    ];
+  };
+  expect(missed({ fields: { port: { judge: () => [] } } }, 'new')).toEqual(['new.port']);
+  expect([
+    ...missed(CLOUD, 'cloud'),
+    ...Object.entries(TABLE).flatMap(([name, fields]) => missed({ fields }, name)),
+  ]).toEqual([]);
+});
+
+test('writing a default, another order or another format is no edit', () => {
+  const first = {
+    names: ['a.example', 'b.example'],
+    engine: Engine.openbao('2.7.2', { configuration: 'a = 1', proxyProtocol: { from: ['10.0.0.0/23'] } }),
+  };
+  const second = {
+    names: ['b.example', 'a.example'],
+    standbyReads: false,
+    engine: Engine.openbao('2.7.2', {
+      tlsMinVersion: 'tls12',
+      configuration: { a: 1 },
+      proxyProtocol: { from: ['10.0.1.0/24', '10.0.0.0/24'] },
+    }),
+  };
+  const plan = planBetween(resourcesOf(folder.assets, first), resourcesOf(folder.assets, second));
+  expect(reviewPlan(plan).quorum[0]?.stack_changes).toEqual([]);
+});

@@ -1,0 +1,187 @@
+import { DataResource } from 'cdktf';
+import {
+  type AwsPlatformProps,
+  Custody,
+  Engine,
+  Entry,
+  Platform,
+  Seal,
+  Snapshots,
+} from '../../../src/constructs/index.js';
+import { RECIPIENTS } from '../stacks/synth.js';
+import { BREAK, type Case, CODE, casesOf, hostKey, MOVED, OFF, UNKNOWN, WEAKER } from './cluster-edits.js';
+
+const [WIDER, LOST] = ['NET-WIDENED', 'ACCESS-LOST'] as const;
+const operators = ['10.1.0.0/24'];
+const entry = Entry.virtualIp('10.0.0.10');
+const inCloud = {
+  engine: Engine.vault('1.21.4'),
+  custody: Custody.pgp({ recipients: RECIPIENTS, threshold: 2 }),
+  snapshots: Snapshots.every('1h'),
+};
+const vpc = {
+  vpcId: 'vpc-1',
+  cidr: '10.0.0.0/16',
+  subnetIds: ['subnet-1', 'subnet-2', 'subnet-3'],
+  subnetCidrs: ['10.0.0.0/24', '10.0.1.0/24', '10.0.2.0/24'],
+  routeTableIds: ['rtb-1'],
+};
+const subscription = (digit: string) => [8, 4, 4, 4, 12].map((length) => digit.repeat(length)).join('-');
+const hub = (name: string) =>
+  `/subscriptions/${subscription('1')}/resourceGroups/hub/providers/Microsoft.Network/virtualNetworks/${name}`;
+
+export const onAws = (props: Partial<AwsPlatformProps>) => ({
+  ...inCloud,
+  platform: Platform.aws({ region: 'eu-west-1', operators, breakGlassRole: 'break-glass', builder: {}, ...props }),
+});
+
+const onHosts = (first: object, props: object) => ({
+  platform: Platform.hosts(
+    [1, 2, 3].map((n) => ({ address: `10.0.0.${n}`, nodeAddresses: [`10.0.1.${n}`], ...(n === 1 && first) })),
+    { entry, ...props },
+  ),
+});
+
+export const PLATFORM_EDITS: readonly Case[] = [
+  ...casesOf(
+    (props: object) => ({ platform: Platform.local({ machines: 'nspawn', architecture: 'amd64', ...props }) }),
+    [
+      ['platform.machines', {}, { machines: 'process' }, WEAKER, ''],
+      ['platform.architecture', {}, { architecture: 'arm64' }, '', ''],
+      ['platform.balancerAddress', {}, { balancerAddress: '127.0.0.9' }, BREAK, BREAK],
+      ['platform.limits.memory', {}, { limits: { memory: 256, cpus: 1 } }, 'CAPACITY', ''],
+      ['platform.limits.cpus', {}, { limits: { memory: 1024, cpus: 2 } }, '', 'CAPACITY'],
+    ],
+  ),
+  ...casesOf(
+    (first: object) => onHosts(first, {}),
+    [
+      ['hosts', {}, { address: '10.0.0.4' }, '', ''],
+      ['hosts.user', {}, { user: 'ops' }, '', ''],
+      ['hosts.port', {}, { port: 2222 }, '', ''],
+      ['hosts.identityFile', {}, { identityFile: 'a' }, '', ''],
+      ['hosts.hostKey', {}, { hostKey: hostKey('A') }, '', WEAKER],
+      ['hosts.nodeAddresses', {}, { nodeAddresses: ['10.0.1.9'] }, '', ''],
+      ['hosts.gateway', {}, { gateway: '10.0.0.254' }, UNKNOWN, UNKNOWN],
+    ],
+  ),
+  ...casesOf(
+    (props: object) => onHosts({}, props),
+    [
+      ['platform.clients', {}, { clients: ['0.0.0.0/0'] }, 'NET-WORLD', BREAK],
+      ['platform.operators', {}, { operators }, LOST, WIDER],
+      ['platform.members', {}, { members: ['10.0.0.0/16'] }, LOST, WIDER],
+      ['address', {}, { entry: Entry.virtualIp('10.0.0.11') }, BREAK, BREAK],
+      ['platform.entry.virtualIp', {}, { entry: Entry.at('10.0.0.10') }, BREAK, ''],
+      ['platform.entry.virtualIp.routerId', {}, { entry: Entry.virtualIp('10.0.0.10', { routerId: 7 }) }, '', ''],
+    ],
+  ),
+  [
+    'seal.kmsKeyId',
+    onAws({}),
+    { ...onAws({}), seal: Seal.awsKms({ keyId: 'a', region: 'eu-west-1' }) },
+    'SEAL-CHANGED',
+    'SEAL-CHANGED',
+  ],
+  ['platform.type', onHosts({}, {}), onAws({}), UNKNOWN, UNKNOWN],
+  ...casesOf(
+    (props: object) => ({
+      platform: Platform.machines({
+        zones: ['a'],
+        entry,
+        machine: (scope) => ({ resource: new DataResource(scope, 'vm', {}), address: '10.0.0.1' }),
+        ...props,
+      }),
+    }),
+    [
+      ['platform.clients', {}, { clients: operators }, BREAK, WIDER],
+      ['platform.stateCommand', {}, { stateCommand: 'state' }, CODE, 'CHECK-REMOVED'],
+      ['platform.consoleCommand', {}, { consoleCommand: 'console' }, CODE, WEAKER],
+    ],
+  ),
+  ...casesOf(onAws, [
+    ['platform.region', {}, { region: 'eu-west-2' }, UNKNOWN, UNKNOWN],
+    ['platform.zones', {}, { zones: ['eu-west-1a'] }, 'QUORUM-ZONE', ''],
+    ['platform.clients', {}, { clients: ['10.0.0.0/8'] }, WIDER, BREAK],
+    ['platform.network', {}, { vpc }, BREAK, BREAK],
+    ['address', {}, { dnsName: 'vault.example' }, BREAK, BREAK],
+    ['platform.instanceType', {}, { instanceType: 'm6i.xlarge' }, '', ''],
+    ['platform.tags', {}, { tags: { team: 'a' } }, '', ''],
+    ['platform.instanceConnect', {}, { instanceConnect: true }, WIDER, LOST],
+    ['platform.volume.size', {}, { volume: { size: 8 } }, 'CAPACITY', ''],
+    ['platform.volume.iops', {}, { volume: { iops: 6000 } }, '', 'CAPACITY'],
+    ['platform.volume.throughput', {}, { volume: { throughput: 250 } }, '', 'CAPACITY'],
+    ['platform.reach', {}, { reach: [{ network: '10.9.0.0/24', port: 5432 }] }, WIDER, BREAK],
+    ['platform.furtherEndpoints', {}, { furtherEndpoints: ['ssm'] }, '', BREAK],
+    [
+      'platform.publicBalancer',
+      { vpc },
+      { vpc, publicBalancer: { subnetIds: vpc.subnetIds, allow: ['203.0.113.0/24'] } },
+      'PUBLIC-ADDRESS',
+      BREAK,
+    ],
+    ['platform.alarmTopicArn', {}, { alarmTopicArn: 'arn:aws:sns:eu-west-1:1:a' }, '', 'MONITORING-OFF'],
+    ['platform.sealReplicaRegion', {}, { sealReplicaRegion: 'eu-west-2' }, '', OFF],
+    [
+      'platform.snapshotCopies',
+      {},
+      { snapshotCopies: { bucketArn: 'arn:aws:s3:::a', account: '1', keyArn: 'a' } },
+      MOVED,
+      OFF,
+    ],
+    ['platform.snapshotLockDays', {}, { snapshotLockDays: 7 }, '', OFF],
+    ['platform.auditDays', { auditDays: 7 }, { auditDays: 90 }, '', 'DATA-DESTROYED'],
+    ['platform.permissionsBoundary', {}, { permissionsBoundary: 'arn:aws:iam::1:policy/a' }, '', 'GUARD-REMOVED'],
+    ['platform.builder.baseImageId', {}, { builder: { baseImageId: 'ami-01234567' } }, CODE, CODE],
+    ['platform.builder.copies', {}, { builder: { copies: ['eu-west-2'] } }, '', ''],
+    ['platform.builder.instanceType', {}, { builder: { instanceType: 'm6i.xlarge' } }, '', ''],
+    ['platform.builder.subnetId', {}, { builder: { subnetId: 'subnet-9' } }, '', ''],
+    ['platform.builder.securityGroupIds', {}, { builder: { securityGroupId: 'sg-9' } }, WEAKER, WEAKER],
+    ['platform.builder.publicAddress', {}, { builder: { publicAddress: true } }, 'PUBLIC-ADDRESS', ''],
+  ]),
+  ...casesOf(
+    (props: object) => ({
+      ...inCloud,
+      platform: Platform.azure({
+        subscription: subscription('1'),
+        region: 'westeurope',
+        operators,
+        peers: [hub('a')],
+        ...props,
+      }),
+    }),
+    [
+      [
+        'platform.subscription',
+        {},
+        { subscription: subscription('2'), peers: [hub('a').replaceAll('1', '2')] },
+        UNKNOWN,
+        UNKNOWN,
+      ],
+      ['platform.resourceGroup', {}, { resourceGroup: 'other' }, UNKNOWN, UNKNOWN],
+      ['platform.reach', {}, { reach: [{ network: '10.9.0.0/24', port: 5432 }] }, WIDER, BREAK],
+      ['platform.diskSize', {}, { diskSize: 64 }, 'CAPACITY', ''],
+      ['platform.image', {}, { image: '/images/own' }, CODE, CODE],
+      ['platform.peers', {}, { peers: [hub('a'), hub('b')] }, WIDER, BREAK],
+      ['platform.snapshotLockDays', {}, { snapshotLockDays: 7 }, '', ''],
+      ['platform.snapshotLockDays', { snapshotLockDays: 7 }, { snapshotLockDays: 9 }, '', OFF],
+    ],
+  ),
+  ...casesOf(
+    (props: object) => ({
+      ...inCloud,
+      platform: Platform.google({
+        project: 'project-a',
+        region: 'europe-west1',
+        operators,
+        peers: ['projects/project-a/global/networks/hub'],
+        ...props,
+      }),
+    }),
+    [
+      ['platform.image', {}, { image: 'projects/project-a/global/images/own' }, CODE, CODE],
+      ['platform.project', {}, { project: 'project-b' }, UNKNOWN, UNKNOWN],
+      ['platform.diskSize', {}, { diskSize: 200 }, '', 'CAPACITY'],
+    ],
+  ),
+];
