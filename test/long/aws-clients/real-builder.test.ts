@@ -27,14 +27,18 @@ describe.runIf(HAS_MACHINES)('a builder that is a real machine', () => {
   let assets = '';
 
   beforeAll(async () => {
-    const emulator = new EC2Client({ region: REGION, endpoint: server.url });
-    const debian = { Name: BASE.name, RootDeviceName: '/dev/xvda', Architecture: 'x86_64' as const };
-    await emulator.send(new RegisterImageCommand(debian));
-    emulator.destroy();
     const { root } = await debianBase(join(CACHE, 'bases'));
     mkdirSync(join(folder, 'machines'));
     region = new EmulatedRegion(server.url, join(folder, 'machines'), root);
     const endpoint = await region.listen();
+    const emulator = new EC2Client({ region: REGION, endpoint });
+    for (const image of [
+      { Name: BASE.name, RootDeviceName: '/dev/xvda', Architecture: 'x86_64' },
+      { Name: 'for-arm', RootDeviceName: '/dev/xvda', Architecture: 'arm64' },
+      { Name: 'other-root', RootDeviceName: '/dev/sda1', Architecture: 'x86_64' },
+    ] as const)
+      await emulator.send(new RegisterImageCommand(image));
+    emulator.destroy();
     ec2 = await openEc2({ region: REGION, endpoint });
     there = await openEc2({ region: 'eu-central-1', endpoint });
     writeFileSync(join(folder, 'engine'), ENGINE);
@@ -62,6 +66,15 @@ describe.runIf(HAS_MACHINES)('a builder that is a real machine', () => {
       ...change,
     });
 
+  it.each([
+    ['for-arm', 'expected the architecture x86_64, received arm64'],
+    ['other-root', '/dev/sda1'],
+  ])('is not started from the AMI %s', async (name, reason) => {
+    const base = { id: (await ec2.imageNamed(name, BASE.owner))?.id ?? '' };
+    await expect(bake({ base })).rejects.toThrow(reason);
+    expect(region.machines.size).toBe(0);
+  });
+
   it('leaves nothing when a deploy is interrupted, also from an AMI of the user’s own', async () => {
     const caller = new AbortController();
     const progress = (line: string) => {
@@ -83,7 +96,7 @@ describe.runIf(HAS_MACHINES)('a builder that is a real machine', () => {
     expect(region.machines.size).toBe(0);
     expect(await ec2.imagesTagged({ 'quorate:image': digest })).toEqual([expect.objectContaining({ id: imageId })]);
     expect(await there.imagesTagged({ 'quorate:image': digest })).toEqual([
-      expect.objectContaining({ id: copies['eu-central-1'] }),
+      expect.objectContaining({ id: copies['eu-central-1'], architecture: 'x86_64' }),
     ]);
     expect(await bake({ copies: [there] })).toEqual({ imageId, digest, copies, baked: false });
     expect(region.found).toHaveLength(1);

@@ -14,6 +14,12 @@ interface Real {
   readonly hostKey: string;
 }
 
+/** What the emulator forgets of an image. Instances, their images and copies inherit it. */
+interface Traits {
+  readonly architecture: string;
+  readonly rootDevice: string;
+}
+
 type Pass = (question: Question) => Promise<Answer>;
 
 /**
@@ -27,6 +33,8 @@ export class EmulatedRegion {
   /** What each builder's disk still had that must not be in an image, at the time when the image was created. */
   readonly found: string[][] = [];
   readonly #launched = new Map<string, { readonly data: string; readonly answer: Answer }>();
+  /** By the id of an image, or of an instance that was started from one. */
+  readonly #traits = new Map<string, Traits | undefined>();
   readonly #names = new ImageNames();
   readonly #front: Trouble;
 
@@ -63,11 +71,19 @@ export class EmulatedRegion {
         return await pass(question);
       case 'CreateImage':
         this.found.push(await findings(this.machines.get(id)?.builder.root ?? ''));
-        return (await this.#names.make(question, pass)).answer;
+        return this.#note((await this.#names.make(question, pass)).answer, this.#traits.get(id));
+      case 'RegisterImage':
+        return this.#note(await pass(question), {
+          architecture: asked.get('Architecture') ?? 'i386',
+          rootDevice: asked.get('RootDeviceName') ?? '',
+        });
       case 'DescribeImages':
-        return asRegistered(await pass(question));
+        return this.#described(await pass(question));
       case 'CopyImage':
-        return (await this.#names.make(question, pass)).answer;
+        return this.#note(
+          (await this.#names.make(question, pass)).answer,
+          this.#traits.get(asked.get('SourceImageId') ?? ''),
+        );
       default:
         return await pass(question);
     }
@@ -89,8 +105,27 @@ export class EmulatedRegion {
     const answer = await pass({ ...question, body: Buffer.from(asked.toString()) });
     const id = /<instanceId>(i-[0-9a-f]+)</.exec(answer.body.toString())?.[1] ?? '';
     this.machines.set(id, { home, builder, hostKey: hostKey.publicKey });
+    this.#traits.set(id, this.#traits.get(asked.get('ImageId') ?? ''));
     this.#launched.set(token, { data, answer });
     return answer;
+  }
+
+  #note(answer: Answer, traits: Traits | undefined): Answer {
+    const [, image] = /<imageId>([^<]+)/.exec(answer.body.toString()) ?? [];
+    if (image) this.#traits.set(image, traits);
+    return answer;
+  }
+
+  #described({ body, status }: Answer): Answer {
+    const described = body
+      .toString()
+      .replace(/<(architecture|rootDeviceName)(\s*\/>|>[^<]*<\/\1>)/g, '')
+      .replace(/<imageId>([^<]+)<\/imageId>/g, (element, image: string) => {
+        const traits = this.#traits.get(image);
+        if (traits === undefined) return element;
+        return `${element}<architecture>${traits.architecture}</architecture><rootDeviceName>${traits.rootDevice}</rootDeviceName>`;
+      });
+    return { ...xml(described), status };
   }
 
   #console(id: string): string {
@@ -104,15 +139,6 @@ export class EmulatedRegion {
     this.machines.delete(id);
     if (machine) await nspawnBuilders.remove(machine.home);
   }
-}
-
-/** The emulator ignores the architecture and root device of `RegisterImage`. All images here have those of Debian's. */
-function asRegistered({ body, status }: Answer): Answer {
-  const described = body
-    .toString()
-    .replace(/<architecture\s*\/>|<architecture>[^<]*<\/architecture>/g, '')
-    .replace(/<rootDeviceName>[^<]*/g, '<architecture>x86_64</architecture><rootDeviceName>/dev/xvda');
-  return { ...xml(described), status };
 }
 
 function xml(body: string): Answer {
