@@ -10,7 +10,7 @@ import { deployResult, journalOf, type Scenario } from './scenario.js';
 const PROCESSES = "systemctl show -P MainPID 'quorate-*-agent.service' 'quorate-*-engine.service' | grep . | sort";
 /** The files of all nodes, without those that a running node writes by itself. */
 const FILES = `cd /var/lib/quorate-services
-find . -type d \\( -name data -o -name logs -o -name snapshots \\) -prune -o -type f -printf '%p %s %T@\\n' | sort`;
+find . -type d \\( -name data -o -name logs -o -name snapshots \\) -prune -o -type f ! -name '*disk-check*' -printf '%p %s %T@\\n' | sort`;
 const RECORDS = `cd ${TEAM_DIRECTORY}
 find state/terraform.tfstate store/cluster store/custody store/machines -type f -exec sha256sum {} + | sort -k 2`;
 
