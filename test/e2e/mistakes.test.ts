@@ -72,7 +72,9 @@ describe('ordinary mistakes with a cluster on the local host', () => {
     });
   });
 
-  test.each(seeds(1))('the random mistakes of seed %d cost nothing', (seed) => playSequence(site, seed));
+  test.each(seeds(1))('the random mistakes of seed %d cost nothing', async (seed) => {
+    await playSequence(site, seed);
+  });
 
   test.runIf(EVERYTHING)('a store and a state from before all of its machines lead to no restore', async () => {
     for (const part of ['store', 'state'] as const) await site.backUp(part, OLD);

@@ -109,7 +109,9 @@ for (const kind of ['machines', 'hosts'] as const) {
       await harmless(site, 'state aged', async () => expectRefused(await site.deploy(), 'QRT-STATE-OUTDATED'));
     });
 
-    test.each(seeds(2))('the random mistakes of seed %d cost nothing', (seed) => playSequence(site, seed));
+    test.each(seeds(2))('the random mistakes of seed %d cost nothing', async (seed) => {
+      await playSequence(site, seed);
+    });
 
     test.each(['state aged', 'state lost'] as const)(
       '--rebuild-state moves it to new machines: %s',
