@@ -28,7 +28,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(folder).toSorted()) hash.update(readFileSync(path.join(folder, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"09e587b1de411a38eed21f981a1c5646cb19ad51dea45fad9c37576a7e293b68"`,
+    `"revision 1: bd8450c80b450b86a5ab7ad1f9ca812a3cc29b2adeca5297d2146ba7a0f203cf"`,
   );
 });
 

@@ -95,7 +95,7 @@ async function findOnPath({
     throw new SourceUnavailable(
       'QRT-ENGINE-UNAVAILABLE',
       `a ${name} on PATH cannot be verified: the vendor signs only the archive, and this version of Quorate does not know the binary`,
-      `Without a network, run \`npx quorate engine export ${releaseName(entry)} --out FILE\` on another host, and import that file here.`,
+      `You can also run \`npx quorate engine export ${releaseName(entry)} --out FILE\` on another host, and import that file here.`,
     );
   }
   const found = await findPrograms(name, env);

@@ -13,7 +13,12 @@ describe('a member whose engine ends whenever it is started', () => {
 
   test('gets its new configuration, if there is one, before anything waits for it', () => {
     expect(decided(desired(IDS), outdated)).toBe('configure b-1');
-    expect(decided(desired(IDS, { seal: 'shamir', unattendedUnseal: true }), outdated)).toBe('configure b-1');
+    const shamir = desired(IDS, { seal: 'shamir', formerSeal: 'transit', unattendedUnseal: true });
+    expect(decided(shamir, outdated)).toBe('configure b-1');
+  });
+
+  test('does not get the configuration of a stack that is refused', () => {
+    expect(decided(desired(IDS, { seal: 'shamir', unattendedUnseal: true }), outdated)).toBe('refused QRT-SEAL-FORMER');
   });
 
   test('gets it without a leader, too: it may be the only node that could lead', () => {
