@@ -15,10 +15,11 @@ const RELEASED = [
   { commit: '17dfdeb', engine: 'vault', version: '1.21.1' },
   { commit: '4422575b', engine: 'vault', version: '1.21.4' },
   { commit: '4422575b', engine: 'openbao', version: '2.7.2' },
+  { commit: 'fa1ae3da', engine: 'openbao', version: '2.7.2' },
 ] as const;
 const isWanted = await hasRelease(RELEASED[0].commit);
 
-function stack(environment: string, { engine, version }: { engine: string; version: string }): string {
+function stack(environment: string, { commit, engine, version }: (typeof RELEASED)[number]): string {
   return [
     "import { App, LocalBackend, TerraformStack } from 'cdktf';",
     "import { Engine, HaCluster, Platform } from '../src/constructs/index.js';",
@@ -29,6 +30,8 @@ function stack(environment: string, { engine, version }: { engine: string; versi
     `  engine: Engine.${engine}('${version}'),`,
     '  platform: Platform.local(),',
     `  hook: { command: ['sh', '-c', ${JSON.stringify(HOOK)}], timeoutSeconds: 60 },`,
+    // Quorate's own policies differ from those of this release only if the stack has an auth method.
+    ...(commit === 'fa1ae3da' ? ["  authMethods: { approle: { type: 'approle' } },"] : []),
     '  deletionProtection: false,',
     '});',
     'app.synth();',
