@@ -34,8 +34,7 @@ export function firstDeploy(scenario: Scenario): void {
     const status = await team.succeeds(team.lab, 'status');
     expect(status).toMatch(/^prod: healthy, openbao .*, seal peers.*\n.*3 voters/);
     expect(status).toMatch(/^recovery risks: no snapshot copy outside the cluster, store only on this computer/m);
-    const [lowest] = team.servers.map(({ address }) => address).sort();
-    expect(await team.succeeds(team.lab, 'env')).toContain(`VAULT_ADDR='https://${lowest}:8200'`);
+    expect(await team.succeeds(team.lab, 'env')).toContain(`VAULT_ADDR='https://${team.servers[0].address}:8200'`);
   });
 
   test('the next deploy has nothing to do, even without the image', async () => {
