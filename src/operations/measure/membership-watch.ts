@@ -8,6 +8,7 @@ import {
 } from '../../cluster/index.js';
 import { failureOf, type MembershipSighting, type NodeMoment, type NodeSighting } from '../../rollout-report/index.js';
 import { SERVING_CODES } from '../../schema/index.js';
+import { Throttle } from './throttle.js';
 
 const INTERVAL_MS = 200;
 /** While leadership moves, health requests hang for half a second: with a shorter deadline a live node seems silent. */
@@ -48,11 +49,12 @@ export class MembershipWatch {
   }
 
   async #watch(): Promise<void> {
+    const throttle = new Throttle();
     while (!this.signal.aborted) {
       const last = !this.#running;
-      await this.#look().catch(() => undefined);
+      await throttle.time(() => this.#look()).catch(() => undefined);
       if (last) return;
-      await delay(INTERVAL_MS, undefined, { signal: this.signal }).catch(() => undefined);
+      await delay(throttle.pause(INTERVAL_MS), undefined, { signal: this.signal }).catch(() => undefined);
     }
   }
 

@@ -3,6 +3,7 @@ import { bundle, operatorIdentityFor } from '../../custody/index.js';
 import { type Environment, entryOf } from '../../environment/index.js';
 import { Canary, type CanaryRecord, clientsWith, loginProbe } from '../../rollout-report/index.js';
 import { CERTIFICATE_MOUNT, hasPortBlock, reasonOf, type Step } from '../../schema/index.js';
+import { Throttle } from './throttle.js';
 
 /** A login is two writes and a mutual TLS handshake: twenty a second used a third of a small machine. */
 const CALM_MS = 200;
@@ -64,10 +65,13 @@ export class WriteMeasurement {
     if (by === 'node') throw new Error('the load balancer cannot be reached from here');
     const dial = by === 'server' ? (await this.environment.site()).dialEngine : null;
     const probe = loginProbe(CERTIFICATE_MOUNT, 'gate');
+    const throttle = new Throttle();
+    const write: typeof probe.write = (...args) => throttle.time(() => probe.write(...args));
     const canary = new Canary({
       address: `https://${host}:${port}`,
       connect: clientsWith({ ca: `${ca}${pinned}`, cert, key, ...(servername && { servername }) }, dial),
-      probe,
+      probe: { ...probe, write },
+      spacingMs: () => (this.#intervalMs === CLOSE_MS ? 0 : throttle.pause(0)),
       intervalMs: this.#intervalMs,
       signal: this.signal,
     });

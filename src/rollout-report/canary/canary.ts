@@ -44,6 +44,8 @@ export interface CanaryOptions<T> {
   readonly connection?: 'fresh' | 'kept';
   /** Milliseconds from one write to the next; a write that hangs does not delay the next. @default 50 */
   readonly intervalMs?: number;
+  /** Milliseconds that must have passed since the last write began; asked before each. @default 0 */
+  readonly spacingMs?: () => number;
   /** Stops the canary at once and aborts requests that are in progress. @default nothing does */
   readonly signal?: AbortSignal;
 }
@@ -117,7 +119,8 @@ export class Canary<T> {
   #tick(): void {
     if (this.#signal.aborted) clearInterval(this.#timer);
     if (this.#signal.aborted || this.#underWay.size >= MOST_AT_ONCE) return;
-    if (this.#underWay.size >= CROWDED && performance.now() - this.#startedAt < CROWDED_MS) return;
+    const spacing = Math.max(this.#underWay.size >= CROWDED ? CROWDED_MS : 0, this.options.spacingMs?.() ?? 0);
+    if (performance.now() - this.#startedAt < spacing) return;
     this.#startedAt = performance.now();
     const number = this.#next++;
     const written = this.#write(number).finally(() => this.#underWay.delete(written));
