@@ -44,7 +44,7 @@ export interface CanaryOptions<T> {
   readonly connection?: 'fresh' | 'kept';
   /** Milliseconds from one write to the next; a write that hangs does not delay the next. @default 50 */
   readonly intervalMs?: number;
-  /** Milliseconds that must have passed since the last write began; asked before each. @default 0 */
+  /** Milliseconds until the next write, if more than the interval; asked at each write. It is no part of a gap. @default 0 */
   readonly spacingMs?: () => number;
   /** Stops the canary at once and aborts requests that are in progress. @default nothing does */
   readonly signal?: AbortSignal;
@@ -78,6 +78,8 @@ export class Canary<T> {
   #timer: NodeJS.Timeout | undefined;
   #next = 1;
   #startedAt = 0;
+  /** Intervals until the next write. */
+  #ticksLeft = 0;
   #intervalMs: number;
   #proving: Promise<void> | undefined;
 
@@ -101,6 +103,7 @@ export class Canary<T> {
   pace(intervalMs: number): void {
     if (intervalMs === this.#intervalMs) return;
     this.#intervalMs = intervalMs;
+    this.#ticksLeft = 0;
     clearInterval(this.#timer);
     this.start();
   }
@@ -119,9 +122,10 @@ export class Canary<T> {
   #tick(): void {
     if (this.#signal.aborted) clearInterval(this.#timer);
     if (this.#signal.aborted || this.#underWay.size >= MOST_AT_ONCE) return;
-    const spacing = Math.max(this.#underWay.size >= CROWDED ? CROWDED_MS : 0, this.options.spacingMs?.() ?? 0);
-    if (performance.now() - this.#startedAt < spacing) return;
+    if (--this.#ticksLeft > 0) return;
+    if (this.#underWay.size >= CROWDED && performance.now() - this.#startedAt < CROWDED_MS) return;
     this.#startedAt = performance.now();
+    this.#ticksLeft = Math.max(1, Math.round((this.options.spacingMs?.() ?? 0) / this.#intervalMs));
     const number = this.#next++;
     const written = this.#write(number).finally(() => this.#underWay.delete(written));
     this.#underWay.add(written);
@@ -129,7 +133,7 @@ export class Canary<T> {
 
   async #write(number: number): Promise<void> {
     const { address, connect, connection, probe } = this.options;
-    const [at, pause] = [Date.now(), this.#intervalMs];
+    const [at, pause] = [Date.now(), this.#ticksLeft * this.#intervalMs];
     const began = performance.now();
     const client = connection === 'kept' ? this.#kept : connect(address);
     const ending = await attempt(client, {
