@@ -139,6 +139,6 @@ function ruleProblem({ path, capabilities, constraints }: PolicyRule, engine: En
   if (first === 'deny') return null;
   if (first !== undefined) return `there is no capability "${first}"; expected ${known.join(', ')}`;
   const [period] =
-    constraints.find(([name, value]) => name.endsWith('_ttl') && !/^[\d.+nuµmshd-]*$/.test(String(value))) ?? [];
+    constraints.find(([name, value]) => name.endsWith('_ttl') && !/^[\d.+nu\u00b5mshd-]*$/.test(String(value))) ?? [];
   return period === undefined ? null : `expected a time such as "90s" for ${period}`;
 }

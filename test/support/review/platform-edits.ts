@@ -16,7 +16,7 @@ const operators = ['10.1.0.0/24'];
 const entry = Entry.virtualIp('10.0.0.10');
 const inCloud = {
   engine: Engine.vault('1.21.4'),
-  custody: Custody.pgp({ recipients: RECIPIENTS, threshold: 2 }),
+  custody: Custody.pgp({ recipients: RECIPIENTS.slice(0, 2), threshold: 2 }),
   snapshots: Snapshots.every('1h'),
 };
 const vpc = {
