@@ -7,6 +7,7 @@ import { inside } from '../../support/drivers/nspawn/inside.js';
 import { Lab } from '../../support/labs/lab.js';
 import { changeImage } from '../../support/labs/other-image.js';
 import { hasRelease, releasedCheckout } from '../../support/labs/released.js';
+import { until } from '../../support/until.js';
 
 const RELEASE = 'fa1ae3da';
 const DIRECTORY = path.join(MACHINE_LAYOUT.home, 'snapshots');
@@ -39,7 +40,7 @@ describe.runIf(HAS_MACHINES && (await hasRelease(RELEASE)))(`snapshots on the ma
   beforeAll(async () => {
     lab = Lab.create({ label: 'replicas', main: stack, checkout: await releasedCheckout(RELEASE) });
     await lab.deploy();
-    await expect.poll(listed, { interval: 2_000 }).toHaveLength(1);
+    await until('the leader takes a snapshot', async () => (await listed()).length > 0 || { not: 'none' }, 60_000);
     oldest = (await listed())[0]?.id ?? '';
     lab.takeSources();
   });
