@@ -90,7 +90,7 @@ export { compareSettings, keepSettings, refused } from './settings/reconcile.js'
 export { holdersAmong, manifestsOn, snapshotDisks } from './snapshots/disks.js';
 export { deleteFrom } from './snapshots/hand-over.js';
 export { saveLastCopies } from './snapshots/last-copy.js';
-export { collectSnapshots } from './snapshots/share.js';
+export { collectSnapshots, discardSnapshots } from './snapshots/share.js';
 export {
   copyStored,
   ensureLocal,

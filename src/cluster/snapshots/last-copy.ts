@@ -2,6 +2,7 @@ import { type WaitOptions, waitUntil } from '../../lib/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
 import type { ClusterAccess, MachineView } from '../access.js';
 import { FactsStore } from '../facts-store.js';
+import { hasLeft } from '../model/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 import { snapshotDisks } from './disks.js';
 import { type HandOver, handOverSnapshots, type StrandedSnapshot } from './hand-over.js';
@@ -18,11 +19,12 @@ export async function saveLastCopies(
   { id, claimed }: Pick<MachineView, 'id' | 'claimed'>,
   options: WaitOptions & Pick<HandOver, 'progress'>,
 ): Promise<void> {
-  const { dissolved, lastServers, declaredLost, discardedSnapshots } = await new FactsStore(access.store).read();
+  const facts = await new FactsStore(access.store).read();
+  const { dissolved, lastServers, declaredLost, discardedSnapshots } = facts;
   const members = dissolved ? [] : lastServers.map((server) => server.id).filter((member) => member !== id);
   const isAsked = (machine: MachineView) =>
     machine.id === id || (members.includes(machine.id) && machine.state === 'running');
-  const mustAnswer = claimed && members.length > 0 && !declaredLost.includes(id);
+  const mustAnswer = (claimed || hasLeft(facts, id)) && members.length > 0 && !declaredLost.includes(id);
   const ask = async () => {
     const { disks, silent } = await snapshotDisks(access.platform, isAsked);
     const isIncomplete = silent.includes(id) || (silent.length > 0 && disks.length === 1);

@@ -43,17 +43,22 @@ async function upload(
   progress(`snapshot ${manifest.id} is only on this workstation: ${reason}`);
 }
 
+/** Begins a deploy whose plan has listed these snapshots: they no longer keep their machines if they still do not fit. */
+export async function discardSnapshots({ access, lock, progress }: StepContext, ids: readonly string[]): Promise<void> {
+  if (ids.length === 0) return;
+  const store = new FactsStore(access.store, () => lock.assertHeld());
+  const facts = await store.read();
+  await store.write({ ...facts, discardedSnapshots: [...new Set([...facts.discardedSnapshots, ...ids])] });
+  for (const id of ids) progress(`snapshot ${id} is deleted if it still does not fit`);
+}
+
 /**
  * Ends a deploy: the members get the snapshots of the machines that Terraform destroys next, and the pre-upgrade
  * snapshots that only this workstation has. Those that do not fit are recorded for the next plan.
  *
- * @param approved ids that this deploy's plan has listed; they are given up if they still do not fit
+ * @param clusterId @default none: nothing is uploaded from the workstation
  */
-export async function collectSnapshots(
-  context: StepContext,
-  clusterId: string,
-  approved: readonly string[],
-): Promise<void> {
+export async function collectSnapshots(context: StepContext, clusterId?: string): Promise<void> {
   const { access, spec, lock, signal, progress } = context;
   const { disks } = await snapshotDisks(access.platform, isRunning);
   if (disks.length === 0) return;
@@ -64,9 +69,8 @@ export async function collectSnapshots(
   const unfit = spec.snapshots?.storage ? [] : stranded.filter(({ needsSpace }) => needsSpace).map(({ id }) => id);
   const store = new FactsStore(access.store, () => lock.assertHeld());
   const facts = await store.read();
-  const discardedSnapshots = unfit.filter((id) => approved.includes(id) || facts.discardedSnapshots.includes(id));
+  const discardedSnapshots = unfit.filter((id) => facts.discardedSnapshots.includes(id));
   const strandedSnapshots = unfit.filter((id) => !discardedSnapshots.includes(id));
-  for (const id of discardedSnapshots) progress(`snapshot ${id} does not fit, and is deleted as planned`);
   if ([unfit, facts.strandedSnapshots, facts.discardedSnapshots].flat().length > 0) {
     await store.write({ ...facts, strandedSnapshots, discardedSnapshots });
   }

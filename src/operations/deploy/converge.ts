@@ -3,6 +3,7 @@ import {
   type Convergence,
   collectSnapshots,
   converge,
+  discardSnapshots,
   FactsStore,
   type Look,
   preparePeerSeal,
@@ -15,7 +16,7 @@ import { ensureStaticSealKey, sealCredentials, storageCredentials } from '../../
 import { type Environment, tryPlanningAccess, untilVirtualIpIsHeld, withCluster } from '../../environment/index.js';
 import { isRemote } from '../../platforms/index.js';
 import { versionTrial } from '../../sandbox/index.js';
-import { credentialsIdOf, terraformToolOf } from '../../schema/index.js';
+import { credentialsIdOf, hasCode, terraformToolOf } from '../../schema/index.js';
 import { renewNamesCertificate } from '../certificates/names-certificate.js';
 import { operate } from '../job/operate.js';
 import { measured } from '../measure/measured.js';
@@ -54,20 +55,20 @@ export async function convergeCluster(
     const tryVersion = versionTrial(environment);
     return await withCluster(environment, spec, async (access) => {
       await preparePeerSeal({ access, spec, progress });
+      const context = { access, spec, lock, signal: operation.signal, progress };
+      await discardSnapshots(context, strandedSnapshots);
       const converged = await measured({ environment, access, spec, operation, progress }, (follow) =>
-        converge({ access, spec, lock, journal, signal: operation.signal, progress, follow, until, tryVersion }),
-      );
+        converge({ ...context, journal, follow, until, tryVersion }),
+      ).catch(async (error: unknown) => {
+        // A sweep was refused. The next plan has to list the snapshots.
+        if (hasCode(error, 'QRT-SNAPSHOT-LAST-COPY')) await collectSnapshots(context);
+        throw error;
+      });
       await shareNamesCertificate({ access, spec }, converged);
       await untilVirtualIpIsHeld(access, spec, converged, { signal: operation.signal, progress });
       for (const { code, message } of wrappingProblems(converged)) progress(`${code}: ${message}`);
       const clusterId = converged.observed.cluster?.clusterId;
-      if (until === undefined && clusterId !== undefined) {
-        await collectSnapshots(
-          { access, spec, lock, signal: operation.signal, progress },
-          clusterId,
-          strandedSnapshots,
-        );
-      }
+      if (until === undefined && clusterId !== undefined) await collectSnapshots(context, clusterId);
       return converged;
     });
   });

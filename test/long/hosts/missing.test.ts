@@ -15,7 +15,6 @@ describe.runIf(HAS_RIG)('a cluster on servers is not reported as gone', () => {
 
   beforeAll(async () => {
     ({ rented, servers } = await RentedServers.start('nspawn', ['one', 'two', 'three']));
-    await rented.deploy(servers, RELEASE);
   }, 1_200_000);
   afterAll(() => rented?.stop());
 
@@ -27,6 +26,10 @@ describe.runIf(HAS_RIG)('a cluster on servers is not reported as gone', () => {
       renameSync(aside, path);
     });
   }
+
+  test('after its first deploy', async () => {
+    await rented.deploy(servers, RELEASE);
+  });
 
   test('without its store, as in a new clone', async () => {
     hide(rented.lab.store);

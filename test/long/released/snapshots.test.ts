@@ -87,7 +87,8 @@ describe.runIf(HAS_MACHINES && (await hasRelease(RELEASE)))(`snapshots on the ma
     );
     const finding = { code: 'QRV-DATA-DESTROYED', severity: 'approval', title: expect.stringContaining(oldest) };
     expect(findings).toContainEqual(expect.objectContaining(finding));
-    expect((await lab.deploy()).text).toContain(`snapshot ${oldest} does not fit`);
+    expect(findings[0].code).toBe(finding.code);
+    expect((await lab.deploy()).text).toContain(`snapshot ${oldest} is deleted if it still does not fit`);
     expect(await holders()).toBeUndefined();
     expect((await lab.deploy()).text).toContain('nothing to do');
   });

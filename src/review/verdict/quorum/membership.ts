@@ -1,6 +1,7 @@
 import type { MembershipPlan } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { say } from '../../mask/safe-text.js';
+import { listField } from '../../value/json.js';
 import type { Draft } from '../draft.js';
 import { quorumOf, type Situation } from './situation.js';
 
@@ -25,7 +26,9 @@ export function membershipFindings(situation: Situation, masker: Masker): Draft[
     ];
   }
   if (membershipPlan.state === 'none') return [];
-  if (membershipPlan.steps.length === 0 && leaving.length > 0) {
+  // Machines that were kept for their snapshots have left the cluster already.
+  const haveLeft = listField(cluster.raw.change.before, 'stranded_snapshots').length > 0;
+  if (membershipPlan.steps.length === 0 && leaving.length > 0 && !haveLeft) {
     const title = say`cannot tell whether quorum is kept: machines go and the membership plan is empty`;
     return [{ code: 'QRV-QUORUM-UNKNOWN', address, title }];
   }

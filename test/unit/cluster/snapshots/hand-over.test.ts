@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { truncateSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { collectSnapshots, FactsStore, saveLastCopies } from '../../../../src/cluster/index.js';
+import { collectSnapshots, discardSnapshots, FactsStore, saveLastCopies } from '../../../../src/cluster/index.js';
 import { shareSnapshot } from '../../../../src/cluster/snapshots/share.js';
 import { pruneSnapshotsJob } from '../../../../src/operations/snapshots/prune.js';
 import { fleet, idsOn, put } from '../../../support/snapshots/fleet.js';
@@ -21,7 +21,10 @@ async function upgraded(old = {}) {
     await saveLastCopies(made.access, made.spec, machine, { deadlineMs: 0 });
     made.nodes.delete(machine.id);
   };
-  const collect = (approved: string[] = []) => collectSnapshots(made.context, ORIGIN.cluster_id, approved);
+  const collect = async (approved: string[] = []) => {
+    await discardSnapshots(made.context, approved);
+    await collectSnapshots(made.context, ORIGIN.cluster_id);
+  };
   return { ...made, blue, green, destroy, collect };
 }
 
