@@ -27,6 +27,8 @@ export async function releasedCheckout(commit: string): Promise<string> {
       symlinkSync(path.join(CHECKOUT, 'node_modules'), path.join(draft, 'node_modules'));
     } else {
       await execa('npm', ['ci', '--no-audit', '--no-fund', '--prefer-offline'], { cwd: draft });
+      // Later releases install it at its first use, and a lab does not have the user's registry settings.
+      await execa(path.join(draft, 'node_modules/.bin/cdktf'), ['--version'], { cwd: draft });
     }
     renameSync(draft, folder);
   } finally {
