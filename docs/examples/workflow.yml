@@ -1,7 +1,7 @@
 # Reviews every pull request and every merge. Nothing is applied until a person starts the job `apply` with the
 # fingerprint of a review, so it is safe on every plan of GitHub. Copy to .github/workflows/infrastructure.yml.
 #
-# Settings of the repository (docs/guides/strangers.md explains SUBJECT, environments and forks):
+# Settings of the repository (docs/guides/ci-security.md explains SUBJECT, environments and forks):
 #   variable AWS_REVIEWER_ROLE   ARN of a role that trusts SUBJECT:pull_request and SUBJECT:ref:refs/heads/main
 #   variable AWS_DEPLOYER_ROLE   ARN of a role that trusts only SUBJECT:ref:refs/heads/main
 #   secret QUORATE_APPROVAL_KEY  openssl rand -hex 32

@@ -57,7 +57,7 @@ function clientAddresses(spec: ClusterSpec): readonly string[] {
     '\nEvery server takes clients:',
     ...servers.map(({ address }) => `  https://${ipOf(address)}:${spec.port ?? PORTS.api}`),
     '  A client that knows only one is down while that server is off. Give clients a DNS name with',
-    '  all addresses, or a load balancer (node_modules/quorate/docs/guides/entry.md).',
+    '  all addresses, or a load balancer (node_modules/quorate/docs/guides/client-endpoint.md).',
   ];
 }
 

@@ -6,7 +6,7 @@ export interface PackageManager {
   readonly lockFile: string;
   /** Adds packages for development; their names follow. */
   readonly add: readonly [program: string, ...args: string[]];
-  /** Installs exactly what the lock file names, and runs no script of a package: see docs/guides/strangers.md. */
+  /** Installs exactly what the lock file names, and runs no script of a package: see docs/guides/ci-security.md. */
   readonly install: string;
   /** Lines of a GitHub workflow that follow the version of its `setup-node`. */
   readonly setup: string;

@@ -115,7 +115,7 @@ platform: hetzner(this),`,
     },
     files: { 'stacks/hetzner.ts': example('hetzner.ts'), 'stacks/blocks.ts': example('blocks.ts') },
     todo: 'put your endpoint and networks into stacks/hetzner.ts, or choose another provider in stacks/prod.ts',
-    guide: 'own-machines.md',
+    guide: 'any-provider.md',
   };
 }
 

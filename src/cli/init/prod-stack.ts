@@ -49,7 +49,7 @@ ${parts.properties}
 nodes: ${parts.nodes},
 ${peerSeal ? PEER_SEAL : ''}// Each holder gets one key share; \`threshold\` of them generate a root token or open a backup.
 custody: Custody.pgp({ recipients: holders, threshold: ${parts.threshold ?? 'Math.floor(holders.length / 2) + 1'} }),
-// To copy them elsewhere, see node_modules/quorate/docs/guides/snapshot-copies.md.
+// To copy them elsewhere, see node_modules/quorate/docs/guides/restore.md#copy-snapshots-off-the-machines.
 snapshots: Snapshots.every('1h').keep({ hourly: ${hourly}, daily: ${daily}, weekly: ${weekly} }),
 // To destroy the cluster, first deploy once with false.
 deletionProtection: true,`;

@@ -4,7 +4,7 @@ import type { PackageManager } from './package-manager.js';
 const HAS_STACK = "if: hashFiles('stacks/holders/**') != ''";
 
 /**
- * The GitHub workflow of a new project. It keeps to the rules of docs/guides/strangers.md, since planning runs code of the
+ * The GitHub workflow of a new project. It keeps to the rules of docs/guides/ci-security.md, since planning runs code of the
  * branch beside credentials: a test holds it to them, and its actions to the commits of docs/examples/workflow.yml.
  */
 export function reviewWorkflow({ install, run, setup }: PackageManager): string {
@@ -12,7 +12,7 @@ export function reviewWorkflow({ install, run, setup }: PackageManager): string 
 #
 # Once, in the settings of the repository: a variable AWS_ROLE, the ARN of a role with the policies of \`reviewer\` that
 # \`${run} quorate permissions prod\` prints. It must trust the subject repo:OWNER@OWNER_ID/NAME@ID:pull_request, or in
-# repositories created before 2026-07-15 repo:OWNER/NAME:pull_request. See docs/guides/strangers.md in the package.
+# repositories created before 2026-07-15 repo:OWNER/NAME:pull_request. See docs/guides/ci-security.md in the package.
 name: quorate
 
 on: pull_request

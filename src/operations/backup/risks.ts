@@ -75,7 +75,7 @@ function copyRisk({ name, copies, pulled, every }: RecoveryInputs, now: number):
   // A daily job may be a little late, and its snapshot up to one period old.
   if (pulled && now - Date.parse(pulled.when) < 26 * HOUR_MS + (every ?? 0) * 1000) return null;
   const automatic = {
-    none: `Add \`copyTo\` to the stack's snapshots and deploy (${GUIDES}/snapshot-copies.md).`,
+    none: `Add \`copyTo\` to the stack's snapshots and deploy (${GUIDES}/restore.md#copy-snapshots-off-the-machines).`,
     inside: '`copyTo` specifies a server of the cluster: change it to another one and deploy.',
     pending: 'Wait until the leader has copied its first snapshot.',
   }[copies];

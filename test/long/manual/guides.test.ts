@@ -72,7 +72,7 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
     withCluster(`${OPENBAO}, seal: Seal.static()`);
 
     test('a new version of Quorate', () =>
-      reader.page('upgrading', async () => {
+      reader.page('upgrade-quorate', async () => {
         reader.fill['quorate@NEW'] = './quorate-*.tgz';
         await reader.next();
         await reader.next(/nothing|no changes/i);
@@ -109,12 +109,6 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
           await reader.type(`(cd audit; ${reader.take()})`, says);
       }));
 
-    test('compaction', () =>
-      reader.page('guides/compaction', async () => {
-        await reader.next(/nothing to reclaim/);
-        await reader.next(/nothing to reclaim/);
-      }));
-
     test('monitoring', () =>
       reader.page('guides/monitoring', async () => {
         await reader.next(/prometheus\.yml/);
@@ -133,17 +127,18 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
         await reader.next(/stored as 1/);
       }));
 
-    test('healing', () =>
-      reader.page('guides/healing', async () => {
+    test('healing and compaction', () =>
+      reader.page('guides/heal-and-compact', async () => {
         await reader.next(/prod/);
+        // Compaction needs a healthy cluster, so its lines are typed before a machine is lost.
+        const [watch, install] = [reader.take(), reader.take()];
+        await reader.next(/nothing to reclaim/);
+        await reader.next(/nothing to reclaim/);
         await reader.lose('prod', 1, 'power');
-        await reader.next(/lost/, { interrupt: true });
+        await reader.type(watch, /lost/, { interrupt: true });
         // The service must not stay on this computer.
         const hidden = `unshare --mount sh -c 'mount -t tmpfs none /etc/systemd/system && exec "$@"' sh`;
-        await reader.type(
-          `${process.getuid?.() === 0 ? hidden : 'XDG_CONFIG_HOME=$PWD'} ${reader.take()}`,
-          /enable --now/,
-        );
+        await reader.type(`${process.getuid?.() === 0 ? hidden : 'XDG_CONFIG_HOME=$PWD'} ${install}`, /enable --now/);
       }));
 
     test('a lost quorum', () =>
@@ -242,7 +237,7 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
     withCluster("engine: Engine.vault('1.19.0'), seal: Seal.shamir()");
 
     test('upgrade', () =>
-      reader.page('guides/upgrade', async () => {
+      reader.page('guides/upgrade-cluster', async () => {
         reader.edit('main.ts', '1.19.0', '1.21.4');
         await reader.next(/destroyed after [\d.]+ s upgraded vault 1\.19\.0 → 1\.21\.4.* 0 acknowledged writes lost/);
         await reader.next(/QRT-NO-WAY-BACK/, { code: 1 });
@@ -312,7 +307,7 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
     }));
 
   test.runIf(HAS_MACHINES)('real machines', () =>
-    reader.page('guides/machines', async () => {
+    reader.page('guides/containers-and-images', async () => {
       // These are for a checkout of Quorate.
       reader.skip('npm run up:machines', 'export QUORATE_LAB_MACHINES');
       reader.fill['6f1c…'] = /--checksum\s+(\w+)/.exec(await reader.next(/engine import/))?.[1] ?? 'none';

@@ -138,7 +138,7 @@ describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
 
       const password = secret('the password of the database');
       await postgres.sql(`CREATE TABLE orders AS SELECT 'tea' AS item;
-      ${blocksOf('guides/after-the-first-cluster', 'sql')[0]?.replace('PASSWORD-OF-VAULT', password)}
+      ${blocksOf('guides/secrets-and-logins', 'sql')[0]?.replace('PASSWORD-OF-VAULT', password)}
       GRANT CREATE ON SCHEMA public TO app; CREATE TABLE salaries ()`);
       await admin.call('secret/data/setup/database', { data: { password } });
       await admin.call('secret/data/setup/oidc', {

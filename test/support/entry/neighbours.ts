@@ -11,7 +11,7 @@ import { temporaryFolder } from '../state/temporary-folder.js';
 import { LEASES } from '../stock/network.js';
 import type { Rig } from '../stock/rig.js';
 
-const GUIDE = new URL('../../../docs/guides/entry.md', import.meta.url);
+const GUIDE = new URL('../../../docs/guides/client-endpoint.md', import.meta.url);
 
 /** Runs HAProxy on `rig.operator` until the test ends, configured as the guide says but for the addresses. */
 export async function startHaproxy(rig: Rig): Promise<void> {

@@ -150,7 +150,7 @@ describe('everything that runs on GitHub', () => {
   const files = [
     'action.yml',
     'docs/examples/workflow.yml',
-    'docs/guides/strangers.md',
+    'docs/guides/ci-security.md',
     'docs/guides/reviews.md',
     'docs/getting-started.md',
     'docs/security.md',

@@ -7,7 +7,7 @@ import {
 import { blocksOf } from '../../support/manual/pages.js';
 import { Reader } from '../../support/manual/reader.js';
 
-const PAGE = 'guides/after-the-first-cluster';
+const PAGE = 'guides/secrets-and-logins';
 
 describe.runIf(HAS_VAULT_PROVIDER)(`"After the first cluster"${WITHOUT_VAULT_PROVIDER}`, () => {
   let reader: Reader;
@@ -21,7 +21,7 @@ describe.runIf(HAS_VAULT_PROVIDER)(`"After the first cluster"${WITHOUT_VAULT_PRO
   afterAll(() => reader.remove());
 
   test('leads from an empty cluster to an application that reads its secret', () =>
-    reader.page('guides/after-the-first-cluster', async () => {
+    reader.page('guides/secrets-and-logins', async () => {
       const [lines = '', database, provider, production] = blocksOf(PAGE, 'ts');
       expect(await reader.next(/wrote stacks\/configuration\.ts/)).toContain(lines);
       reader.edit('main.ts', 'app.synth();', `${lines}app.synth();`);
