@@ -82,6 +82,6 @@ export class LocalDriver implements MachineDriver {
   }
 
   #kind(driver: MachineRecord['driver']): MachineDriver {
-    return driver === 'nspawn' ? this.#nspawn : this.#process;
+    return { nspawn: this.#nspawn, process: this.#process }[driver];
   }
 }

@@ -12,17 +12,20 @@ const ENGINE_LOG = 'logs/engine.log';
 /** The last lines of the logs of a machine on this host, read without its agent. Empty logs are left out. */
 export async function machineLogs({ id, driver, home }: Pick<MachineRecord, 'id' | 'driver' | 'home'>, lines: number) {
   const root = await realpath(home);
-  const logs =
-    driver === 'process'
-      ? ([
-          ['agent', await endOf(machineFiles(root).agentLog)],
-          ['engine', await endOf(join(root, ENGINE_LOG))],
-        ] as const)
-      : ([
-          ['console', await endOf(join(root, 'console.log'))],
-          ['agent', await agentJournal(id, lines)],
-          ['engine', await endOf(join(changesOf(root), MACHINE_HOME, ENGINE_LOG))],
-        ] as const);
+  const readers = {
+    process: async () =>
+      [
+        ['agent', await endOf(machineFiles(root).agentLog)],
+        ['engine', await endOf(join(root, ENGINE_LOG))],
+      ] as const,
+    nspawn: async () =>
+      [
+        ['console', await endOf(join(root, 'console.log'))],
+        ['agent', await agentJournal(id, lines)],
+        ['engine', await endOf(join(changesOf(root), MACHINE_HOME, ENGINE_LOG))],
+      ] as const,
+  };
+  const logs = await readers[driver]();
   return logs.map(([source, text]) => ({ source, text: endOfLog(text, lines) })).filter(({ text }) => text !== '');
 }
 

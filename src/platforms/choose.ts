@@ -9,9 +9,12 @@ import { local } from './local/platform.js';
 import { machines } from './machines/platform.js';
 import { eraseRecords } from './pins.js';
 import type { Account, Images, Place, Platform } from './platform.js';
+import type { PlatformType } from './resources/index.js';
+
+const BY_TYPE: Record<PlatformType, Platform> = { local, ec2: aws, machines, hosts, azure, google };
 
 /** All platforms. Only this file chooses between them. */
-export const PLATFORMS: readonly Platform[] = [local, aws, machines, hosts, azure, google];
+export const PLATFORMS: readonly Platform[] = Object.values(BY_TYPE);
 
 /** What the resources of `Platform.machines` do. Loaded on demand. */
 export const stockMachines = () => import('./machines/lifecycle.js');

@@ -1,4 +1,6 @@
 // A second surface of plain data: reviews load nothing else of platforms.
+
+import type { anySite } from '../../schema/index.js';
 import { awsResources } from '../aws/resources.js';
 import { azureResources } from '../azure/resources.js';
 import { googleResources } from '../google/resources.js';
@@ -19,14 +21,17 @@ export interface PlatformResources {
   readonly alike: Readonly<Record<string, ResourceRole>>;
 }
 
-const ALL: readonly PlatformResources[] = [
-  localResources,
-  awsResources,
-  machinesResources,
-  hostsResources,
-  azureResources,
-  googleResources,
-];
+/** The key of every table of platforms, so that a new site does not compile until each table has its row. */
+export type PlatformType = 'local' | (typeof anySite.shape.type.options)[number];
+
+const ALL: readonly PlatformResources[] = Object.values({
+  local: localResources,
+  ec2: awsResources,
+  machines: machinesResources,
+  hosts: hostsResources,
+  azure: azureResources,
+  google: googleResources,
+} satisfies Record<PlatformType, PlatformResources>);
 
 /** Roles of the resource types that the constructs of all platforms create. */
 export const CREATED_ROLES: ReadonlyMap<string, ResourceRole> = new Map(
