@@ -12,16 +12,14 @@ import { type JointReport, joinOutsideJob } from '../operations/adopt/join.js';
 import { leaveOutsideJob } from '../operations/adopt/leave.js';
 import { MixedCluster } from '../operations/adopt/mixed-cluster.js';
 import { QuorateError, reasonOf, seconds } from '../schema/index.js';
-import { type DayTwoCommand, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
+import { type DayTwoCommand, type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
 import { EXIT, ending } from './exit.js';
 import { foreignAddress } from './server-address.js';
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
 import { readSnapshotShares } from './unseal/snapshot-shares.js';
 import { writeShares } from './unseal/write-shares.js';
 
-interface Options {
-  readonly plan: boolean;
-  readonly json: boolean;
+interface Options extends DayTwoOptions {
   readonly snapshot?: string;
   readonly exportShares?: string;
   readonly from?: string;
@@ -97,14 +95,12 @@ export function adoptCommand(shell: Shell = processShell, input: ShareInput = ow
 }
 
 function exportArchived(shell: Shell, name: string, file: string, to: string, { plan, json }: Options): Promise<void> {
-  return ending(shell, EXIT.failed, async () => {
-    const { environment, spec } = await deployed(shell.cwd, name);
+  return runOnDeployed(shell, name, async ({ environment, spec }) => {
     const shares = await archivedShares(environment, spec, file);
     shell.note(`${shares.threshold} of these ${shares.shares} shares of cluster ${shares.cluster_id} are needed`);
     const files = plan ? [] : await writeShares(resolve(shell.cwd, to), 'share', shares);
     const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
     shell.print(json ? JSON.stringify(files, null, 2) : lines.join('\n'));
-    return EXIT.done;
   });
 }
 

@@ -6,8 +6,8 @@ import { renewNamesCertificate } from '../operations/certificates/names-certific
 import { renewCertificatesJob } from '../operations/certificates/renew.js';
 import { type Rollover, readRollover, rolloverJob } from '../operations/certificates/rollover.js';
 import { paintFor } from '../schema/index.js';
-import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
 
 const DAY_MS = 24 * 3600_000;
@@ -21,13 +21,11 @@ export function certsCommand(shell: Shell = processShell): Command {
 }
 
 function statusCommand(shell: Shell): Command {
-  const command = new Command('status')
+  const command = environmentCommand('status')
     .description('show when the certificate of each node and each CA expires, and the state of a rollover of the CAs')
-    .argument('<environment>', 'environment, for example lab')
     .option('--json', 'print it as JSON', false)
     .action((name: string, { json }: { json: boolean }) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment } = await deployed(shell.cwd, name);
+      runOnDeployed(shell, name, async ({ environment }) => {
         const { spec, look } = (await observeCluster(environment)) ?? {};
         const nodes = look?.nodes ?? [];
         const rollover = (await readRollover(environment.store)) ?? null;
@@ -46,16 +44,14 @@ function statusCommand(shell: Shell): Command {
         const shown = table(['NODE', 'SERIAL', 'VALID UNTIL', 'LEFT'], rows, paintFor(shell.interactive, shell.env));
         const text = [...shown, ...(rollover === null ? [] : [phase(name, rollover)])].join('\n');
         shell.print(json ? JSON.stringify({ rollover, nodes: all, names: named ?? null, authorities }, null, 2) : text);
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'shown', 1: 'failed' });
 }
 
 function renewCommand(shell: Shell): Command {
-  const command = new Command('renew')
+  const command = environmentCommand('renew')
     .description('renew the certificates of the nodes without a restart, also when they have expired')
-    .argument('<environment>', 'environment, for example lab')
     .argument('[node]', 'renew only this node (default: all)')
     .option('--reissue', 'get a new certificate for the names of the stack even if the current one is not due', false);
   return dayTwoOptions(command).action(
@@ -75,13 +71,12 @@ function renewCommand(shell: Shell): Command {
 }
 
 function rolloverCommand(shell: Shell): Command {
-  const command = new Command('rollover')
+  const command = environmentCommand('rollover')
     .description(
       'replace the CAs in two runs: the first makes all nodes trust the new ones as well, the second renews all certificates and removes the old ones. An interrupted run can be repeated',
     )
-    .summary('replace the CAs, in two runs')
-    .argument('<environment>', 'environment, for example lab');
-  return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
+    .summary('replace the CAs, in two runs');
+  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
     runDayTwo(shell, name, options, {
       kind: 'certs-rollover',
       prepare: (environment) =>

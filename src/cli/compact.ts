@@ -1,16 +1,14 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { type Environment, environmentOf } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
 import { type CompactionReport, planCompaction, size } from '../operations/compact/compact.js';
 import { paintFor } from '../schema/index.js';
-import { dayTwoOptions, renderSteps } from './day-two.js';
-import { EXIT, ending } from './exit.js';
+import { type DayTwoOptions, dayTwoOptions, renderSteps } from './day-two.js';
+import { EXIT, ending, environmentCommand } from './exit.js';
 import { table } from './render/table.js';
 
-interface Options {
+interface Options extends DayTwoOptions {
   readonly all: boolean;
-  readonly plan: boolean;
-  readonly json: boolean;
 }
 
 const HELP = `
@@ -23,9 +21,8 @@ After an interruption, the command continues with the remaining nodes.`;
 
 /** `quorate compact ENV`: gives the room of deleted data back to the disks. */
 export function compactCommand(shell: Shell = processShell): Command {
-  const command = new Command('compact')
+  const command = environmentCommand('compact', 'prod')
     .description('reclaim disk space by replacing one node at a time')
-    .argument('<environment>', 'environment, for example prod')
     .option('--all', 'also replace nodes that would free little or nothing', false);
   return dayTwoOptions(command)
     .addHelpText('after', HELP)

@@ -1,23 +1,21 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { processShell, type Shell } from '../lib/index.js';
 import { configureJob } from '../operations/settings/configure.js';
 import { QuorateError } from '../schema/index.js';
-import { dayTwoOptions, runDayTwo } from './day-two.js';
+import { type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
+import { environmentCommand } from './exit.js';
 import { ownInput, type ShareInput, secretLine } from './unseal/read-share.js';
 
-interface ConfigureOptions {
+interface ConfigureOptions extends DayTwoOptions {
   readonly root: boolean;
-  readonly plan: boolean;
-  readonly json: boolean;
 }
 
 /** `quorate configure ENV [--root]`: resets audit devices, policies and auth methods to what was deployed last. */
 export function configureCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
-  const command = new Command('configure')
+  const command = environmentCommand('configure')
     .description(
       "reset audit devices, policies and auth methods to those of the last deploy, as a deploy does. With --root this works even if Quorate's own logins are gone",
     )
-    .argument('<environment>', 'environment, for example lab')
     .option('--root', 'read a root token from standard input; it is revoked at the end', false);
   return dayTwoOptions(command).action((name: string, { root, ...options }: ConfigureOptions) =>
     runDayTwo(shell, name, options, {

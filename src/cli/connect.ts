@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
-import { Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { connectToCluster, type Entry, type Environment, entryOf, publishAuthorities } from '../environment/index.js';
 import { interruptible, processShell, type Shell } from '../lib/index.js';
 import { PORTS, QuorateError, reasonOf } from '../schema/index.js';
-import { deployed } from './day-two.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { runOnDeployed } from './day-two.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 import { clientVariables, renderExports } from './login.js';
 
 /** Every node's certificate is valid for this address. */
@@ -14,14 +14,12 @@ const HERE = '127.0.0.1';
 
 /** `quorate connect ENV`: forwards a local port to a private cluster, for `vault`, `bao` and browsers. */
 export function connectCommand(shell: Shell = processShell): Command {
-  const command = new Command('connect')
+  const command = environmentCommand('connect', 'prod')
     .description('forward a local port to the cluster until Ctrl-C; TLS stays between client and node')
-    .argument('<environment>', 'environment, for example prod')
     .option('--port <port>', `port on ${HERE}; 0 picks a free one`, portOf, PORTS.api)
     .addHelpText('after', '\nIt prints the variables that `vault` and `bao` need in another terminal.')
     .action((name: string, { port }: { port: number }) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment, spec } = await deployed(shell.cwd, name);
+      runOnDeployed(shell, name, async ({ environment, spec }) => {
         // Connect once now, so that an unreachable cluster is reported here and not to the first client.
         const entry = await entryOf(environment, spec);
         (await connectToCluster(environment, entry)).destroy();
@@ -41,7 +39,6 @@ export function connectCommand(shell: Shell = processShell): Command {
           server.close();
           for (const client of clients) client.destroy();
         });
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'ended by Ctrl-C', 1: 'not deployed, unreachable, or the port is in use' });

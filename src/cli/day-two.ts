@@ -7,7 +7,7 @@ import { foresee, runOperation } from '../operations/job/run.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 
 /** Options of every command that changes a running cluster. */
-interface DayTwoOptions {
+export interface DayTwoOptions {
   /** Show the steps and change nothing. */
   readonly plan: boolean;
   readonly json: boolean;
@@ -78,4 +78,14 @@ export async function deployed(
   const spec = await readSpec(environment.store);
   if (!spec) throw notDeployed(environment);
   return { environment, spec };
+}
+
+type Deployed = Awaited<ReturnType<typeof deployed>>;
+
+/** Runs a command on a deployed environment, without its lock. The exit code is 0, or 1 if it throws. */
+export function runOnDeployed(shell: Shell, name: string, run: (opened: Deployed) => Promise<void>): Promise<void> {
+  return ending(shell, EXIT.failed, async () => {
+    await run(await deployed(shell.cwd, name));
+    return EXIT.done;
+  });
 }

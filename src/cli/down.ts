@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import * as z from 'zod';
 import { readSpec } from '../cluster/index.js';
 import { findBalancer } from '../drivers/index.js';
@@ -20,12 +20,11 @@ import { terraformBinary } from '../terraform/run.js';
 import { stackFolder } from '../terraform/synthesis.js';
 import { confirm } from './confirm.js';
 import { assertNotDeployedElsewhere } from './deploy/still-running.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 
 /** `quorate down ENV`: removes a local environment completely, even if Terraform does not know all of it. */
 export function downCommand(shell: Shell = processShell): Command {
-  const command = new Command('down')
-    .argument('<environment>', 'environment, for example lab')
+  const command = environmentCommand('down')
     .option('--force', 'even if deletion protection is on or an operation is running', false)
     .option('--yes', 'do not ask at a terminal; without a terminal it never asks', false)
     .action((name: string, { force, yes }: { force: boolean; yes: boolean }) =>

@@ -6,7 +6,8 @@ import { drillTools } from '../operations/drills/faults.js';
 import { restoreDrillJob } from '../operations/drills/restore.js';
 import type { RestoreDrill } from '../operations/drills/restore-record.js';
 import { seconds } from '../schema/index.js';
-import { dayTwoOptions, runDayTwo } from './day-two.js';
+import { type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
+import { environmentCommand } from './exit.js';
 
 /** `quorate drill failover|partition|reboot|restore|heal ENV` */
 export function drillCommand(shell: Shell = processShell): Command {
@@ -15,9 +16,7 @@ export function drillCommand(shell: Shell = processShell): Command {
   return drill;
 }
 
-interface Options {
-  readonly plan: boolean;
-  readonly json: boolean;
+interface Options extends DayTwoOptions {
   readonly zone?: string;
 }
 
@@ -42,7 +41,7 @@ function faultCommands(shell: Shell): readonly Command[] {
 }
 
 function sub(name: string, description: string): Command {
-  const command = new Command(name).description(description).argument('<environment>', 'environment, for example lab');
+  const command = environmentCommand(name).description(description);
   return dayTwoOptions(command);
 }
 
@@ -85,11 +84,10 @@ function render({
 
 /** `quorate drill restore ENV` */
 function restoreDrillCommand(shell: Shell): Command {
-  const command = new Command('restore')
+  const command = environmentCommand('restore')
     .description('restore the newest snapshot into an isolated copy, check that all data is there, and remove the copy')
-    .summary('verify that the newest snapshot can be restored')
-    .argument('<environment>', 'environment, for example lab');
-  return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
+    .summary('verify that the newest snapshot can be restored');
+  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
     runDayTwo(shell, name, options, {
       kind: 'drill-restore',
       prepare: (environment) => restoreDrillJob(environment),

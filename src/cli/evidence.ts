@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import { Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { environmentOf, notDeployed } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
 import { collectEvidence } from '../operations/evidence/collect.js';
@@ -9,7 +9,7 @@ import { evidencePage } from '../operations/evidence/page.js';
 import { evidenceSigner } from '../operations/evidence/sign.js';
 import { maskShapes, paintFor, QuorateError, reasonOf } from '../schema/index.js';
 import { verifyCommand } from './evidence-verify.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
 
 const HELP = `
@@ -26,11 +26,10 @@ interface Options {
 
 /** `quorate evidence ENV --year 2026`: what auditors ask for. `quorate evidence verify FILE` tells who signed it. */
 export function evidenceCommand(shell: Shell = processShell): Command {
-  const command = new Command('evidence')
+  const command = environmentCommand('evidence', 'prod')
     .description(
       'report who deployed what with whose approval, key ceremonies, restore drills, renewed certificates and keys, and lost machines of one year, as a signed page',
     )
-    .argument('<environment>', 'environment, for example prod')
     // Required, but not for the command below, which has options of its own.
     .option('--year <year>', 'year (UTC)', yearOf)
     .enablePositionalOptions()

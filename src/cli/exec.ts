@@ -2,13 +2,13 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { constants } from 'node:os';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { EngineClient, findPrograms } from '../engine/index.js';
 import { engineBinary, publishAuthorities } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
 import { reasonOf } from '../schema/index.js';
 import { deployed } from './day-two.js';
-import { ending, withExitCodes } from './exit.js';
+import { ending, environmentCommand, withExitCodes } from './exit.js';
 import { forwardSignals } from './forward-signals.js';
 import { clientEntry, clientVariables, requestToken } from './login.js';
 
@@ -18,11 +18,10 @@ export const NOT_RUN = 127;
 
 /** `quorate exec ENV -- COMMAND`: runs a program as a client of the cluster. */
 export function execCommand(shell: Shell = processShell): Command {
-  const command = new Command('exec')
+  const command = environmentCommand('exec')
     .description(
       "run a command with the cluster's address and CA; in a lab also with a token, which is revoked afterwards",
     )
-    .argument('<environment>', 'environment, for example lab')
     .argument('<command...>', "after --; the engine's binary is used if vault or bao is not installed")
     .action((name: string, words: string[]) => ending(shell, FAILED, () => exec(shell, name, words)));
   return withExitCodes(command, {

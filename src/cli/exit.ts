@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { Command } from 'commander';
 import { processShell, type Shell } from '../lib/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
 
@@ -29,4 +29,9 @@ export function withExitCodes(command: Command, meanings: Readonly<Record<number
   const all = { ...meanings, [EXIT.usage]: 'wrong usage' };
   const texts = Object.entries(all).map(([code, meaning]) => `${code} ${meaning}`);
   return command.addHelpText('after', `\nExit codes: ${texts.join('; ')}.`);
+}
+
+/** A command whose first argument is an environment. */
+export function environmentCommand(name: string, example = 'lab'): Command {
+  return new Command(name).argument('<environment>', `environment, for example ${example}`);
 }

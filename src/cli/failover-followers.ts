@@ -5,11 +5,9 @@ import { readCluster } from '../operations/job/run.js';
 import { deployCommand, seconds } from '../schema/index.js';
 import { interruptedSteps } from '../state/index.js';
 import { confirm } from './confirm.js';
-import { runDayTwo } from './day-two.js';
+import { type DayTwoOptions, runDayTwo } from './day-two.js';
 
-interface Options {
-  readonly plan: boolean;
-  readonly json: boolean;
+interface Options extends DayTwoOptions {
   readonly lost: readonly string[];
   readonly yes: boolean;
 }

@@ -3,13 +3,11 @@ import { processShell, type Shell } from '../lib/index.js';
 import { type FailedOver, failoverJob } from '../operations/failover/to-standby.js';
 import { seconds } from '../schema/index.js';
 import { confirm } from './confirm.js';
-import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
+import { type DayTwoOptions, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { back, toFollowers } from './failover-followers.js';
 import { ownInput, personalShare, type ShareInput } from './unseal/read-share.js';
 
-interface Options {
-  readonly plan: boolean;
-  readonly json: boolean;
+interface Options extends DayTwoOptions {
   readonly to?: string;
   readonly toFollowers?: true;
   readonly back?: true;

@@ -1,12 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { type Environment, environmentOf, projectFolder } from '../environment/index.js';
 import { interruptible, processShell, type Shell } from '../lib/index.js';
 import { heal } from '../operations/heal/heal.js';
 import type { HealingRules } from '../operations/heal/losses.js';
 import { serviceOf, writeService } from '../operations/heal/service.js';
 import { reasonOf } from '../schema/index.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 
 const LOOK_MS = 30_000;
 const MINUTE_MS = 60_000;
@@ -31,9 +31,8 @@ Run it as a systemd service, which --install writes, or every few minutes as a s
 
 /** `quorate heal ENV`: replaces lost machines without a person. */
 export function healCommand(shell: Shell = processShell): Command {
-  const command = new Command('heal')
+  const command = environmentCommand('heal', 'prod')
     .description('replace machines of the last deploy that are lost, repair members, and change nothing else')
-    .argument('<environment>', 'environment, for example prod')
     .option('--patience <minutes>', 'how long a machine has to be lost before it is replaced', minutes, 5)
     .option('--most <number>', 'maximum number of machines to replace within an hour', count, 3)
     .option(

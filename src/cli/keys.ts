@@ -7,8 +7,8 @@ import { type KeysReport, readKeys, readShares } from '../operations/keys/report
 import { operatorKeyJob } from '../operations/keys/rotate-operator-key.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
 import { recorded } from './backup-record.js';
-import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 import { rekeyCommand, rootCommand } from './keys/ceremonies.js';
 import { credentialsCommand } from './keys/credentials.js';
 import { decryptCommand } from './keys/decrypt.js';
@@ -32,17 +32,14 @@ export function keysCommand(shell: Shell = processShell, input: ShareInput = own
 }
 
 function statusCommand(shell: Shell): Command {
-  const command = new Command('status')
+  const command = environmentCommand('status')
     .description('show the seal, the share holders and the encryption key in use; nothing secret')
-    .argument('<environment>', 'environment, for example lab')
     .option('--json', 'print it as JSON', false)
     .action((name: string, { json }: { json: boolean }) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment, spec } = await deployed(shell.cwd, name);
+      runOnDeployed(shell, name, async ({ environment, spec }) => {
         const report = await readKeys(environment, spec);
         if (report === null) throw noKeys(name);
         shell.print(json ? JSON.stringify(report, null, 2) : renderKeys(report));
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'shown', 1: 'failed, or there are no keys' });
@@ -97,15 +94,13 @@ function noKeys(name: string): QuorateError {
 
 /** `quorate keys export ENV --to FOLDER [--new]` */
 function exportCommand(shell: Shell): Command {
-  const command = new Command('export')
+  const command = environmentCommand('export')
     .description('write the encrypted shares to files, one for each holder, for `gpg --decrypt`')
-    .argument('<environment>', 'environment, for example lab')
     .requiredOption('--to <folder>', 'directory for the files')
     .option('--new', 'the new shares that their holders have not verified yet', false)
     .option('--json', 'print the files as JSON', false)
     .action((name: string, options: { to: string; new: boolean; json: boolean }) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment, spec } = await deployed(shell.cwd, name);
+      runOnDeployed(shell, name, async ({ environment, spec }) => {
         const kept = await readShares(environment, spec, options.new);
         const peers = options.new ? null : await peerSealShares(environment, spec);
         const folder = resolve(shell.cwd, options.to);
@@ -116,7 +111,6 @@ function exportCommand(shell: Shell): Command {
         await recorded(shell, recordExport(environment, peers ? [kept, peers.shares] : [kept]));
         const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
         shell.print(options.json ? JSON.stringify(files, null, 2) : lines.join('\n'));
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'written', 1: 'there are no shares, or failed' });
@@ -124,10 +118,10 @@ function exportCommand(shell: Shell): Command {
 
 /** `quorate keys ssh ENV` */
 function sshCommand(shell: Shell): Command {
-  const command = new Command('ssh')
-    .description("replace the operator's SSH key on every machine; nothing restarts")
-    .argument('<environment>', 'environment, for example lab');
-  return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
+  const command = environmentCommand('ssh').description(
+    "replace the operator's SSH key on every machine; nothing restarts",
+  );
+  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
     runDayTwo(shell, name, options, {
       kind: 'keys-ssh',
       prepare: (environment) => operatorKeyJob(environment),

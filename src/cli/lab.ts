@@ -1,6 +1,7 @@
 import { Argument, Command } from 'commander';
 import { Listr, type ListrTask } from 'listr2';
 import { drawsLists, interruptible, processShell, type Shell } from '../lib/index.js';
+import type { DayTwoOptions } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { EXERCISES, type Exercise, type ExerciseStep } from './lab/exercises.js';
 import { Practice } from './lab/practice.js';
@@ -17,7 +18,7 @@ function exerciseCommand(shell: Shell): Command {
     .argument('[environment]', 'a lab', 'lab')
     .option('--plan', 'show the steps, do nothing', false)
     .option('--json', 'print the results as JSON', false)
-    .action((which: string, name: string, options: { plan: boolean; json: boolean }) =>
+    .action((which: string, name: string, options: DayTwoOptions) =>
       ending(shell, EXIT.failed, () =>
         interruptible(async (signal) => {
           const practice = new Practice(shell.cwd, name, signal);

@@ -1,30 +1,27 @@
-import { Command, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import type { ClusterSpec } from '../cluster/index.js';
 import { ROLES, type RoleName } from '../custody/index.js';
 import { EngineError, EngineUnreachable, type TokenGrant } from '../engine/index.js';
 import { type Environment, entryOf, namedEntryOf, publishAuthorities, withCluster } from '../environment/index.js';
 import { processShell, quotedWord, type Shell } from '../lib/index.js';
 import { CERTIFICATE_MOUNT, type EngineName, hasCode, QuorateError } from '../schema/index.js';
-import { deployed } from './day-two.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { deployed, runOnDeployed } from './day-two.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 import { type Holding, holdingOf, rootTokenRecipe } from './keys/recipes.js';
 
 /** `quorate login ENV`: prints a token to standard output, and nothing else. */
 export function loginCommand(shell: Shell = processShell): Command {
-  const command = new Command('login')
+  const command = environmentCommand('login')
     .description('log in with a certificate through the load balancer, and print only the token')
-    .argument('<environment>', 'environment, for example lab')
     .option('--role <role>', `one of ${ROLES.join(', ')}`, 'admin')
     .action((name: string, { role }: { role: string }) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment, spec } = await deployed(shell.cwd, name);
+      runOnDeployed(shell, name, async ({ environment, spec }) => {
         const grant = await requestToken(environment, spec, role).catch(async (error: unknown) => {
           const isExpected = role === 'admin' && spec.custody.type !== 'lab' && hasCode(error, 'QRT-ROLE');
           throw isExpected ? noAdminLogin(name, await holdingOf(shell.env, environment, spec)) : error;
         });
         shell.print(grant.client_token);
         if (shell.interactive) shell.note(hint(name, role as RoleName, grant.lease_duration));
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'the token was printed', 1: 'no such role here, or no node answers' });
@@ -42,8 +39,7 @@ interface EnvOptions {
 
 /** `quorate env ENV`: prints the variables with which standard clients and libraries find and trust the cluster. */
 export function envCommand(shell: Shell = processShell): Command {
-  const command = new Command('env')
-    .argument('<environment>', 'environment, for example lab')
+  const command = environmentCommand('env')
     .addOption(new Option('--shell <shell>', 'syntax of this shell').choices(SHELLS).default('sh'))
     .option('--unset', 'print the commands that unset them', false)
     .addHelpText('after', '\nUse: eval "$(quorate env lab)", in fish: quorate env lab --shell fish | source')

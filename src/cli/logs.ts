@@ -1,10 +1,10 @@
-import { Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { environmentOf } from '../environment/index.js';
 import { interruptible, processShell, type Shell } from '../lib/index.js';
 import { lineText } from '../operations/logs/lines.js';
 import { followLogs, type LogsOrder, showLogs } from '../operations/logs/logs.js';
 import { MOST_LOG_LINES } from '../schema/index.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 
 interface LogsOptions {
   readonly follow: boolean;
@@ -15,8 +15,7 @@ interface LogsOptions {
 
 /** `quorate logs ENV [NODE]`: the logs of agents and engines. */
 export function logsCommand(shell: Shell = processShell): Command {
-  const command = new Command('logs')
-    .argument('<environment>', 'environment, for example lab')
+  const command = environmentCommand('logs')
     .argument('[node]', 'a node id or a slot; without it, all nodes')
     .option('-f, --follow', 'print new lines until Ctrl-C', false)
     .option('-n, --lines <count>', `lines from the end of each log, at most ${MOST_LOG_LINES}`, lineCount, 50)

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
-import { Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { projectFolder, writeMonitoring } from '../environment/index.js';
 import { processShell, type Shell, shellWord } from '../lib/index.js';
-import { deployed } from './day-two.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { runOnDeployed } from './day-two.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 
 interface MonitorOptions {
   readonly out: string;
@@ -16,11 +16,10 @@ const INSTALLED = 'node_modules/quorate/docs';
 
 /** `quorate monitor ENV`: writes what Prometheus and Grafana need to watch a cluster. */
 export function monitorCommand(shell: Shell = processShell): Command {
-  const command = new Command('monitor')
+  const command = environmentCommand('monitor')
     .description(
       'write a scrape configuration and alerts for Prometheus, and a dashboard for Grafana. Operations keep the list of machines in that directory up to date',
     )
-    .argument('<environment>', 'environment, for example lab')
     .requiredOption('--out <folder>', 'directory for the files; existing ones are replaced')
     .option(
       '--manual <url>',
@@ -29,8 +28,7 @@ export function monitorCommand(shell: Shell = processShell): Command {
     )
     .option('--json', 'print the names of the files as JSON', false)
     .action((name: string, { out, manual, json }: MonitorOptions) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment } = await deployed(shell.cwd, name);
+      runOnDeployed(shell, name, async ({ environment }) => {
         const folder = resolve(shell.cwd, out);
         const files = await writeMonitoring(
           environment,
@@ -43,7 +41,6 @@ export function monitorCommand(shell: Shell = processShell): Command {
           shell.note(
             `\nNext:\n  prometheus --config.file=${shellWord(`${where}/prometheus.yml`)}\n  import dashboard.json in Grafana`,
           );
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'written', 1: 'not deployed, or the directory cannot be written' });

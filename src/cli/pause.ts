@@ -1,19 +1,17 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { deletePause, readPause, writePause } from '../cluster/index.js';
 import { processShell, type Shell } from '../lib/index.js';
 import { deployCommand } from '../schema/index.js';
 import { currentHolder, who } from '../state/index.js';
-import { deployed } from './day-two.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { runOnDeployed } from './day-two.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 
 /** `quorate pause ENV`: stops all changes to the cluster until `quorate resume ENV`. */
 export function pauseCommand(shell: Shell = processShell): Command {
-  const command = new Command('pause')
+  const command = environmentCommand('pause')
     .description('stop a running deploy before its next change, and refuse new ones; the cluster continues serving')
-    .argument('<environment>', 'environment, for example lab')
     .action((name: string) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment } = await deployed(shell.cwd, name);
+      runOnDeployed(shell, name, async ({ environment }) => {
         await writePause(environment.store, { by: who(), since: new Date().toISOString() });
         const holder = await currentHolder(environment.store);
         shell.note(
@@ -22,7 +20,6 @@ export function pauseCommand(shell: Shell = processShell): Command {
             : `${name} is paused: nothing was in progress`,
         );
         shell.note(`continue with: quorate resume ${name}`);
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'paused', 1: 'failed' });
@@ -30,20 +27,16 @@ export function pauseCommand(shell: Shell = processShell): Command {
 
 /** `quorate resume ENV`: ends a pause. */
 export function resumeCommand(shell: Shell = processShell): Command {
-  const command = new Command('resume')
-    .argument('<environment>', 'environment, for example lab')
-    .action((name: string) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment } = await deployed(shell.cwd, name);
-        const pause = await readPause(environment.store);
-        await deletePause(environment.store);
-        shell.note(
-          pause === null
-            ? `${name} was not paused`
-            : `${name} is no longer paused (${pause.by}, since ${pause.since}); continue with: ${deployCommand(name)}`,
-        );
-        return EXIT.done;
-      }),
-    );
+  const command = environmentCommand('resume').action((name: string) =>
+    runOnDeployed(shell, name, async ({ environment }) => {
+      const pause = await readPause(environment.store);
+      await deletePause(environment.store);
+      shell.note(
+        pause === null
+          ? `${name} was not paused`
+          : `${name} is no longer paused (${pause.by}, since ${pause.since}); continue with: ${deployCommand(name)}`,
+      );
+    }),
+  );
   return withExitCodes(command, { 0: 'not paused', 1: 'failed' });
 }

@@ -1,4 +1,4 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import {
   type ClusterSpec,
   FactsStore,
@@ -10,23 +10,20 @@ import {
 import { type Environment, withCluster } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
 import { type Paint, paintFor, plain } from '../schema/index.js';
-import { deployed } from './day-two.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { runOnDeployed } from './day-two.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 import { type Cell, table } from './render/table.js';
 
 /** `quorate peers ENV`: shows the Raft configuration, with slot and zone of each server from the platform. */
 export function peersCommand(shell: Shell = processShell): Command {
-  const command = new Command('peers')
-    .argument('<environment>', 'environment, for example lab')
+  const command = environmentCommand('peers')
     .option('--json', 'print it as JSON', false)
     .action((name: string, { json }: { json: boolean }) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment, spec } = await deployed(shell.cwd, name);
+      runOnDeployed(shell, name, async ({ environment, spec }) => {
         const report = await readPeers(environment, spec);
         shell.print(
           json ? JSON.stringify(report, null, 2) : renderPeers(report, paintFor(shell.interactive, shell.env)),
         );
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'shown', 1: 'failed, or no node is active' });

@@ -1,4 +1,4 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import {
   assertCurrentStore,
   assertOwnStore,
@@ -8,7 +8,7 @@ import {
 } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
 import { paintFor } from '../schema/index.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 import { type PlanReport, planReportOf } from './plan/report.js';
 import { renderPlan } from './render/plan.js';
 
@@ -17,9 +17,8 @@ export const PLAN_EXIT: Readonly<Record<PlanReport['outcome'], number>> = { noth
 
 /** `quorate plan ENV`: what the next deploy would do to the membership. Changes nothing. */
 export function planCommand(shell: Shell = processShell): Command {
-  const command = new Command('plan')
+  const command = environmentCommand('plan')
     .description('show the steps that bring the cluster to what the stack declares; changes nothing')
-    .argument('<environment>', 'environment, for example lab')
     .option('--json', 'print the plan as JSON', false)
     .addHelpText(
       'after',

@@ -8,8 +8,8 @@ import { deleteStorageJob, listStorage, readStorage, recoveryTokenJob } from '..
 import type { LostQuorum } from '../operations/recover/survivors.js';
 import { deployCommand, QuorateError, seconds } from '../schema/index.js';
 import { confirm } from './confirm.js';
-import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 import { ownInput, personalShare, renderTurn, type ShareInput } from './unseal/read-share.js';
 
 /** `quorate recover start|token|list|read|delete|finish|quorum ENV`. */
@@ -28,9 +28,8 @@ export function recoverCommand(shell: Shell = processShell, input: ShareInput = 
 }
 
 function startCommand(shell: Shell): Command {
-  const command = new Command('start')
+  const command = environmentCommand('start')
     .description('stop every node and start this one in recovery mode; the cluster is down until `recover finish`')
-    .argument('<environment>', 'environment, for example lab')
     .argument('<node>', 'node whose storage to repair, as `quorate status` shows it')
     .option('--yes', 'do not ask', false);
   return dayTwoOptions(command).action(
@@ -51,10 +50,10 @@ function startCommand(shell: Shell): Command {
 }
 
 function finishCommand(shell: Shell): Command {
-  const command = new Command('finish')
-    .description('start the recovered node alone, then join the others to it again')
-    .argument('<environment>', 'environment, for example lab');
-  return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
+  const command = environmentCommand('finish').description(
+    'start the recovered node alone, then join the others to it again',
+  );
+  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
     runDayTwo(shell, name, options, {
       kind: 'recover-finish',
       prepare: () => finishRecoveryJob,
@@ -66,13 +65,12 @@ function finishCommand(shell: Shell): Command {
 
 /** `quorate recover token ENV` */
 function tokenCommand(shell: Shell, input: ShareInput): Command {
-  const command = new Command('token')
+  const command = environmentCommand('token')
     .description(
       'read one key share from standard input (a lab has its own) to generate the recovery token; the other commands use it, and it is not shown',
     )
-    .summary('enter a share for the recovery token')
-    .argument('<environment>', 'environment, for example lab');
-  return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
+    .summary('enter a share for the recovery token');
+  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
     runDayTwo(shell, name, options, {
       kind: 'recover-token',
       prepare: async (environment, spec) => recoveryTokenJob(await personalShare(environment, spec, input)),
@@ -84,9 +82,7 @@ function tokenCommand(shell: Shell, input: ShareInput): Command {
   );
 }
 
-interface QuorumOptions {
-  readonly plan: boolean;
-  readonly json: boolean;
+interface QuorumOptions extends DayTwoOptions {
   readonly lost: readonly string[];
   readonly yes: boolean;
   readonly acceptLoss: boolean;
@@ -94,12 +90,11 @@ interface QuorumOptions {
 
 /** `quorate recover quorum ENV` */
 function quorumCommand(shell: Shell): Command {
-  const command = new Command('quorum')
+  const command = environmentCommand('quorum')
     .description(
       'recover from a lost quorum: the surviving node with the newest data continues alone. Shows first what is lost',
     )
     .summary('recover from a lost quorum')
-    .argument('<environment>', 'environment, for example lab')
     .option('--lost <nodes...>', 'machines that cannot be reached and will not come back', [])
     .option('--yes', 'do not ask for the name of the environment', false)
     .option('--accept-loss', 'do not ask for the name of the survivor either', false);
@@ -141,9 +136,8 @@ const WHERE = 'path in the storage, for example sys/policy/';
 
 /** `quorate recover list ENV [PATH]` */
 function listCommand(shell: Shell): Command {
-  const command = new Command('list')
+  const command = environmentCommand('list')
     .description('list the entries below a path of the storage')
-    .argument('<environment>', 'environment, for example lab')
     .argument('[path]', WHERE, '')
     .option('--json', 'print it as JSON', false)
     .action((name: string, path: string, { json }: { json: boolean }) =>
@@ -157,9 +151,8 @@ function listCommand(shell: Shell): Command {
 
 /** `quorate recover read ENV PATH` */
 function readCommand(shell: Shell): Command {
-  const command = new Command('read')
+  const command = environmentCommand('read')
     .description('print an entry of the storage, decrypted; it may hold secrets')
-    .argument('<environment>', 'environment, for example lab')
     .argument('<path>', WHERE)
     .option('--json', 'print it as JSON', false)
     .action((name: string, path: string, { json }: { json: boolean }) =>
@@ -173,9 +166,8 @@ function readCommand(shell: Shell): Command {
 
 /** `quorate recover delete ENV PATH` */
 function deleteCommand(shell: Shell): Command {
-  const command = new Command('delete')
+  const command = environmentCommand('delete')
     .description('delete an entry of the storage; only a snapshot can bring it back')
-    .argument('<environment>', 'environment, for example lab')
     .argument('<path>', WHERE)
     .option('--yes', 'do not ask', false);
   return dayTwoOptions(command).action(
@@ -194,9 +186,7 @@ function deleteCommand(shell: Shell): Command {
 type Look = <T>(read: Parameters<typeof readCluster<T>>[2]) => Promise<T>;
 
 function reading(shell: Shell, name: string, work: (look: Look) => Promise<void>): Promise<void> {
-  return ending(shell, EXIT.failed, async () => {
-    const { environment, spec } = await deployed(shell.cwd, name);
+  return runOnDeployed(shell, name, async ({ environment, spec }) => {
     await interruptible((signal) => work((read) => readCluster(environment, spec, read, signal)));
-    return EXIT.done;
   });
 }

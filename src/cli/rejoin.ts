@@ -1,10 +1,11 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { processShell, type Shell } from '../lib/index.js';
 import { joinJob, type RejoinedMember, rejoinJob } from '../operations/members/rejoin.js';
 import { removeJob } from '../operations/members/remove.js';
 import { stepDownJob } from '../operations/members/step-down.js';
 import { seconds } from '../schema/index.js';
-import { type DayTwoCommand, dayTwoOptions, runDayTwo } from './day-two.js';
+import { type DayTwoCommand, type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
+import { environmentCommand } from './exit.js';
 
 /** `quorate join ENV NODE`: joins an empty node to the cluster. */
 export function joinCommand(shell: Shell = processShell): Command {
@@ -21,10 +22,8 @@ function memberCommand(
   kind: string,
   job: (node: string) => ReturnType<DayTwoCommand<RejoinedMember>['prepare']>,
 ): Command {
-  const command = new Command(kind)
-    .argument('<environment>', 'environment, for example lab')
-    .argument('<node>', 'id of the node, as `quorate status` shows it');
-  return dayTwoOptions(command).action((name: string, node: string, options: { plan: boolean; json: boolean }) =>
+  const command = environmentCommand(kind).argument('<node>', 'id of the node, as `quorate status` shows it');
+  return dayTwoOptions(command).action((name: string, node: string, options: DayTwoOptions) =>
     runDayTwo(shell, name, options, {
       kind,
       prepare: () => job(node),
@@ -35,10 +34,10 @@ function memberCommand(
 
 /** `quorate step-down ENV`: makes the active node step down, so that another voter is elected. */
 export function stepDownCommand(shell: Shell = processShell): Command {
-  const command = new Command('step-down')
-    .description('make the active node step down; another voter is elected, and it cannot be chosen')
-    .argument('<environment>', 'environment, for example lab');
-  return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
+  const command = environmentCommand('step-down').description(
+    'make the active node step down; another voter is elected, and it cannot be chosen',
+  );
+  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
     runDayTwo(shell, name, options, {
       kind: 'step-down',
       prepare: () => stepDownJob,
@@ -49,11 +48,10 @@ export function stepDownCommand(shell: Shell = processShell): Command {
 
 /** `quorate remove ENV NODE`: removes a dead or non-voting node from the Raft configuration. */
 export function removeCommand(shell: Shell = processShell): Command {
-  const command = new Command('remove')
+  const command = environmentCommand('remove')
     .description(
       'remove a dead or non-voting node from the Raft configuration; refused if the cluster would then survive fewer failures',
     )
-    .argument('<environment>', 'environment, for example lab')
     .argument('<node>', 'id of the node, as `quorate peers` shows it')
     .option('--lost', 'confirm that this node, which cannot be reached, is off and stays off', false);
   return dayTwoOptions(command).action(

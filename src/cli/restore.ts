@@ -1,17 +1,17 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { processShell, type Shell } from '../lib/index.js';
 import type { Restored } from '../operations/restore/report.js';
 import { restoreJob } from '../operations/restore/restore.js';
 import { seconds } from '../schema/index.js';
 import { dayTwoOptions, runDayTwo } from './day-two.js';
+import { environmentCommand } from './exit.js';
 
 /** `quorate restore ENV --snapshot ID`: restores a snapshot. */
 export function restoreCommand(shell: Shell = processShell): Command {
-  const command = new Command('restore')
+  const command = environmentCommand('restore')
     .description(
       'restore a snapshot, after taking a safety snapshot. What was written after it is lost; --plan says how much',
     )
-    .argument('<environment>', 'environment, for example lab')
     .requiredOption('--snapshot <id>', 'id of the snapshot, or latest')
     .option('--lost <nodes...>', 'machines that cannot be reached and will not come back', []);
   return dayTwoOptions(command).action(

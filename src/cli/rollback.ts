@@ -1,4 +1,4 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import type { ClusterSpec } from '../cluster/index.js';
 import { type Environment, notDeployed, observeCluster } from '../environment/index.js';
 import { interruptible, processShell, type Shell } from '../lib/index.js';
@@ -9,7 +9,7 @@ import { judgeRollBack, rollBack } from '../operations/rollback/roll-back.js';
 import { duration, paintFor, QuorateError } from '../schema/index.js';
 import { confirm } from './confirm.js';
 import { deployed } from './day-two.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 import { type PlanReport, planReportOf } from './plan/report.js';
 import { renderPlan } from './render/plan.js';
 
@@ -21,11 +21,10 @@ interface RollbackOptions {
 
 /** `quorate rollback ENV`: removes the new nodes of an unfinished rollout; the old ones continue to serve. */
 export function rollbackCommand(shell: Shell = processShell): Command {
-  const command = new Command('rollback')
+  const command = environmentCommand('rollback')
     .description(
       'roll back an unfinished rollout: remove its new nodes from Raft and load balancer; the old ones continue to serve',
     )
-    .argument('<environment>', 'environment, for example lab')
     .option('--plan', 'show the steps, change nothing', false)
     .option('--yes', 'do not ask', false)
     .option(

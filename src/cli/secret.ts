@@ -11,15 +11,13 @@ import {
 import { withForeignSnapshot } from '../operations/secrets/foreign.js';
 import { secretRescueJob } from '../operations/secrets/rescue.js';
 import { secretDiffJob, secretRestoreJob } from '../operations/secrets/restore.js';
-import { dayTwoOptions, runDayTwo } from './day-two.js';
-import { EXIT, ending } from './exit.js';
+import { type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
+import { EXIT, ending, environmentCommand } from './exit.js';
 import { connector, type OpeningOptions, opening, openingOptions, snapshotPlace, tokenOf } from './foreign-snapshot.js';
 import { ownInput, type ShareInput } from './unseal/read-share.js';
 
-interface Options extends OpeningOptions {
+interface Options extends OpeningOptions, DayTwoOptions {
   readonly snapshot: string;
-  readonly plan: boolean;
-  readonly json: boolean;
 }
 
 /** `quorate secret diff|restore|rescue ENV PATH`. In the first two, ENV may be the URL of any cluster. */
@@ -70,11 +68,10 @@ export function secretCommand(shell: Shell = processShell, input: ShareInput = o
           }),
     );
   const rescue = dayTwoOptions(
-    new Command('rescue')
+    environmentCommand('rescue')
       .description(
         'copy the secrets of a key-value engine to where every node can read them; needs a token with access to them',
       )
-      .argument('<environment>', 'environment, for example lab')
       .argument('<engine>', 'path of the engine, for example secret/'),
   ).action((name: string, path: string, options: Pick<Options, 'plan' | 'json'>) =>
     runDayTwo(shell, name, options, {

@@ -20,8 +20,8 @@ import { takeSnapshotJob } from '../operations/snapshots/take.js';
 import { paintFor, reasonOf } from '../schema/index.js';
 import { allCopies, type SnapshotCopies, SnapshotFolder } from '../snapshots/index.js';
 import { recorded } from './backup-record.js';
-import { dayTwoOptions, deployed, runDayTwo } from './day-two.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { type DayTwoOptions, dayTwoOptions, deployed, runDayTwo, runOnDeployed } from './day-two.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 import {
   renderKept,
   renderSnapshot,
@@ -46,9 +46,8 @@ export function snapshotCommand(shell: Shell = processShell, input: ShareInput =
 }
 
 function takeCommand(shell: Shell): Command {
-  const command = new Command('take')
+  const command = environmentCommand('take')
     .description('take a snapshot from the active node, verify its checksums, and keep it')
-    .argument('<environment>', 'environment, for example lab')
     .option('--reason <text>', 'a note that is shown in the list of snapshots', 'asked for');
   return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean; reason: string }) =>
     runDayTwo(shell, name, options, {
@@ -60,17 +59,16 @@ function takeCommand(shell: Shell): Command {
 }
 
 function escrowCommand(shell: Shell, input: ShareInput): Command {
-  const command = new Command('escrow')
+  const command = environmentCommand('escrow')
     .description(
       'take a snapshot that the key shares open without the auto-seal, in case the seal key is lost. The snapshot and enough shares give access to all secrets',
     )
     .summary('take a snapshot that opens without the auto-seal')
-    .argument('<environment>', 'environment, for example lab')
     .addHelpText(
       'after',
       '\nWhere people hold the shares, they are asked for one by one and not shown, or read from a pipe, one per line.',
     );
-  return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean }) =>
+  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
     runDayTwo(shell, name, options, {
       kind: 'snapshot-escrow',
       prepare: (environment) => escrowJob(environment, (threshold) => readShares(input, threshold)),
@@ -81,21 +79,18 @@ function escrowCommand(shell: Shell, input: ShareInput): Command {
 }
 
 /** Counts given on the command line; for the others the stack's counts apply. */
-interface PruneOptions {
-  readonly plan: boolean;
-  readonly json: boolean;
+interface PruneOptions extends DayTwoOptions {
   readonly hourly?: number;
   readonly daily?: number;
   readonly weekly?: number;
 }
 
 function pruneCommand(shell: Shell): Command {
-  const command = new Command('prune')
+  const command = environmentCommand('prune')
     .description(
       'keep the newest snapshot of each hour, day and week, and delete the rest; snapshots not taken on schedule are kept longest',
     )
     .summary('delete the snapshots that the stack does not keep')
-    .argument('<environment>', 'environment, for example lab')
     .option(
       '--hourly <count>',
       'for how many hours to keep the newest snapshot of each (default: as the stack says)',
@@ -132,9 +127,8 @@ function wholeNumber(text: string): number {
 
 /** `quorate snapshot copies ENV` */
 function copiesCommand(shell: Shell): Command {
-  const command = new Command('copies')
+  const command = environmentCommand('copies')
     .description('list the copies in object storage, newest first')
-    .argument('<environment>', 'environment, for example lab')
     .option('--json', 'print it as JSON', false)
     .action((name: string, { json }: { json: boolean }) =>
       onCopies(shell, name, async ({ copies }) => {
@@ -147,9 +141,8 @@ function copiesCommand(shell: Shell): Command {
 
 /** `quorate snapshot fetch ENV ID` */
 function fetchCommand(shell: Shell): Command {
-  const command = new Command('fetch')
+  const command = environmentCommand('fetch')
     .description('download a snapshot from object storage and verify it, so that it can be restored')
-    .argument('<environment>', 'environment, for example lab')
     .argument('<snapshot>', 'id of the snapshot, or latest')
     .option('--json', 'print it as JSON', false)
     .action((name: string, id: string, { json }: { json: boolean }) =>
@@ -164,10 +157,8 @@ function fetchCommand(shell: Shell): Command {
 type Opened = Awaited<ReturnType<typeof deployed>> & { readonly copies: SnapshotCopies };
 
 function onCopies(shell: Shell, name: string, use: (opened: Opened) => Promise<void>): Promise<void> {
-  return ending(shell, EXIT.failed, async () => {
-    const { environment, spec } = await deployed(shell.cwd, name);
+  return runOnDeployed(shell, name, async ({ environment, spec }) => {
     await withCopies(environment, spec, (copies) => use({ environment, spec, copies }));
-    return EXIT.done;
   });
 }
 

@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { environmentOf, lastRefusal, notDeployed } from '../environment/index.js';
 import { processShell, REDRAW, type Shell } from '../lib/index.js';
 import { readStatus } from '../operations/status/status.js';
 import { paintFor, type StatusReport } from '../schema/index.js';
-import { EXIT, printError, withExitCodes } from './exit.js';
+import { EXIT, environmentCommand, printError, withExitCodes } from './exit.js';
 import { isUndetermined, renderRefusal, renderStatus } from './render/status-text.js';
 
 const WATCH_MS = 1_000;
@@ -16,8 +16,7 @@ interface StatusOptions {
 
 /** `quorate status ENV`: exit 0 healthy, 1 not, 2 cannot tell. */
 export function statusCommand(shell: Shell = processShell): Command {
-  const command = new Command('status')
-    .argument('<environment>', 'environment, for example lab')
+  const command = environmentCommand('status')
     .option('--json', 'print the report as JSON; with --watch one line per report', false)
     .option('--watch', 'print again every second, until Ctrl-C', false)
     .action(async (name: string, options: StatusOptions) => {

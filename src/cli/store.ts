@@ -5,7 +5,7 @@ import { type Shared, shareEnvironment } from '../operations/store/share.js';
 import { readStack } from '../operations/store/stack.js';
 import { hasCode } from '../schema/index.js';
 import { hasStacks, synthesise } from '../terraform/synthesis.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 import { type DestinationOptions, destinationsOf } from './store/destination.js';
 import { storeExecCommand } from './store/exec.js';
 import { storeLogCommand } from './store/log.js';
@@ -35,12 +35,11 @@ export function storeCommand(shell: Shell = processShell): Command {
 
 function moveCommand(shell: Shell): Command {
   const forServer = (flags: string, description: string) => new Option(flags, description).conflicts(OF_BUCKETS);
-  const command = new Command('move')
+  const command = environmentCommand('move', 'prod')
     .description(
       'move the store and a local Terraform state to a server or to buckets, on AWS the keys to Secrets Manager, and record the locations in cdktf.json. An interrupted move can be repeated',
     )
     .summary('move the store and the Terraform state to where all operators share them')
-    .argument('<environment>', 'environment, for example prod')
     .addOption(
       forServer('--ssh <host:path>', 'an existing directory on a server that ssh logs in to: [USER@]HOST:/PATH'),
     )

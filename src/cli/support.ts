@@ -1,6 +1,6 @@
 import { arch, release, type } from 'node:os';
 import { dirname, resolve } from 'node:path';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import packageJson from '../../package.json' with { type: 'json' };
 import { type Environment, environmentOf } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
@@ -8,12 +8,11 @@ import { writeSupportArchive } from '../operations/support/archive.js';
 import { collectSupport } from '../operations/support/collect.js';
 import { reasonOf } from '../schema/index.js';
 import { checkTerraform } from './doctor/terraform.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 
 /** `quorate support ENV`: writes one archive for a bug report. */
 export function supportCommand(shell: Shell = processShell): Command {
-  const command = new Command('support')
-    .argument('<environment>', 'environment, for example lab')
+  const command = environmentCommand('support')
     .option('--out <file>', 'the archive, which must not exist (default: quorate-support-ENV-TIME.tar.gz)')
     .option('--json', 'print its path and content as JSON', false)
     .action((name: string, { out, json }: { readonly out?: string; readonly json: boolean }) =>

@@ -1,8 +1,8 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { processShell, type Shell } from '../lib/index.js';
 import { deployCommand, hasPeerSeal, type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { deployed } from './day-two.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 import { hintAtOwnShare } from './keys/recipes.js';
 import { giveShare, isBetweenSeals, type ShareOutcome, sealedNodes } from './unseal/give-share.js';
 import { type UnsealOptions, unsealPeers } from './unseal/peer-key.js';
@@ -12,11 +12,10 @@ const MORE_NEEDED = 2;
 
 /** `quorate unseal ENV`: gives one key share from standard input to every sealed node, or a peer seal its key. */
 export function unsealCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
-  const command = new Command('unseal')
+  const command = environmentCommand('unseal')
     .description(
       'read one key share from standard input and unseal every sealed node with it; with a peer seal, give the nodes its key',
     )
-    .argument('<environment>', 'environment, for example lab')
     .option('--node <id>', 'only to this node')
     .option(
       '--shares',

@@ -1,7 +1,7 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { environmentOf, lastRefusal } from '../environment/index.js';
 import { drawsLists, interruptible, processShell, type Shell } from '../lib/index.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 import { renderRefusal } from './render/status-text.js';
 import { type Ending, watchOperations } from './watch/follow.js';
 import { LinesView } from './watch/lines.js';
@@ -9,9 +9,8 @@ import type { OperationView } from './watch/view.js';
 
 /** `quorate watch ENV`: shows the newest operation, live while it runs. */
 export function watchCommand(shell: Shell = processShell): Command {
-  const command = new Command('watch')
+  const command = environmentCommand('watch')
     .description('show the latest operation step by step; one that is running is followed to its end')
-    .argument('<environment>', 'environment, for example lab')
     .option('--follow', 'also follow the operations after it, until Ctrl-C', false)
     .action((name: string, { follow }: { follow: boolean }) =>
       ending(shell, EXIT.cannotTell, async () => {

@@ -1,25 +1,20 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import type { Shell } from '../../lib/index.js';
 import { cancelRekeyJob, rekeyJob } from '../../operations/keys/rekey.js';
 import { rootTokenJob } from '../../operations/keys/root-token.js';
-import { dayTwoOptions, runDayTwo } from '../day-two.js';
+import { type DayTwoOptions, dayTwoOptions, runDayTwo } from '../day-two.js';
+import { environmentCommand } from '../exit.js';
 import { personalShare, renderTurn, type ShareInput } from '../unseal/read-share.js';
-
-interface Options {
-  readonly plan: boolean;
-  readonly json: boolean;
-}
 
 /** `quorate keys rekey ENV [--cancel]` */
 export function rekeyCommand(shell: Shell, input: ShareInput): Command {
-  const command = new Command('rekey')
+  const command = environmentCommand('rekey')
     .description(
       'replace the key shares: read one current share from standard input; the new ones go to the holders in the deployed stack',
     )
     .summary("enter a share to generate new shares for the stack's holders")
-    .argument('<environment>', 'environment, for example lab')
     .option('--cancel', 'discard the new shares; the current ones stay valid', false);
-  return dayTwoOptions(command).action((name: string, { cancel, ...options }: Options & { cancel: boolean }) =>
+  return dayTwoOptions(command).action((name: string, { cancel, ...options }: DayTwoOptions & { cancel: boolean }) =>
     cancel
       ? runDayTwo(shell, name, options, {
           kind: 'keys-rekey-cancel',
@@ -39,13 +34,12 @@ export function rekeyCommand(shell: Shell, input: ShareInput): Command {
 
 /** `quorate keys root ENV` */
 export function rootCommand(shell: Shell, input: ShareInput): Command {
-  const command = new Command('root')
+  const command = environmentCommand('root')
     .description(
       'read one share from standard input to generate a root token; it is printed for whoever gives the last share. Revoke it after use',
     )
-    .summary('enter a share to generate a root token')
-    .argument('<environment>', 'environment, for example lab');
-  return dayTwoOptions(command).action((name: string, options: Options) =>
+    .summary('enter a share to generate a root token');
+  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
     runDayTwo(shell, name, options, {
       kind: 'keys-root',
       prepare: async (environment, spec) => rootTokenJob(await personalShare(environment, spec, input)),

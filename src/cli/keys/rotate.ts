@@ -1,16 +1,16 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import type { Shell } from '../../lib/index.js';
 import { rotateKeyJob } from '../../operations/keys/rotate.js';
 import { type RootTurn, rotateRootJob } from '../../operations/keys/rotate-root.js';
 import { dayTwoOptions, runDayTwo } from '../day-two.js';
+import { environmentCommand } from '../exit.js';
 import { personalShare, renderTurn, type ShareInput } from '../unseal/read-share.js';
 
 /** `quorate keys rotate ENV [--root]` */
 export function rotateCommand(shell: Shell, input: ShareInput): Command {
-  const command = new Command('rotate')
+  const command = environmentCommand('rotate')
     .description('rotate the encryption key; when somebody has left, add --root')
     .summary('rotate the encryption key, or the root key too')
-    .argument('<environment>', 'environment, for example lab')
     .option(
       '--root',
       "also replace the root key and a peer seal's master key; reads one share from standard input",

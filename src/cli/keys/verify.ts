@@ -5,14 +5,12 @@ import { recordClusterCheck, recordSnapshotCheck } from '../../operations/backup
 import { readSealedSnapshot, type SealedSnapshot, verifyShares } from '../../operations/backup/verify-shares.js';
 import { type ProofTurn, verifySharesJob } from '../../operations/keys/verify.js';
 import { recorded } from '../backup-record.js';
-import { dayTwoOptions, deployed, runDayTwo } from '../day-two.js';
+import { type DayTwoOptions, dayTwoOptions, deployed, runDayTwo } from '../day-two.js';
 import { EXIT, ending } from '../exit.js';
 import { personalShare, pipedShares, readShares, renderTurn, type ShareInput, sharesIn } from '../unseal/read-share.js';
 import { typedSealShares } from '../unseal/snapshot-shares.js';
 
-interface Options {
-  readonly plan: boolean;
-  readonly json: boolean;
+interface Options extends DayTwoOptions {
   readonly snapshot?: string;
   readonly sealKey?: string;
 }

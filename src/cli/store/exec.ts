@@ -1,18 +1,17 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { environmentPaths, originalName, projectFolder, sharedStateOf, validName } from '../../environment/index.js';
 import type { Shell } from '../../lib/index.js';
 import { serveState } from '../../state/index.js';
 import { FAILED, NOT_RUN, run } from '../exec.js';
-import { ending, printError, withExitCodes } from '../exit.js';
+import { ending, environmentCommand, printError, withExitCodes } from '../exit.js';
 
 /** `quorate store exec ENV -- COMMAND`: serves the shared Terraform state for as long as a program runs. */
 export function storeExecCommand(shell: Shell): Command {
-  const command = new Command('exec')
+  const command = environmentCommand('exec', 'prod')
     .description(
       "run terraform, tofu or cdktf on a state that `store move` has moved; Quorate's own commands do that by themselves",
     )
     .summary('run Terraform or cdktf on the shared state')
-    .argument('<environment>', 'environment, for example prod')
     .argument('<command...>', 'after --')
     .action((name: string, words: string[]) => ending(shell, FAILED, () => exec(shell, name, words)));
   return withExitCodes(command, {

@@ -1,15 +1,14 @@
-import { Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { environmentOf } from '../../environment/index.js';
 import type { Shell } from '../../lib/index.js';
 import { visible } from '../../schema/index.js';
 import { currentHolder, type JournalEntry, readHistory, WHOLE } from '../../state/index.js';
-import { EXIT, ending, withExitCodes } from '../exit.js';
+import { EXIT, ending, environmentCommand, withExitCodes } from '../exit.js';
 
 /** `quorate store log ENV`: who did what, from the journal. */
 export function storeLogCommand(shell: Shell): Command {
-  const command = new Command('log')
+  const command = environmentCommand('log', 'prod')
     .description('list the operations in the journal: when, who, what, and the result')
-    .argument('<environment>', 'environment, for example prod')
     .option('--last <count>', 'number of operations, counted from the newest', count, 20)
     .option('--json', 'print them as JSON', false)
     .action((name: string, { last, json }: { last: number; json: boolean }) =>
