@@ -1,7 +1,7 @@
 import type { ClusterSpec } from '../cluster/index.js';
 import { optionsProblem } from '../engine/index.js';
 import type { planMembership } from './membership-plan.js';
-import { isUnknown, isWhollyKnown } from './protocol/index.js';
+import { isKnownAs, isUnknown } from './protocol/index.js';
 
 type Work = Parameters<typeof planMembership>[0];
 
@@ -11,7 +11,7 @@ type Work = Parameters<typeof planMembership>[0];
  * @returns whether they were refused
  */
 export function refuseOptions({ config: { engine_options: options, audit }, error }: Work): boolean {
-  if (!isKnown(options) || options === null) return false;
+  if (!isKnownAs<ClusterSpec['engine_options']>(options) || options === null) return false;
   const refuses = !isUnknown(audit) && audit?.when_full === 'refuse';
   const problem =
     refuses && Object.keys(options.audit_devices ?? {}).length > 0
@@ -33,8 +33,4 @@ export function refuseOtherTransit({ prior, config: { seal }, error }: Work): vo
     `QRT-ENGINE-OPTIONS: the cluster of ${prior.environment} cannot move from one transit server to another in one deploy`,
     'Deploy Seal.shamir().after(…) with the current seal first, then the new seal. Nothing was changed.',
   );
-}
-
-function isKnown(options: Work['config']['engine_options']): options is ClusterSpec['engine_options'] {
-  return isWhollyKnown(options);
 }

@@ -8,7 +8,7 @@ import type { quorateCluster } from '../schema/resources/index.js';
 import { isDenied } from '../state/index.js';
 import type { Deployment } from './deployment.js';
 import type { PlanWork } from './framework/index.js';
-import { isUnknown, isWhollyKnown } from './protocol/index.js';
+import { isKnownAs, isUnknown, isWhollyKnown } from './protocol/index.js';
 
 type Work = PlanWork<(typeof quorateCluster)['attributes'], Deployment>;
 
@@ -30,7 +30,7 @@ export async function checkFirstDeploy({ prior, config, provider, warn }: Work):
       endpointOf(config, provider.hasVirtualIp.get(environment)),
     );
   }
-  if (!isKnown(stack)) return;
+  if (!isKnownAs<FirstDeploy & { readonly environment: string }>(stack)) return;
   try {
     const credentials = { credentialsId: credentialsOf(config), storageCredentialsId: storageCredentialsOf(config) };
     await assertMayBegin(provider.environment(stack.environment), { ...stack, ...credentials });
@@ -73,8 +73,4 @@ function credentialsOf({ seal }: Work['config']): string | undefined {
 function storageCredentialsOf({ snapshots }: Work['config']): string | undefined {
   const isSchedule = (value: typeof snapshots): value is ClusterSpec['snapshots'] => isWhollyKnown(value);
   return isSchedule(snapshots) ? snapshots?.storage?.credentials_id : undefined;
-}
-
-function isKnown(stack: object): stack is FirstDeploy & { readonly environment: string } {
-  return isWhollyKnown(stack);
 }

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { lackedBy, lostPlugins } from '../cluster/index.js';
 import { type CataloguePlugin, PLUGIN_CURE, pluginLabel } from '../schema/index.js';
 import type { planMembership } from './membership-plan.js';
-import { isUnknown, isWhollyKnown } from './protocol/index.js';
+import { isKnownAs, isUnknown } from './protocol/index.js';
 
 type PlanWork = Parameters<typeof planMembership>[0];
 
@@ -30,8 +30,7 @@ function refuseEngine({ prior, config, error }: PlanWork): void {
 }
 
 function refuseImage({ prior, config: { image_plugins: next }, error }: PlanWork): void {
-  const isKnown = (value: typeof next): value is CataloguePlugin[] | null => isWhollyKnown(value);
-  if (prior === null || !isKnown(next)) return;
+  if (prior === null || !isKnownAs<CataloguePlugin[] | null>(next)) return;
   const lost = lostPlugins(prior.image_plugins ?? [], next ?? [], prior.plugins ?? []);
   if (lost.length === 0) return;
   const commands = lost.map(

@@ -1,7 +1,7 @@
 import { type ClusterSpec, deployedBefore } from '../cluster/index.js';
 import { engineCapabilities } from '../engine/index.js';
 import type { planMembership } from './membership-plan.js';
-import { isUnknown, isWhollyKnown } from './protocol/index.js';
+import { isKnownAs, isUnknown } from './protocol/index.js';
 
 type Work = Parameters<typeof planMembership>[0];
 
@@ -9,7 +9,7 @@ type Work = Parameters<typeof planMembership>[0];
 export async function warnOfMovedReads(work: Work): Promise<void> {
   const { prior, config, warn } = work;
   const { engine, standby_reads: wanted } = config;
-  if (prior === null || !isRelease(engine) || isUnknown(wanted)) return;
+  if (prior === null || !isKnownAs<ClusterSpec['engine']>(engine) || isUnknown(wanted)) return;
   if (!engineCapabilities(engine).standbysAnswerThemselves) return;
   const isWanted = wanted === true;
   if (isWanted === (await areAtStandbys(work, prior))) return;
@@ -30,8 +30,4 @@ export async function warnOfMovedReads(work: Work): Promise<void> {
 async function areAtStandbys({ provider }: Work, prior: NonNullable<Work['prior']>): Promise<boolean> {
   if (!engineCapabilities(prior.engine).standbysAnswerThemselves || prior.cluster_id === '') return false;
   return prior.standby_reads ?? (await deployedBefore(provider.environment(prior.environment).store, 'standby_reads'));
-}
-
-function isRelease(engine: Work['config']['engine']): engine is ClusterSpec['engine'] {
-  return isWhollyKnown(engine);
 }

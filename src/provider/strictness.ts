@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { engineCapabilities, repeatedAttributes } from '../engine/index.js';
 import type { EngineRelease } from '../schema/index.js';
 import type { planMembership } from './membership-plan.js';
-import { isWhollyKnown } from './protocol/index.js';
+import { isKnownAs } from './protocol/index.js';
 
 type Work = Parameters<typeof planMembership>[0];
 
@@ -13,11 +13,14 @@ type Work = Parameters<typeof planMembership>[0];
  */
 export function checkStrictness({ prior, config, error, warn }: Work): void {
   const { engine, policies } = config;
-  if (!isRelease(engine)) return;
+  if (!isKnownAs<EngineRelease>(engine)) return;
   const isUpgrade = prior !== null && !isDeepStrictEqual(engine, prior.engine);
   const wanted = engineCapabilities(engine);
   const present = prior && engineCapabilities(prior.engine);
-  const declared = isTexts(policies) && (isUpgrade || !isDeepStrictEqual(policies, prior?.policies)) ? policies : {};
+  const declared =
+    isKnownAs<Record<string, string>>(policies) && (isUpgrade || !isDeepStrictEqual(policies, prior?.policies))
+      ? policies
+      : {};
   // A new patch release is as strict as the one before it: what was refused then does not matter now.
   const isStricter = isUpgrade && (present?.strictAuditModes !== true || majorOf(engine) !== majorOf(prior.engine));
   const refused = [
@@ -49,12 +52,4 @@ function twice(policies: Readonly<Record<string, string>>): string[] {
 
 function majorOf({ version }: EngineRelease): string | undefined {
   return version.split('.')[0];
-}
-
-function isRelease(engine: Work['config']['engine']): engine is EngineRelease {
-  return isWhollyKnown(engine);
-}
-
-function isTexts(policies: Work['config']['policies']): policies is Record<string, string> {
-  return isWhollyKnown(policies);
 }

@@ -47,6 +47,11 @@ export function isWhollyKnown(value: unknown): boolean {
   return Object.values(value).every(isWhollyKnown);
 }
 
+/** {@link isWhollyKnown} as a type guard: `T` is the type that the planned value has once it is known. */
+export function isKnownAs<T>(value: unknown): value is T {
+  return isWhollyKnown(value);
+}
+
 /** Members that the type does not have are refused as our own typo, or dropped as leftovers of an older state. */
 export type Leftovers = 'refuse' | 'drop';
 

@@ -1,5 +1,5 @@
 export type { CtyObject, CtyType, CtyValue } from './cty.js';
-export { isUnknown, isWhollyKnown, UNKNOWN, type Unknown } from './cty.js';
+export { isKnownAs, isUnknown, isWhollyKnown, UNKNOWN, type Unknown } from './cty.js';
 export { decodeDynamicValue, decodeStoredState, encodeDynamicValue } from './dynamic-value.js';
 export { Interrupted } from './interruption.js';
 export type {

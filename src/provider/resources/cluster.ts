@@ -28,7 +28,7 @@ import { readVoters } from '../outage.js';
 import { pauseNotice } from '../pause.js';
 import { refuseEarly } from '../plan-refusal.js';
 import { refuseLackingPlugins } from '../plugin-plan.js';
-import { isUnknown, isWhollyKnown } from '../protocol/index.js';
+import { isKnownAs, isUnknown } from '../protocol/index.js';
 import { replaceInTurn } from '../rolling-replacement.js';
 import { refuseSettings } from '../settings-plan.js';
 import { warnOfMovedReads } from '../standby-reads.js';
@@ -214,8 +214,7 @@ async function warnOfNamespaces({ prior, provider, warn }: PlanWork): Promise<vo
 
 /** The people who are to hold shares, as text for a plan; null when no person does, or when it is not known yet. */
 function holdersOf(custody: PlanWork['config']['custody']): string | null {
-  const isKnown = (value: typeof custody): value is ClusterSpec['custody'] => isWhollyKnown(value);
-  return isKnown(custody) && custody.type === 'pgp' ? describeHolders(custody) : null;
+  return isKnownAs<ClusterSpec['custody']>(custody) && custody.type === 'pgp' ? describeHolders(custody) : null;
 }
 
 /** Warns when the stack names other share holders: only the current holders can make new shares for them. */

@@ -10,7 +10,7 @@ import { type ConfigOf, quorateHostedMachine } from '../../schema/resources/inde
 import { bootable } from '../bootable.js';
 import { defineResource } from '../deployment.js';
 import { noteEndpoint } from '../first-deploy.js';
-import { isWhollyKnown } from '../protocol/index.js';
+import { isKnownAs, isWhollyKnown } from '../protocol/index.js';
 import { assertRenamed, isSameServer } from '../renamed-host.js';
 import { assertMayStop } from '../stop-guard.js';
 import { bakeOnDemand } from './image.js';
@@ -28,11 +28,11 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
   plan: async ({ prior, provider, config, signal, set, keep, replace, warn }) => {
     noteEndpoint(provider, config.environment, config.seed);
     if (prior === null) {
-      if (isConfig(config) && !provider.run.hasApplied)
+      if (isKnownAs<Config>(config) && !provider.run.hasApplied)
         await checkHost(provider.environment(config.environment), config, signal);
       const { environment, host, slot, node_addresses } = config;
       const position = { environment, host, slot, node_addresses };
-      if (isPosition(position) && !provider.run.hasApplied)
+      if (isKnownAs<Position>(position) && !provider.run.hasApplied)
         await assertAddressLeft(provider.environment(position.environment), position);
       return set('status', 'running');
     }
@@ -41,7 +41,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       replace('node_addresses');
     }
     const server = { host: config.host, login: config.login, node_addresses: addresses };
-    if (!isServer(server) || !isSameServer(prior, server)) {
+    if (!isKnownAs<Pick<Config, 'host' | 'login' | 'node_addresses'>>(server) || !isSameServer(prior, server)) {
       if (config.host !== prior.host) replace('host');
     } else if (prior.status !== 'stopped' && (server.host !== prior.host || config.zone !== prior.zone)) {
       const hosting = await hostingOf(provider.environment(prior.environment));
@@ -141,18 +141,6 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     );
   },
 });
-
-function isConfig(config: object): config is Config {
-  return isWhollyKnown(config);
-}
-
-function isServer(server: object): server is Pick<Config, 'host' | 'login' | 'node_addresses'> {
-  return isWhollyKnown(server);
-}
-
-function isPosition(position: object): position is Position {
-  return isWhollyKnown(position);
-}
 
 function addressesOf({ node_addresses: nodes, seed: json }: Config) {
   return { nodes, virtual: seed.parse(JSON.parse(json)).virtual_ip?.address };

@@ -5,7 +5,7 @@ import { type Account, accountOf, type PreflightOrder } from '../../platforms/in
 import { QuorateError } from '../../schema/index.js';
 import { type ConfigOf, quoratePreflight, type StateOf } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
-import { isWhollyKnown } from '../protocol/index.js';
+import { isKnownAs, isWhollyKnown } from '../protocol/index.js';
 import { assertSameOrder } from '../zone-order.js';
 
 /** What the storage in a preflight's `names` holds, and the edit that takes it out of a stack. */
@@ -33,8 +33,8 @@ export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPl
     plan: async ({ prior, config, provider, set, unknown, error, warn }) => {
       // Subnets that the stack itself creates are unknown before that.
       const { subnet_ids, ...rest } = config;
-      if (isDisk(rest.disk)) set('disk_size', diskOf(rest.disk, prior)?.size ?? null);
-      if (!isConfig(rest)) return;
+      if (isKnownAs<Config['disk']>(rest.disk)) set('disk_size', diskOf(rest.disk, prior)?.size ?? null);
+      if (!isKnownAs<Omit<Config, 'subnet_ids'>>(rest)) return;
       set('id', rest.environment);
       if (prior === null) set('refused', []);
       const order = { ...rest, disk: diskOf(rest.disk, prior), subnet_ids: isIds(subnet_ids) ? subnet_ids : null };
@@ -72,14 +72,6 @@ function configIn({ id: _id, refused: _refused, disk_size: _size, ...config }: S
 /** A smaller default must not shrink the disks of a cluster that has data. */
 function diskOf(disk: Config['disk'], prior: State | null): Config['disk'] {
   return disk?.former_default && prior ? { ...disk, size: prior.disk_size ?? disk.former_default } : disk;
-}
-
-function isDisk(disk: unknown): disk is Config['disk'] {
-  return isWhollyKnown(disk);
-}
-
-function isConfig(config: object): config is Omit<Config, 'subnet_ids'> {
-  return isWhollyKnown(config);
 }
 
 function isIds(ids: unknown): ids is readonly string[] {

@@ -3,7 +3,7 @@ import type { Environment } from '../../environment/index.js';
 import { FOLLOWER_SLOTS, isInSecondPlace } from '../../schema/index.js';
 import { quorateSlots, type StateOf } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
-import { isWhollyKnown } from '../protocol/index.js';
+import { isKnownAs } from '../protocol/index.js';
 
 const VOTER_SLOTS = [...'abcdefg'];
 
@@ -24,7 +24,7 @@ type State = StateOf<(typeof quorateSlots)['attributes']>;
 /** Exists in Terraform's state only. The plan assigns the slots, because they are the keys of the machines. */
 export const slots = defineResource(quorateSlots).handledBy({
   plan: async ({ prior, config: { environment, hosts }, provider, set, error }) => {
-    if (typeof environment !== 'string' || !isKnown(hosts)) {
+    if (typeof environment !== 'string' || !isKnownAs<readonly ListedHost[]>(hosts)) {
       return error(
         'the environment and the hosts have to be known when Terraform plans',
         'Write them into the configuration, or create the resources that they come from in an earlier apply.',
@@ -39,10 +39,6 @@ export const slots = defineResource(quorateSlots).handledBy({
   read: async () => ({}),
   delete: async () => undefined,
 });
-
-function isKnown(hosts: unknown): hosts is readonly ListedHost[] {
-  return isWhollyKnown(hosts);
-}
 
 function byAddress(hosts: readonly ListedHost[]): Record<string, ListedHost> {
   return Object.fromEntries(hosts.map((host) => [host.address, host]));
