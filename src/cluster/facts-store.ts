@@ -25,6 +25,10 @@ export class FactsStore {
     return { ...NO_FACTS, ...facts, nodes: Object.fromEntries(completed) };
   }
 
+  async update(change: (facts: OperationFacts) => OperationFacts): Promise<void> {
+    await this.write(change(await this.read()));
+  }
+
   /** Writes the facts if they differ from what was written last. */
   async write(facts: OperationFacts): Promise<void> {
     const text = JSON.stringify(facts);

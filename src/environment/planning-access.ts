@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { type KeysState, keysState, Logins, type Look, leaderOf, readSpec } from '../cluster/index.js';
 import { bundle, type OperatorIdentity, operatorIdentity, reviewerIdentityFor, SealedStore } from '../custody/index.js';
 import { sealType } from '../schema/index.js';
-import { decodeJson, type EnvironmentStore, encodeJson, isDenied } from '../state/index.js';
+import { type EnvironmentStore, encodeJson, isDenied, readDocument } from '../state/index.js';
 import { dialOf } from './endpoint.js';
 import type { Environment } from './environment.js';
 import { knownOperatorKey } from './operator-key.js';
@@ -40,8 +40,7 @@ export type PlanningAccess = Omit<z.infer<typeof planningAccess>, 'keys'> & {
 
 /** What the last operation wrote for plans; undefined if none did, as in environments of earlier releases. */
 export async function readPlanningAccess(store: EnvironmentStore): Promise<PlanningAccess | undefined> {
-  const value = await store.get(KEY);
-  return value && (decodeJson(planningAccess, value.body, KEY) as PlanningAccess);
+  return (await readDocument(store, KEY, planningAccess)) as PlanningAccess | undefined;
 }
 
 /** Whether this identity may plan, and not deploy: it may not open what holds the keys of deploys. */

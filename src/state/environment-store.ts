@@ -159,20 +159,12 @@ export function encodeJson(value: unknown): Uint8Array {
  * @throws QuorateError `QRT-STORE-CORRUPT`
  */
 export function decodeJson<T>(schema: z.ZodType<T>, body: Uint8Array, key: string): T {
-  const parsed = parse(body);
+  const parsed = tryParseJson(Buffer.from(body).toString('utf8'));
   if (parsed === undefined) throw corrupt(key, 'it is not JSON');
-  const result = schema.safeParse(parsed.value);
+  const result = schema.safeParse(parsed);
   if (result.success) return result.data;
   const fields = [...new Set(result.error.issues.map((issue) => issue.path.join('.') || '(top)'))];
   throw corrupt(key, `these fields are not as expected: ${fields.join(', ')}`);
-}
-
-function parse(body: Uint8Array): { value: unknown } | undefined {
-  try {
-    return { value: JSON.parse(Buffer.from(body).toString('utf8')) };
-  } catch {
-    return undefined;
-  }
 }
 
 function corrupt(key: string, reason: string): QuorateError {
@@ -181,4 +173,13 @@ function corrupt(key: string, reason: string): QuorateError {
     `${key} in the environment store cannot be understood: ${reason}`,
     'It was changed manually or written by another release. Restore it from a copy; do not delete it before you know what it held.',
   );
+}
+
+/** Parses JSON; undefined if the text is not valid. */
+export function tryParseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
 }

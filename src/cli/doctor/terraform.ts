@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { assertOpenTofuPinned, OPENTOFU } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
+import { tryParseJson } from '../../state/index.js';
 import { terraformFor } from '../../terraform/choose-binary.js';
 import { type Check, type Finding, fail, ok, outputOf, type Surroundings } from './finding.js';
 
@@ -37,7 +38,7 @@ function checkOwn(): Finding {
 async function versionOf(program: string, surroundings: Surroundings): Promise<string | null> {
   const output = await outputOf(program, ['version', '-json'], surroundings);
   if (output === null) return null;
-  const parsed = versionOutput.safeParse(parse(output));
+  const parsed = versionOutput.safeParse(tryParseJson(output));
   return parsed.success ? parsed.data.terraform_version : null;
 }
 
@@ -47,12 +48,4 @@ function judge(program: string, version: string) {
   const old = major < OLDEST[0] || (major === OLDEST[0] && minor < OLDEST[1]);
   if (!old) return ok('terraform', `${name} ${version}`);
   return fail('terraform', `${name} ${OLDEST.join('.')} or newer is needed, this is ${version}`, INSTALL);
-}
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

@@ -80,8 +80,7 @@ export async function remember(
   { access }: JobContext,
   change: (facts: OperationFacts) => OperationFacts,
 ): Promise<void> {
-  const memory = new FactsStore(access.store);
-  await memory.write(change(await memory.read()));
+  await new FactsStore(access.store).update(change);
 }
 
 const INTERVAL_MS = 100;

@@ -47,8 +47,10 @@ async function upload(
 export async function discardSnapshots({ access, lock, progress }: StepContext, ids: readonly string[]): Promise<void> {
   if (ids.length === 0) return;
   const store = new FactsStore(access.store, () => lock.assertHeld());
-  const facts = await store.read();
-  await store.write({ ...facts, discardedSnapshots: [...new Set([...facts.discardedSnapshots, ...ids])] });
+  await store.update((facts) => ({
+    ...facts,
+    discardedSnapshots: [...new Set([...facts.discardedSnapshots, ...ids])],
+  }));
   for (const id of ids) progress(`snapshot ${id} is deleted if it still does not fit`);
 }
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { type Attributes, quorateCluster, type TerraformTool } from '../../schema/resources/index.js';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+import { decodeJson, type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 import { type Build, build, THIS_BUILD } from './build.js';
 import type { ClusterSpec } from './cluster-spec.js';
 
@@ -23,8 +23,7 @@ function readable({ type, kind, default: value }: Attributes[string]): z.ZodType
 
 /** The configuration of the last deploy, for commands that run outside of Terraform. It contains nothing secret. */
 export async function readSpec(store: EnvironmentStore): Promise<ClusterSpec | undefined> {
-  const value = await store.get(KEY);
-  return value && (decodeJson(clusterSpec, value.body, KEY) as unknown as ClusterSpec);
+  return (await readDocument(store, KEY, clusterSpec)) as unknown as ClusterSpec | undefined;
 }
 
 /** Whether the last deploy was made by a release that did not have this attribute yet. */
@@ -48,16 +47,14 @@ const recordedTool = z.object({ tool: z.enum(['terraform', 'opentofu']).default(
 
 /** The tool of the last deploy; undefined before the first one. */
 export async function deployedWith(store: EnvironmentStore): Promise<TerraformTool | undefined> {
-  const value = await store.get(KEY);
-  return value && decodeJson(recordedTool, value.body, KEY).tool;
+  return (await readDocument(store, KEY, recordedTool))?.tool;
 }
 
 const recordedBuild = z.object({ deployed_by: build.optional() });
 
 /** The Quorate of the last deploy; undefined before the first one, and for releases that did not record it. */
 export async function deployedBy(store: EnvironmentStore): Promise<Build | undefined> {
-  const value = await store.get(KEY);
-  return value && decodeJson(recordedBuild, value.body, KEY).deployed_by;
+  return (await readDocument(store, KEY, recordedBuild))?.deployed_by;
 }
 
 export async function writeSpec(store: EnvironmentStore, spec: ClusterSpec, tool?: TerraformTool): Promise<void> {

@@ -92,8 +92,7 @@ export async function reportOf(context: JobContext, { cluster, joining }: Joint)
 
 /** Records which cluster the machines join; null once they do not any more. */
 export async function remember({ access, lock }: Work, joining: JoiningFact | null): Promise<void> {
-  const memory = new FactsStore(access.store, () => lock.assertHeld());
-  await memory.write({ ...(await memory.read()), joining });
+  await new FactsStore(access.store, () => lock.assertHeld()).update((facts) => ({ ...facts, joining }));
 }
 
 async function factOf({ engine, members }: JointView, clusterId: string): Promise<Omit<JoiningFact, 'address' | 'ca'>> {

@@ -2,6 +2,7 @@ import { verify, X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { roleOf } from '../../custody/index.js';
 import { QuorateError } from '../../schema/index.js';
+import { tryParseJson } from '../../state/index.js';
 import { statementIn } from './page.js';
 
 /** A document of `quorate evidence --out`, with the files that were written beside it. */
@@ -68,17 +69,9 @@ export function verifyEvidence({ text, signature, ...files }: SignedDocument): V
 
 function statementOf(text: Uint8Array): z.infer<typeof statement> {
   const content = Buffer.from(text).toString('utf8');
-  const read = statement.safeParse(content.startsWith('{') ? jsonIn(content) : statementIn(content));
+  const read = statement.safeParse(content.startsWith('{') ? tryParseJson(content) : statementIn(content));
   if (read.success) return read.data;
   throw unsigned('it is neither a page nor the data of `quorate evidence`');
-}
-
-function jsonIn(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function certificateIn(pem: Uint8Array, file: string): X509Certificate {

@@ -218,8 +218,7 @@ async function awaitLeading(work: StepContext, node: string): Promise<string> {
 }
 
 async function change({ access, lock }: StepContext, to: (facts: OperationFacts) => OperationFacts): Promise<void> {
-  const memory = new FactsStore(access.store, () => lock.assertHeld());
-  await memory.write(to(await memory.read()));
+  await new FactsStore(access.store, () => lock.assertHeld()).update(to);
 }
 
 /** Whether the follower that an unfinished failover had chosen is lost as well. One that is only off can go on later. */

@@ -179,16 +179,17 @@ async function lastSnapshot({ environment, spec }: Origin, { signal, progress }:
 async function stopAll({ environment, reached }: Origin, { signal }: Work): Promise<void> {
   await operate(environment, 'failover', signal, async ({ lock }) => {
     for (const id of reached) await (await environment.agent(id)).recover('halted');
-    const memory = new FactsStore(environment.store, () => lock.assertHeld());
-    await memory.write({ ...(await memory.read()), dissolved: true });
+    await new FactsStore(environment.store, () => lock.assertHeld()).update((facts) => ({ ...facts, dissolved: true }));
   });
 }
 
 /** Records where the cluster has moved: the old environment never serves again, even if it is deployed by mistake. */
 async function noteMoved({ environment }: Origin, to: Environment, { signal }: Work): Promise<void> {
   await operate(environment, 'failover', signal, async ({ lock }) => {
-    const memory = new FactsStore(environment.store, () => lock.assertHeld());
-    await memory.write({ ...(await memory.read()), movedTo: to.name });
+    await new FactsStore(environment.store, () => lock.assertHeld()).update((facts) => ({
+      ...facts,
+      movedTo: to.name,
+    }));
   });
 }
 

@@ -9,7 +9,7 @@ import {
   writeStatePlace,
 } from '../../environment/index.js';
 import { QuorateError } from '../../schema/index.js';
-import { assertStateSize, objectsAt, type SharedState, type StoreLocation } from '../../state/index.js';
+import { assertStateSize, objectsAt, type SharedState, type StoreLocation, tryParseJson } from '../../state/index.js';
 import type { StoreMoved } from './move-store.js';
 
 const PURPOSE = 'store-move';
@@ -105,11 +105,7 @@ async function stateToWrite(
 }
 
 function headerOf(state: Uint8Array) {
-  try {
-    return header.parse(JSON.parse(Buffer.from(state).toString()));
-  } catch {
-    return undefined;
-  }
+  return header.safeParse(tryParseJson(Buffer.from(state).toString())).data;
 }
 
 function noState(name: string, where: string | undefined): QuorateError {
