@@ -5,19 +5,14 @@ import type { SnapshotCopies, SnapshotFolder } from '../snapshots/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 import type { KeysState } from './keys/state.js';
 import type { Logins } from './logins.js';
-import type { MachineState, TargetState } from './model/index.js';
+import type { DesiredNode, MachineState, TargetState } from './model/index.js';
 import type { ClusterSpec } from './spec/cluster-spec.js';
 
 /** The user's command that runs after the trust gate and before the new nodes become voters. */
 export type Hook = NonNullable<ClusterSpec['hook']>;
 
 /** A machine of the environment as its platform knows it. */
-export interface MachineView {
-  readonly id: string;
-  readonly slot: string;
-  readonly zone: string;
-  readonly address: string;
-  readonly image: string;
+export interface MachineView extends DesiredNode {
   readonly state: MachineState;
   /** Whether Terraform's state was seen to have the machine. */
   readonly claimed: boolean;

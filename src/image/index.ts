@@ -1,7 +1,7 @@
 export { architectureOf, assertBuiltFor, assertRunsHere } from './architecture.js';
 export { assetsFolder } from './assets.js';
 export { type Customization, lockedArtefacts, readImageInputs } from './inputs.js';
-export { bakeMachineImage, ROOT_FILE } from './machine/bake.js';
+export { bakeMachineImage, earlierResult, ROOT_FILE } from './machine/bake.js';
 export { BASE_PACKAGES } from './machine/base.js';
 export { hostKeyOnConsole } from './machine/console-key.js';
 export { customize } from './machine/customize.js';

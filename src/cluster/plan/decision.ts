@@ -1,14 +1,9 @@
 import type { Step, WaitReason } from '../../schema/index.js';
-import type { Phase, PlanProblem } from '../model/index.js';
+import type { Phase, PlannedStep, PlanProblem } from '../model/index.js';
 import type { Situation } from './situation.js';
 
 /** A step as a stage proposes it; quorum figures are added from the projection. */
-export interface DraftStep {
-  readonly step: Step;
-  readonly phase: Phase;
-  readonly reason: string;
-  readonly parallel: string | null;
-}
+export type DraftStep = Pick<PlannedStep, 'step' | 'phase' | 'reason' | 'parallel'>;
 
 /** What to do now. */
 export type Decision =

@@ -1,4 +1,4 @@
-import type { EngineName, EngineRelease, SealType } from '../../schema/index.js';
+import type { EngineName, SealType } from '../../schema/index.js';
 import {
   type Desired,
   isFollower,
@@ -36,21 +36,11 @@ export interface PlannedMember {
 }
 
 /** The settings that decide which steps there are. */
-export interface PlanTimeSettings {
-  readonly engine: EngineRelease;
+export interface PlanTimeSettings extends Omit<Desired, 'environment' | 'nodes' | 'autopilot' | 'timing' | 'holders'> {
   /** What the members of the prior state run. */
   readonly engineBefore: EngineName;
-  readonly seal: SealType;
-  readonly formerSeal: SealType | null;
   /** The seal of the existing cluster; null before the first deploy. */
   readonly sealBefore: SealType | null | undefined;
-  readonly unattendedUnseal: boolean;
-  readonly allowUnknownVersionPair: boolean;
-  /** Whether this version of Quorate does not know the engine's release. @default false */
-  readonly unknownRelease?: boolean;
-  readonly hook: boolean;
-  readonly standby: boolean;
-  readonly balancer: boolean;
   /** Set when an operator accepted what is lost by going back to an older version. */
   readonly returnTo: ReturnFact | null;
   /** Whether the configuration changes in a way that engines read only when they start. @default false */

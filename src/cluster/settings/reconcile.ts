@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
 import { certificateRoles, policyDocuments, type Signer } from '../../custody/index.js';
 import {
   AUDIT_DEVICE,
@@ -9,11 +10,11 @@ import {
   mendAudit,
 } from '../../engine/index.js';
 import { hasSecondPlace, QuorateError } from '../../schema/index.js';
+import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 import type { ClusterAccess } from '../access.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
 import { auditSocketSetting } from './audit-sockets.js';
 import { authSetting, formerAuth } from './auth-methods.js';
-import { both, type Declared, declaredBy, readDeclared, writeDeclared } from './declared.js';
 import { issuerSettings } from './issuer.js';
 import { needingPlugin, pluginSettings } from './plugins.js';
 import { formerPolicy, policySetting } from './policies.js';
@@ -143,5 +144,32 @@ function auditSetting(spec: ClusterSpec): Setting {
     what: `audit device ${AUDIT_DEVICE.path}`,
     differs: (engine) => auditDifference(engine, byApi),
     mend: (engine) => mendAudit(engine, byApi),
+  };
+}
+
+const DECLARED_KEY = 'cluster/declared';
+
+const declared = z.object({ policies: z.array(z.string()), auth_methods: z.array(z.string()) });
+/** Names of what the stack has declared on the engine. Only these are removed there when they leave the stack. */
+type Declared = z.infer<typeof declared>;
+
+async function readDeclared(store: EnvironmentStore): Promise<Declared> {
+  return (await readDocument(store, DECLARED_KEY, declared)) ?? { policies: [], auth_methods: [] };
+}
+
+async function writeDeclared(store: EnvironmentStore, names: Declared): Promise<void> {
+  await store.put(DECLARED_KEY, encodeJson(names));
+}
+
+function declaredBy({ policies, auth_methods }: ClusterSpec): Declared {
+  return { policies: Object.keys(policies).toSorted(), auth_methods: Object.keys(auth_methods).toSorted() };
+}
+
+/** All names that are in one or the other. */
+function both(left: Declared, right: Declared): Declared {
+  const union = (a: readonly string[], b: readonly string[]) => [...new Set([...a, ...b])].toSorted();
+  return {
+    policies: union(left.policies, right.policies),
+    auth_methods: union(left.auth_methods, right.auth_methods),
   };
 }

@@ -14,7 +14,7 @@ import { type EngineClient, EngineError } from '../../engine/index.js';
 import { CERTIFICATE_MOUNT, machineIdOf, nodeAt, RENEWAL_MOUNT } from '../../schema/index.js';
 import { type ClusterSpec, identityOf, membersOf } from '../spec/cluster-spec.js';
 import { policySetting } from './policies.js';
-import { roleSetting } from './roles.js';
+import { ifNoMount, roleSetting } from './roles.js';
 import type { Setting } from './setting.js';
 
 /**
@@ -169,9 +169,4 @@ function formerNodes(renewals: readonly Renewal[]): Setting {
       }
     },
   };
-}
-
-function ifNoMount(error: unknown): null {
-  if (error instanceof EngineError && error.status === 404) return null;
-  throw error;
 }

@@ -70,7 +70,7 @@ function isAsDeclared(present: CertRoleState, body: CertificateRole['body']): bo
 }
 
 /** Without the mount there is no role either. */
-function ifNoMount(error: unknown): null {
+export function ifNoMount(error: unknown): null {
   if (error instanceof EngineError && error.status === 404) return null;
   throw error;
 }

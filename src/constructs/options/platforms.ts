@@ -1,6 +1,17 @@
 import type { Platform } from '../platform.js';
 import type { FactoriesOf } from './names.js';
 
+const CLOUD_OPTIONS = {
+  operators: true,
+  clients: true,
+  cidr: true,
+  peers: true,
+  architecture: true,
+  diskSize: true,
+  snapshotLockDays: true,
+  uniqueName: true,
+} as const;
+
 /** The options of each platform. */
 export const PLATFORM_OPTIONS: FactoriesOf<typeof Platform> = {
   local: [
@@ -43,14 +54,7 @@ export const PLATFORM_OPTIONS: FactoriesOf<typeof Platform> = {
   ],
   azure: [
     {
-      operators: true,
-      clients: true,
-      cidr: true,
-      peers: true,
-      architecture: true,
-      diskSize: true,
-      snapshotLockDays: true,
-      uniqueName: true,
+      ...CLOUD_OPTIONS,
       subscription: true,
       region: true,
       zones: true,
@@ -64,14 +68,7 @@ export const PLATFORM_OPTIONS: FactoriesOf<typeof Platform> = {
   ],
   google: [
     {
-      operators: true,
-      clients: true,
-      cidr: true,
-      peers: true,
-      architecture: true,
-      diskSize: true,
-      snapshotLockDays: true,
-      uniqueName: true,
+      ...CLOUD_OPTIONS,
       project: true,
       region: true,
       zones: true,

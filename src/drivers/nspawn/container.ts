@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { minimalEnvironment, spawnDetached, waitUntil } from '../../lib/index.js';
-import { DEFAULT_LIMITS, hasCode, type MachineLimits } from '../../schema/index.js';
+import { DEFAULT_LIMITS, hasCode, type MachineLimits, onCode } from '../../schema/index.js';
 import { namespaceOfMachine } from './fabric.js';
 
 /** A machine that can be booted: its name on this host, its directory and its mounted root. */
@@ -128,7 +128,7 @@ export async function processesOf(machine: string): Promise<number[]> {
 /** Removes the emptied groups, the innermost first. */
 async function removeControlGroups(machine: string): Promise<void> {
   for (const group of controlGroupsOf(machine)) {
-    for (const each of (await withDescendants(group)).reverse()) await rmdir(each).catch(ignoreMissing);
+    for (const each of (await withDescendants(group)).reverse()) await rmdir(each).catch(onCode(undefined, 'ENOENT'));
   }
 }
 
@@ -137,8 +137,4 @@ async function withDescendants(group: string): Promise<string[]> {
   if (entries === null) return [];
   const below = entries.filter((entry) => entry.isDirectory()).map(({ name }) => withDescendants(join(group, name)));
   return [group, ...(await Promise.all(below)).flat()];
-}
-
-function ignoreMissing(error: NodeJS.ErrnoException): void {
-  if (error.code !== 'ENOENT') throw error;
 }

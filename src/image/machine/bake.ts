@@ -129,11 +129,11 @@ class Bake {
       },
       ...(this.bake.provision ?? []).map((step) => ({
         name: step.name,
-        run: (signal: AbortSignal) => customize(has(this.session), step, signal),
+        run: (signal: AbortSignal) => customize(earlierResult(this.session), step, signal),
       })),
       { name: 'shut it down', run: (signal) => this.shutDown(signal) },
       { name: 'clean it', run: () => this.clean() },
-      { name: 'seal it', run: (signal) => seal(has(this.builder).root, join(this.draft, ROOT_FILE), signal) },
+      { name: 'seal it', run: (signal) => seal(earlierResult(this.builder).root, join(this.draft, ROOT_FILE), signal) },
       { name: 'write the SBOM', run: () => this.describe() },
       { name: 'store the image', run: () => this.publish(home) },
     ];
@@ -153,7 +153,12 @@ class Bake {
   /** Boots the builder. Its two keys are created here, written nowhere else, and valid for this builder only. */
   private async boot(home: string, signal: AbortSignal): Promise<void> {
     const [host, operator] = await Promise.all([newSshKeyPair(''), newSshKeyPair('')]);
-    const order = { lower: has(this.base).root, home, hostKey: host.privateKey, authorizedKey: operator.publicKey };
+    const order = {
+      lower: earlierResult(this.base).root,
+      home,
+      hostKey: host.privateKey,
+      authorizedKey: operator.publicKey,
+    };
     this.builder = await this.bake.builders.boot(order, signal);
     const target = {
       host: this.builder.host,
@@ -166,19 +171,25 @@ class Bake {
 
   private async setUp(signal: AbortSignal): Promise<void> {
     const { assets, inputs } = this.bake;
-    const sources = { folder: this.draft, assets, inputs, node: has(this.node), engine: has(this.engine) };
+    const sources = {
+      folder: this.draft,
+      assets,
+      inputs,
+      node: earlierResult(this.node),
+      engine: earlierResult(this.engine),
+    };
     const programs = await programsOf(this.manifest(), sources);
     const order = { assets, engineFile: this.manifest().engine.file, programs };
-    this.installed = await provision(has(this.session), order, signal);
+    this.installed = await provision(earlierResult(this.session), order, signal);
   }
 
   private async shutDown(signal: AbortSignal): Promise<void> {
-    has(this.session).close();
-    await has(this.builder).powerOff(signal);
+    earlierResult(this.session).close();
+    await earlierResult(this.builder).powerOff(signal);
   }
 
   private async clean(): Promise<void> {
-    const { root } = has(this.builder);
+    const { root } = earlierResult(this.builder);
     await clean(root);
     const found = await findings(root);
     if (found.length === 0) return;
@@ -190,7 +201,7 @@ class Bake {
   }
 
   private async describe(): Promise<void> {
-    const { base, node } = { base: has(this.base), node: has(this.node) };
+    const { base, node } = { base: earlierResult(this.base), node: earlierResult(this.node) };
     const root = join(this.draft, ROOT_FILE);
     const content = await sha256Of(root);
     const machine = {
@@ -221,12 +232,12 @@ class Bake {
   }
 
   private manifest(): ImageManifest {
-    return manifestOf(this.digest, this.bake.inputs, has(this.engine));
+    return manifestOf(this.digest, this.bake.inputs, earlierResult(this.engine));
   }
 }
 
 /** Returns what an earlier step has made: steps run in order. */
-function has<T>(made: T | undefined): T {
+export function earlierResult<T>(made: T | undefined): T {
   if (made === undefined) throw new Error('a step of the bake needs what an earlier one makes');
   return made;
 }

@@ -1,6 +1,7 @@
 import { lstat, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pathWithin } from '../../lib/index.js';
+import { onCode } from '../../schema/index.js';
 
 /** Files of a single machine, and traces of the bake: removed before the image is packed. `*` is any part of a name. */
 const REMOVED = [
@@ -58,7 +59,7 @@ export async function clean(root: string): Promise<void> {
   for (const pattern of REMOVED) {
     for (const path of await matching(root, pattern)) await rm(path, { recursive: true, force: true });
   }
-  for (const file of EMPTIED) await truncate(await pathWithin(root, file)).catch(ignoreMissing);
+  for (const file of EMPTIED) await truncate(await pathWithin(root, file)).catch(onCode(undefined, 'ENOENT'));
   const shadow = await pathWithin(root, 'etc/shadow');
   const lines = (await readFile(shadow, 'utf8'))
     .split('\n')
@@ -108,10 +109,6 @@ async function matching(root: string, pattern: string): Promise<string[]> {
 
 async function sizeOf(path: string): Promise<number> {
   return (await lstat(path).catch(() => null))?.size ?? 0;
-}
-
-function ignoreMissing(error: NodeJS.ErrnoException): void {
-  if (error.code !== 'ENOENT') throw error;
 }
 
 /** What a running machine still needs. It is not on the disk. */

@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { Convergence } from '../../cluster/index.js';
-import type { EngineClient, KvMetadata, Mount } from '../../engine/index.js';
+import type { EngineClient, KvMetadata } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import type { Preparation } from '../job/job.js';
 import { refused } from './compare.js';
-import { onceReady } from './mounted.js';
+import { type Mounted, onceReady } from './mounted.js';
 import { clientOf } from './restore.js';
 import { copyVersions, pathsAt, placeOf } from './stored.js';
 
@@ -71,13 +71,8 @@ export function secretRescueJob(path: string, token: string | undefined): Prepar
   };
 }
 
-interface Source {
-  readonly path: string;
-  readonly mount: Mount;
-}
-
 /** The engine with the secrets; null when an interrupted run has already replaced it. */
-async function sourceOf(engine: EngineClient, { path, former }: Places): Promise<Source | null> {
+async function sourceOf(engine: EngineClient, { path, former }: Places): Promise<Mounted | null> {
   const mounts = await engine.mounts.list();
   const [present, moved] = [mounts[path], mounts[former]];
   if (present && moved) return null;
@@ -90,7 +85,7 @@ async function sourceOf(engine: EngineClient, { path, former }: Places): Promise
   );
 }
 
-async function makeLike(engine: EngineClient, { path, mount }: Source, to: string): Promise<void> {
+async function makeLike(engine: EngineClient, { path, mount }: Mounted, to: string): Promise<void> {
   if (!(to in (await engine.mounts.list()))) {
     const { description, config } = mount;
     await engine.mounts.enable(to, { type: 'kv', options: { version: '2' }, description, ...(config && { config }) });

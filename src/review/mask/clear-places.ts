@@ -8,6 +8,7 @@ import { type SafeText, say } from './safe-text.js';
 import {
   hasChosenKeys,
   holdsSecret,
+  isPlainParameter,
   isReference,
   isSecretOption,
   isSensitiveAttribute,
@@ -60,7 +61,7 @@ class Search {
     if (BELONGS.test(parent)) return;
     for (const key of Object.keys(record)) {
       const value = record[key];
-      if (this.#path.length === 0 && isSensitiveAttribute(this.type, key) && !isOpenParameter(this.type, record))
+      if (this.#path.length === 0 && isSensitiveAttribute(this.type, key) && !isPlainParameter(this.type, record))
         continue;
       if (markOf(mark, key) === true) continue;
       const name = secretNameBeside(record, key);
@@ -94,11 +95,6 @@ const BELONGS = /^(?:secrets?|secret_variables?|set_sensitive|secure_environment
 /** True for keys that a user chose, such as names of variables. Providers name their attributes in lower case. */
 function isChosen(key: string): boolean {
   return !/^[a-z0-9_]+$/.test(key);
-}
-
-/** True for a parameter without encryption, which everybody can read who may list parameters. */
-function isOpenParameter(type: string, record: JsonRecord): boolean {
-  return type === 'aws_ssm_parameter' && record['type'] !== 'SecureString';
 }
 
 function isSecret(value: unknown): boolean {

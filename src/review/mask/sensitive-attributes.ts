@@ -1,4 +1,4 @@
-import { type JsonRecord, stringField } from '../value/json.js';
+import { isRecord, type JsonRecord, stringField } from '../value/json.js';
 import { remembered } from '../value/remembered.js';
 
 /** Attributes that hold a secret by their nature, whatever the type of the resource. */
@@ -174,4 +174,9 @@ export function secretNameBeside(record: JsonRecord, key: string): string | unde
 /** True for a list item that is a command-line option such as `--password`: the next item is its secret value. */
 export function isSecretOption(item: unknown): boolean {
   return typeof item === 'string' && item.startsWith('-') && /^--?[A-Za-z][\w.-]*$/.test(item) && namesSecret(item);
+}
+
+/** True for a parameter without encryption. It is not a secret, although providers mark the value of every parameter. */
+export function isPlainParameter(type: string, values: unknown): boolean {
+  return type === 'aws_ssm_parameter' && isRecord(values) && values['type'] !== 'SecureString';
 }

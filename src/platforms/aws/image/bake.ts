@@ -6,7 +6,7 @@ import { draftOf, removeAbandonedDrafts, runSteps } from '../../../image/index.j
 import { imageDigestOf } from '../../../schema/index.js';
 import { removeBuilders, removeBuildersOf, sweepBuilders } from './builder.js';
 import { BuilderBake, type Ec2Bake } from './builder-bake.js';
-import { available, finishedImage, imageName, madeOnce } from './images.js';
+import { available, type Ec2Context, finishedImage, imageName, madeOnce } from './images.js';
 import { IMAGE_TAG } from './tags.js';
 import { REAL_TIME, type Time } from './time.js';
 
@@ -54,11 +54,7 @@ async function bakeAnew(bake: Ec2Bake, digest: string, time: Time): Promise<Ec2I
   return work.image();
 }
 
-interface CopyContext {
-  readonly ec2: Ec2;
-  readonly time: Time;
-  readonly signal: AbortSignal;
-  readonly progress: (line: string) => void;
+interface CopyContext extends Ec2Context {
   readonly image: Ec2Image;
   readonly digest: string;
   readonly tags: Tags;

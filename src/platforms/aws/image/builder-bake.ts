@@ -6,6 +6,7 @@ import {
   architectureOf,
   billOfMaterials,
   customize,
+  earlierResult,
   hostKeyOnConsole,
   installPackages,
   manifestOf,
@@ -92,14 +93,14 @@ export class BuilderBake {
 
   /** The baked image. Call this after all steps. */
   image(): Ec2Image {
-    return has(this.#image);
+    return earlierResult(this.#image);
   }
 
   steps(): Step[] {
     const staged = this.#staged;
     const upload: Step | undefined = staged && {
       name: 'upload large files',
-      run: (signal) => staged.upload(has(this.#content).programs, signal),
+      run: (signal) => staged.upload(earlierResult(this.#content).programs, signal),
       undo: () => staged.clear(),
     };
     return [
@@ -112,9 +113,9 @@ export class BuilderBake {
         async () => this.#session?.close(),
       ),
       ...this.bake.provision.map((step) =>
-        this.#unlessThere(step.name, (signal) => customize(has(this.#session), step, signal)),
+        this.#unlessThere(step.name, (signal) => customize(earlierResult(this.#session), step, signal)),
       ),
-      this.#unlessThere('clean it', (signal) => cleanAndLookAfter(has(this.#session), signal)),
+      this.#unlessThere('clean it', (signal) => cleanAndLookAfter(earlierResult(this.#session), signal)),
       this.#unlessThere('stop it', (signal) => this.#stop(signal)),
       this.#unlessThere('create an image from it', (signal) => this.#register(signal)),
     ];
@@ -201,13 +202,17 @@ export class BuilderBake {
       signal,
     });
     if (hostKey === undefined) throw ended(id, 'without a host key on its console after ten minutes');
-    const dial = place.dial && (() => has(place.dial)(host));
+    const dial = place.dial && (() => earlierResult(place.dial)(host));
     return await waitForSession({ host, user: 'root', privateKey: operator.privateKey, hostKey, dial }, signal);
   }
 
   async #setUp(signal: AbortSignal): Promise<void> {
     const { assets, base, cache, inputs, place, progress } = this.bake;
-    const [session, node, { manifest, programs }] = [has(this.#session), has(this.#node), has(this.#content)];
+    const [session, node, { manifest, programs }] = [
+      earlierResult(this.#session),
+      earlierResult(this.#node),
+      earlierResult(this.#content),
+    ];
     if ('id' in base) await assertSystem(session, base.id, signal);
     const packages = await installPackages(session, join(cache, 'packages'), signal, architectureOf(inputs));
     const staged = this.#staged;
@@ -222,8 +227,8 @@ export class BuilderBake {
 
   async #stop(signal: AbortSignal): Promise<void> {
     const { ec2, time } = this.bake;
-    const { id } = has(this.#builder);
-    has(this.#session).close();
+    const { id } = earlierResult(this.#builder);
+    earlierResult(this.#session).close();
     await ec2.stop(id);
     const stopped = await waitUntil(
       async () => {
@@ -241,7 +246,7 @@ export class BuilderBake {
     const context = { ec2, time, signal, progress };
     const name = imageName(this.digest);
     const tags = { ...this.bake.place.tags, [IMAGE_TAG]: this.digest, Name: name };
-    const id = await madeOnce(context, this.digest, ec2.createImage(has(this.#builder).id, name, tags));
+    const id = await madeOnce(context, this.digest, ec2.createImage(earlierResult(this.#builder).id, name, tags));
     this.#image = await available(context, id, this.digest);
   }
 
@@ -258,12 +263,6 @@ function ended(id: string, how: string): QuorateError {
     `the builder ${id} failed: expected it to run and to be reachable, it is ${how}`,
     'Check its console output if AWS still lists it, and the subnet and security group of builders; then run the command again.',
   );
-}
-
-/** Returns what an earlier step has made: steps run in order. */
-function has<T>(made: T | undefined): T {
-  if (made === undefined) throw new Error('a step of the bake needs what an earlier one makes');
-  return made;
 }
 
 /** Renews the builder's lease at regular intervals. The returned function stops that. */

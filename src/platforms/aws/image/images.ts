@@ -8,7 +8,7 @@ import type { Time } from './time.js';
 /** Amazon copies the disk, which usually takes minutes, and sometimes an hour. */
 const AVAILABLE: WaitOptions = { deadlineMs: 3 * 3_600_000, intervalMs: 2_000, longestMs: 30_000 };
 
-interface Context {
+export interface Ec2Context {
   readonly ec2: Ec2;
   readonly time: Time;
   readonly signal: AbortSignal;
@@ -24,7 +24,7 @@ async function imagesOf(ec2: Ec2, digest: string): Promise<Ec2Image[]> {
 /**
  * The image of this digest, or undefined. Waits for a pending one, and removes failed ones with their snapshots.
  */
-export async function finishedImage(context: Context, digest: string): Promise<Ec2Image | undefined> {
+export async function finishedImage(context: Ec2Context, digest: string): Promise<Ec2Image | undefined> {
   const { ec2, progress } = context;
   for (const image of await imagesOf(ec2, digest)) {
     if (image.state === 'available') return image;
@@ -43,7 +43,7 @@ async function unlessFailed(waiting: Promise<Ec2Image>): Promise<Ec2Image | unde
 }
 
 /** Waits until Amazon has finished the image. @throws QuorateError `QRT-BAKE-IMAGE` when it failed or never came. */
-export async function available({ ec2, time, signal, progress }: Context, id: string, digest: string) {
+export async function available({ ec2, time, signal, progress }: Ec2Context, id: string, digest: string) {
   const began = time.now();
   let told = 0;
   const ended = await waitUntil(
@@ -76,7 +76,7 @@ export function imageName(digest: string): string {
  * because the name is taken: then the first image is found by that name.
  */
 export async function madeOnce(
-  { ec2, time, signal }: Context,
+  { ec2, time, signal }: Ec2Context,
   digest: string,
   asked: Promise<string>,
 ): Promise<string> {

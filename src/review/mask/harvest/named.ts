@@ -4,6 +4,7 @@ import type { Mark } from '../../value/marks.js';
 import { assignedSecrets } from '../assignments.js';
 import {
   holdsSecret,
+  isPlainParameter,
   isReference,
   isSecretOption,
   isSensitiveAttribute,
@@ -42,11 +43,6 @@ export function harvestNamed(type: string, values: unknown, into: Collector): vo
     else if (secretNameBeside(values, key) === undefined) walk(key, value, into);
     else addNamed(value, into);
   }
-}
-
-/** True for a parameter without encryption. It is not a secret, although providers mark the value of every parameter. */
-function isPlainParameter(type: string, values: unknown): boolean {
-  return type === 'aws_ssm_parameter' && isRecord(values) && values['type'] !== 'SecureString';
 }
 
 /** @param parent - name of the block or map that holds the value */
