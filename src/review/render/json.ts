@@ -1,9 +1,7 @@
-import * as z from 'zod';
 import { QuorateError } from '../../schema/index.js';
 import { Masker } from '../mask/masker.js';
 import { type Review, review } from '../model.js';
 import { assertDepth } from '../plan/depth.js';
-import { parseJson } from '../plan/documents.js';
 import { isRecord } from '../value/json.js';
 
 /** The review as JSON, in the published schema: what `JSON.stringify(value, null, 2)` writes, in parts. */
@@ -27,11 +25,6 @@ export function* renderJson(value: Review): Generator<string> {
   yield '\n}\n';
 }
 
-/** The JSON Schema of the model, as it is published. */
-export function reviewJsonSchema(): unknown {
-  return { title: 'Quorate review', ...z.toJSONSchema(review, { target: 'draft-2020-12' }) };
-}
-
 /** True for a review that `--format json` wrote, as opposed to a plan. */
 export function isReviewJson(json: unknown): boolean {
   return isRecord(json) && 'schema' in json && 'fingerprint' in json && 'findings' in json;
@@ -45,11 +38,6 @@ export function isReviewJson(json: unknown): boolean {
  *
  * @throws QuorateError `QRT-REVIEW-FILE` when the file is not a review of this version
  */
-export function parseReview(text: string): Review {
-  return toReview(parseJson(text));
-}
-
-/** The same for JSON that has been parsed already. */
 export function toReview(json: unknown): Review {
   assertDepth(json);
   const parsed = review.safeParse(masked(json, new Masker([])));

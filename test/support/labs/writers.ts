@@ -1,11 +1,11 @@
 import { bundle, operatorIdentityFor } from '../../../src/custody/index.js';
 import { EngineClient } from '../../../src/engine/index.js';
 import { POLICIES, type RetryPolicy } from '../../../src/rollout-report/canary/canary.js';
-import { valueProbe } from '../../../src/rollout-report/canary/probe.js';
 import type { Sample } from '../../../src/rollout-report/canary/sample.js';
 import { Canary } from '../../../src/rollout-report/index.js';
 import { CERTIFICATE_MOUNT } from '../../../src/schema/index.js';
 import { type LabAccess, MOUNT } from './lab-access.js';
+import { valueProbe } from './value-probe.js';
 
 /** Clients of the lab that write numbered values through the balancer, each with the retries of another library. */
 export const WRITERS = {

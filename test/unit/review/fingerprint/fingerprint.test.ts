@@ -4,12 +4,13 @@ import { canonicalChanges, fingerprintOf } from '../../../../src/review/fingerpr
 import { comparePlans, isApproved } from '../../../../src/review/fingerprint/refusal.js';
 import type { Review } from '../../../../src/review/model.js';
 import { parsePlan } from '../../../../src/review/plan/parse.js';
-import { parseReview, renderJson } from '../../../../src/review/render/json.js';
+import { renderJson } from '../../../../src/review/render/json.js';
 import { reviewPlan } from '../../../../src/review/review.js';
 import { blueGreen } from '../../../support/review/clusters.js';
 import { CASES } from '../../../support/review/fixtures/cases.js';
 import type { SyntheticChange } from '../../../support/review/plans.js';
 import { NOW, reviewReal, reviewSynthetic, update } from '../../../support/review/review.js';
+import { parseReview } from '../../../support/review/review-json.js';
 
 const KEY = 'a key that only those have who may approve';
 

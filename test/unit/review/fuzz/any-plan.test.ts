@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { canonicalChanges, fingerprintOf } from '../../../../src/review/fingerprint/canonical.js';
 import { parsePlan } from '../../../../src/review/plan/parse.js';
 import { renderPage } from '../../../../src/review/render/html/page.js';
-import { parseReview, renderJson } from '../../../../src/review/render/json.js';
+import { renderJson } from '../../../../src/review/render/json.js';
 import { renderMarkdown } from '../../../../src/review/render/markdown/render.js';
 import { COMMENT_LIMITS } from '../../../../src/review/render/markdown/sheet.js';
 import { renderSarif } from '../../../../src/review/render/sarif/render.js';
@@ -12,6 +12,7 @@ import { reviewPlan } from '../../../../src/review/review.js';
 import { drawTopology } from '../../../../src/review/topology/draw.js';
 import { problemsOf } from '../../../support/review/gfm.js';
 import { NOW } from '../../../support/review/review.js';
+import { parseReview } from '../../../support/review/review-json.js';
 import { runs } from '../../../support/review/runs.js';
 import { plan } from './arbitrary-plan.js';
 

@@ -4,7 +4,7 @@ import { Ajv } from 'ajv';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { describe, expect, it } from 'vitest';
 import { EXIT_CODES, type Review } from '../../../../src/review/model.js';
-import { renderJson as jsonParts, parseReview, reviewJsonSchema } from '../../../../src/review/render/json.js';
+import { renderJson as jsonParts } from '../../../../src/review/render/json.js';
 import { renderSarif } from '../../../../src/review/render/sarif/render.js';
 import { securityOnly } from '../../../../src/review/render/security-only.js';
 import { renderTerminal } from '../../../../src/review/render/terminal/render.js';
@@ -13,6 +13,7 @@ import { awsPlan } from '../../../support/review/aws.js';
 import { blueGreen } from '../../../support/review/clusters.js';
 import { REAL_PLANS } from '../../../support/review/plans.js';
 import { codes, reviewReal, reviewSynthetic } from '../../../support/review/review.js';
+import { parseReview, reviewJsonSchema } from '../../../support/review/review-json.js';
 
 const DOCS = join(import.meta.dirname, '../../../../docs');
 

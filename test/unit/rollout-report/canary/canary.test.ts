@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { CanaryOptions } from '../../../../src/rollout-report/canary/canary.js';
 import { POLICIES } from '../../../../src/rollout-report/canary/canary.js';
-import { valueProbe } from '../../../../src/rollout-report/canary/probe.js';
 import { Canary, loginProbe } from '../../../../src/rollout-report/index.js';
+import { valueProbe } from '../../../support/labs/value-probe.js';
 import { until } from '../../../support/until.js';
 import { FakeEngine } from './fake-engine.js';
 
