@@ -13,7 +13,7 @@ import { leaveOutsideJob } from '../operations/adopt/leave.js';
 import { MixedCluster } from '../operations/adopt/mixed-cluster.js';
 import { QuorateError, reasonOf, seconds } from '../schema/index.js';
 import { type DayTwoCommand, type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
-import { EXIT, ending } from './exit.js';
+import { EXIT, ending, runOrFail } from './exit.js';
 import { foreignAddress } from './server-address.js';
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
 import { readSnapshotShares } from './unseal/snapshot-shares.js';
@@ -177,7 +177,7 @@ function look(
   from: string,
   { caFile = shell.env['VAULT_CACERT'], json, allowHttp }: Options,
 ): Promise<void> {
-  return ending(shell, EXIT.failed, async () => {
+  return runOrFail(shell, async () => {
     const token = shell.env['VAULT_TOKEN'] || shell.env['BAO_TOKEN'];
     assertToken(token, 'Give a token that may read sys/mounts, sys/auth, sys/audit and policies.');
     const isPlain = from.startsWith('http://') && URL.canParse(from);
@@ -190,7 +190,6 @@ function look(
     } finally {
       await engine.close();
     }
-    return EXIT.done;
   });
 }
 

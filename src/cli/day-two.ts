@@ -4,7 +4,7 @@ import { assertOwnStore, type Environment, environmentOf, notDeployed } from '..
 import { interruptible, type Shell } from '../lib/index.js';
 import type { Preparation } from '../operations/job/job.js';
 import { foresee, runOperation } from '../operations/job/run.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, runOrFail, withExitCodes } from './exit.js';
 
 /** Options of every command that changes a running cluster. */
 export interface DayTwoOptions {
@@ -84,8 +84,7 @@ type Deployed = Awaited<ReturnType<typeof deployed>>;
 
 /** Runs a command on a deployed environment, without its lock. The exit code is 0, or 1 if it throws. */
 export function runOnDeployed(shell: Shell, name: string, run: (opened: Deployed) => Promise<void>): Promise<void> {
-  return ending(shell, EXIT.failed, async () => {
+  return runOrFail(shell, async () => {
     await run(await deployed(shell.cwd, name));
-    return EXIT.done;
   });
 }

@@ -20,7 +20,7 @@ import { terraformBinary } from '../terraform/run.js';
 import { stackFolder } from '../terraform/synthesis.js';
 import { confirm } from './confirm.js';
 import { assertNotDeployedElsewhere } from './deploy/still-running.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
+import { environmentCommand, runOrFail, withExitCodes } from './exit.js';
 
 /** `quorate down ENV`: removes a local environment completely, even if Terraform does not know all of it. */
 export function downCommand(shell: Shell = processShell): Command {
@@ -28,7 +28,7 @@ export function downCommand(shell: Shell = processShell): Command {
     .option('--force', 'even if deletion protection is on or an operation is running', false)
     .option('--yes', 'do not ask at a terminal; without a terminal it never asks', false)
     .action((name: string, { force, yes }: { force: boolean; yes: boolean }) =>
-      ending(shell, EXIT.failed, async () => {
+      runOrFail(shell, async () => {
         const environment = environmentOf(shell.cwd, name);
         await assertOwnStore(environment);
         if (!force) await refuseDuringOperation(environment);
@@ -52,7 +52,6 @@ export function downCommand(shell: Shell = processShell): Command {
           shell.note(
             `${name} has no cluster in this project: only ${relative(shell.cwd, environment.paths.home)} was removed`,
           );
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'removed, or did not exist', 1: 'refused or failed; run it again' });

@@ -28,7 +28,7 @@ import {
   type ForMachines,
   importCommand,
 } from './engine/transfer.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, runOrFail, withExitCodes } from './exit.js';
 
 /**
  * `quorate engine list | news | add | fetch | verify | export | import`.
@@ -56,10 +56,9 @@ function listCommand({
     .description('list the releases that the package or the project has locked, and whether each is in the cache')
     .option('--json', 'print a JSON array', false)
     .action(({ json }: { json: boolean }) =>
-      ending({ note }, EXIT.failed, async () => {
+      runOrFail({ note }, async () => {
         const engines = await listEngines(places);
         print(json ? JSON.stringify(engines, null, 2) : renderListed(engines));
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'done', 1: 'failed' });
@@ -78,14 +77,13 @@ function addCommand({
     .option('--json', 'print a JSON object for each, and no progress', false)
     .addOption(architectureOption())
     .action((names: readonly string[], { json, architecture }: ForMachines & { json: boolean }) =>
-      ending({ note }, EXIT.failed, async () => {
+      runOrFail({ note }, async () => {
         for (const name of names) if (!parsePlugin(name)) parseRelease(name);
         for (const name of names) {
           const { lock, ...added } = await add(name, { ...places, architecture }, json ? undefined : note);
           const what = added.changed ? `is now in ${lock}: commit it` : 'is already locked';
           print(json ? JSON.stringify(added, null, 2) : `${name} ${what}\n${added.path}`);
         }
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'recorded, or already recorded', 1: 'failed; that release is not recorded' });
@@ -111,7 +109,7 @@ function fetchCommand({ note = processShell.note, ...places }: EngineCommandCont
     .argument('[releases...]', 'for example vault@1.21.4; default: all in the lock file')
     .addOption(architectureOption())
     .action((texts: readonly string[], { architecture }: ForMachines) =>
-      ending({ note }, EXIT.failed, async () => {
+      runOrFail({ note }, async () => {
         const names =
           texts.length > 0 ? texts : (await lockedFor(platformFor(architecture), places)).map(releaseNameOf);
         for (const release of names.map(parseRelease)) {
@@ -120,7 +118,6 @@ function fetchCommand({ note = processShell.note, ...places }: EngineCommandCont
             acquireEngine(release, { ...places, policy: 'lab', architecture, signal, onProgress }),
           );
         }
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'they are in the cache', 1: 'at least one is not available' });

@@ -9,7 +9,7 @@ import { evidencePage } from '../operations/evidence/page.js';
 import { evidenceSigner } from '../operations/evidence/sign.js';
 import { maskShapes, paintFor, QuorateError, reasonOf } from '../schema/index.js';
 import { verifyCommand } from './evidence-verify.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
+import { environmentCommand, runOrFail, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
 
 const HELP = `
@@ -39,7 +39,7 @@ export function evidenceCommand(shell: Shell = processShell): Command {
     .addHelpText('after', HELP)
     .action((name: string, { year, out, json }: Options, command: Command) => {
       if (year === undefined) command.error("error: required option '--year <year>' not specified");
-      return ending(shell, EXIT.failed, async () => {
+      return runOrFail(shell, async () => {
         const environment = environmentOf(shell.cwd, name);
         const collected = await collectEvidence(environment, year);
         if (collected === undefined) throw notDeployed(environment);
@@ -62,7 +62,6 @@ export function evidenceCommand(shell: Shell = processShell): Command {
           shell.note(`wrote ${base}.html and ${base}.json, signed, to ${relative(shell.cwd, folder) || '.'}`);
         }
         shell.print(json ? JSON.stringify(evidence, null, 2) : summary(evidence, shell));
-        return EXIT.done;
       });
     });
   return withExitCodes(command, { 0: 'reported', 1: 'failed' });

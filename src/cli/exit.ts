@@ -24,6 +24,11 @@ export async function ending(
   }
 }
 
+/** Runs the work of a command that has only two results: exit code 0, or 1 if it throws. */
+export function runOrFail(shell: Pick<Shell, 'note'>, work: () => Promise<void>): Promise<void> {
+  return ending(shell, EXIT.failed, () => work().then(() => EXIT.done));
+}
+
 /** Adds the meaning of the exit codes to a command's help. */
 export function withExitCodes(command: Command, meanings: Readonly<Record<number, string>>): Command {
   const all = { ...meanings, [EXIT.usage]: 'wrong usage' };

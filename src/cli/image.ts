@@ -19,7 +19,7 @@ import { type DeclaredImage, imageAccount } from '../platforms/index.js';
 import { declaredPlugin, paintFor, QuorateError, reasonOf } from '../schema/index.js';
 import { configSchema, optional, quorateImage, required } from '../schema/resources/index.js';
 import { configurationOf } from '../terraform/synthesis.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, ending, runOrFail, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
 
 const SHORT = 'sha256:'.length + 12;
@@ -38,7 +38,7 @@ export function imageCommand(shell: Shell = processShell): Command {
 
 function listCommand(shell: Shell): Command {
   const command = new Command('list').description('list the images, and which environments use each').action(() =>
-    ending(shell, EXIT.failed, async () => {
+    runOrFail(shell, async () => {
       const { stored, used } = await look(shell);
       const rows = stored.map((image) => [shortOf(image), ...contents(image), used.get(image.digest) ?? '-']);
       shell.print(
@@ -46,7 +46,6 @@ function listCommand(shell: Shell): Command {
           '\n',
         ),
       );
-      return EXIT.done;
     }),
   );
   return withExitCodes(command, { 0: 'done', 1: 'failed' });
@@ -57,11 +56,10 @@ function inspectCommand(shell: Shell): Command {
     .description('print the manifest of an image: files, packages and checksums')
     .argument('<digest>', 'its id as `image list` shows it, or a prefix')
     .action((digest: string) =>
-      ending(shell, EXIT.failed, async () => {
+      runOrFail(shell, async () => {
         const found = await theOne(shell, digest);
         if (found.state.condition !== 'intact') throw notIntact(found.digest, found.state);
         shell.print(JSON.stringify(found.state.manifest, null, 2));
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'done', 1: 'there is none, or it is damaged' });
@@ -107,12 +105,11 @@ function signCommand(shell: Shell): Command {
     .argument('<digest>', 'its id as `image list` shows it, or a prefix')
     .requiredOption('--key <file>', 'Ed25519 private key in PEM')
     .action((digest: string, { key }: { key: string }) =>
-      ending(shell, EXIT.failed, async () => {
+      runOrFail(shell, async () => {
         const found = await theOne(shell, digest);
         if (found.state.condition !== 'intact') throw notIntact(found.digest, found.state);
         await signImage(found.path, await readFile(resolve(shell.cwd, key)));
         shell.note(`signed: ${found.digest}`);
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'signed', 1: 'the image is missing or damaged, or the key is invalid' });
@@ -179,7 +176,7 @@ function buildCommand(shell: Shell): Command {
     .description('build the image that a stack declares, as a deploy would, unless it exists')
     .argument('<environment>', 'stack of the project, for example lab')
     .action((name: string) =>
-      ending(shell, EXIT.failed, async () => {
+      runOrFail(shell, async () => {
         environmentOf(shell.cwd, name);
         const projectDir = projectFolder(shell.cwd);
         const declared = await declaredImage(shell, name);
@@ -188,7 +185,6 @@ function buildCommand(shell: Shell): Command {
         );
         shell.note(baked ? `baked: ${path}` : `already baked: ${path}`);
         shell.print(declared.digest);
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'baked, or already baked', 1: 'failed; no partial image is left' });

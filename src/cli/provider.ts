@@ -11,7 +11,7 @@ import { PROVIDER } from '../schema/resources/index.js';
 import { chooseTerraform } from '../terraform/choose-binary.js';
 import { terraformBinary } from '../terraform/run.js';
 import { synthesise } from '../terraform/synthesis.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { runOrFail, withExitCodes } from './exit.js';
 
 /** `quorate provider install|export`: for configurations that are written in HCL, without CDKTF. */
 export function providerCommand(shell: Shell = processShell): Command {
@@ -23,7 +23,7 @@ function installCommand(shell: Shell): Command {
     .description('install the provider where Terraform and OpenTofu find it')
     .option('--to <folder>', 'directory of a filesystem mirror (default: ~/.terraform.d/plugins)')
     .action(({ to }: { to?: string }) =>
-      ending(shell, EXIT.failed, async () => {
+      runOrFail(shell, async () => {
         const { version, plugins, folders } = installProvider(
           assetsFolder(),
           to === undefined ? undefined : resolve(shell.cwd, to),
@@ -38,7 +38,6 @@ function installCommand(shell: Shell): Command {
           );
         }
         shell.print(requirement(version));
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'installed', 1: 'failed' });
@@ -62,7 +61,7 @@ function exportCommand(shell: Shell): Command {
     .argument('<environment>', 'stack of the project, for example lab')
     .argument('<folder>', 'new directory for the module')
     .action((name: string, folder: string) =>
-      ending(shell, EXIT.failed, async () => {
+      runOrFail(shell, async () => {
         const target = resolve(shell.cwd, folder);
         await exportStack(shell, name, target);
         const where = relative(shell.cwd, target);
@@ -70,7 +69,6 @@ function exportCommand(shell: Shell): Command {
         shell.print(
           `\nNext:\n  npx quorate provider install\n  cd ${shellWord(where)} && terraform init && terraform plan`,
         );
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'written', 1: 'failed; nothing was written' });

@@ -12,7 +12,7 @@ import { withForeignSnapshot } from '../operations/secrets/foreign.js';
 import { secretRescueJob } from '../operations/secrets/rescue.js';
 import { secretDiffJob, secretRestoreJob } from '../operations/secrets/restore.js';
 import { type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
-import { EXIT, ending, environmentCommand } from './exit.js';
+import { environmentCommand, runOrFail } from './exit.js';
 import { connector, type OpeningOptions, opening, openingOptions, snapshotPlace, tokenOf } from './foreign-snapshot.js';
 import { ownInput, type ShareInput } from './unseal/read-share.js';
 
@@ -28,7 +28,7 @@ export function secretCommand(shell: Shell = processShell, input: ShareInput = o
     use: (sides: Sides) => Promise<R>,
     render: (result: R) => string,
   ) =>
-    ending(shell, EXIT.failed, async () => {
+    runOrFail(shell, async () => {
       const cluster = (await connector(shell, options, 'QRT-SECRET-ACCESS'))(url);
       if (!tokenOf(shell)) throw noAccess('VAULT_TOKEN is empty');
       const place = snapshotPlace(shell, options.snapshot);
@@ -36,7 +36,6 @@ export function secretCommand(shell: Shell = processShell, input: ShareInput = o
         withForeignSnapshot({ ...given, place, cluster }, use),
       ).finally(() => cluster.close());
       shell.print(options.json ? JSON.stringify(result, null, 2) : render(result));
-      return EXIT.done;
     });
   const order = (path: string, { snapshot }: Options) => ({
     path,

@@ -8,7 +8,7 @@ import { writeSupportArchive } from '../operations/support/archive.js';
 import { collectSupport } from '../operations/support/collect.js';
 import { reasonOf } from '../schema/index.js';
 import { checkTerraform } from './doctor/terraform.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
+import { environmentCommand, runOrFail, withExitCodes } from './exit.js';
 
 /** `quorate support ENV`: writes one archive for a bug report. */
 export function supportCommand(shell: Shell = processShell): Command {
@@ -16,7 +16,7 @@ export function supportCommand(shell: Shell = processShell): Command {
     .option('--out <file>', 'the archive, which must not exist (default: quorate-support-ENV-TIME.tar.gz)')
     .option('--json', 'print its path and content as JSON', false)
     .action((name: string, { out, json }: { readonly out?: string; readonly json: boolean }) =>
-      ending(shell, EXIT.failed, async () => {
+      runOrFail(shell, async () => {
         const environment = environmentOf(shell.cwd, name);
         const directory = `quorate-support-${name}-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`;
         const archive = resolve(shell.cwd, out ?? `${directory}.tar.gz`);
@@ -29,7 +29,6 @@ export function supportCommand(shell: Shell = processShell): Command {
           for (const reason of missing) shell.note(`Incomplete: ${reason}`);
           shell.note('It contains addresses, host names, user names and mount paths. Read it before you share it.');
         }
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'the archive was written, even if parts are missing', 1: 'it was not written' });

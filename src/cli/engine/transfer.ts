@@ -16,7 +16,7 @@ import {
   type EngineRelease,
   QuorateError,
 } from '../../schema/index.js';
-import { EXIT, ending, withExitCodes } from '../exit.js';
+import { runOrFail, withExitCodes } from '../exit.js';
 
 /** Directories and output of `quorate engine`. All have defaults; tests pass their own. */
 export interface EngineCommandContext
@@ -55,7 +55,7 @@ export function exportCommand({
     .addOption(new Option('--hosts', 'also write the Debian bases of Platform.hosts').conflicts('machines'))
     .addOption(architectureOption())
     .action((texts: readonly string[], { out, machines, hosts = false, architecture }: ExportOptions) =>
-      ending({ note }, EXIT.failed, async () => {
+      runOrFail({ note }, async () => {
         const releases =
           texts.length > 0 ? texts.map(parseRelease) : await cachedHere(places, platformFor(architecture));
         const onProgress = (event: AcquireEvent) => note(describeProgress(event));
@@ -72,7 +72,6 @@ export function exportCommand({
         );
         for (const name of names) note(`exported ${name}`);
         print(`quorate engine import ${out} --checksum ${sha256}`);
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, {
@@ -88,7 +87,7 @@ export function importCommand({ note = processShell.note, ...places }: EngineCom
     .argument('<file>', 'the file')
     .option('--checksum <sum>', 'sha256 of the file, as export printed it', checksum)
     .action((file: string, options: { checksum?: string }) =>
-      ending({ note }, EXIT.failed, async () => {
+      runOrFail({ note }, async () => {
         const names = await interruptible((signal) =>
           importCaches(resolve(file), options.checksum ?? null, {
             ...places,
@@ -97,7 +96,6 @@ export function importCommand({ note = processShell.note, ...places }: EngineCom
           }),
         );
         for (const name of names) note(`taken in: ${name}`);
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'all of it is in the cache', 1: 'it was refused; the message names the part' });

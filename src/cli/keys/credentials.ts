@@ -4,7 +4,7 @@ import { keepSealCredentials } from '../../custody/index.js';
 import { assertOwnStore, environmentOf } from '../../environment/index.js';
 import type { Shell } from '../../lib/index.js';
 import { QuorateError, sealSecretId } from '../../schema/index.js';
-import { EXIT, ending, withExitCodes } from '../exit.js';
+import { runOrFail, withExitCodes } from '../exit.js';
 import type { ShareInput } from '../unseal/read-share.js';
 
 /** Keys of service accounts have 2 KB. Secrets Manager, which may be the store, takes 64 KB. */
@@ -20,7 +20,7 @@ export function credentialsCommand(shell: Shell, { stdin }: ShareInput): Command
     .argument('<environment>', 'environment, for example prod; it need not be deployed yet')
     .option('--id <name>', 'the name that the stack has as credentialsId', '1')
     .action((name: string, { id }: { id: string }) =>
-      ending(shell, EXIT.failed, async () => {
+      runOrFail(shell, async () => {
         const environment = environmentOf(shell.cwd, name);
         const { working } = environment;
         if (!sealSecretId.safeParse(id).success) throw unusable(`"${id}" is not a valid id`);
@@ -33,7 +33,6 @@ export function credentialsCommand(shell: Shell, { stdin }: ShareInput): Command
         await working.check();
         const isNew = await keepSealCredentials(working, id, credentials);
         shell.note(isNew ? `stored as ${id}; the next deploy gives them to the nodes` : `${id} was stored before`);
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'stored, now or before', 1: 'refused or failed' });

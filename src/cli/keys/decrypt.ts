@@ -14,7 +14,7 @@ import { peerSealShares } from '../../operations/keys/peer-seal.js';
 import { readShares } from '../../operations/keys/report.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { deployed } from '../day-two.js';
-import { EXIT, ending, withExitCodes } from '../exit.js';
+import { runOrFail, withExitCodes } from '../exit.js';
 
 interface Options {
   readonly key?: string;
@@ -39,11 +39,10 @@ export function decryptCommand(shell: Shell): Command {
     .action((name: string | undefined, options: Options) => {
       if ((name === undefined) === (options.file === undefined))
         command.error('error: specify either an environment or --file');
-      return ending(shell, EXIT.failed, async () => {
+      return runOrFail(shell, async () => {
         if (shell.interactive) throw onTerminal(name ?? 'ENV');
         const shares = name === undefined ? await fromFiles(shell, options) : [await fromStore(shell, name, options)];
         shell.print(shares.join('\n'));
-        return EXIT.done;
       });
     });
   return withExitCodes(command, { 0: 'the share was printed', 1: 'no matching private key, or failed' });

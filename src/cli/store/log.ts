@@ -3,7 +3,7 @@ import { environmentOf } from '../../environment/index.js';
 import type { Shell } from '../../lib/index.js';
 import { visible } from '../../schema/index.js';
 import { currentHolder, type JournalEntry, readHistory, WHOLE } from '../../state/index.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from '../exit.js';
+import { environmentCommand, runOrFail, withExitCodes } from '../exit.js';
 
 /** `quorate store log ENV`: who did what, from the journal. */
 export function storeLogCommand(shell: Shell): Command {
@@ -12,14 +12,13 @@ export function storeLogCommand(shell: Shell): Command {
     .option('--last <count>', 'number of operations, counted from the newest', count, 20)
     .option('--json', 'print them as JSON', false)
     .action((name: string, { last, json }: { last: number; json: boolean }) =>
-      ending(shell, EXIT.failed, async () => {
+      runOrFail(shell, async () => {
         const { store } = environmentOf(shell.cwd, name);
         const running = (await currentHolder(store))?.operation;
         const operations = (await readHistory(store, last)).flatMap((entries) => operationOf(entries, running));
         if (json) shell.print(JSON.stringify({ operations }, null, 2));
         else if (operations.length === 0) shell.note(`${name}: no operation was recorded yet`);
         else shell.print(table(operations));
-        return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'listed', 1: 'the store cannot be read' });
