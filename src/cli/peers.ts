@@ -6,6 +6,7 @@ import {
   leaderProblem,
   observeWithRetry,
   problemError,
+  type RaftServer,
 } from '../cluster/index.js';
 import { type Environment, withCluster } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
@@ -30,16 +31,10 @@ export function peersCommand(shell: Shell = processShell): Command {
 }
 
 /** One server of the Raft configuration. Values from its machine are null if that is gone or does not answer. */
-export interface Peer {
-  readonly id: string;
+export interface Peer extends RaftServer {
   readonly slot: string | null;
   readonly zone: string | null;
-  /** Address of the cluster port. */
-  readonly address: string;
   readonly leader: boolean;
-  readonly voter: boolean;
-  /** Autopilot's verdict, null when it has none yet. */
-  readonly healthy: boolean | null;
   readonly applied_index: number | null;
   /** Log entries behind the leader. */
   readonly lag: number | null;

@@ -16,7 +16,7 @@ export { billOfMaterials } from './machine/sbom.js';
 export { runSteps, type Step } from './machine/steps.js';
 export { bringPackages, CARRIED, installPackages, missingPackages } from './machine/stock-packages.js';
 export { exportCaches, importCaches } from './offline/transfer.js';
-export { type AcquiredEngine, bakeProcessImage, imageFolder } from './process/bake.js';
+export { type AcquiredEngine, type BakeSources, bakeProcessImage, imageFolder } from './process/bake.js';
 export { draftOf, removeAbandonedDrafts } from './process/drafts.js';
 export { inspectImage, readManifest } from './process/verify.js';
 export { assertSigned, signImage } from './signature.js';

@@ -1,8 +1,8 @@
 import type * as z from 'zod';
 import type { MachineDriver } from '../drivers/index.js';
-import type { AcquiredEngine } from '../image/index.js';
+import type { BakeSources } from '../image/index.js';
 import type { Discovery } from '../monitoring/index.js';
-import type { Architecture, ImageForm, ImageInputs, StorePlace } from '../schema/index.js';
+import type { Architecture, ImageForm, StorePlace } from '../schema/index.js';
 import type { ConfigOf, quorateImage, quoratePreflight } from '../schema/resources/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 import type { PlatformResources } from './resources/index.js';
@@ -74,17 +74,10 @@ export interface Images {
 }
 
 /** What a bake works with. */
-export interface Bake {
+export interface Bake extends BakeSources {
   readonly projectDir: string;
-  /** Directory of the built assets. */
-  readonly assets: string;
-  /** Directory of the project's images. */
-  readonly images: string;
-  readonly inputs: ImageInputs;
   /** Place of the environment's store; undefined when it is a directory. */
   readonly store: StorePlace | undefined;
-  /** Gets the engine and its plugins. Only call it when the image has to be baked. */
-  readonly acquire: () => Promise<AcquiredEngine>;
   readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
 }

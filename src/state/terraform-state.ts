@@ -2,7 +2,7 @@ import { mkdir, readFile, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import * as z from 'zod';
 import { hexSha256, ignoreDotQuorate, writeFileAtomically } from '../lib/index.js';
-import { hasCode, QuorateError, reasonOf } from '../schema/index.js';
+import { onCode, QuorateError, reasonOf } from '../schema/index.js';
 import { newOperationId } from './actor.js';
 import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from './environment-store.js';
 import { currentHolder, OperationLock } from './operation-lock.js';
@@ -146,9 +146,7 @@ export class SharedState {
   }
 
   async #sendUnsent(): Promise<void> {
-    const text = await readFile(this.unsentFile).catch((error: unknown) => {
-      if (!hasCode(error, 'ENOENT')) throw error;
-    });
+    const text = await readFile(this.unsentFile).catch(onCode(undefined, 'ENOENT'));
     if (!text) return;
     const { replaces, state } = decodeJson(unsent, text, this.unsentFile);
     try {

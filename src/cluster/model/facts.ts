@@ -113,6 +113,7 @@ export interface JoiningFact {
 /** One server of the Raft configuration. */
 export interface RaftServer {
   readonly id: string;
+  /** Host and cluster port. */
   readonly address: string;
   readonly voter: boolean;
   /** Whether autopilot finds it healthy; null when autopilot has not judged it yet. */

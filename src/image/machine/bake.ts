@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { newSshKeyPair, type SshSession, type SshTarget } from '../../channel/index.js';
 import { hexSha256, sha256Of } from '../../lib/index.js';
 import {
-  type ImageInputs,
   type ImageManifest,
   imageDigestOf,
   type OwnBase,
@@ -11,7 +10,7 @@ import {
   QuorateError,
 } from '../../schema/index.js';
 import { architectureOf } from '../architecture.js';
-import { type AcquiredEngine, imageFolder } from '../process/bake.js';
+import { type AcquiredEngine, type BakeSources, imageFolder } from '../process/bake.js';
 import { draftOf, removeAbandonedDrafts } from '../process/drafts.js';
 import { inspectImage } from '../process/verify.js';
 import { type Base, debianBase, EPOCH, unpackedBase } from './base.js';
@@ -59,22 +58,15 @@ export const ROOT_FILE = 'root.squashfs';
 const SBOM_FILE = 'sbom.cdx.json';
 const BUILDER = 'builder';
 
-export interface MachineBake {
-  /** Directory that holds the images, one below each digest. */
-  readonly images: string;
+export interface MachineBake extends BakeSources {
   /** Directory that is kept between bakes, with bases and the Node runtime. */
   readonly cache: string;
-  /** Directory with the agent bundle and the templates. */
-  readonly assets: string;
-  readonly inputs: ImageInputs;
   /** @default Debian 12, made from its packages */
   readonly base?: OwnBase | null;
   /** Debian packages beside those of every machine. A base of the user's own has to have them. @default none */
   readonly packages?: readonly string[] | null;
   /** The user's own steps, those that the inputs name. @default none */
   readonly provision?: readonly ProvisioningStep[];
-  /** Called only when the image has to be baked. */
-  readonly acquire: () => Promise<AcquiredEngine>;
   readonly builders: Builders;
   readonly signal: AbortSignal;
   readonly progress?: (line: string) => void;

@@ -23,7 +23,7 @@ export interface AcquiredEngine {
   readonly plugins?: readonly ImagePlugin[];
 }
 
-export interface ProcessBake {
+export interface BakeSources {
   /** Directory that holds the images, one below each digest. */
   readonly images: string;
   /** Directory with the agent bundle and the templates. */
@@ -42,7 +42,7 @@ export function imageFolder(images: string, digest: string): string {
  * Bakes the process form of an image: a directory with engine, agent, templates and a manifest with the sha256 of each. An
  * intact image of the same inputs is left as it is; a damaged one is baked again.
  */
-export async function bakeProcessImage(bake: ProcessBake): Promise<{ digest: string; path: string; baked: boolean }> {
+export async function bakeProcessImage(bake: BakeSources): Promise<{ digest: string; path: string; baked: boolean }> {
   const digest = imageDigestOf(bake.inputs);
   const path = imageFolder(bake.images, digest);
   const present = await inspectImage(path, { thorough: false });
@@ -60,7 +60,7 @@ export async function bakeProcessImage(bake: ProcessBake): Promise<{ digest: str
   return { digest, path, baked: true };
 }
 
-async function fill(draft: string, digest: string, { assets, inputs, acquire }: ProcessBake): Promise<void> {
+async function fill(draft: string, digest: string, { assets, inputs, acquire }: BakeSources): Promise<void> {
   const engine = await acquire();
   const file = `engine/${inputs.engine.name === 'openbao' ? 'bao' : 'vault'}`;
   await mkdir(join(draft, 'engine'), { recursive: true });

@@ -1,4 +1,4 @@
-import { type JobContext, type JoiningFact, quorumOf, toleranceOf } from '../../cluster/index.js';
+import { type JobContext, type JoiningFact, quorumOf, type RaftServer, toleranceOf } from '../../cluster/index.js';
 import { EngineClient, EngineError, EngineUnreachable, type Health } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { nodeAt, QuorateError } from '../../schema/index.js';
@@ -10,16 +10,6 @@ const ANSWER_MS = 2_000;
 /** Where a foreign cluster is, and which one it is. */
 type Whereabouts = Pick<JoiningFact, 'address' | 'ca' | 'clusterId'>;
 
-/** One member, as the leader sees it. */
-interface JointMember {
-  readonly id: string;
-  /** Host and cluster port. */
-  readonly address: string;
-  readonly voter: boolean;
-  /** Null while autopilot has not judged it. */
-  readonly healthy: boolean | null;
-}
-
 /** A cluster whose members are on both sides, as the one node that leads it reports it. */
 export interface JointView {
   /** Node id of the leader. */
@@ -27,7 +17,7 @@ export interface JointView {
   /** For how long it has been the leader, milliseconds, by its own clock. */
   readonly ledFor: number;
   readonly appliedIndex: number;
-  readonly members: readonly JointMember[];
+  readonly members: readonly RaftServer[];
   /** The leader's client, with the person's token. */
   readonly engine: EngineClient;
   /** The CA of the leader's certificate; null when it is one of our machines. */

@@ -1,7 +1,6 @@
-import { kindOf, type Reviewed } from '../changes/resource-change.js';
-import type { Fleet } from '../fleet/index.js';
+import { kindOf } from '../changes/resource-change.js';
 import type { Masker } from '../mask/masker.js';
-import type { Action, Check, DeferredChange, Finding, QuorumVerdict, Severity } from '../model.js';
+import type { Action, Check, Finding, QuorumVerdict, Severity } from '../model.js';
 import type { PlanDocument } from '../plan/format.js';
 import { judgeEdits } from '../stack/edits.js';
 import { CATALOGUE } from './catalogue.js';
@@ -13,19 +12,20 @@ import { situationOf } from './quorum/situation.js';
 import { judgeQuorum } from './quorum/verdict.js';
 import { securityFindings } from './security/index.js';
 import { Surroundings } from './security/surroundings.js';
-import { actionFindings, checkFindings, optionFindings, soundnessFindings } from './soundness.js';
+import {
+  actionFindings,
+  checkFindings,
+  optionFindings,
+  type SoundnessEvidence,
+  soundnessFindings,
+} from './soundness.js';
 import { unjudgedFindings } from './unjudged.js';
 import { vaultFindings } from './vault/index.js';
 
 /** Everything that the verdicts look at. */
-export interface Evidence {
-  readonly plan: PlanDocument;
-  readonly items: readonly Reviewed[];
-  readonly fleets: readonly Fleet[];
+export interface Evidence extends SoundnessEvidence {
   readonly checks: readonly Check[];
-  readonly deferred: readonly DeferredChange[];
   readonly actions: readonly Action[];
-  readonly refreshed: boolean | undefined;
   readonly configurations: { readonly before: unknown; readonly after: unknown } | undefined;
 }
 

@@ -8,7 +8,7 @@ import type { PlanDocument } from '../plan/format.js';
 import type { Draft } from './draft.js';
 
 /** What shows whether a plan can be judged at all. */
-interface SoundnessEvidence {
+export interface SoundnessEvidence {
   readonly plan: PlanDocument;
   readonly items: readonly Reviewed[];
   readonly fleets: readonly Fleet[];

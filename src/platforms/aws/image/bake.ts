@@ -4,9 +4,9 @@ import { basename, join } from 'node:path';
 import type { Ec2, Ec2Image, Tags } from '../../../cloud-clients/aws/index.js';
 import { draftOf, removeAbandonedDrafts, runSteps } from '../../../image/index.js';
 import { imageDigestOf } from '../../../schema/index.js';
-import { removeBuilders, removeBuildersOf, sweepBuilders } from './builder.js';
+import { type Ec2Context, removeBuilders, removeBuildersOf, sweepBuilders } from './builder.js';
 import { BuilderBake, type Ec2Bake } from './builder-bake.js';
-import { available, type Ec2Context, finishedImage, imageName, madeOnce } from './images.js';
+import { available, finishedImage, imageName, madeOnce } from './images.js';
 import { IMAGE_TAG } from './tags.js';
 import { REAL_TIME, type Time } from './time.js';
 

@@ -2,8 +2,8 @@ import { basename, join } from 'node:path';
 import { newSshKeyPair, type SshKeyPair, type SshSession } from '../../../channel/index.js';
 import type { Ec2, Ec2Image, Ec2Instance } from '../../../cloud-clients/aws/index.js';
 import {
-  type AcquiredEngine,
   architectureOf,
+  type BakeSources,
   billOfMaterials,
   customize,
   earlierResult,
@@ -22,7 +22,6 @@ import {
 import { hexSha256, type WaitOptions, waitUntil } from '../../../lib/index.js';
 import {
   hasCode,
-  type ImageInputs,
   type ImageManifest,
   MACHINE_PROGRAM,
   type ProvisioningStep,
@@ -39,7 +38,7 @@ import { StagedFiles, type Staging } from './staging.js';
 import { IMAGE_TAG, LEASE_MS, leaseTags } from './tags.js';
 import type { Time } from './time.js';
 
-export interface Ec2Bake {
+export interface Ec2Bake extends BakeSources {
   readonly ec2: Ec2;
   /** Further regions that the image is copied to. */
   readonly copies: readonly Ec2[];
@@ -50,11 +49,7 @@ export interface Ec2Bake {
   /** Directory for drafts of EC2 bakes only. The drafts of killed bakes tell which builders to terminate. */
   readonly images: string;
   readonly cache: string;
-  readonly assets: string;
-  readonly inputs: ImageInputs;
   readonly provision: readonly ProvisioningStep[];
-  /** Called only when the image has to be baked. */
-  readonly acquire: () => Promise<AcquiredEngine>;
   readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
   /** @default the computer's clock */

@@ -20,10 +20,14 @@ export interface BuilderPlace {
   readonly tags: Tags;
 }
 
-export interface BuilderWish {
+export interface Ec2Context {
   readonly ec2: Ec2;
   readonly time: Time;
   readonly signal: AbortSignal;
+  readonly progress: (line: string) => void;
+}
+
+export interface BuilderWish extends Ec2Context {
   readonly digest: string;
   /** Unique name of this bake. */
   readonly run: string;
@@ -32,7 +36,6 @@ export interface BuilderWish {
   readonly userData: string;
   /** Returns the image once another run has made it. */
   readonly elsewhere: () => Promise<Ec2Image | undefined>;
-  readonly progress: (line: string) => void;
 }
 
 /** In GiB, unless the base is larger. The image is copied to machines, whose volumes are larger. */

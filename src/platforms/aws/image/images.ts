@@ -1,19 +1,11 @@
 import { awsCodeOf, type Ec2, type Ec2Image } from '../../../cloud-clients/aws/index.js';
 import { type WaitOptions, waitUntil } from '../../../lib/index.js';
 import { onCode, QuorateError } from '../../../schema/index.js';
-import { CONSISTENT } from './builder.js';
+import { CONSISTENT, type Ec2Context } from './builder.js';
 import { IMAGE_TAG } from './tags.js';
-import type { Time } from './time.js';
 
 /** Amazon copies the disk, which usually takes minutes, and sometimes an hour. */
 const AVAILABLE: WaitOptions = { deadlineMs: 3 * 3_600_000, intervalMs: 2_000, longestMs: 30_000 };
-
-export interface Ec2Context {
-  readonly ec2: Ec2;
-  readonly time: Time;
-  readonly signal: AbortSignal;
-  readonly progress: (line: string) => void;
-}
 
 /** The images of this digest, the oldest first: if two were made at the same time, every run takes the same one. */
 async function imagesOf(ec2: Ec2, digest: string): Promise<Ec2Image[]> {
