@@ -5,8 +5,9 @@ export function commandsPage(program: Command): string {
   return [
     '# Commands',
     '',
-    '`npx quorate COMMAND --help` prints the same. Commands that change a running cluster have `--plan`, which shows the steps and changes',
-    'nothing, and `--json`; they hold the lock, and resume after an interruption.',
+    '`npx quorate COMMAND --help` prints the same. Most commands that change a running cluster have `--plan`, which shows the steps and changes',
+    'nothing, and `--json`; they hold the lock, and resume after an interruption. There is no `--plan` for `deploy` (use `diff`),',
+    '`destroy`, `down`, `heal`, `unseal`, `pause` and `resume`, nor for `upgrade`, `rename`, `store move` and `keys credentials`.',
     '',
     ...program.commands.flatMap((command) => section(command, 'quorate', '##')),
   ]
