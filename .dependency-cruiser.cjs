@@ -1,6 +1,7 @@
 // Imports between the directories of src point one way, and only to a directory's index.ts.
+const AGENT_SOURCES = require('./scripts/agent-boundary.cjs');
 
-/** Which other directories each may use, from the top down; lib and schema may be used by all. */
+/** Which other directories each may use, from the top down; lib, schema and protocol may be used by all. */
 const ARROWS = {
   cli: [
     'operations',
@@ -64,10 +65,13 @@ const ARROWS = {
   snapshots: ['object-storage'],
   'object-storage': ['channel'],
   ...Object.fromEntries(
-    ['engine', 'monitoring', 'channel', 'cloud-clients', 'distribution', 'lib', 'schema'].map((name) => [name, []]),
+    ['engine', 'monitoring', 'channel', 'cloud-clients', 'distribution', 'lib', 'schema', 'protocol'].map((name) => [
+      name,
+      [],
+    ]),
   ),
 };
-const EVERYBODYS = ['lib', 'schema'];
+const EVERYBODYS = ['lib', 'schema', 'protocol'];
 
 /** Which other operations each may build on, in addition to `job`. */
 const OPERATIONS = {
@@ -87,14 +91,14 @@ const OPERATIONS = {
 };
 
 /**
- * What others may import from a directory. Schema has a second index, because the agent has no use for resources, and
+ * What others may import from a directory. Schema has a second index, for resources, and
  * custody one for keys alone, which stacks read. Of a platform, reviews read its resources and its constructs the recipe
  * of its images. Operations and terraform have no index, so that a command leads straight to its file.
  */
 const SURFACE = [
   '^src/[^/]+/(index|resources/index|pgp/index|formats/index|[a-z]+/recipe)\\.ts$',
   '^src/cloud-clients/[^/]+/index\\.ts$',
-  '^src/(operations|terraform)/',
+  '^src/(operations|terraform|protocol/sandbox)/',
   '^src/environment/project\\.ts$',
 ];
 
@@ -117,19 +121,26 @@ const arrows = Object.entries(ARROWS).map(([domain, others]) => ({
   to: { path: '^src/', pathNot: `^src/(${[domain, ...others, ...EVERYBODYS].join('|')})/` },
 }));
 
-const schemaStandsAlone = {
-  name: 'schema-stands-alone',
-  comment: 'schema and lib are used by all and use none; lib only raises the errors of schema',
-  severity: 'error',
-  from: { path: '^src/schema/' },
-  to: { path: '^src/', pathNot: '^src/schema/' },
-};
+const boundaries = [
+  {
+    name: 'schema-stands-alone',
+    comment: 'schema uses only the protocol, and the protocol uses nothing',
+    from: { path: '^src/(schema|protocol)/' },
+    to: { path: '^src/', pathNot: '^src/($1|protocol)/' },
+  },
+  {
+    name: 'agent-boundary',
+    comment: 'the agent imports only what scripts/agent-boundary.cjs lists, file by file: an index.ts would bring more',
+    from: { path: AGENT_SOURCES },
+    to: { path: '^src/', pathNot: AGENT_SOURCES },
+  },
+].map((rule) => ({ ...rule, severity: 'error' }));
 
 const surfaces = {
   name: 'only-by-the-surface',
   comment: 'another domain is imported through its index.ts only: the rest is its own',
   severity: 'error',
-  from: { path: '^src/([^/]+)/' },
+  from: { path: '^src/([^/]+)/', pathNot: AGENT_SOURCES },
   to: { path: '^src/', pathNot: ['^src/$1/', ...SURFACE] },
 };
 
@@ -217,7 +228,7 @@ module.exports = {
   forbidden: [
     ...arrows,
     ...operations,
-    schemaStandsAlone,
+    ...boundaries,
     surfaces,
     ...platforms,
     stacks,

@@ -26,7 +26,7 @@ function machine(slot, state) {
     }`;
 }
 
-/** From left to right: the deploying computer, the machines, the clients. */
+/** From left to right: the workstation, the machines, the clients. */
 const DOT = `digraph architecture {
   rankdir=LR; compound=true; nodesep=0.3; ranksep=0.55; pad=0.15; splines=true;
   fontname="Helvetica"; fontsize=12;
@@ -34,25 +34,26 @@ const DOT = `digraph architecture {
   edge [fontname="Helvetica", fontsize=10, arrowsize=0.7];
 
   subgraph cluster_operator {
-    class="side"; label=<<B>the deploying computer</B>>;
+    class="side"; label=<<B>workstation</B>  <FONT POINT-SIZE="10">changes replace no machine</FONT>>;
     { rank=same;
       ${box('stack', 'stacks/lab.ts', ['HaCluster: engine, platform,', 'nodes, seal, custody'])}
       ${box('terraform', 'cdktf, Terraform', ['creates before it destroys'])}
       ${box('provider', 'Quorate provider', ['machines, members, balancer, seal,', 'and one quorate_cluster'])}
-      ${box('planner', 'convergence', ['look, plan, one step, look again'], 'heart')}
+      ${box('planner', 'convergence', ['observe, plan, one step, repeat'], 'heart')}
     }
   }
   subgraph cluster_store {
     class="side"; label=<<B>.quorate/lab</B>  <FONT POINT-SIZE="10">the environment store</FONT>>;
     { rank=same;
       ${box('state', 'Terraform state', ['ids, addresses, digests'], 'store')}
-      ${box('record', 'lock, journal, facts', ['lease with fencing token'], 'store')}
-      ${box('working', 'working store', ['CA keys, operator identity'], 'secret')}
-      ${box('sealed', 'sealed store', ['encrypted shares'], 'secret')}
+      ${box('record', 'lock, journal', ['lease with fencing token'], 'store')}
+      ${box('working', 'deploy credentials', ['CA keys, operator identity'], 'secret')}
+      ${box('sealed', 'custody', ['encrypted key shares'], 'secret')}
     }
   }
   subgraph cluster_platform {
-    class="side"; label=<<B>the platform</B>  <FONT POINT-SIZE="10">processes on loopback addresses of their own</FONT>>;
+    class="boundary"; label=<<B>the image</B>  <FONT POINT-SIZE="10">a change inside this boundary replaces every machine</FONT>>;
+    ${box('protocol', 'src/protocol', ['versioned messages,', 'over SSH or a socket'], 'heart')}
     subgraph cluster_seal {
       class="machine"; labeljust=l; label=<<B>seal server</B>  <FONT POINT-SIZE="10">no member</FONT>>;
       ${box('agent_seal', 'agent', ['unseals it'])}
@@ -62,8 +63,8 @@ const DOT = `digraph architecture {
     ${machine('a', 'active')}
     ${machine('b', 'standby')}
     ${machine('c', 'standby')}
-    ${box('balancer', 'load balancer', ['TCP; health', 'checks on /ready'])}
   }
+  ${box('balancer', 'load balancer', ['TCP; health', 'checks on /ready'])}
   ${box('clients', 'clients', ['vault, libraries'], 'outside')}
 
   sealed -> working -> record -> state [style=invis];
@@ -74,10 +75,8 @@ const DOT = `digraph architecture {
   ${arrow('record', 'planner', '', 'dir=back')}
   ${arrow('working', 'planner', '', 'dir=back')}
   ${arrow('sealed', 'planner', '', 'dir=back')}
-  ${arrow('provider', 'agent_seal', '', 'class="verbs"')}
-  ${arrow('planner', 'agent_a', '', 'class="verbs"')}
-  ${arrow('planner', 'agent_b', 'verbs on unix sockets', 'class="verbs"')}
-  ${arrow('planner', 'agent_c', '', 'class="verbs"')}
+  ${['provider', 'planner'].map((from) => arrow(from, 'protocol', '', 'class="verbs"')).join('\n')}
+  ${['seal', 'a', 'b', 'c'].map((slot) => arrow('protocol', `agent_${slot}`, '', 'class="verbs"')).join('\n')}
   ${arrow('engine_a', 'balancer', '', 'class="traffic", dir=back')}
   ${arrow('engine_b', 'balancer', '', 'class="traffic", dir=back')}
   ${arrow('engine_c', 'balancer', '', 'class="traffic", dir=back')}
@@ -101,6 +100,7 @@ const STYLE = `
   .cluster path { fill: var(--side); stroke: var(--line); }
   .cluster polygon { fill: var(--side); stroke: var(--line); }
   .cluster.machine polygon { fill: var(--page); }
+  .cluster.boundary polygon { stroke: var(--heart-line); stroke-width: 2; stroke-dasharray: 8 4; }
   .node path { fill: var(--part); stroke: var(--line); }
   .heart path { fill: var(--heart); stroke: var(--heart-line); }
   .store path { fill: var(--store); }

@@ -34,7 +34,7 @@ const SCRIPTS = { provider: 'src/provider/main.ts' };
 const AGENT = {
   agent: 'src/agent/main.ts',
   'disk-guard': 'src/agent/disk/main.ts',
-  trial: 'src/sandbox/machine/main.ts',
+  trial: 'src/agent/trial/main.ts',
   tunnel: 'src/agent/tunnel/main.ts',
 };
 /** In parts, because each command loads only what it needs. */
@@ -176,11 +176,20 @@ function copyPrograms(draft) {
   cpSync(dist, draft, { recursive: true, filter: (file) => ![stacks, join(dist, 'assets')].includes(file) });
 }
 
+/** Bundles the agent's programs, without the libraries that they load on demand. */
+export async function buildAgent(outdir) {
+  const { build } = await import('esbuild');
+  const { agentParts } = await import('./setup/agent-parts.mjs');
+  const { pureSources } = await import('./setup/pure-sources.mjs');
+  // Keeping names would cost an object per function.
+  return build({ ...REQUIRING, keepNames: false, entryPoints: AGENT, outdir, plugins: [agentParts, pureSources] });
+}
+
 async function buildPrograms(draft) {
   const [
     { build },
     { dynamicCommonJs },
-    { agentParts, partSources },
+    { partSources },
     { onDemandAws },
     { writeDeclarations },
     { licencesOf },
@@ -199,14 +208,7 @@ async function buildPrograms(draft) {
   const made = await Promise.all([
     build({ ...OPTIONS, entryPoints: PROGRAMS, outdir: draft }),
     build({ ...OPTIONS, entryPoints: LAUNCHERS, outdir: draft, plugins: [pureSources] }),
-    // Keeping names would cost an object per function.
-    build({
-      ...REQUIRING,
-      keepNames: false,
-      entryPoints: AGENT,
-      outdir: join(draft, 'agent'),
-      plugins: [agentParts, pureSources],
-    }),
+    buildAgent(join(draft, 'agent')),
     ...partSources.map(([name, contents]) =>
       build({
         ...REQUIRING,

@@ -13,7 +13,7 @@ const NAMES = {
   hosts: /(?:===|!==|case) 'hosts'/,
 };
 /** Schemas list all names, and reviews judge the resources of every provider. */
-const FREE = /^(schema|review)\//;
+const FREE = /^(schema|protocol|review)\//;
 
 const root = process.argv[2] ?? 'src';
 for (const file of readdirSync(root, { recursive: true }).filter((name) => name.endsWith('.ts') && !FREE.test(name))) {

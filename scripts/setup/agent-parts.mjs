@@ -1,9 +1,15 @@
 // esbuild plugin: puts libraries that the agent loads only when it needs them into files of their own.
 import { isOurs } from './pure-sources.mjs';
 
-/** The libraries of each part. An agent loads none if it neither copies snapshots nor has metrics. */
+/** The libraries of each part. The clients of AWS are one part, because they share most of their code. */
 const PARTS = {
-  storage: ['@aws-sdk/client-s3', '@aws-sdk/credential-provider-ini', '@aws-sdk/lib-storage'],
+  storage: [
+    '@aws-sdk/client-s3',
+    '@aws-sdk/credential-provider-ini',
+    '@aws-sdk/lib-storage',
+    '@aws-sdk/client-cloudwatch',
+    '@aws-sdk/client-sts',
+  ],
   sftp: ['ssh2'],
   metrics: ['prom-client'],
 };

@@ -8,7 +8,7 @@ const RESOLVED = Symbol('resolved');
 
 /**
  * No module of ours is imported only for what it does then. Without this promise, esbuild keeps each that an index.ts
- * names: the agent, and with it every image, would change with modules that it never calls, and commands would load them.
+ * names, and commands would load modules that they never call.
  */
 export const pureSources = {
   name: 'pure-sources',

@@ -1,5 +1,5 @@
-import { type EngineIdentity, identityServer } from '../engine/index.js';
-import { CREDENTIALS_PORT, type IdentityDocument } from '../schema/index.js';
+import { type EngineIdentity, identityServer } from '../engine/cloud-identity.js';
+import { CREDENTIALS_PORT, type IdentityDocument } from '../protocol/index.js';
 import { onAws, rolesIn } from './aws/identity.js';
 import { onAzure } from './azure/identities.js';
 import { onGoogle } from './google/identities.js';

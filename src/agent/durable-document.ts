@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type * as z from 'zod';
-import { removeDurably, writeDurably } from '../lib/index.js';
+import { removeDurably, writeDurably } from '../lib/atomic-file.js';
 
 /** A JSON document on disk, checked against its schema when it is read. */
 export class DurableDocument<T> {

@@ -1,5 +1,5 @@
 import { closeSync, constants, fstatSync, openSync, type Stats } from 'node:fs';
-import { hasCode } from '../schema/index.js';
+import { hasCode } from '../protocol/index.js';
 
 const { O_NOFOLLOW, O_NONBLOCK } = constants;
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type IdentityDocument, MACHINE_LAYOUT, type MachineLayout, servicesLayout } from '../schema/index.js';
+import { type IdentityDocument, MACHINE_LAYOUT, type MachineLayout, servicesLayout } from '../protocol/index.js';
 
 /**
  * The socket on which the engine takes the ceremonies of share holders (generate-root, rekey) from its agent, relative

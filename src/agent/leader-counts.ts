@@ -1,4 +1,4 @@
-import { CERTIFICATE_MOUNT } from '../schema/index.js';
+import { CERTIFICATE_MOUNT } from '../protocol/index.js';
 import type { Node } from './node.js';
 
 /**
@@ -33,7 +33,7 @@ async function ask(node: Node): Promise<LeaderCounts> {
   const engine = node.engine.asMember();
   try {
     const { client_token } = await engine.cert(CERTIFICATE_MOUNT).login('agent', within);
-    return countsIn(await engine.withToken(client_token).system.metrics(within));
+    return countsIn(await engine.withToken(client_token).metrics(within));
   } finally {
     await engine.close();
   }

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { writeSync } from 'node:fs';
-import type { LogPage } from '../schema/index.js';
+import type { LogPage } from '../protocol/index.js';
 
 /** Fields that may hold a secret, at any depth of a log line. */
 const SECRET_FIELDS = new Set([

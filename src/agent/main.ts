@@ -2,7 +2,8 @@ import { chmodSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Serializer, socketPath } from '../lib/index.js';
+import { socketPath } from '../lib/runtime-directory.js';
+import { Serializer } from '../lib/serialize.js';
 import {
   AGENT_SOCKET,
   identityDocument,
@@ -12,7 +13,7 @@ import {
   type MachineLayout,
   reasonOf,
   servicesLayout,
-} from '../schema/index.js';
+} from '../protocol/index.js';
 import { keepAuditBounded, keepShipping } from './audit/keep.js';
 import { AuditShipper } from './audit/ship.js';
 import { keepPublishing } from './aws/keep-publishing.js';

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { type Serializer, writeDurably } from '../lib/index.js';
+import { writeDurably } from '../lib/atomic-file.js';
+import type { Serializer } from '../lib/serialize.js';
 import {
   type AgentStatus,
   type Followed,
@@ -10,7 +11,7 @@ import {
   SERVING_CODES,
   type SnapshotState,
   slownessOf,
-} from '../schema/index.js';
+} from '../protocol/index.js';
 import type { AuditShipper } from './audit/ship.js';
 import { renderEngineConfiguration } from './configuration/render.js';
 import type { OwnEngine } from './engine/own-engine.js';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeDurably } from '../lib/index.js';
-import type { IdentityDocument } from '../schema/index.js';
+import { writeDurably } from '../lib/atomic-file.js';
+import type { IdentityDocument } from '../protocol/index.js';
 import type { AgentHome } from './home.js';
 
 const operatorsFile = (home: AgentHome) => join(home.root, 'config', 'operators');

@@ -4,7 +4,7 @@ import {
   isOwnTransit,
   METADATA_ADDRESS,
   type RuntimeConfiguration,
-} from '../schema/index.js';
+} from '../protocol/index.js';
 import type { Node } from './node.js';
 
 const LOOPBACK = ['localhost', '127.0.0.0/8'];

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { processIdentity } from '../lib/index.js';
+import { processIdentity } from '../lib/pid-file.js';
 import {
   digestOf,
   engineAdditions,
@@ -8,7 +8,7 @@ import {
   listenerMode,
   readAtStart,
   runtimeConfiguration,
-} from '../schema/index.js';
+} from '../protocol/index.js';
 import { DurableDocument } from './durable-document.js';
 import type { AgentHome } from './home.js';
 import type { HeldKeys } from './peers/held-keys.js';

@@ -1,7 +1,7 @@
 // Gives an engine the credentials for a cloud's key service, through the endpoints that the clouds' libraries ask.
 import { createServer, type IncomingMessage, type Server } from 'node:http';
-import type { AccessToken } from '../lib/index.js';
-import { CREDENTIALS_PORT, reasonOf } from '../schema/index.js';
+import type { AccessToken } from '../lib/cached-token.js';
+import { CREDENTIALS_PORT, reasonOf } from '../protocol/index.js';
 
 /** The identity with which an engine uses its seal key. */
 export interface EngineIdentity {

@@ -1,14 +1,7 @@
 export * from './acquire/index.js';
 export { findPrograms } from './acquire/sources/find-program.js';
-export {
-  AUDIT_DEVICE,
-  auditDifference,
-  ensureAudit,
-  executableAudit,
-  isExecutableMode,
-  makeWayForConfigured,
-  mendAudit,
-} from './audit-device.js';
+export { AUDIT_DEVICE, ensureAudit } from './audit-device.js';
+export { auditDifference, executableAudit, isExecutableMode, makeWayForConfigured, mendAudit } from './audit-repair.js';
 export { type EngineCapabilities, engineCapabilities } from './capabilities.js';
 export * from './client/index.js';
 export {

@@ -8,7 +8,7 @@ import {
   isOwnTransit,
   type SealConfiguration,
   type SealKey,
-} from '../schema/index.js';
+} from '../protocol/index.js';
 import { TRANSIT_KEY } from './transit-server.js';
 
 /** An HCL string. `${` is escaped: it would begin an interpolation, in which quotation marks do not end the string. */

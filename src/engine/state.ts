@@ -1,4 +1,6 @@
-import type { Health, Leader, SealStatus } from './client/index.js';
+import type { Health } from './client/health.js';
+import type { Leader } from './client/leader.js';
+import type { SealStatus } from './client/seal.js';
 
 /** What an engine says about itself without a login, with the field names of an agent's status. */
 export function engineState(health: Health, seal: SealStatus, leader: Leader | undefined) {

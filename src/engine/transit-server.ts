@@ -3,7 +3,7 @@ import { createCipheriv, createDecipheriv, createHash, randomBytes, timingSafeEq
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
-import { reasonOf, type SealKey } from '../schema/index.js';
+import { reasonOf, type SealKey } from '../protocol/index.js';
 
 /** Mount path and name of the key in the engine's stanza. */
 export const TRANSIT_KEY = { mount_path: 'transit', key_name: 'peers' } as const;

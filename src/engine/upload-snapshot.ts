@@ -1,7 +1,8 @@
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
-import { QuorateError } from '../schema/index.js';
-import { type EngineClient, EngineError, EngineUnreachable } from './client/index.js';
+import { QuorateError } from '../protocol/index.js';
+import { EngineError, EngineUnreachable } from './client/errors.js';
+import type { NodeClient } from './client/node-client.js';
 
 const UPLOAD_MS = 30 * 60_000;
 /** How often the engine is sent another request during the upload, and how long it may take to answer that. */
@@ -30,7 +31,7 @@ interface UploadOptions {
  * engine hangs.
  */
 export async function uploadSnapshot(
-  engine: EngineClient,
+  engine: NodeClient,
   { id, file }: { readonly id: string; readonly file: string },
   { force, signal, hungMs = HUNG_MS }: UploadOptions,
 ): Promise<void> {
@@ -60,7 +61,7 @@ export async function uploadSnapshot(
  * Ends an upload that keeps the engine from answering others. An engine cannot give up leadership before an upload has
  * ended, and until then all other requests wait (*measured*). So it ends once no other request is answered.
  */
-function whileItAnswers(engine: EngineClient, end: () => void): NodeJS.Timeout {
+function whileItAnswers(engine: NodeClient, end: () => void): NodeJS.Timeout {
   let silent = 0;
   const look = async () => {
     const answer = await engine.token.lookupSelf({ deadlineMs: LOOK_MS }).catch((error: unknown) => error);

@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import { link, open, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { onCode } from '../schema/index.js';
+import { onCode } from '../protocol/index.js';
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
 

@@ -1,7 +1,7 @@
 // A project's own .gitignore may predate Quorate, so every directory with keys gets one.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
-import { hasCode } from '../schema/index.js';
+import { hasCode } from '../protocol/index.js';
 
 /** Adds the missing patterns to the `.gitignore` of an existing directory. */
 export function ignoreInGit(directory: string, patterns: readonly string[]): void {

@@ -16,6 +16,7 @@ export { textOf } from './decode-text.js';
 export { ignoreDotQuorate, ignoreInGit } from './git-ignore.js';
 export { type HttpRequest, httpRequest, httpText, httpTunnel } from './http.js';
 export { interruptible, SAME_SIGNAL_MS } from './interruptible.js';
+export { assertOnlyLoopback, IsolatedRunner, LogReader, relay } from './isolated-runner.js';
 export { type FilePart, fromFirstLine, readLogFile } from './log-file.js';
 export { os } from './os/index.js';
 export { pathWithin } from './path-within.js';

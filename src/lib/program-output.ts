@@ -1,4 +1,4 @@
-import { MASKED, maskShapes, reasonOf } from '../schema/index.js';
+import { MASKED, maskShapes, reasonOf } from '../protocol/index.js';
 
 /** How many lines of a program's output an error quotes. */
 const QUOTED_LINES = 12;

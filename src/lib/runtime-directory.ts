@@ -1,6 +1,6 @@
 import { lstat, mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { QuorateError } from '../schema/index.js';
+import { QuorateError } from '../protocol/index.js';
 import { os } from './os/index.js';
 
 /**

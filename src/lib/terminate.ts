@@ -1,4 +1,4 @@
-import { hasCode, QuorateError } from '../schema/index.js';
+import { hasCode, QuorateError } from '../protocol/index.js';
 import { readLivePid, readPidFile } from './pid-file.js';
 import { isAlive, orphansOf, type ProcessIdentity } from './process-identity.js';
 import { waitUntil } from './wait-until.js';

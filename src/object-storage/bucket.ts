@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import type { ObjectStorage, SnapshotStorage } from '../schema/index.js';
+import type { ObjectStorage, SnapshotStorage } from '../protocol/index.js';
 
 /** Where a bucket is. Without `kms_key_id`, the bucket's own settings decide how objects are encrypted. */
 export type BucketPlace = Pick<ObjectStorage, 'endpoint' | 'credentials_file'> &

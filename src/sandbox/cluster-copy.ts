@@ -15,6 +15,7 @@ import { operatorIdentityFor } from '../custody/index.js';
 import type { EngineClient } from '../engine/index.js';
 import { type EngineBinary, type Environment, engineBinary } from '../environment/index.js';
 import { runtimeDirectory } from '../lib/index.js';
+import type { IsolationReport } from '../protocol/sandbox/network.js';
 import {
   CERTIFICATE_MOUNT,
   digestOf,
@@ -36,7 +37,6 @@ import {
 import type { Enclosure } from './enclosure.js';
 import { assertLinux, Isolation, removeAll, type SandboxPaths } from './isolation.js';
 import { stopLeftoverNetwork } from './network/network.js';
-import type { IsolationReport } from './network/protocol.js';
 import { NotServing, Sandbox, type SandboxSettings } from './sandbox.js';
 
 /** Role and policy that exist only in copies. */

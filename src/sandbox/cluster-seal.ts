@@ -19,6 +19,8 @@ import {
   transitServer,
 } from '../engine/index.js';
 import { type Environment, sealTokenFor } from '../environment/index.js';
+import type { Endpoint } from '../protocol/sandbox/network.js';
+import { endpointIn, KEYS } from '../protocol/sandbox/network.js';
 import {
   CREDENTIALS_PORT,
   credentialsIdOf,
@@ -31,11 +33,9 @@ import {
   type SnapshotManifest,
 } from '../schema/index.js';
 import { peerKeysIn } from '../snapshots/index.js';
-import { KEYS } from './enclosure.js';
 import { PLUGINS } from './isolation.js';
-import { endpointIn, keyServicesOf } from './key-services.js';
+import { keyServicesOf } from './key-services.js';
 import type { Opening } from './network/network.js';
-import type { Endpoint } from './network/protocol.js';
 import type { NotServing, SandboxSettings } from './sandbox.js';
 
 /** Whether the copy has the cluster's seal, is migrating from it to Shamir, or has done so. */

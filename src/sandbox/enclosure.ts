@@ -1,14 +1,5 @@
-// What the sandbox needs of the place where its engine runs: the local host, or a new machine of the cluster.
-import { lstat, open } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
-import { PORTS } from '../schema/index.js';
-import type { Endpoint, IsolationReport } from './network/protocol.js';
-
-/** Where the engine listens in the sandbox. A transit server on the local host is unlikely to have this address. */
-export const ENGINE: Endpoint = { address: '127.255.0.1', port: PORTS.api };
-/** Where the engine sees the keys of a peer seal, and its storage. */
-export const KEYS = '/keys';
-export const DATA = '/copy/data';
+import type { Endpoint, IsolationReport } from '../protocol/sandbox/network.js';
 /** An active engine stops within seconds. */
 export const GRACE_MS = 30_000;
 /** While it restores, an engine has the snapshot unpacked and as a database, whose pages are half full. */
@@ -43,24 +34,4 @@ export interface Enclosure {
   output(): Promise<string>;
   /** Stops all processes and deletes all files. */
   close(): Promise<void>;
-}
-
-/** Reads the lines that are appended to the log of an enclosure's binaries. */
-export class LogReader {
-  #since = 0;
-
-  constructor(private readonly file: string) {}
-
-  /** Ignores what is there now. */
-  async skip(): Promise<void> {
-    this.#since = (await lstat(this.file)).size;
-  }
-
-  async read(): Promise<string> {
-    const log = await open(this.file);
-    const bytes = Buffer.concat(await log.createReadStream({ start: this.#since }).toArray());
-    const lines = bytes.subarray(0, bytes.lastIndexOf('\n') + 1);
-    this.#since += lines.length;
-    return lines.toString('utf8');
-  }
 }

@@ -3,11 +3,11 @@ import { chmod, lstat, mkdir, mkdtemp, readdir, readFile, realpath, rm, statfs, 
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { assetsFolder } from '../image/index.js';
-import { endOfOutput, readLivePid, runtimeDirectory, waitUntil, writePidFile } from '../lib/index.js';
+import { endOfOutput, LogReader, readLivePid, runtimeDirectory, waitUntil, writePidFile } from '../lib/index.js';
+import { DATA, ENDED, ENGINE, type Endpoint, type IsolationReport, KEYS } from '../protocol/sandbox/network.js';
 import { QuorateError } from '../schema/index.js';
-import { DATA, ENGINE, type Enclosure, GRACE_MS, KEYS, LogReader, type Shared } from './enclosure.js';
+import { type Enclosure, GRACE_MS, type Shared } from './enclosure.js';
 import { type IsolatedNetwork, type Opening, openNetwork } from './network/network.js';
-import { ENDED, type Endpoint, type IsolationReport } from './network/protocol.js';
 import { sandboxRemedy } from './network/remedy.js';
 
 /** Where the engine sees its plugins. */

@@ -1,5 +1,3 @@
-import type { Endpoint } from './network/protocol.js';
-
 type Attributes = Readonly<Record<string, string | undefined>>;
 
 /** Sign-in service and suffix of vaults, by Azure's environment. */
@@ -33,12 +31,4 @@ export function keyServicesOf(type: string, seal: Attributes, missing: (name: st
     default:
       return [];
   }
-}
-
-/** Host and port of a URL, or of `host:port`; null for anything else. */
-export function endpointIn(url: string): Endpoint | null {
-  const whole = url.includes('://') ? url : `https://${url}`;
-  if (!URL.canParse(whole)) return null;
-  const { hostname, port, protocol } = new URL(whole);
-  return { address: hostname.replace(/^\[|\]$/g, ''), port: Number(port || (protocol === 'http:' ? 80 : 443)) };
 }

@@ -9,10 +9,10 @@ import {
   type SealStatus,
 } from '../engine/index.js';
 import { endOfOutput, waitUntil } from '../lib/index.js';
+import { DATA, ENDED, ENGINE } from '../protocol/sandbox/network.js';
 import { type EngineRelease, PORTS, QuorateError, reasonOf } from '../schema/index.js';
-import { DATA, ENGINE, type Enclosure, type Shared } from './enclosure.js';
+import type { Enclosure, Shared } from './enclosure.js';
 import type { Isolation } from './isolation.js';
-import { ENDED } from './network/protocol.js';
 
 /** How long an engine may take to restore, unseal or migrate. Storage with millions of leases takes many minutes. */
 export const SERVING_MS = 60 * 60_000;

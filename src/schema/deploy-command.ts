@@ -1,5 +1,4 @@
-/** Suffix of an environment in which the deploy of another stack is rehearsed. */
-export const REHEARSAL_SUFFIX = '-rehearsal';
+import { deployCommand, REHEARSAL_SUFFIX } from '../protocol/index.js';
 
 /** Variable behind `--local`. With the value 1, stacks are synthesized as local copies. */
 export const LOCAL_COPY = 'QUORATE_REHEARSE';
@@ -14,27 +13,12 @@ export function plannedEnvironment(stack: string, env: NodeJS.ProcessEnv): strin
   return isRehearsal(env) ? `${stack}${REHEARSAL_SUFFIX}` : stack;
 }
 
-/** The command that deploys this environment. For a rehearsal it names the stack that is rehearsed. */
-export function deployCommand(environment: string): string {
-  return commandOf('quorate deploy', environment);
-}
-
-/** The command that destroys this environment. */
-export function destroyCommand(environment: string): string {
-  return commandOf('quorate destroy', environment);
-}
-
 /**
  * The command that rehearses this environment: it deploys the same stack on machines of its own, to try something
  * first.
  */
 export function rehearseCommand(environment: string): string {
   return deployCommand(environment.endsWith(REHEARSAL_SUFFIX) ? environment : `${environment}${REHEARSAL_SUFFIX}`);
-}
-
-function commandOf(command: string, environment: string): string {
-  if (!environment.endsWith(REHEARSAL_SUFFIX)) return `npx ${command} ${environment}`;
-  return `npx ${command} ${environment.slice(0, -REHEARSAL_SUFFIX.length)} --local`;
 }
 
 /**

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import * as z from 'zod';
+import { logLevel, tlsVersion } from '../protocol/index.js';
 
 const HOUR = 3600;
 const TEN_YEARS = 10 * 365 * 24 * HOUR;
@@ -35,9 +36,6 @@ const lockout = z.strictObject({
   counter_reset: period.optional(),
   disabled: z.boolean().optional(),
 });
-
-const logLevel = z.enum(['trace', 'debug', 'info', 'warn', 'error']);
-const tlsVersion = z.enum(['tls12', 'tls13']);
 
 /** What a stack sets in the engine's configuration. Times are in seconds, sizes in bytes. Nothing of it is secret. */
 export const engineOptions = z.strictObject({
@@ -88,19 +86,3 @@ export const engineOptions = z.strictObject({
   configuration: z.string().optional(),
 });
 export type EngineOptions = z.infer<typeof engineOptions>;
-
-/**
- * The options as nodes get them: three values of the template, and HCL for four places in it. The agent knows no more of
- * them, so that a further option needs no other agent, and so no new machines.
- */
-export const engineAdditions = z.object({
-  log_level: logLevel.optional(),
-  tls_min_version: tlsVersion.optional(),
-  /** Networks beside the agent that may speak the PROXY protocol. */
-  proxied_from: z.array(z.string()).optional(),
-  server: z.string().optional(),
-  storage: z.string().optional(),
-  listener: z.string().optional(),
-  telemetry: z.string().optional(),
-});
-export type EngineAdditions = z.infer<typeof engineAdditions>;

@@ -1,6 +1,7 @@
 // Whether a release of an engine is safe to run, judged by the release data.
-import { REHEARSAL_SUFFIX } from './deploy-command.js';
-import type { EngineName, EngineRelease } from './names.js';
+
+import type { EngineName, EngineRelease } from '../protocol/index.js';
+import { REHEARSAL_SUFFIX } from '../protocol/index.js';
 import type { EngineNews, ReleaseData, SupportedMinor } from './release-data.js';
 
 const TITLES: Readonly<Record<EngineName, string>> = { vault: 'Vault', openbao: 'OpenBao' };

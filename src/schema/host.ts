@@ -1,6 +1,6 @@
 import { isIPv4 } from 'node:net';
 import * as z from 'zod';
-import { tcpPort } from './names.js';
+import { tcpPort } from '../protocol/index.js';
 
 /** A public SSH host key, as in a server's `ssh_host_ed25519_key.pub`. */
 export const sshHostKey = z
@@ -35,3 +35,15 @@ const address = z
 /** A server that runs nodes. */
 export const host = hostLogin.extend({ address });
 export type Host = z.infer<typeof host>;
+
+/** How much of its host's resources a machine may use. */
+export const machineLimits = z.object({
+  /** MiB, 256 or more. */
+  memory: z.number().int().min(256),
+  /** Processors, 0.1 or more. */
+  cpus: z.number().min(0.1),
+});
+export type MachineLimits = z.infer<typeof machineLimits>;
+
+/** Enough for an engine of a lab and its agent. */
+export const DEFAULT_LIMITS: MachineLimits = { memory: 1024, cpus: 1 };

@@ -1,7 +1,5 @@
 import * as z from 'zod';
-import { digestOf } from './digest.js';
-import { engineRelease, imageDigest } from './names.js';
-import { imagePlugin } from './plugin.js';
+import { digestOf, engineRelease, imageForm } from '../protocol/index.js';
 import { connectEndpoint } from './site.js';
 
 /** A user's own root file system, from which machine images are made. */
@@ -24,13 +22,6 @@ export const provisioningStep = z.object({
 });
 export type ProvisioningStep = z.infer<typeof provisioningStep>;
 
-/**
- * `process`: a directory for processes; `machine`: an nspawn machine on one's own computer; `ami`: a machine of EC2; `stock`:
- * a directory from which servers are set up that have booted a stock system.
- */
-export const imageForm = z.enum(['process', 'machine', 'ami', 'stock']);
-export type ImageForm = z.infer<typeof imageForm>;
-
 /** Where on EC2 an image is baked. */
 export const bakePlace = z.object({
   /** For example `eu-west-1`. */
@@ -50,35 +41,6 @@ export const bakePlace = z.object({
   tags: z.record(z.string(), z.string()).default({}),
 });
 export type BakePlace = z.infer<typeof bakePlace>;
-
-/** `manifest.json` of an image: what is in it, with the sha256 of every file (paths relative to the image). */
-export const imageManifest = z.object({
-  schema: z.literal(1),
-  digest: imageDigest,
-  form: imageForm,
-  engine: engineRelease.extend({ sha256: z.string(), source: z.string(), file: z.string() }),
-  agent: z.object({ file: z.string(), sha256: z.string() }),
-  /** The engine's plugins, if there are any. */
-  plugins: z.array(imagePlugin).optional(),
-  files: z.record(z.string(), z.string()),
-  /** Only for machine images, in the manifest that is beside the root file system. */
-  machine: z
-    .object({
-      /** sha256 of the finished root file system. Two bakes of the same inputs and packages give the same one. */
-      content: imageDigest,
-      /** sha256 of the base's archive. */
-      base: z.string(),
-      node: z.object({ version: z.string(), sha256: z.string() }),
-      /** Version of every Debian package. */
-      packages: z.record(z.string(), z.string()),
-      /** Size of the root file system in bytes. */
-      size: z.number(),
-      /** sha256 of every file that the bake put in, by absolute path. */
-      installed: z.record(z.string(), z.string()),
-    })
-    .optional(),
-});
-export type ImageManifest = z.infer<typeof imageManifest>;
 
 /**
  * Everything that decides what is in an image. Its digest is the image's name: known at plan time, and the same on

@@ -1,6 +1,6 @@
 // What is known about the vendors' releases: the file that ships with the package, and what `quorate engine news` keeps.
 import * as z from 'zod';
-import type { EngineName } from './names.js';
+import type { EngineName } from '../protocol/index.js';
 import shipped from './release-data.json' with { type: 'json' };
 
 /** A release that is neither a pre-release nor an Enterprise build. */

@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import type { EngineRelease } from '../protocol/index.js';
 import { isBefore } from './engine-support.js';
-import type { EngineRelease } from './names.js';
 
 /** Seals of key services outside of the engine, for which OpenBao has plugins. */
 export const sealPluginName = z.enum(['awskms', 'azurekeyvault', 'gcpckms', 'pkcs11']);

@@ -1,7 +1,5 @@
 import * as z from 'zod';
-import { engineName } from './names.js';
-import { snapshotState } from './snapshots.js';
-import { visible } from './visible.js';
+import { engineName, snapshotState, visible } from '../protocol/index.js';
 
 /** State of a node as an operator names it. */
 export const nodeState = z.enum(['active', 'standby', 'sealed', 'uninitialized', 'removed', 'down', 'unknown']);

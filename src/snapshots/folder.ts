@@ -5,14 +5,16 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ignoreDotQuorate, sha256Of, writeFileAtomically } from '../lib/index.js';
+import { writeFileAtomically } from '../lib/atomic-file.js';
+import { sha256Of } from '../lib/checksum.js';
+import { ignoreDotQuorate } from '../lib/git-ignore.js';
 import {
   hasCode,
   QuorateError,
   type SnapshotManifest,
   type SnapshotOrigin,
   snapshotManifest,
-} from '../schema/index.js';
+} from '../protocol/index.js';
 import { receive } from './receive.js';
 import { isOrdinary } from './retention.js';
 import { missing, verifyStored } from './verify/stored.js';

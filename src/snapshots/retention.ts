@@ -1,4 +1,4 @@
-import { daysKept, type Retention, type SnapshotManifest } from '../schema/index.js';
+import { daysKept, type Retention, type SnapshotManifest } from '../protocol/index.js';
 
 /** The fields of a snapshot that decide whether it has expired. */
 export type Dated = Pick<SnapshotManifest, 'id' | 'kind' | 'taken'>;

@@ -1,4 +1,4 @@
-import type { RuntimeConfiguration } from '../schema/index.js';
+import type { RuntimeConfiguration } from '../protocol/index.js';
 
 /**
  * Names what opens a cluster's storage, for the manifest of a snapshot: the key of an auto-seal, or the shares of this

@@ -1,9 +1,12 @@
 import { isAscii } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { THIS_BUILD } from '../../src/cluster/spec/build.js';
+import { readImageInputs } from '../../src/image/inputs.js';
+import { imageDigestOf } from '../../src/schema/index.js';
 import { sha256 } from '../support/image/assets.js';
 import { Lab } from '../support/labs/lab.js';
 import { changeImage } from '../support/labs/other-image.js';
@@ -31,6 +34,30 @@ test("the agent has not changed, which would replace every user's machines", () 
     `"revision 1: bd8450c80b450b86a5ab7ad1f9ca812a3cc29b2adeca5297d2146ba7a0f203cf"`,
   );
 });
+
+test("the agent's part with the clients of AWS has those of S3, STS and CloudWatch", () => {
+  const part = createRequire(import.meta.url)(path.join(lab.folder, 'dist/assets/agent/storage.cjs'));
+  const used = ['S3Client', 'Upload', 'STSClient', 'AssumeRoleCommand', 'CloudWatchClient', 'PutMetricDataCommand'];
+  for (const name of used) expect(part[name], name).toBeTypeOf('function');
+});
+
+test("edits to status, review, planner, CLI and schemas keep the image's digest, and one to the protocol changes it", async () => {
+  const engine = { name: 'vault', version: '1.21.4', sha256: '0'.repeat(64) } as const;
+  const digest = () => imageDigestOf(readImageInputs(path.join(lab.folder, 'dist/assets'), 'stock', engine));
+  const edit = async (...dirs: string[]) => {
+    for (const dir of dirs.map((name) => path.join(lab.folder, 'src', name))) {
+      const sources = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
+      for (const name of sources) appendFileSync(path.join(dir, name), 'globalThis.wasEdited = true;\n');
+    }
+    expect((await synth()).exitCode).toBe(0);
+  };
+  const before = digest();
+  await edit('cluster', 'operations/status', 'review', 'cli', 'schema');
+  expect(readFileSync(path.join(lab.folder, 'dist/provider.cjs'), 'utf8').includes('wasEdited')).toBe(true);
+  expect(digest()).toBe(before);
+  await edit('protocol');
+  expect(digest()).not.toBe(before);
+}, 300_000);
 
 test('a bundled command finds everything that it loads, also CommonJS packages', async () => {
   const { exitCode, stdout } = await lab.quorate(['engine', 'list', '--json']);

@@ -1,5 +1,5 @@
 import { readSync } from 'node:fs';
-import { hexSha256 } from '../../lib/index.js';
+import { hexSha256 } from '../../lib/checksum.js';
 import { withForeignFile } from '../foreign-file.js';
 import { laidAside } from './rotate.js';
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { AUDIT_DEVICE } from '../../engine/index.js';
-import { reasonOf } from '../../schema/index.js';
+import { AUDIT_DEVICE } from '../../engine/audit-device.js';
+import { reasonOf } from '../../protocol/index.js';
 import type { Node } from '../node.js';
 import { isClosed, rotateAudit } from './rotate.js';
 import { restOf } from './target.js';

@@ -1,6 +1,6 @@
 import { accessSync, constants, type Stats, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { hasCode } from '../../schema/index.js';
+import { hasCode } from '../../protocol/index.js';
 
 const OWNER_WRITES = 0o200;
 

@@ -1,8 +1,8 @@
 import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { AUDIT_DEVICE } from '../../engine/index.js';
-import { type AuditState, type IdentityDocument, QuorateError, reasonOf } from '../../schema/index.js';
+import { AUDIT_DEVICE } from '../../engine/audit-device.js';
+import { type AuditState, type IdentityDocument, QuorateError, reasonOf } from '../../protocol/index.js';
 import { DurableDocument } from '../durable-document.js';
 import type { AgentHome } from '../home.js';
 import type { AgentLog } from '../log.js';

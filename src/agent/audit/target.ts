@@ -4,9 +4,9 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { fileURLToPath } from 'node:url';
-import { hexSha256 } from '../../lib/index.js';
-import { openBucket } from '../../object-storage/index.js';
-import type { AuditShipping } from '../../schema/index.js';
+import { hexSha256 } from '../../lib/checksum.js';
+import { openBucket } from '../../object-storage/open.js';
+import type { AuditShipping } from '../../protocol/index.js';
 
 const LOOK_MS = 1_000;
 const GATHER_MS = 15_000;

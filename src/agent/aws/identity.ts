@@ -1,7 +1,7 @@
-import type { Roles } from '../../cloud-clients/aws/index.js';
-import { openRoles } from '../../cloud-clients/aws/index.js';
-import { awsIdentity } from '../../engine/index.js';
-import { cachedToken } from '../../lib/index.js';
+import type { Roles } from '../../cloud-clients/aws/roles.js';
+import { openRoles } from '../../cloud-clients/aws/roles.js';
+import { awsIdentity } from '../../engine/cloud-identity.js';
+import { cachedToken } from '../../lib/cached-token.js';
 
 /**
  * The engine's own IAM role, which the machine's role may assume.

@@ -1,5 +1,5 @@
-import { openFigures } from '../../cloud-clients/aws/index.js';
-import { type AgentStatus, FIGURE, FIGURES_DIMENSION, FIGURES_NAMESPACE, reasonOf } from '../../schema/index.js';
+import { openFigures } from '../../cloud-clients/aws/metrics.js';
+import { type AgentStatus, FIGURE, FIGURES_DIMENSION, FIGURES_NAMESPACE, reasonOf } from '../../protocol/index.js';
 import type { Node } from '../node.js';
 import { status } from '../verbs/status.js';
 

@@ -1,7 +1,8 @@
 import * as z from 'zod';
-import { azureIdentity } from '../../engine/index.js';
-import { cachedToken, webJson } from '../../lib/index.js';
-import { AZURE_HOST, type IdentityDocument, MACHINE_USERS, METADATA_ADDRESS } from '../../schema/index.js';
+import { azureIdentity } from '../../engine/cloud-identity.js';
+import { cachedToken } from '../../lib/cached-token.js';
+import { webJson } from '../../lib/web-request.js';
+import { AZURE_HOST, type IdentityDocument, MACHINE_USERS, METADATA_ADDRESS } from '../../protocol/index.js';
 import { TABLE } from '../entry/packet-filter.js';
 import { askKeyService } from '../prepare/key-access.js';
 

@@ -1,7 +1,7 @@
 import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { writeDurably } from '../../lib/index.js';
-import { CERTIFICATE_MOUNT, RENEWAL_MOUNT, reasonOf } from '../../schema/index.js';
+import { writeDurably } from '../../lib/atomic-file.js';
+import { CERTIFICATE_MOUNT, RENEWAL_MOUNT, reasonOf } from '../../protocol/index.js';
 import { certificateRequest } from '../keys/keys.js';
 import { isEnrolled, type Node } from '../node.js';
 

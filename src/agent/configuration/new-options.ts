@@ -1,8 +1,8 @@
 // A serving node keeps the stack's former options in its file until it is told to restart. Every node gets new options at
 // once: if the engine refused them, each would otherwise be lost at its next crash or boot.
 import { isDeepStrictEqual } from 'node:util';
-import { EngineUnreachable } from '../../engine/index.js';
-import { QuorateError, type RuntimeConfiguration, reasonOf } from '../../schema/index.js';
+import { EngineUnreachable } from '../../engine/client/errors.js';
+import { QuorateError, type RuntimeConfiguration, reasonOf } from '../../protocol/index.js';
 import { awaitAnswer, awaitEngine } from '../engine/await.js';
 import { type Node, writeConfiguration } from '../node.js';
 import { type AgentState, inForce } from '../state.js';

@@ -1,12 +1,7 @@
 import Handlebars from 'handlebars';
-import {
-  AUDIT_DEVICE,
-  engineCapabilities,
-  hclString,
-  type PeerStanza,
-  pluginStanzas,
-  sealStanza,
-} from '../../engine/index.js';
+import { AUDIT_DEVICE } from '../../engine/audit-device.js';
+import { nodeCapabilities } from '../../engine/node-capabilities.js';
+import { hclString, type PeerStanza, pluginStanzas, sealStanza } from '../../engine/stanzas.js';
 import {
   hostPortOf,
   type IdentityDocument,
@@ -17,7 +12,7 @@ import {
   REDIRECTED_FROM,
   type RuntimeConfiguration,
   type SealKey,
-} from '../../schema/index.js';
+} from '../../protocol/index.js';
 import { type AgentHome, CEREMONY_SOCKET } from '../home.js';
 
 /** Everything that the engine's configuration depends on. */
@@ -62,7 +57,7 @@ function quote(value: unknown): string {
 function context(input: EngineConfigurationInput): Record<string, unknown> {
   const { home, identity, configuration, listener, plugins = [] } = input;
   const { max_entry_size: size, additions = {} } = configuration;
-  const { auditByApi, ceremoniesByListener } = engineCapabilities(configuration.engine);
+  const { auditByApi, ceremoniesByListener } = nodeCapabilities(configuration.engine);
   const at = (name: PortName) => hostPortOf(identity.address, name);
   return {
     cluster_name: configuration.cluster_name,

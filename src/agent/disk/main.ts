@@ -1,6 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { httpText, isAlive } from '../../lib/index.js';
-import { listenerOf, type PortName } from '../../schema/index.js';
+import { httpText } from '../../lib/http.js';
+import { isAlive } from '../../lib/process-identity.js';
+import { listenerOf, type PortName } from '../../protocol/index.js';
 import { askMachine } from '../engine/machine-verb.js';
 import { areQuorum, isAbleToLead } from '../watch/succession.js';
 import { DiskGuard } from './guard.js';

@@ -1,4 +1,4 @@
-import type { ProcessIdentity } from '../../lib/index.js';
+import type { ProcessIdentity } from '../../lib/process-identity.js';
 
 /** The node whose disk is guarded, as its agent knew it last. */
 export interface Ward {

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { type EngineClient, EngineUnreachable } from '../../engine/index.js';
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { EngineUnreachable } from '../../engine/client/errors.js';
+import type { NodeClient } from '../../engine/client/node-client.js';
+import { QuorateError, reasonOf } from '../../protocol/index.js';
 import { type Node, slownessAt } from '../node.js';
 
 const POLL_MS = 50;
@@ -22,7 +23,7 @@ export interface Patience {
 export async function awaitEngine<T>(
   node: Node,
   what: string,
-  ready: (engine: EngineClient) => Promise<T | undefined>,
+  ready: (engine: NodeClient) => Promise<T | undefined>,
   { deadlineMs = ANSWER_DEADLINE_MS * slownessAt(node), passing = () => false }: Patience = {},
 ): Promise<T> {
   const deadline = Date.now() + deadlineMs;

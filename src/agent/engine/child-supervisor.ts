@@ -1,8 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
-import { identityOf, type ProcessIdentity, terminateEngine, writePidFile } from '../../lib/index.js';
-import { reasonOf } from '../../schema/index.js';
+import { writePidFile } from '../../lib/pid-file.js';
+import { identityOf, type ProcessIdentity } from '../../lib/process-identity.js';
+import { terminateEngine } from '../../lib/terminate.js';
+import { reasonOf } from '../../protocol/index.js';
 import type { AgentHome } from '../home.js';
 import type { AgentLog } from '../log.js';
 import { lastErrorLine, rotateLog } from './log-file.js';

@@ -1,5 +1,5 @@
 import { closeSync, constants, ftruncateSync, readSync, writeFileSync } from 'node:fs';
-import { createPrivateFile } from '../../lib/index.js';
+import { createPrivateFile } from '../../lib/atomic-file.js';
 import { withForeignFile } from '../foreign-file.js';
 
 const LARGEST_BYTES = 16 * 1024 * 1024;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { EngineClient } from '../../engine/index.js';
-import { hostPortOf, type IdentityDocument } from '../../schema/index.js';
+import { NodeClient } from '../../engine/client/node-client.js';
+import { hostPortOf, type IdentityDocument } from '../../protocol/index.js';
 import type { AgentHome } from '../home.js';
 
 /**
@@ -8,28 +8,28 @@ import type { AgentHome } from '../home.js';
  * reused, because every client costs a TLS context of its own, and replaced when the CAs change.
  */
 export class OwnEngine {
-  private client: EngineClient | undefined;
+  private client: NodeClient | undefined;
 
   constructor(
     private readonly home: AgentHome,
     private readonly identity: IdentityDocument,
   ) {}
 
-  get(): EngineClient {
+  get(): NodeClient {
     const { doorCertificate, doorKey } = this.home.tls;
     this.client ??= this.connect(doorCertificate, doorKey);
     return this.client;
   }
 
   /** A client with the machine's own certificate, with which a member logs in to the cluster. Close it after use. */
-  asMember(): EngineClient {
+  asMember(): NodeClient {
     const { certificate, key } = this.home.tls;
     return this.connect(certificate, key);
   }
 
   /** A client of another member's engine, without a certificate of ours. Close it after use. */
-  at(address: string): EngineClient {
-    return new EngineClient({ address: urlOf(address), tls: { ca: readFileSync(this.home.tls.serverCa, 'utf8') } });
+  at(address: string): NodeClient {
+    return new NodeClient({ address: urlOf(address), tls: { ca: readFileSync(this.home.tls.serverCa, 'utf8') } });
   }
 
   /** Drops the client and its connections; the next use makes a new one. */
@@ -39,8 +39,8 @@ export class OwnEngine {
     await client?.close();
   }
 
-  private connect(certificate: string, key: string): EngineClient {
-    return new EngineClient({
+  private connect(certificate: string, key: string): NodeClient {
+    return new NodeClient({
       address: urlOf(this.identity.address),
       tls: {
         ca: readFileSync(this.home.tls.serverCa, 'utf8'),

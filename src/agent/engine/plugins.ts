@@ -5,8 +5,8 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
-import { httpText } from '../../lib/index.js';
-import { type PluginList, QuorateError } from '../../schema/index.js';
+import { httpText } from '../../lib/http.js';
+import { type PluginList, QuorateError } from '../../protocol/index.js';
 
 const DEADLINE_MS = 15_000;
 const catalogue = z.object({ data: z.object({ auth: z.array(z.string()), secret: z.array(z.string()) }) });

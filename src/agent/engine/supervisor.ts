@@ -1,4 +1,4 @@
-import type { ProcessIdentity } from '../../lib/index.js';
+import type { ProcessIdentity } from '../../lib/process-identity.js';
 
 /** `backing-off`: the engine exited by itself and will be started again after a delay. */
 export type EngineProcess = 'running' | 'stopped' | 'backing-off';

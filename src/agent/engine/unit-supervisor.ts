@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { removeDurably, writeDurably } from '../../lib/index.js';
-import type { MachineLayout } from '../../schema/index.js';
+import { removeDurably, writeDurably } from '../../lib/atomic-file.js';
+import type { MachineLayout } from '../../protocol/index.js';
 import type { AgentHome } from '../home.js';
 import { lastErrorLine, rotateLog } from './log-file.js';
 import { askMachine } from './machine-verb.js';

@@ -1,6 +1,6 @@
 import { BlockList } from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
-import { asideFile, MACHINE_LAYOUT, MACHINE_PROGRAM, type VirtualIp } from '../../schema/index.js';
+import { asideFile, MACHINE_LAYOUT, MACHINE_PROGRAM, type VirtualIp } from '../../protocol/index.js';
 
 /** Milliseconds between the holder's announcements. Another node takes over after it has missed three. */
 export const ANNOUNCEMENT_MS = 500;

@@ -1,4 +1,4 @@
-import { type IdentityDocument, PORTS, type VirtualIp } from '../../schema/index.js';
+import { type IdentityDocument, PORTS, type VirtualIp } from '../../protocol/index.js';
 
 /** The table of the machine's packet filter. */
 export const TABLE = 'inet quorate';

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import { identityDocument, MACHINE_IDENTITY, reasonOf } from '../../schema/index.js';
+import { identityDocument, MACHINE_IDENTITY, reasonOf } from '../../protocol/index.js';
 import { cardFor, keepalivedConfiguration } from './keepalived.js';
 
 /**

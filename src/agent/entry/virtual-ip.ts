@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
-import { waitUntil } from '../../lib/index.js';
-import { asideFile, type IdentityDocument } from '../../schema/index.js';
+import { waitUntil } from '../../lib/wait-until.js';
+import { asideFile, type IdentityDocument } from '../../protocol/index.js';
 import { askMachine } from '../engine/machine-verb.js';
 import { layoutOf } from '../home.js';
 import type { Node } from '../node.js';

@@ -1,8 +1,9 @@
 import * as z from 'zod';
-import { impersonated } from '../../cloud-clients/google/index.js';
-import { GOOGLE_ACCOUNT, googleIdentity } from '../../engine/index.js';
-import { cachedToken, webJson } from '../../lib/index.js';
-import { type IdentityDocument, METADATA_ADDRESS } from '../../schema/index.js';
+import { impersonated } from '../../cloud-clients/google/impersonation.js';
+import { GOOGLE_ACCOUNT, googleIdentity } from '../../engine/cloud-identity.js';
+import { cachedToken } from '../../lib/cached-token.js';
+import { webJson } from '../../lib/web-request.js';
+import { type IdentityDocument, METADATA_ADDRESS } from '../../protocol/index.js';
 import { TABLE } from '../entry/packet-filter.js';
 import { askKeyService, granted } from '../prepare/key-access.js';
 

@@ -1,5 +1,5 @@
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
-import { hasSecondPlace, isInSecondPlace } from '../../schema/index.js';
+import { hasSecondPlace, isInSecondPlace } from '../../protocol/index.js';
 import { leaderCounts } from '../leader-counts.js';
 import { isFitForTraffic, type Node } from '../node.js';
 import { status } from '../verbs/status.js';

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import type { RequestListener, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { Socket } from 'node:net';
-import { engineCapabilities } from '../../engine/index.js';
-import { BALANCER_HEADER, isWithin, listenerOf, PREFERRED_HEADER } from '../../schema/index.js';
+import { nodeCapabilities } from '../../engine/node-capabilities.js';
+import { BALANCER_HEADER, isWithin, listenerOf, PREFERRED_HEADER } from '../../protocol/index.js';
 import { selfSigned } from '../keys/keys.js';
 import { briefly, isEnrolled, isFitForTraffic, type Node } from '../node.js';
 import { takeoversToTell } from '../watch/sites.js';
@@ -94,7 +94,7 @@ export async function healthCodeOf(node: Node): Promise<number | null> {
 function spreadsReads({ memory }: Node): boolean {
   const { configuration } = memory.get();
   if (!configuration || configuration.standby_reads === false) return false;
-  return engineCapabilities(configuration.engine).standbysAnswerThemselves;
+  return nodeCapabilities(configuration.engine).standbysAnswerThemselves;
 }
 
 async function answerReady(node: Node, response: ServerResponse, checks: BalancerChecks | undefined) {

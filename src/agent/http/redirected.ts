@@ -2,9 +2,10 @@ import { readFileSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { connect as connectTls, TLSSocket } from 'node:tls';
-import { EngineClient } from '../../engine/index.js';
-import { os, waitUntil } from '../../lib/index.js';
-import { hostPortOf, listenerOf, REDIRECTED_FROM } from '../../schema/index.js';
+import { NodeClient } from '../../engine/client/node-client.js';
+import { os } from '../../lib/os/index.js';
+import { waitUntil } from '../../lib/wait-until.js';
+import { hostPortOf, listenerOf, REDIRECTED_FROM } from '../../protocol/index.js';
 import type { Node } from '../node.js';
 
 /** Milliseconds that a client waits here: longer than a planned move of leadership takes, shorter than clients wait. */
@@ -69,7 +70,7 @@ async function untilWritable(node: Node, deadlineMs: number): Promise<string | u
   const ca = node.successors.length > 0 ? readFileSync(node.home.tls.serverCa, 'utf8') : '';
   const successors = node.successors.map((address) => ({
     address,
-    engine: new EngineClient({ address: `https://${hostPortOf(address, 'api')}`, tls: { ca } }),
+    engine: new NodeClient({ address: `https://${hostPortOf(address, 'api')}`, tls: { ca } }),
   }));
   const own = async () => {
     const engine = node.engine.get();

@@ -1,7 +1,7 @@
 import type { IncomingMessage, Server } from 'node:http';
 import { connect } from 'node:net';
 import { type Duplex, pipeline } from 'node:stream';
-import { ENGINE_RELAY, listenerOf } from '../../schema/index.js';
+import { ENGINE_RELAY, listenerOf } from '../../protocol/index.js';
 
 /**
  * Relays connections to the engine's API listener, for operators who reach the machine only over SSH. TLS stays end to

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline, Readable } from 'node:stream';
 import { ZodError } from 'zod';
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { QuorateError, reasonOf } from '../../protocol/index.js';
 
 /**
  * One verb of the API with its handler. The result is sent as JSON, unless it is a stream; undefined becomes an empty

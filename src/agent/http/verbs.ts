@@ -23,7 +23,7 @@ import {
   trialRequest,
   unsealRequest,
   uploadedPiece,
-} from '../../schema/index.js';
+} from '../../protocol/index.js';
 import { builtInPlugins } from '../engine/plugins.js';
 import { followAdmission, whileAside } from '../entry/virtual-ip.js';
 import { certificateRequest } from '../keys/keys.js';

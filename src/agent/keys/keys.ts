@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { writeDurably } from '../../lib/index.js';
+import { writeDurably } from '../../lib/atomic-file.js';
 import type { AgentHome } from '../home.js';
 
 const DOOR_LIFETIME_MS = 10 * 365 * 24 * 3_600_000;

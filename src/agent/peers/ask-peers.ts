@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
-import { type HttpRequest, httpRequest } from '../../lib/index.js';
+import { type HttpRequest, httpRequest } from '../../lib/http.js';
 import {
   deployCommand,
   ipOf,
@@ -11,7 +11,7 @@ import {
   peerKeysReply,
   QuorateError,
   reasonOf,
-} from '../../schema/index.js';
+} from '../../protocol/index.js';
 import { assertHasKeys, briefly, type Node } from '../node.js';
 import { IDLE_MS, KEYS_VERB, peerTls } from './peer-server.js';
 

@@ -1,7 +1,7 @@
 import { createConnection } from 'node:net';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
-import { reasonOf } from '../../schema/index.js';
+import { reasonOf } from '../../protocol/index.js';
 import { type Hardware, hardwareRequest, ownHardware } from './hardware.js';
 
 const reply = z.union([z.object({ data: z.string() }), z.object({ failure: z.string() })]);

@@ -6,8 +6,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import * as z from 'zod';
-import { endOfOutput, minimalEnvironment } from '../../lib/index.js';
-import { type HsmKey, keyWrapping, TPM_DEVICE } from '../../schema/index.js';
+import { endOfOutput } from '../../lib/program-output.js';
+import { minimalEnvironment } from '../../lib/spawn-detached.js';
+import { type HsmKey, keyWrapping, TPM_DEVICE } from '../../protocol/index.js';
 
 /** `data` is the secret for `wrap`, and what `wrap` returned for `unwrap`. */
 export const hardwareRequest = z.object({

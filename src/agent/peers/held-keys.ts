@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import type { PeerStanza } from '../../engine/index.js';
-import { type PeerKeys, type PeerSealState, type PeerSealStatus, peerSealState } from '../../schema/index.js';
+import type { PeerStanza } from '../../engine/stanzas.js';
+import { type PeerKeys, type PeerSealState, type PeerSealStatus, peerSealState } from '../../protocol/index.js';
 import { DurableDocument } from '../durable-document.js';
 import type { AgentHome } from '../home.js';
 import type { KeyMemory } from './key-memory.js';

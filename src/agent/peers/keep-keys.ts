@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import type { Server as TlsServer } from 'node:https';
 import type { ListenOptions, Server } from 'node:net';
-import { transitServer } from '../../engine/index.js';
-import { listenerOf, masterFingerprints, type PeerKeys, reasonOf } from '../../schema/index.js';
+import { transitServer } from '../../engine/transit-server.js';
+import { listenerOf, masterFingerprints, type PeerKeys, reasonOf } from '../../protocol/index.js';
 import { isEnrolled, type Node } from '../node.js';
 import { askPeers } from './ask-peers.js';
 import { ownHardware } from './hardware.js';

@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { ftruncateSync, openSync, readdirSync, rmSync, statfsSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeDurably } from '../../lib/index.js';
-import { type PeerKeys, peerKeys, QuorateError, SHARED_MEMORY } from '../../schema/index.js';
+import { writeDurably } from '../../lib/atomic-file.js';
+import { type PeerKeys, peerKeys, QuorateError, SHARED_MEMORY } from '../../protocol/index.js';
 import { DurableDocument } from '../durable-document.js';
 
 /** Where a node has the keys of its peer seal, none of which is a disk. */

@@ -11,7 +11,7 @@ import {
   peerKeysRequest,
   QuorateError,
   snapshotId,
-} from '../../schema/index.js';
+} from '../../protocol/index.js';
 import { dispatch, type Route } from '../http/router.js';
 import type { Node } from '../node.js';
 

@@ -1,4 +1,4 @@
-import { hasPeerSeal, masterFingerprints, type PeerKeys, QuorateError } from '../../schema/index.js';
+import { hasPeerSeal, masterFingerprints, type PeerKeys, QuorateError } from '../../protocol/index.js';
 import { isEnrolled, type Node, writeConfiguration } from '../node.js';
 import { startConfigured } from '../verbs/configure.js';
 

@@ -1,6 +1,7 @@
 import * as z from 'zod';
-import { isRefusal, type WaitOptions, waitUntil, webJson } from '../../lib/index.js';
-import { reasonOf } from '../../schema/index.js';
+import { type WaitOptions, waitUntil } from '../../lib/wait-until.js';
+import { isRefusal, webJson } from '../../lib/web-request.js';
+import { reasonOf } from '../../protocol/index.js';
 
 /** Azure documents up to 10 minutes for a new role, Google Cloud "7 minutes or longer". */
 const PROPAGATION: WaitOptions = { deadlineMs: 900_000, intervalMs: 1_000, longestMs: 5_000 };

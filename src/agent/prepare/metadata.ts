@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { type HttpRequest, httpText } from '../../lib/index.js';
+import { type HttpRequest, httpText } from '../../lib/http.js';
 import {
   type IdentityDocument,
   identityDocument,
@@ -7,7 +7,7 @@ import {
   METADATA_ADDRESS,
   nodeIdOf,
   reasonOf,
-} from '../../schema/index.js';
+} from '../../protocol/index.js';
 
 const SERVICE = `http://${METADATA_ADDRESS}/latest`;
 const ANSWER_MS = 2_000;

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { writeDurably } from '../../lib/index.js';
+import { writeDurably } from '../../lib/atomic-file.js';
 import {
   ENGINE_VARIABLES,
   HOST_KEY_ON_CONSOLE,
@@ -9,7 +9,7 @@ import {
   identityDocument,
   MACHINE_RUN,
   reasonOf,
-} from '../../schema/index.js';
+} from '../../protocol/index.js';
 import { cloudOf } from '../cloud.js';
 import { balancerRules, virtualIpRules } from '../entry/packet-filter.js';
 import { machineHome } from '../home.js';

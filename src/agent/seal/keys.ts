@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { sealKey } from '../../schema/index.js';
+import { sealKey } from '../../protocol/index.js';
 import { DurableDocument } from '../durable-document.js';
 import type { AgentHome } from '../home.js';
 

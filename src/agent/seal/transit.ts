@@ -1,13 +1,11 @@
 import * as z from 'zod';
-import {
-  decodeRootToken,
-  EngineClient,
-  EngineError,
-  type EngineWire,
-  engineCapabilities,
-  ensureAudit,
-} from '../../engine/index.js';
-import { type CeremonyRequest, QuorateError } from '../../schema/index.js';
+import { ensureAudit } from '../../engine/audit-device.js';
+import type { EngineWire } from '../../engine/client/connections.js';
+import { EngineError } from '../../engine/client/errors.js';
+import { decodeRootToken } from '../../engine/client/generate-root.js';
+import { NodeClient } from '../../engine/client/node-client.js';
+import { nodeCapabilities } from '../../engine/node-capabilities.js';
+import { type CeremonyRequest, QuorateError } from '../../protocol/index.js';
 import { DurableDocument } from '../durable-document.js';
 import { awaitAnswer, awaitEngine } from '../engine/await.js';
 import type { AgentHome } from '../home.js';
@@ -55,7 +53,7 @@ export async function unsealServer(node: Node): Promise<void> {
 /** A token for one member, which can use only the transit key. */
 export async function transitToken(node: Node, machineId: string): Promise<{ token: string }> {
   await unsealServer(node);
-  const issue = async (engine: EngineClient) => {
+  const issue = async (engine: NodeClient) => {
     const minter = serverSecretsOf(node.home).read()?.minter_token;
     if (!minter) throw notReady(node);
     const as = engine.withToken(minter);
@@ -79,7 +77,7 @@ export async function renewMinter(node: Node): Promise<void> {
 }
 
 /** The agent's own token has ended, because the server was off for longer than it lasts. */
-async function replaceMinter(node: Node, engine: EngineClient): Promise<void> {
+async function replaceMinter(node: Node, engine: NodeClient): Promise<void> {
   const secrets = serverSecretsOf(node.home).read();
   if (!secrets) throw notReady(node);
   const root = engine.withToken(await rootTokenOf(node, secrets.unseal_key));
@@ -105,13 +103,13 @@ async function setUp(node: Node, secrets: ServerSecrets | undefined, keyName: st
   });
 }
 
-async function prepare(engine: EngineClient, node: Node, keyName: string): Promise<void> {
+async function prepare(engine: NodeClient, node: Node, keyName: string): Promise<void> {
   const { configuration } = node.memory.get();
-  await ensureAudit(engine, configuration === null || engineCapabilities(configuration.engine).auditByApi);
-  if (!(await engine.mounts.list())[`${MOUNT}/`]) await engine.mounts.enable(MOUNT, { type: 'transit' });
+  await ensureAudit(engine, configuration === null || nodeCapabilities(configuration.engine).auditByApi);
+  if (!(await engine.read('sys/mounts'))?.[`${MOUNT}/`]) await engine.write(`sys/mounts/${MOUNT}`, { type: 'transit' });
   await engine.transit(MOUNT).createKey(keyName);
-  await engine.policies.put('member', memberPolicy(keyName));
-  await engine.policies.put('minter', MINTER_POLICY);
+  await engine.write('sys/policies/acl/member', { policy: memberPolicy(keyName) });
+  await engine.write('sys/policies/acl/minter', { policy: MINTER_POLICY });
   await engine.token.putRole('member', {
     allowed_policies: ['member'],
     orphan: true,
@@ -120,7 +118,7 @@ async function prepare(engine: EngineClient, node: Node, keyName: string): Promi
   });
 }
 
-async function mint(engine: EngineClient): Promise<string> {
+async function mint(engine: NodeClient): Promise<string> {
   return (await engine.token.createOrphan({ policies: ['minter'], period: TOKEN_PERIOD })).client_token;
 }
 
@@ -171,7 +169,7 @@ function serverSecretsOf(home: AgentHome): DurableDocument<ServerSecrets> {
 /** Makes a root token of this machine's own engine, which has a single share. Revoke it after use. */
 export async function rootTokenOf(node: Node, share: string): Promise<string> {
   const isClosed = (await ceremony(node, { method: 'GET', path: 'sys/generate-root/attempt' })) !== null;
-  const engine = isClosed ? EngineClient.over(wireOf(node), node.identity.machine_id) : node.engine.get();
+  const engine = isClosed ? NodeClient.over(wireOf(node), node.identity.machine_id) : node.engine.get();
   const api = engine.generateRoot();
   // An earlier attempt cannot be continued: nobody has its one-time password.
   if ((await api.status()).started) await api.cancel();

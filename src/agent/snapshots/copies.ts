@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises';
-import { removeDurably, writeDurably } from '../../lib/index.js';
-import type { ConfigureRequest, SnapshotStorage } from '../../schema/index.js';
-import { ObjectCopies, type SnapshotCopies } from '../../snapshots/index.js';
+import { removeDurably, writeDurably } from '../../lib/atomic-file.js';
+import type { ConfigureRequest, SnapshotStorage } from '../../protocol/index.js';
+import { ObjectCopies } from '../../snapshots/copies/object-copies.js';
+import type { SnapshotCopies } from '../../snapshots/copies/snapshot-copies.js';
 import { cloudOf } from '../cloud.js';
 import type { AgentHome } from '../home.js';
 import type { Node } from '../node.js';

@@ -1,6 +1,8 @@
-import { uploadSnapshot } from '../../engine/index.js';
-import { QuorateError, type RestoreRequest, type SnapshotManifest, type SnapshotOrder } from '../../schema/index.js';
-import { copyAll, fetchCopy, SnapshotFolder } from '../../snapshots/index.js';
+import { uploadSnapshot } from '../../engine/upload-snapshot.js';
+import { QuorateError, type RestoreRequest, type SnapshotManifest, type SnapshotOrder } from '../../protocol/index.js';
+import { copyAll } from '../../snapshots/copies/copy-all.js';
+import { fetchCopy } from '../../snapshots/copies/read-copies.js';
+import { SnapshotFolder } from '../../snapshots/folder.js';
 import type { Node } from '../node.js';
 import { copiesIn } from './copies.js';
 import { takeSnapshot } from './take.js';

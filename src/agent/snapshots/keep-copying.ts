@@ -1,5 +1,6 @@
-import { reasonOf } from '../../schema/index.js';
-import { copyAll, SnapshotFolder, thinOut, thinOutCopies, uncopied } from '../../snapshots/index.js';
+import { reasonOf } from '../../protocol/index.js';
+import { copyAll, thinOut, thinOutCopies, uncopied } from '../../snapshots/copies/copy-all.js';
+import { SnapshotFolder } from '../../snapshots/folder.js';
 import type { Node } from '../node.js';
 import { type Duty, dutyOf, note } from './schedule.js';
 

@@ -8,8 +8,10 @@ import {
   reasonOf,
   type SnapshotManifest,
   snapshotList,
-} from '../../schema/index.js';
-import { DAMAGE_CODES, freeSpace, retained, superfluous } from '../../snapshots/index.js';
+} from '../../protocol/index.js';
+import { freeSpace } from '../../snapshots/free-space.js';
+import { retained, superfluous } from '../../snapshots/retention.js';
+import { DAMAGE_CODES } from '../../snapshots/verify/stored.js';
 import { isEnrolled, type Node } from '../node.js';
 import { requestPeer } from '../peers/ask-peers.js';
 import type { PeerPorts } from '../peers/keep-keys.js';

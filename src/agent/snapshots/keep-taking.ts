@@ -1,5 +1,8 @@
-import { reasonOf, type SnapshotManifest } from '../../schema/index.js';
-import { freeSpace, isOrdinary, type SnapshotCopies, SnapshotFolder, type StoredCopy } from '../../snapshots/index.js';
+import { reasonOf, type SnapshotManifest } from '../../protocol/index.js';
+import type { SnapshotCopies, StoredCopy } from '../../snapshots/copies/snapshot-copies.js';
+import { SnapshotFolder } from '../../snapshots/folder.js';
+import { freeSpace } from '../../snapshots/free-space.js';
+import { isOrdinary } from '../../snapshots/retention.js';
 import type { Node } from '../node.js';
 import { spareBytes } from './replicas.js';
 import { dutyOf, note } from './schedule.js';

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
-import { Serializer } from '../../lib/index.js';
+import { Serializer } from '../../lib/serialize.js';
 import {
   freeBytesNeeded,
   ipOf,
@@ -10,8 +10,8 @@ import {
   type SnapshotManifest,
   type SnapshotOffer,
   type UploadedPiece,
-} from '../../schema/index.js';
-import { SnapshotFolder } from '../../snapshots/index.js';
+} from '../../protocol/index.js';
+import { SnapshotFolder } from '../../snapshots/folder.js';
 import type { AgentHome } from '../home.js';
 
 /** Bytes that snapshots may still take on the node's disk; negative when the engine is short of space. */

@@ -1,5 +1,5 @@
-import type { RuntimeConfiguration, SnapshotSchedule, SnapshotState } from '../../schema/index.js';
-import type { SnapshotCopies } from '../../snapshots/index.js';
+import type { RuntimeConfiguration, SnapshotSchedule, SnapshotState } from '../../protocol/index.js';
+import type { SnapshotCopies } from '../../snapshots/copies/snapshot-copies.js';
 import { briefly, type Node } from '../node.js';
 import { copiesIn } from './copies.js';
 

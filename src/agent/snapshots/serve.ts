@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises';
-import type { SnapshotList } from '../../schema/index.js';
-import { copyAll, SnapshotFolder } from '../../snapshots/index.js';
+import type { SnapshotList } from '../../protocol/index.js';
+import { copyAll } from '../../snapshots/copies/copy-all.js';
+import { SnapshotFolder } from '../../snapshots/folder.js';
 import type { Node } from '../node.js';
 import { copiesIn } from './copies.js';
 

@@ -3,8 +3,9 @@ import {
   type RuntimeConfiguration,
   type SnapshotManifest,
   type SnapshotOrigin,
-} from '../../schema/index.js';
-import { type SnapshotFolder, sealInUse, sealKeyOf } from '../../snapshots/index.js';
+} from '../../protocol/index.js';
+import type { SnapshotFolder } from '../../snapshots/folder.js';
+import { sealInUse, sealKeyOf } from '../../snapshots/seal-key.js';
 import type { Node } from '../node.js';
 
 /** Milliseconds; a snapshot of a large store takes long. */

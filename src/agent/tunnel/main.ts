@@ -1,5 +1,5 @@
 import { Duplex } from 'node:stream';
-import { TUNNEL_GREETING } from '../../schema/index.js';
+import { TUNNEL_GREETING } from '../../protocol/index.js';
 import { serveTunnel } from './serve.js';
 
 // An operator's SSH session runs this on a server whose nodes have no SSH server of their own. It ends with its input.

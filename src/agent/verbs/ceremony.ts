@@ -1,8 +1,8 @@
 import { closeSync, constants, lstatSync, openSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { engineCapabilities } from '../../engine/index.js';
-import { httpText } from '../../lib/index.js';
-import type { CeremonyReply, CeremonyRequest } from '../../schema/index.js';
+import { nodeCapabilities } from '../../engine/node-capabilities.js';
+import { httpText } from '../../lib/http.js';
+import type { CeremonyReply, CeremonyRequest } from '../../protocol/index.js';
 import { CEREMONY_SOCKET } from '../home.js';
 import type { Node } from '../node.js';
 import { whileOpen } from './open-ceremony.js';
@@ -19,7 +19,7 @@ const ANSWER_MS = 10_000;
 export async function ceremony(node: Node, request: CeremonyRequest): Promise<CeremonyReply | null> {
   const release = node.memory.get().configuration?.engine;
   if (release === undefined) return null;
-  const { ceremoniesByListener, ceremoniesByReload } = engineCapabilities(release);
+  const { ceremoniesByListener, ceremoniesByReload } = nodeCapabilities(release);
   if (ceremoniesByListener) return await onSocket(node, request);
   return ceremoniesByReload ? await whileOpen(node, request) : null;
 }

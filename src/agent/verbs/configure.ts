@@ -1,13 +1,13 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { removeDurably, writeDurably } from '../../lib/index.js';
+import { removeDurably, writeDurably } from '../../lib/atomic-file.js';
 import {
   type ConfigureRequest,
   credentialsIdOf,
   type Enrolment,
   hasPeerSeal,
   QuorateError,
-} from '../../schema/index.js';
+} from '../../protocol/index.js';
 import { keptOptions } from '../configuration/new-options.js';
 import { isEnrolled, mayRun, type Node, writeConfiguration } from '../node.js';
 import { useProxy } from '../proxy.js';

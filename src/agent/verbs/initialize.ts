@@ -1,5 +1,5 @@
-import type { EngineClient } from '../../engine/index.js';
-import { type InitReply, type InitRequest, type InitState, initState, QuorateError } from '../../schema/index.js';
+import type { NodeClient } from '../../engine/client/node-client.js';
+import { type InitReply, type InitRequest, type InitState, initState, QuorateError } from '../../protocol/index.js';
 import { DurableDocument } from '../durable-document.js';
 import { awaitEngine } from '../engine/await.js';
 import type { Node } from '../node.js';
@@ -60,7 +60,7 @@ export function forgetInitialization(node: Node, operation: string | null): void
   if (known.state === 'replied' && known.reply.operation === operation) record(node).remove();
 }
 
-async function send(node: Node, engine: EngineClient, request: InitRequest): Promise<InitReply> {
+async function send(node: Node, engine: NodeClient, request: InitRequest): Promise<InitReply> {
   const kind = request.seal === 'shamir' ? 'unseal' : 'recovery';
   const protection = { shareKeys: request.recipients, rootTokenKey: request.root_recipient };
   const { shares, threshold } = request;

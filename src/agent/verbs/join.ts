@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { type EngineClient, EngineError } from '../../engine/index.js';
-import { identityOf } from '../../lib/index.js';
-import { hasPortBlock, hostPortOf, type JoinRequest } from '../../schema/index.js';
+import { EngineError } from '../../engine/client/errors.js';
+import type { NodeClient } from '../../engine/client/node-client.js';
+import { identityOf } from '../../lib/process-identity.js';
+import { hasPortBlock, hostPortOf, type JoinRequest } from '../../protocol/index.js';
 import { awaitEngine } from '../engine/await.js';
 import type { Node } from '../node.js';
 
@@ -15,7 +16,7 @@ const UNINITIALIZED = 501;
  */
 export async function join(node: Node, request: JoinRequest): Promise<void> {
   const retry = request.non_voter && node.memory.get().configuration?.seal.type === 'shamir';
-  const join = async (engine: EngineClient): Promise<true> => {
+  const join = async (engine: NodeClient): Promise<true> => {
     if ((await engine.health()).code !== UNINITIALIZED) return true;
     const { pid } = node.supervisor;
     node.memory.update({
@@ -38,7 +39,7 @@ export async function join(node: Node, request: JoinRequest): Promise<void> {
 }
 
 /** Nobody can unseal this node before the leader has told it how the cluster is sealed. */
-async function hasHeard(engine: EngineClient): Promise<true | undefined> {
+async function hasHeard(engine: NodeClient): Promise<true | undefined> {
   return (await engine.health()).code === UNINITIALIZED ? undefined : true;
 }
 

@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { removeDurably, writeDurably } from '../../lib/index.js';
-import { hostPortOf, type RecoveryMode } from '../../schema/index.js';
+import { removeDurably, writeDurably } from '../../lib/atomic-file.js';
+import { hostPortOf, type RecoveryMode } from '../../protocol/index.js';
 import { restartWithNewOptions } from '../configuration/new-options.js';
 import { awaitAnswer, awaitEngine } from '../engine/await.js';
 import type { AgentHome } from '../home.js';

@@ -1,5 +1,8 @@
-import { type FilePart, fromFirstLine, hexSha256, promptly, readLogFile, Serializer } from '../../lib/index.js';
-import { type LogPage, type LogsReply, logLines, logsRequest } from '../../schema/index.js';
+import { hexSha256 } from '../../lib/checksum.js';
+import { type FilePart, fromFirstLine, readLogFile } from '../../lib/log-file.js';
+import { Serializer } from '../../lib/serialize.js';
+import { promptly } from '../../lib/wait-until.js';
+import { type LogPage, type LogsReply, logLines, logsRequest } from '../../protocol/index.js';
 import type { Route } from '../http/router.js';
 import type { Node } from '../node.js';
 

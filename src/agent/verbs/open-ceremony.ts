@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
-import type { EngineClient } from '../../engine/index.js';
-import { type CeremonyReply, type CeremonyRequest, reasonOf } from '../../schema/index.js';
+import type { NodeClient } from '../../engine/client/node-client.js';
+import { type CeremonyReply, type CeremonyRequest, reasonOf } from '../../protocol/index.js';
 import { awaitEngine } from '../engine/await.js';
 import { type Node, writeConfiguration } from '../node.js';
 
@@ -49,7 +49,7 @@ export async function closeLeftOpen(node: Node): Promise<void> {
 async function reload(node: Node, endpoints: OpenEndpoints, open: OpenEndpoints | null): Promise<void> {
   writeConfiguration(node, open);
   await node.supervisor.reload();
-  const isDone = async (engine: EngineClient) => {
+  const isDone = async (engine: NodeClient) => {
     const { status } = await engine.answer({ method: 'GET', path: PROBE[endpoints] });
     return (status === FORBIDDEN) === (open === null) ? true : undefined;
   };

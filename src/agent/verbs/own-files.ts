@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { type AgentStatus, CONFIGURATION_FORMAT, digestOf } from '../../schema/index.js';
+import { type AgentStatus, digestOf, PROTOCOL_VERSION } from '../../protocol/index.js';
 import { isEnrolled, type Node } from '../node.js';
 import { signatureOf } from '../state.js';
 
@@ -32,7 +32,7 @@ function read(node: Node): OwnFiles {
     configuration: {
       digest: state.configuration && digestOf(state.configuration),
       restart_needed: supervisor.startedWith !== null && supervisor.startedWith !== signatureOf(state, node),
-      format: CONFIGURATION_FORMAT,
+      format: PROTOCOL_VERSION,
     },
     certificate: certificate(node),
     names_certificate: namesCertificate(node),

@@ -1,13 +1,11 @@
-import {
-  type CallOptions,
-  type EngineClient,
-  EngineUnreachable,
-  engineState,
-  type Leader,
-  sealAhead,
-} from '../../engine/index.js';
-import { isAlive } from '../../lib/index.js';
-import { type AgentStatus, asPeerSeal } from '../../schema/index.js';
+import { EngineUnreachable } from '../../engine/client/errors.js';
+import type { Leader } from '../../engine/client/leader.js';
+import type { NodeClient } from '../../engine/client/node-client.js';
+import type { CallOptions } from '../../engine/client/options.js';
+import { sealAhead } from '../../engine/client/seal.js';
+import { engineState } from '../../engine/state.js';
+import { isAlive } from '../../lib/process-identity.js';
+import { type AgentStatus, asPeerSeal } from '../../protocol/index.js';
 import { holdsVirtualIp } from '../entry/virtual-ip.js';
 import { briefly, type Node } from '../node.js';
 import { isWithPeerSeal } from '../state.js';
@@ -102,14 +100,14 @@ function isPeerSealed({ peerKeys, faults, supervisor }: Node): boolean {
 }
 
 /** Asks a second time after an error, because a restart may have broken the connection, but not after a timeout. */
-async function answersOf(engine: EngineClient, within: CallOptions): Promise<EngineAnswers> {
+async function answersOf(engine: NodeClient, within: CallOptions): Promise<EngineAnswers> {
   return await ask(engine, within).catch((error: unknown) => {
     const hangs = error instanceof EngineUnreachable && error.kind === 'timeout';
     return hangs ? SILENT : ask(engine, within).catch(() => SILENT);
   });
 }
 
-async function ask(engine: EngineClient, within: CallOptions): Promise<EngineAnswers> {
+async function ask(engine: NodeClient, within: CallOptions): Promise<EngineAnswers> {
   const [health, seal, leader] = await Promise.all([
     engine.health(within),
     engine.sealStatus(within).catch((error: unknown) => sealAhead(error) ?? Promise.reject(error)),

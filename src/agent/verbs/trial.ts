@@ -4,8 +4,9 @@ import { chmodSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { identityServer } from '../../engine/index.js';
-import { proxyFor, throughProxy, waitUntil } from '../../lib/index.js';
+import { identityServer } from '../../engine/cloud-identity.js';
+import { proxyFor, throughProxy } from '../../lib/proxy-agent.js';
+import { waitUntil } from '../../lib/wait-until.js';
 import {
   CREDENTIALS_PORT,
   QuorateError,
@@ -16,7 +17,7 @@ import {
   type TrialRequest,
   trialRelay,
   trialSockets,
-} from '../../schema/index.js';
+} from '../../protocol/index.js';
 import { cloudOf } from '../cloud.js';
 import { askMachine } from '../engine/machine-verb.js';
 import { UnitSupervisor } from '../engine/unit-supervisor.js';

@@ -1,9 +1,11 @@
-import { type EngineClient, EngineError, sealAhead } from '../../engine/index.js';
-import { QuorateError, type UnsealRequest } from '../../schema/index.js';
+import { EngineError } from '../../engine/client/errors.js';
+import type { NodeClient } from '../../engine/client/node-client.js';
+import { sealAhead } from '../../engine/client/seal.js';
+import { QuorateError, type UnsealRequest } from '../../protocol/index.js';
 import { awaitEngine } from '../engine/await.js';
 import type { Node } from '../node.js';
 
-type SealStatus = Awaited<ReturnType<EngineClient['sealStatus']>>;
+type SealStatus = Awaited<ReturnType<NodeClient['sealStatus']>>;
 
 /** Whether the engine is still sealed, and how many shares it has. */
 type Outcome = Pick<SealStatus, 'sealed' | 'progress'>;
@@ -55,7 +57,7 @@ export async function unseal(node: Node, { key }: UnsealRequest): Promise<Outcom
 }
 
 /** Resets the unseal and gives all shares that came through this agent, until no stranger's share is among them. */
-async function giveAgain(node: Node, engine: EngineClient, { migration, t }: SealStatus): Promise<Outcome> {
+async function giveAgain(node: Node, engine: NodeClient, { migration, t }: SealStatus): Promise<Outcome> {
   let last: Outcome | null = null;
   for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
     await engine.unseal({ reset: true });
@@ -76,7 +78,7 @@ async function giveAgain(node: Node, engine: EngineClient, { migration, t }: Sea
 const OTHER_KEY = 'error decrypting challenge';
 
 /** Null when the engine turns the share down: it is malformed, or the shares make another key. */
-async function give(engine: EngineClient, key: string, migrate: boolean): Promise<Outcome | null> {
+async function give(engine: NodeClient, key: string, migrate: boolean): Promise<Outcome | null> {
   try {
     const { sealed, progress } = await engine.unseal({ key, migrate });
     return { sealed, progress };

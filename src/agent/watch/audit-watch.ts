@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { AUDIT_DEVICE, type Leader } from '../../engine/index.js';
+import { AUDIT_DEVICE } from '../../engine/audit-device.js';
+import type { Leader } from '../../engine/client/leader.js';
 import { auditFile, obstacleAt } from '../audit/obstacle.js';
 import { tailOf } from '../engine/log-file.js';
 import { type Node, slownessAt } from '../node.js';

@@ -1,4 +1,4 @@
-import type { FaultKind, NodeFault } from '../../schema/index.js';
+import type { FaultKind, NodeFault } from '../../protocol/index.js';
 import type { AgentLog } from '../log.js';
 
 /** What keeps this node from taking part in its cluster, as its agent saw it last. */

@@ -1,5 +1,5 @@
-import type { Leader } from '../../engine/index.js';
-import { reasonOf } from '../../schema/index.js';
+import type { Leader } from '../../engine/client/leader.js';
+import { reasonOf } from '../../protocol/index.js';
 import type { DiskWatch } from '../disk/disk-watch.js';
 import { briefly, isEnrolled, mayRun, type Node } from '../node.js';
 import { AuditWatch } from './audit-watch.js';

@@ -1,4 +1,4 @@
-import type { Leader } from '../../engine/index.js';
+import type { Leader } from '../../engine/client/leader.js';
 import type { Node } from '../node.js';
 import { noteFault } from './faults.js';
 import type { OtherMembers } from './members.js';

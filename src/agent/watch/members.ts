@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs';
-import type { EngineClient, Health, Leader } from '../../engine/index.js';
-import { httpText } from '../../lib/index.js';
-import { listenerOf, nodeAt } from '../../schema/index.js';
+import type { Health } from '../../engine/client/health.js';
+import type { Leader } from '../../engine/client/leader.js';
+import type { NodeClient } from '../../engine/client/node-client.js';
+import { httpText } from '../../lib/http.js';
+import { listenerOf, nodeAt } from '../../protocol/index.js';
 import { briefly, type Node } from '../node.js';
 
 /** What another member says of itself to everybody. */
@@ -13,7 +15,7 @@ export interface Heard {
 
 /** The engines of the other members. What is asked of them needs no token. */
 export class OtherMembers {
-  readonly #clients = new Map<string, EngineClient>();
+  readonly #clients = new Map<string, NodeClient>();
 
   constructor(private readonly node: Pick<Node, 'engine' | 'home' | 'identity' | 'memory'>) {}
 

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import type { Leader } from '../../engine/index.js';
-import { isBindable } from '../../lib/index.js';
-import { listenerOf } from '../../schema/index.js';
+import type { Leader } from '../../engine/client/leader.js';
+import { isBindable } from '../../lib/bindable.js';
+import { listenerOf } from '../../protocol/index.js';
 import type { Node } from '../node.js';
 import { restart } from '../verbs/lifecycle.js';
 import { noteFault } from './faults.js';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { httpText } from '../../lib/index.js';
-import { type Followed, followed, hasSecondPlace, listenerOf, nodeAt, reasonOf } from '../../schema/index.js';
+import { httpText } from '../../lib/http.js';
+import { type Followed, followed, hasSecondPlace, listenerOf, nodeAt, reasonOf } from '../../protocol/index.js';
 import { DurableDocument } from '../durable-document.js';
 import { followAdmission } from '../entry/virtual-ip.js';
 import { briefly, isEnrolled, type Node } from '../node.js';

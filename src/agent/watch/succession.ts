@@ -1,5 +1,5 @@
-import type { Leader } from '../../engine/index.js';
-import { CERTIFICATE_MOUNT, isInSecondPlace, nodeAt } from '../../schema/index.js';
+import type { Leader } from '../../engine/client/leader.js';
+import { CERTIFICATE_MOUNT, isInSecondPlace, nodeAt } from '../../protocol/index.js';
 import { briefly, type Node } from '../node.js';
 import type { OtherMembers } from './members.js';
 

@@ -4,7 +4,7 @@ import { connect, Socket } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { Client, SFTPWrapper } from 'ssh2';
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { QuorateError, reasonOf } from '../../protocol/index.js';
 import { type Login, nameOf, type SshTarget } from './target.js';
 
 /** From the first packet to the end of authentication. */

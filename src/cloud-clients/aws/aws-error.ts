@@ -1,4 +1,4 @@
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { QuorateError, reasonOf } from '../../protocol/index.js';
 
 /** The AWS error code, such as `InsufficientInstanceCapacity`; undefined when AWS gave none. */
 export function awsCodeOf(error: unknown): string | undefined {

@@ -1,4 +1,4 @@
-import { proxyAgent } from '../../lib/index.js';
+import { proxyAgent } from '../../lib/proxy-agent.js';
 
 /** The region and the address that an AWS client connects to. */
 export interface AwsPlace {

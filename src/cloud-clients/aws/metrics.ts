@@ -1,3 +1,6 @@
+import { awsFailure } from './aws-error.js';
+import { type AwsPlace, clientSettings } from './client-settings.js';
+
 /** Metrics by their names. */
 export type Figures = Readonly<Record<string, number>>;
 
@@ -5,4 +8,19 @@ export type Figures = Readonly<Record<string, number>>;
 export interface FigureStore {
   /** @param dimensions say which environment the metrics belong to */
   put(namespace: string, dimensions: Readonly<Record<string, string>>, figures: Figures): Promise<void>;
+}
+
+/** CloudWatch. */
+export async function openFigures(place: AwsPlace): Promise<FigureStore> {
+  const { CloudWatchClient, PutMetricDataCommand } = await import('@aws-sdk/client-cloudwatch');
+  const client = new CloudWatchClient(clientSettings(place));
+  return {
+    async put(Namespace, dimensions, figures) {
+      const Dimensions = Object.entries(dimensions).map(([Name, Value]) => ({ Name, Value }));
+      const MetricData = Object.entries(figures).map(([MetricName, Value]) => ({ MetricName, Value, Dimensions }));
+      await client.send(new PutMetricDataCommand({ Namespace, MetricData })).catch((error) => {
+        throw awsFailure(`publish metrics of ${Namespace}`, place.region, error);
+      });
+    },
+  };
 }

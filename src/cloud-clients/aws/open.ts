@@ -2,8 +2,6 @@ import type { Duplex } from 'node:stream';
 import type { Account } from './account.js';
 import type { AwsPlace } from './client-settings.js';
 import type { Ec2 } from './ec2.js';
-import type { FigureStore } from './metrics.js';
-import type { Roles } from './roles.js';
 import type { Secrets, SecretsPlace } from './secrets.js';
 import type { SigningKeys } from './signing-keys.js';
 import type { ConnectEndpoint } from './tunnel.js';
@@ -13,17 +11,6 @@ import type { ConnectEndpoint } from './tunnel.js';
 export async function openAccount(place: AwsPlace): Promise<Account> {
   const { SdkAccount } = await import('./sdk-account.js');
   return new SdkAccount(place);
-}
-
-/** CloudWatch. */
-export async function openFigures(place: AwsPlace): Promise<FigureStore> {
-  const { SdkFigures } = await import('./sdk-metrics.js');
-  return new SdkFigures(place);
-}
-
-export async function openRoles(place: AwsPlace): Promise<Roles> {
-  const { SdkRoles } = await import('./sdk-roles.js');
-  return new SdkRoles(place);
 }
 
 /** Secrets Manager. */

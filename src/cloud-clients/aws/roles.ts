@@ -1,3 +1,6 @@
+import { awsFailure } from './aws-error.js';
+import { type AwsPlace, clientSettings } from './client-settings.js';
+
 /** Temporary credentials of a role. */
 export interface RoleCredentials {
   readonly accessKeyId: string;
@@ -10,4 +13,27 @@ export interface RoleCredentials {
 export interface Roles {
   /** Assumes a role. @param session name under which the account's log shows what is done with the role */
   assume(role: string, session: string): Promise<RoleCredentials>;
+}
+
+export async function openRoles(place: AwsPlace): Promise<Roles> {
+  const { AssumeRoleCommand, STSClient } = await import('@aws-sdk/client-sts');
+  const client = new STSClient(clientSettings(place));
+  return {
+    async assume(role, session) {
+      try {
+        const { Credentials } = await client.send(new AssumeRoleCommand({ RoleArn: role, RoleSessionName: session }));
+        const {
+          AccessKeyId: accessKeyId,
+          SecretAccessKey: secretAccessKey,
+          SessionToken,
+          Expiration,
+        } = Credentials ?? {};
+        if (!accessKeyId || !secretAccessKey || !SessionToken || !Expiration)
+          throw new Error('expected credentials, received none');
+        return { accessKeyId, secretAccessKey, sessionToken: SessionToken, expiration: Expiration };
+      } catch (error) {
+        throw awsFailure(`take on ${role}`, place.region, error);
+      }
+    },
+  };
 }

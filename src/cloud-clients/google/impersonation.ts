@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { type AccessToken, webJson } from '../../lib/index.js';
+import type { AccessToken } from '../../lib/cached-token.js';
+import { webJson } from '../../lib/web-request.js';
 
 export const SCOPE = 'https://www.googleapis.com/auth/cloud-platform';
 

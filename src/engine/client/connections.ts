@@ -4,7 +4,7 @@ import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect, createSecureContext, type SecureContext } from 'node:tls';
-import { httpText } from '../../lib/index.js';
+import { httpText } from '../../lib/http.js';
 import type { EngineAnswer } from './answer.js';
 import type { Dial, EngineTls } from './options.js';
 

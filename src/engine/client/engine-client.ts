@@ -1,92 +1,36 @@
-import type { EngineAnswer } from './answer.js';
-import { AuditApi } from './audit.js';
 import { AutopilotApi } from './autopilot.js';
-import { CertAuthApi } from './cert-auth.js';
 import type { EngineWire } from './connections.js';
 import { EncryptionKeyApi } from './encryption-key.js';
-import { GenerateRootApi } from './generate-root.js';
-import { type Health, health } from './health.js';
-import { type InitReply, type InitRequest, init, initialized, type ShareKind } from './init.js';
+import { initialized, type ShareKind } from './init.js';
 import { Kv2Api } from './kv.js';
-import { type HaNode, haStatus, type Leader, leader, stepDown, writeThrough } from './leader.js';
+import { type HaNode, haStatus } from './leader.js';
 import { listKeys } from './listing.js';
-import { call, type LogicalAnswer, RawApi, read, write } from './logical.js';
+import { RawApi } from './logical.js';
 import { MountsApi } from './mounts.js';
-import type { CallOptions, EngineClientOptions } from './options.js';
+import { NodeClient } from './node-client.js';
+import type { CallOptions } from './options.js';
 import { enginePath } from './path.js';
 import { PluginsApi } from './plugins.js';
 import { PoliciesApi } from './policies.js';
-import { RaftApi } from './raft.js';
 import { RekeyApi } from './rekey.js';
-import { type SealStatus, sealStatus, type UnsealRequest, unseal } from './seal.js';
 import { SystemApi } from './system.js';
-import { TokenApi } from './token.js';
-import { TransitApi } from './transit.js';
-import { type EngineRequest, Transport } from './transport.js';
+import { Transport } from './transport.js';
 
-/**
- * The HTTP API of one Vault or OpenBao node. Answers are parsed. Redirects are never followed, so an answer always
- * comes from this node, or from the leader to which the node forwarded the request.
- *
- * Every method throws {@link EngineError} when the engine refuses the request, and {@link EngineUnreachable} when it
- * does not answer.
- *
- * @example
- * const client = new EngineClient({ address: 'https://127.64.0.5:8200', tls: { ca } });
- * if ((await client.health()).code === 501) console.log('not initialized');
- * await client.close();
- */
-export class EngineClient {
-  private readonly transport: Transport;
-  readonly raft: RaftApi;
-  readonly autopilot: AutopilotApi;
-  readonly audit: AuditApi;
-  readonly policies: PoliciesApi;
-  readonly plugins: PluginsApi;
+/** The HTTP API of one node, as the workstation uses it. A change here replaces no machine. */
+export class EngineClient extends NodeClient {
+  readonly autopilot = new AutopilotApi(this.transport);
+  readonly policies = new PoliciesApi(this.transport);
+  readonly plugins = new PluginsApi(this.transport);
   /** Mounts of auth methods. */
-  readonly auth: MountsApi;
+  readonly auth = new MountsApi(this.transport, 'sys/auth');
   /** Mounts of secrets engines. */
-  readonly mounts: MountsApi;
-  readonly token: TokenApi;
-  readonly system: SystemApi;
-  readonly encryptionKey: EncryptionKeyApi;
-  readonly raw: RawApi;
+  readonly mounts = new MountsApi(this.transport, 'sys/mounts');
+  readonly system = new SystemApi(this.transport);
+  readonly encryptionKey = new EncryptionKeyApi(this.transport);
+  readonly raw = new RawApi(this.transport);
 
-  constructor(options: EngineClientOptions);
-  /** @internal See {@link withToken}. */
-  constructor(transport: Transport);
-  constructor(source: EngineClientOptions | Transport) {
-    this.transport = source instanceof Transport ? source : Transport.open(source);
-    this.raft = new RaftApi(this.transport);
-    this.autopilot = new AutopilotApi(this.transport);
-    this.audit = new AuditApi(this.transport);
-    this.policies = new PoliciesApi(this.transport);
-    this.plugins = new PluginsApi(this.transport);
-    this.auth = new MountsApi(this.transport, 'sys/auth');
-    this.mounts = new MountsApi(this.transport, 'sys/mounts');
-    this.token = new TokenApi(this.transport);
-    this.system = new SystemApi(this.transport);
-    this.encryptionKey = new EncryptionKeyApi(this.transport);
-    this.raw = new RawApi(this.transport);
-  }
-
-  /** Returns a client that reaches the engine through a relay. Errors show `address` as the engine's address. */
-  static over(wire: EngineWire, address: string, deadlineMs?: number): EngineClient {
+  static override over(wire: EngineWire, address: string, deadlineMs?: number): EngineClient {
     return new EngineClient(Transport.over(wire, address, deadlineMs));
-  }
-
-  get address(): string {
-    return this.transport.address;
-  }
-
-  /** The token that requests are sent with; undefined without one. It is secret. */
-  get tokenInUse(): string | undefined {
-    return this.transport.token();
-  }
-
-  /** Returns a client with another token on the same connections. Closing one of the two closes both. */
-  withToken(token: string | (() => string | undefined)): EngineClient {
-    return new EngineClient(this.transport.withToken(typeof token === 'string' ? () => token : token));
   }
 
   /** Returns a client for a namespace, on the same connections. @param path from the root; empty for the root itself */
@@ -94,57 +38,12 @@ export class EngineClient {
     return new EngineClient(this.transport.inNamespace(path));
   }
 
-  /** Ends every connection at once. Running calls fail as unreachable. */
-  close(): Promise<void> {
-    return this.transport.close();
-  }
-
-  /** Returns every health code as a result. @throws EngineUnreachable when the engine does not answer. */
-  health(options?: CallOptions): Promise<Health> {
-    return health(this.transport, options);
-  }
-
-  sealStatus(options?: CallOptions): Promise<SealStatus> {
-    return sealStatus(this.transport, options);
-  }
-
-  unseal(request: UnsealRequest, options?: CallOptions): Promise<SealStatus> {
-    return unseal(this.transport, request, options);
-  }
-
   initialized(options?: CallOptions): Promise<boolean> {
     return initialized(this.transport, options);
   }
 
-  /** Initializes the cluster, which is possible only once. See {@link InitRequest} for mistakes that lose the keys. */
-  init(request: InitRequest, options?: CallOptions): Promise<InitReply> {
-    return init(this.transport, request, options);
-  }
-
-  leader(options?: CallOptions): Promise<Leader> {
-    return leader(this.transport, options);
-  }
-
   haStatus(options?: CallOptions): Promise<readonly HaNode[]> {
     return haStatus(this.transport, options);
-  }
-
-  stepDown(options?: CallOptions): Promise<void> {
-    return stepDown(this.transport, options);
-  }
-
-  writeThrough(options?: CallOptions): Promise<void> {
-    return writeThrough(this.transport, options);
-  }
-
-  /** The `cert` auth method at a mount. @param mount `cert` if left out */
-  cert(mount?: string): CertAuthApi {
-    return new CertAuthApi(this.transport, mount);
-  }
-
-  /** Keys of the transit engine at a mount. @param mount `transit` if left out */
-  transit(mount?: string): TransitApi {
-    return new TransitApi(this.transport, mount);
   }
 
   /** A key-value mount of version 2. */
@@ -152,31 +51,8 @@ export class EngineClient {
     return new Kv2Api(this.transport, mount);
   }
 
-  generateRoot(kind?: 'root' | 'recovery-token'): GenerateRootApi {
-    return new GenerateRootApi(this.transport, kind);
-  }
-
   rekey(kind?: ShareKind): RekeyApi {
     return new RekeyApi(this.transport, kind);
-  }
-
-  /** Sends any request and returns the engine's own answer, refusals included. */
-  answer(request: EngineRequest, options?: CallOptions): Promise<EngineAnswer> {
-    return this.transport.answer(request, options);
-  }
-
-  /** Sends any request and returns the fields of its answer. */
-  call(request: EngineRequest, options?: CallOptions): Promise<LogicalAnswer> {
-    return call(this.transport, request, options);
-  }
-
-  /** The `data` at any path; null if there is nothing. */
-  read(path: string, options?: CallOptions): Promise<Readonly<Record<string, unknown>> | null> {
-    return read(this.transport, path, options);
-  }
-
-  write(path: string, body: Readonly<Record<string, unknown>>, options?: CallOptions): Promise<LogicalAnswer> {
-    return write(this.transport, path, body, options);
   }
 
   list(path: string, options?: CallOptions): Promise<readonly string[]> {

@@ -1,4 +1,4 @@
-import { QuorateError } from '../../schema/index.js';
+import { QuorateError } from '../../protocol/index.js';
 import { type EngineAnswer, errorsOf } from './answer.js';
 
 /** Milliseconds between the tries of a request that a quota refuses. Such a request was not carried out. */

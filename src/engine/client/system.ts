@@ -36,9 +36,4 @@ export class SystemApi {
       .map(([version, info]) => ({ version, installedAt: info.timestamp_installed }))
       .sort((a, b) => Date.parse(a.installedAt) - Date.parse(b.installedAt));
   }
-
-  /** In the Prometheus text format. */
-  metrics(options?: CallOptions): Promise<string> {
-    return this.transport.text({ method: 'GET', path: 'sys/metrics', query: { format: 'prometheus' } }, options);
-  }
 }

@@ -1,5 +1,5 @@
 import { type ExecFileException, execFile } from 'node:child_process';
-import { hasCode, QuorateError } from '../../schema/index.js';
+import { hasCode, QuorateError } from '../../protocol/index.js';
 import type { OperatingSystem } from './operating-system.js';
 
 /** The system's own programs, whatever the user's PATH has, with times in English and UTC. */

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { isRefusal, type WebRequest, webRequest } from '../../lib/index.js';
+import { isRefusal, type WebRequest, webRequest } from '../../lib/web-request.js';
 import {
   type Bucket,
   type CloudPlace,

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
-import { isRefusal, WebRefusal, type WebRequest, webRequest } from '../../lib/index.js';
+import { isRefusal, WebRefusal, type WebRequest, webRequest } from '../../lib/web-request.js';
 import {
   type Bucket,
   type CloudPlace,

@@ -1,6 +1,6 @@
 import { Agent } from 'node:https';
 import type { S3Client } from '@aws-sdk/client-s3';
-import { proxyAgent } from '../../lib/index.js';
+import { proxyAgent } from '../../lib/proxy-agent.js';
 import type { Credentials, S3Place } from '../bucket.js';
 
 /** What the SDK signs requests with. */

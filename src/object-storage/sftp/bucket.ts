@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { posix } from 'node:path';
-import { hexSha256 } from '../../lib/index.js';
-import type { RemoteFolder } from '../../schema/index.js';
+import { hexSha256 } from '../../lib/checksum.js';
+import type { RemoteFolder } from '../../protocol/index.js';
 import type { Bucket, Condition, Credentials, Refusal, UploadedFile } from '../bucket.js';
 import { SftpConnection, STATUS, statusOf } from './connection.js';
 import {

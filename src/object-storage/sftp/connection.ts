@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import type { SFTPWrapper } from 'ssh2';
-import { SshSession } from '../../channel/index.js';
-import { QuorateError, type RemoteFolder, reasonOf } from '../../schema/index.js';
+import { SshSession } from '../../channel/ssh/session.js';
+import { QuorateError, type RemoteFolder, reasonOf } from '../../protocol/index.js';
 
 /** How long a connection may go without a byte in either direction. */
 const SILENCE_MS = 60_000;

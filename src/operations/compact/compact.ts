@@ -204,7 +204,7 @@ async function readFree(environment: Environment): Promise<number | null> {
   return await withCluster(environment, seen.spec, async ({ logins }) => {
     const look = async () => {
       const engine = await logins.as('observer', leader.machine.address);
-      return freeBytes(await engine.system.metrics()) ?? undefined;
+      return freeBytes(await engine.metrics()) ?? undefined;
     };
     return (await waitUntil(look, { deadlineMs: COUNTED_MS, intervalMs: INTERVAL_MS })) ?? null;
   }).catch(() => null);

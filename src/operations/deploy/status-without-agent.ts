@@ -8,7 +8,7 @@ import {
   type TargetState,
 } from '../../cluster/index.js';
 import { type EngineClient, engineState } from '../../engine/index.js';
-import { type AgentStatus, asPeerSeal, CONFIGURATION_FORMAT, digestOf, hasPeerSeal } from '../../schema/index.js';
+import { type AgentStatus, asPeerSeal, digestOf, hasPeerSeal, PROTOCOL_VERSION } from '../../schema/index.js';
 
 const WITHIN = { deadlineMs: 2_000 };
 
@@ -39,7 +39,7 @@ export async function statusFromOutside(
     configuration: {
       digest: digestOf(nodeConfigurationOf(spec, id, facts)),
       restart_needed: false,
-      format: CONFIGURATION_FORMAT,
+      format: PROTOCOL_VERSION,
     },
     certificate: null,
     listener: 'public',

@@ -5,6 +5,7 @@ import { membersOf, runtimeConfigurationOf, type StepContext } from '../../clust
 import { acquireEngine } from '../../engine/index.js';
 import type { EngineBinary, Environment } from '../../environment/index.js';
 import { imageFolder, readManifest } from '../../image/index.js';
+import { type Opened, RESERVE_BYTES, TRANSIT } from '../../protocol/sandbox/commands.js';
 import {
   type Architecture,
   type EngineRelease,
@@ -16,7 +17,6 @@ import type { CopyPlace } from '../cluster-copy.js';
 import { machineSealAccess, sealEndpoints, settingsOf } from '../cluster-seal.js';
 import { SPACE_FACTOR } from '../enclosure.js';
 import type { NotServing } from '../sandbox.js';
-import { type Opened, RESERVE_BYTES, TRANSIT } from './protocol.js';
 import { noSpace, TrialUnit } from './unit.js';
 
 /** Where the unit keeps the current engine, if it has to be sent. */

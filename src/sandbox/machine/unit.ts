@@ -5,10 +5,15 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { ClusterPlatform } from '../../cluster/index.js';
 import { promptly } from '../../lib/index.js';
+import { type Command, HEARTBEAT_MS, type Opened, opened, type Reply, reply } from '../../protocol/sandbox/commands.js';
+import {
+  type Endpoint,
+  type IsolationReport,
+  isolationReport,
+  type NextProgram,
+} from '../../protocol/sandbox/network.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { type Enclosure, GRACE_MS, type Shared } from '../enclosure.js';
-import { type Endpoint, type IsolationReport, isolationReport, type NextProgram } from '../network/protocol.js';
-import { type Command, HEARTBEAT_MS, type Opened, opened, type Reply, reply } from './protocol.js';
 
 /** The slowest command stops an engine, or sends a piece over a slow line. */
 const REPLY_MS = 4 * GRACE_MS;

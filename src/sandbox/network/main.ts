@@ -1,8 +1,8 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
-import { assertOnlyLoopback, IsolatedRunner, relay } from './inside.js';
-import { type NextProgram, networkOrder, nextProgram } from './protocol.js';
+import { assertOnlyLoopback, IsolatedRunner, relay } from '../../lib/index.js';
+import { type NextProgram, networkOrder, nextProgram } from '../../protocol/sandbox/network.js';
 
 /**
  * Runs in a network of its own: verifies that nothing can be reached from there, opens the ways to the seal and to the

@@ -7,14 +7,14 @@ import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { proxyFor, terminate, throughProxy, writePidFile } from '../../lib/index.js';
-import { QuorateError, reasonOf } from '../../schema/index.js';
 import {
   type Endpoint,
   type IsolationReport,
   isolationReport,
   type NetworkOrder,
   type NextProgram,
-} from './protocol.js';
+} from '../../protocol/sandbox/network.js';
+import { QuorateError, reasonOf } from '../../schema/index.js';
 import { sandboxRemedy } from './remedy.js';
 
 /** A program in a network of its own, from which it can only reach its seal. */

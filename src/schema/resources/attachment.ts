@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { environmentName, machineId } from '../names.js';
+import { environmentName, machineId } from '../../protocol/index.js';
 import { computed, required, resourceSchema } from './attributes.js';
 
 /**

@@ -1,14 +1,21 @@
 import * as z from 'zod';
-import { entrySize } from '../agent-api.js';
-import { auditShipping } from '../audit.js';
+import {
+  auditShipping,
+  cataloguePlugin,
+  engineRelease,
+  entrySize,
+  environmentName,
+  imageDigest,
+  machineId,
+  outwardProxy,
+  sealType,
+  serverName,
+  snapshotSchedule,
+  tcpPort,
+} from '../../protocol/index.js';
 import { engineOptions } from '../engine-options.js';
 import { authMethod, authPath, autopilotSettings, policyName } from '../engine-settings.js';
 import { membershipStep } from '../membership-plan.js';
-import { engineRelease, environmentName, imageDigest, machineId, serverName, tcpPort } from '../names.js';
-import { cataloguePlugin } from '../plugin.js';
-import { outwardProxy } from '../proxy.js';
-import { sealType } from '../seal-type.js';
-import { snapshotSchedule } from '../snapshots.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
 /** What wraps the cluster's root key. Attributes that only another type of seal needs are null. */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { environmentName, imageDigest, machineId } from '../names.js';
+import { environmentName, imageDigest, machineId } from '../../protocol/index.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
 const fixed = { requiresReplace: true };

@@ -1,8 +1,6 @@
 import * as z from 'zod';
-import { architecture } from '../architecture.js';
+import { architecture, environmentName, imageDigest, machineId, nodeAddress } from '../../protocol/index.js';
 import { host, hostLogin } from '../host.js';
-import { environmentName, imageDigest, machineId } from '../names.js';
-import { nodeAddress } from '../node-address.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 import { machineStatus } from './machine.js';
 

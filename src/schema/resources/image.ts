@@ -1,8 +1,13 @@
 import * as z from 'zod';
-import { architecture } from '../architecture.js';
-import { bakePlace, imageForm, ownBase, provisioningStep } from '../image.js';
-import { engineRelease, environmentName, imageDigest } from '../names.js';
-import { declaredPlugin } from '../plugin.js';
+import {
+  architecture,
+  declaredPlugin,
+  engineRelease,
+  environmentName,
+  imageDigest,
+  imageForm,
+} from '../../protocol/index.js';
+import { bakePlace, ownBase, provisioningStep } from '../image.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
 /** Placeholder for the digest of the provider's own inputs, which a configuration written manually cannot know. */

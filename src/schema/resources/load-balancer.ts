@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { environmentName, tcpPort } from '../names.js';
+import { environmentName, tcpPort } from '../../protocol/index.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 import { machineStatus } from './machine.js';
 

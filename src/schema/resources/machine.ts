@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { machineLimits } from '../machine-paths.js';
-import { environmentName, imageDigest, machineId } from '../names.js';
+import { environmentName, imageDigest, machineId } from '../../protocol/index.js';
+import { machineLimits } from '../host.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
 /**

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { environmentName, imageDigest, machineId, serverName } from '../names.js';
+import { environmentName, imageDigest, machineId, serverName } from '../../protocol/index.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
 /** The enrollment of one machine: host key pinned, certificate signed, runtime configuration delivered. */

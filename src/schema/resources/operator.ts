@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { environmentName } from '../names.js';
+import { environmentName } from '../../protocol/index.js';
 import { anySite } from '../site.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 

@@ -1,6 +1,5 @@
 import * as z from 'zod';
-import { architecture } from '../architecture.js';
-import { environmentName, imageDigest } from '../names.js';
+import { architecture, environmentName, imageDigest } from '../../protocol/index.js';
 import { anySite } from '../site.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 

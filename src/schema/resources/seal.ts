@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { environmentName, imageDigest } from '../names.js';
+import { environmentName, imageDigest } from '../../protocol/index.js';
 import { computed, required, resourceSchema } from './attributes.js';
 import { machineStatus } from './machine.js';
 

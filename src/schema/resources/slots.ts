@@ -1,7 +1,6 @@
 import * as z from 'zod';
+import { environmentName, nodeAddress } from '../../protocol/index.js';
 import { host } from '../host.js';
-import { environmentName } from '../names.js';
-import { nodeAddress } from '../node-address.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
 const slottedHost = z.object({

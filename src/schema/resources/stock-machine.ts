@@ -1,7 +1,6 @@
 import * as z from 'zod';
-import { architecture } from '../architecture.js';
+import { architecture, environmentName, imageDigest, machineId } from '../../protocol/index.js';
 import { provisioningStep } from '../image.js';
-import { environmentName, imageDigest, machineId } from '../names.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
 const fixed = { requiresReplace: true };

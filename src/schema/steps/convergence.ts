@@ -1,4 +1,4 @@
-import type { SealType } from '../seal-type.js';
+import type { SealType } from '../../protocol/index.js';
 
 /** What a `wait` step waits for. The executor only observes again; the planner decides when the wait is over. */
 export type WaitReason =

@@ -1,4 +1,4 @@
-import type { Retention } from '../../schema/index.js';
+import type { Retention } from '../../protocol/index.js';
 import type { SnapshotFolder } from '../folder.js';
 import { isOrdinary, superfluous } from '../retention.js';
 import type { SnapshotCopies, StoredCopy } from './snapshot-copies.js';

@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import { type Bucket, type Credentials, openBucket } from '../../object-storage/index.js';
+import type { Bucket, Credentials } from '../../object-storage/bucket.js';
+import { openBucket } from '../../object-storage/open.js';
 import {
   QuorateError,
   reasonOf,
@@ -8,7 +9,7 @@ import {
   type SnapshotStorage,
   snapshotKind,
   snapshotManifest,
-} from '../../schema/index.js';
+} from '../../protocol/index.js';
 import type { SnapshotCopies, StoredCopy } from './snapshot-copies.js';
 
 /**

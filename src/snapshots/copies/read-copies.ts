@@ -1,4 +1,4 @@
-import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import { QuorateError, type SnapshotManifest } from '../../protocol/index.js';
 import type { SnapshotFolder } from '../folder.js';
 import type { SnapshotCopies } from './snapshot-copies.js';
 

@@ -4,7 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { extract } from 'tar-stream';
 import * as z from 'zod';
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { QuorateError, reasonOf } from '../../protocol/index.js';
 import { field, LONGEST_VARINT, varint } from './protobuf.js';
 import { KEY_ENTRIES, type SealedKeys } from './sealed-keys.js';
 import { type StoredEngine, VersionedSecrets } from './versioned-secrets.js';

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { sha256Of } from '../../lib/index.js';
-import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import { sha256Of } from '../../lib/checksum.js';
+import { QuorateError, type SnapshotManifest } from '../../protocol/index.js';
 import { verifyArchive } from './archive.js';
 
 const CURE = 'Use another snapshot: `quorate snapshot list` shows them. Nothing on the cluster was changed.';

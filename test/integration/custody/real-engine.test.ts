@@ -201,7 +201,7 @@ describe.runIf(HAS_VAULT)('custody with a real engine', () => {
     const snapshot = await buffer(await agent.raft.snapshot());
     expect(snapshot.length).toBeGreaterThan(1000);
     await until('the engine counts its leases', async () => {
-      const text = await agent.system.metrics();
+      const text = await agent.metrics();
       return /^vault_expire_num_leases \d+$/m.test(text) || { not: text };
     });
     expect(await agent.raft.configuration()).toHaveLength(1);

@@ -47,7 +47,7 @@ describe('quorate compact', () => {
     await until(
       'the leader has shortened its log',
       async () => {
-        const pages = Number(FREE_LOG_PAGES.exec(await (await access.admin(address)).system.metrics())?.[1]);
+        const pages = Number(FREE_LOG_PAGES.exec(await (await access.admin(address)).metrics())?.[1]);
         return pages > 1_000 || { not: pages };
       },
       SHORTENED_MS,

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
+import type { SnapshotManifest } from '../../../src/protocol/snapshots.js';
 import { QuorateError } from '../../../src/schema/index.js';
-import type { SnapshotManifest } from '../../../src/schema/snapshots.js';
 import type { SnapshotCopies } from '../../../src/snapshots/index.js';
 
 /** Object storage in memory. */

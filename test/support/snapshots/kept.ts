@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Readable } from 'node:stream';
 import { onTestFinished } from 'vitest';
-import type { SnapshotManifest, SnapshotOrigin } from '../../../src/schema/snapshots.js';
+import type { SnapshotManifest, SnapshotOrigin } from '../../../src/protocol/snapshots.js';
 import { SnapshotFolder } from '../../../src/snapshots/index.js';
 import { archiveOf } from './archive.js';
 

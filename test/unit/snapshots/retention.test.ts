@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { SnapshotKind, SnapshotManifest } from '../../../src/schema/snapshots.js';
+import type { SnapshotKind, SnapshotManifest } from '../../../src/protocol/snapshots.js';
 import { superfluous } from '../../../src/snapshots/index.js';
 import { ORIGIN } from '../../support/snapshots/kept.js';
 

@@ -2,7 +2,8 @@ import { randomInt } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ensureAudit, makeWayForConfigured } from '../../../../src/engine/audit-device.js';
+import { ensureAudit } from '../../../../src/engine/audit-device.js';
+import { makeWayForConfigured } from '../../../../src/engine/audit-repair.js';
 import { repeatedAttributes } from '../../../../src/engine/hcl.js';
 import { decodeRootToken, EngineClient, EngineError, type EngineInitReply } from '../../../../src/engine/index.js';
 import { Authority } from '../../../support/engine/authority.js';
@@ -222,7 +223,7 @@ describe.runIf(HAS_VAULT)('EngineClient with a real single node', () => {
   test("the version history contains the leader's version, and the engine has metrics", async () => {
     const { body } = await stranger.health();
     expect((await root.system.versionHistory()).map(({ version }) => version)).toEqual([body?.version]);
-    expect(await root.system.metrics()).toContain('vault_core_unsealed');
+    expect(await root.metrics()).toContain('vault_core_unsealed');
   });
 
   test('a quorum of shares generates another root token, which can revoke itself', async () => {

@@ -4,7 +4,7 @@ import type { Node } from '../../../../src/agent/node.js';
 import { keepCopying } from '../../../../src/agent/snapshots/keep-copying.js';
 import { keepTaking } from '../../../../src/agent/snapshots/keep-taking.js';
 import type { Duty } from '../../../../src/agent/snapshots/schedule.js';
-import type { SnapshotManifest } from '../../../../src/schema/snapshots.js';
+import type { SnapshotManifest } from '../../../../src/protocol/snapshots.js';
 import { type SnapshotCopies, SnapshotFolder } from '../../../../src/snapshots/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 import { CONFIGURATION } from '../../../support/agent/machine.js';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { renderKept, renderSnapshot } from '../../../../src/cli/render/snapshots.js';
+import type { SnapshotManifest } from '../../../../src/protocol/snapshots.js';
 import { plain } from '../../../../src/schema/index.js';
-import type { SnapshotManifest } from '../../../../src/schema/snapshots.js';
 import { ORIGIN } from '../../../support/snapshots/kept.js';
 
 const MANIFEST: SnapshotManifest = {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Observed } from '../../../../src/cluster/model/index.js';
 import { recordedWith } from '../../../../src/cluster/restore/choose-snapshot.js';
 import { type CustodyEvent, SealedStore } from '../../../../src/custody/index.js';
-import type { SnapshotManifest } from '../../../../src/schema/snapshots.js';
+import type { SnapshotManifest } from '../../../../src/protocol/snapshots.js';
 import { CLUSTER_ID, intent, reply } from '../../../support/custody/initialization.js';
 import { ORIGIN } from '../../../support/snapshots/kept.js';
 import { MemoryStore } from '../../../support/state/memory-store.js';

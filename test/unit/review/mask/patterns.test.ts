@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { MASKED, maskShapes } from '../../../../src/schema/secret-shapes.js';
+import { MASKED, maskShapes } from '../../../../src/protocol/secret-shapes.js';
 
 const PEM = '-----BEGIN RSA PRIVATE KEY-----\nMIIEowIBAAKCAQEA\n-----END RSA PRIVATE KEY-----';
 

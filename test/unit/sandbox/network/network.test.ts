@@ -10,8 +10,8 @@ import { build } from 'esbuild';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { isAlive, readLivePid } from '../../../../src/lib/index.js';
+import { ENDED } from '../../../../src/protocol/sandbox/network.js';
 import { type IsolatedNetwork, openNetwork } from '../../../../src/sandbox/network/network.js';
-import { ENDED } from '../../../../src/sandbox/network/protocol.js';
 import { until } from '../../../support/until.js';
 
 const ROOT = process.getuid?.() === 0;

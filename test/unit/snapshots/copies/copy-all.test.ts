@@ -1,7 +1,7 @@
 import { truncateSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import type { SnapshotManifest } from '../../../../src/schema/snapshots.js';
+import type { SnapshotManifest } from '../../../../src/protocol/snapshots.js';
 import {
   copyAll,
   fetchCopy,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { SnapshotManifest } from '../../../../src/schema/snapshots.js';
+import type { SnapshotManifest } from '../../../../src/protocol/snapshots.js';
 import { allCopies, newestCopy, type SnapshotCopies, type StoredCopy } from '../../../../src/snapshots/index.js';
 
 const copyOf = (id: string): StoredCopy => ({ id, kind: 'scheduled', taken: '2030-01-01T00:00:00Z' });

@@ -1,7 +1,10 @@
 // Lines of JSON on the control socket of a trial's unit. Each command gets one reply, in order.
 import * as z from 'zod';
-import { engineRelease, imagePlugin, sealKey, trialReply } from '../../schema/index.js';
-import { nextProgram } from '../network/protocol.js';
+import { imagePlugin } from '../image.js';
+import { engineRelease } from '../names.js';
+import { sealKey } from '../seals.js';
+import { trialReply } from '../trial.js';
+import { nextProgram } from './network.js';
 
 /** The unit ends after it has heard nothing for this long. An empty line is a heartbeat, and gets no reply. */
 export const SILENCE_MS = 60_000;

@@ -1,10 +1,18 @@
 // What runs inside an isolated network, on the local host and on a machine alike.
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, closeSync, openSync } from 'node:fs';
+import { lstat, open } from 'node:fs/promises';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
-import { ENDED, type Endpoint, type IsolationReport, type NetworkOrder, type NextProgram } from './protocol.js';
+import {
+  ENDED,
+  type Endpoint,
+  type IsolationReport,
+  type NetworkOrder,
+  type NextProgram,
+} from '../protocol/sandbox/network.js';
 
 const TRY_MS = 1_000;
 
@@ -89,4 +97,24 @@ export async function relay(at: { path: string } | Endpoint, onward: () => Socke
   server.listen('path' in at ? { path: at.path } : { host: at.address, port: at.port });
   await once(server, 'listening');
   return server;
+}
+
+/** Reads the lines that are appended to the log of an enclosure's binaries. */
+export class LogReader {
+  #since = 0;
+
+  constructor(private readonly file: string) {}
+
+  /** Ignores what is there now. */
+  async skip(): Promise<void> {
+    this.#since = (await lstat(this.file)).size;
+  }
+
+  async read(): Promise<string> {
+    const log = await open(this.file);
+    const bytes = Buffer.concat(await log.createReadStream({ start: this.#since }).toArray());
+    const lines = bytes.subarray(0, bytes.lastIndexOf('\n') + 1);
+    this.#since += lines.length;
+    return lines.toString('utf8');
+  }
 }

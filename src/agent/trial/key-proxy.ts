@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { pipeline } from 'node:stream';
-import type { TrialReply } from '../../schema/index.js';
-import { endpointIn } from '../key-services.js';
-import { relay } from '../network/inside.js';
+import { relay } from '../../lib/isolated-runner.js';
+import type { TrialReply } from '../../protocol/index.js';
+import { endpointIn } from '../../protocol/sandbox/network.js';
 
 const LOOPBACK = /^(localhost|127\.[\d.]+|::1)$/;
 

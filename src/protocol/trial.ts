@@ -1,6 +1,6 @@
 // The upgrade trial on a new machine: what operator, agent and the trial's unit agree on.
 import * as z from 'zod';
-import { runtimeConfiguration } from './agent-api.js';
+import { runtimeConfiguration } from './configuration.js';
 import type { MachineLayout } from './machine-paths.js';
 
 /** Starts the unit in which a copy of the cluster can run. */

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { PORTS } from '../names.js';
 
 const endpoint = z.object({ address: z.string(), port: z.number().int() });
 export type Endpoint = z.infer<typeof endpoint>;
@@ -38,3 +39,17 @@ export type IsolationReport = z.infer<typeof isolationReport>;
 
 /** Beginning of the line in the log for a program that has ended by itself. Its exit code or signal follows. */
 export const ENDED = 'the program behind the fence ended with ';
+
+/** Where the engine listens in the sandbox. A transit server on the local host is unlikely to have this address. */
+export const ENGINE: Endpoint = { address: '127.255.0.1', port: PORTS.api };
+/** Where the engine sees the keys of a peer seal, and its storage. */
+export const KEYS = '/keys';
+export const DATA = '/copy/data';
+
+/** Host and port of a URL, or of `host:port`; null for anything else. */
+export function endpointIn(url: string): Endpoint | null {
+  const whole = url.includes('://') ? url : `https://${url}`;
+  if (!URL.canParse(whole)) return null;
+  const { hostname, port, protocol } = new URL(whole);
+  return { address: hostname.replace(/^\[|\]$/g, ''), port: Number(port || (protocol === 'http:' ? 80 : 443)) };
+}

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { QuorateError } from './errors.js';
-import { type SealConfiguration, sealKey } from './seal-type.js';
+import { type SealConfiguration, sealKey } from './seals.js';
 
 const generation = z.number().int().min(1);
 const fingerprint = z.string().regex(/^[0-9a-f]{16}$/);

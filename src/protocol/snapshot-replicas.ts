@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { peer } from './agent-api.js';
+import { peer } from './configuration.js';
 import { snapshotId, snapshotManifest } from './snapshots.js';
 
 /** `GET /v1/snapshots`: the snapshots on the node's disk, newest first. */

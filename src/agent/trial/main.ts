@@ -7,12 +7,21 @@ import { connect, createServer, type Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { gunzipSync } from 'node:zlib';
-import { AUDIT_DEVICE, transitServer } from '../../engine/index.js';
-import { imageManifest, ownArchitecture, reasonOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
-import { DATA, ENGINE, LogReader } from '../enclosure.js';
-import { assertOnlyLoopback, IsolatedRunner, relay } from '../network/inside.js';
+import { AUDIT_DEVICE } from '../../engine/audit-device.js';
+import { transitServer } from '../../engine/transit-server.js';
+import { assertOnlyLoopback, IsolatedRunner, LogReader, relay } from '../../lib/isolated-runner.js';
+import { imageManifest, ownArchitecture, reasonOf, USUAL_ARCHITECTURE } from '../../protocol/index.js';
+import {
+  type Command,
+  command,
+  type Opened,
+  RESERVE_BYTES,
+  type Reply,
+  SILENCE_MS,
+  TRANSIT,
+} from '../../protocol/sandbox/commands.js';
+import { DATA, ENGINE } from '../../protocol/sandbox/network.js';
 import { openKeyServices } from './key-proxy.js';
-import { type Command, command, type Opened, RESERVE_BYTES, type Reply, SILENCE_MS, TRANSIT } from './protocol.js';
 
 const [HOME, LOG, TEMPORARY] = ['/copy', '/copy/engine.log', '/copy/tmp'];
 const [SOCKETS, IMAGES] = ['/sockets', '/images'];

@@ -1,152 +1,16 @@
 import * as z from 'zod';
-import { auditShipping, auditState } from './audit.js';
-import { engineAdditions } from './engine-options.js';
+import { auditState } from './audit.js';
+import { peer } from './configuration.js';
 import { identityDocument } from './identity.js';
 import { engineRelease } from './names.js';
 import { nodeFault } from './node-fault.js';
 import { peerSealStatus } from './peer-seal.js';
-import { outwardProxy } from './proxy.js';
-import { type SealConfiguration, sealConfiguration, sealKey, sealType, withoutWrapping } from './seal-type.js';
-import { snapshotId, snapshotKind, snapshotManifest, snapshotSchedule, snapshotState } from './snapshots.js';
+import { sealType } from './seals.js';
+import { snapshotId, snapshotKind, snapshotManifest, snapshotState } from './snapshots.js';
 
 /** Where the engine's API listener stands: `closed` demands the agent's own certificate, `public` serves clients. */
 export const listenerMode = z.enum(['closed', 'public']);
 export type ListenerMode = z.infer<typeof listenerMode>;
-
-/** The data of another node that `retry_join` and TLS need. */
-export const peer = z.object({ id: z.string(), address: z.string() });
-export type Peer = z.infer<typeof peer>;
-
-/** Size of an entry, in bytes: between the engines' default and the largest request that they take by default. */
-export const entrySize = z
-  .number()
-  .int()
-  .min(1024 ** 2)
-  .max(32 * 1024 ** 2);
-
-/**
- * Settings that may change during a machine's life. The convergence delivers them, and the agent writes them into the
- * engine's configuration. They are not attributes of the machine, so a change never replaces one.
- */
-export const runtimeConfiguration = z.object({
-  cluster_name: z.string(),
-  engine: engineRelease,
-  peers: z.array(peer),
-  /** Name under which clients reach the balancer, also a SAN of every server certificate. */
-  balancer_address: z.string().nullable(),
-  performance_multiplier: z.number().int().min(1).max(10),
-  /** Milliseconds; small values make bootstrap fast, production values are set through the API afterwards. */
-  autopilot_interval_ms: z.number().int().min(100),
-  ui: z.boolean(),
-  /** Null: snapshots are taken only on request. */
-  snapshots: snapshotSchedule.nullable().default(null),
-  /** Null: the audit log stays on the node. */
-  audit: auditShipping.nullable().default(null),
-  seal: sealConfiguration,
-  /**
-   * The auto-seal that the cluster had before, while the stack still names it: the engine needs it to migrate its seal.
-   */
-  former_seal: sealConfiguration.optional(),
-  /** Left out: everything is reached directly. */
-  proxy: outwardProxy.optional(),
-  /** Whether a second listener serves clients with the certificate of the stack's own names. */
-  named: z.literal(true).optional(),
-  /** False: standbys forward reads to the leader. Left out: they do what their engine does by default. */
-  standby_reads: z.literal(false).optional(),
-  /** Bytes that one entry of the storage may have; left out for the engine's default. */
-  max_entry_size: entrySize.optional(),
-  /** What the stack's options add to the engine's configuration; left out for nothing. */
-  additions: engineAdditions.optional(),
-});
-export type RuntimeConfiguration = z.infer<typeof runtimeConfiguration>;
-
-/** The configuration without what can change while an engine runs: a change of the rest restarts it. */
-export function readAtStart(configuration: RuntimeConfiguration | null): object {
-  const changing = { peers: [], balancer_address: null, snapshots: null, audit: null, former_seal: undefined };
-  return { ...configuration, ...changing, ...(configuration && { seal: withoutWrapping(configuration.seal) }) };
-}
-
-/** Name of the credentials that a node needs for its seal, or for the one that it leaves; undefined for none. */
-export function credentialsIdOf({
-  seal,
-  former_seal: former,
-}: Pick<RuntimeConfiguration, 'seal' | 'former_seal'>): string | undefined {
-  return [seal, former].flatMap((one) => (one && 'credentials_id' in one ? (one.credentials_id ?? []) : []))[0];
-}
-
-/**
- * Version of the runtime configuration: 1 is that of the first release, 2 adds `audit.when_full`, 3 adds `proxy`, and
- * `client_id` and `credentials_id` of seals, 4 adds `named`, 5 adds `standby_reads` and `max_entry_size`, 6 adds
- * `additions`, Azure's `environment` and `resource`, and existing transit servers, 7 adds storage of snapshots with
- * delivered credentials or without Amazon's defaults, and the seal `peers`, 8 adds its TPM or HSM. An agent ignores
- * fields that it does not know, also in the digest that it reports.
- */
-export const CONFIGURATION_FORMAT = 8;
-
-/** Since this {@link CONFIGURATION_FORMAT} agents can keep standbys from answering reads. */
-const READS_FORMAT = 5;
-
-/** The configuration without the fields that an agent with this format ignores. */
-export function asKeptBy(format: number | undefined, configuration: RuntimeConfiguration): RuntimeConfiguration {
-  const has = (since: number) => (format ?? 1) >= since;
-  const known = (one: SealConfiguration) => (has(8) ? one : withoutWrapping(has(6) ? one : beforeSix(one)));
-  const { audit } = configuration;
-  const seal = known(configuration.seal);
-  const former = configuration.former_seal && known(configuration.former_seal);
-  return {
-    ...configuration,
-    seal,
-    ...(former && { former_seal: former }),
-    ...(!has(2) && audit !== null && { audit: { ...audit, when_full: undefined } }),
-    ...(!has(3) && {
-      proxy: undefined,
-      seal: withoutCredentials(seal),
-      ...(former && { former_seal: withoutCredentials(former) }),
-    }),
-    ...(!has(4) && { named: undefined }),
-    ...(!has(READS_FORMAT) && { standby_reads: undefined, max_entry_size: undefined }),
-    ...(!has(6) && { additions: undefined }),
-    ...(!has(7) && { snapshots: snapshotsBeforeSeven(configuration.snapshots) }),
-  };
-}
-
-/** An agent that cannot use the storage makes no copies: failing ones would keep its machine from being replaced. */
-function snapshotsBeforeSeven(schedule: RuntimeConfiguration['snapshots']): RuntimeConfiguration['snapshots'] {
-  if (!schedule?.storage) return schedule;
-  const { credentials_id, ca_cert, server_side_encryption } = schedule.storage;
-  return (credentials_id ?? ca_cert ?? server_side_encryption) === undefined
-    ? schedule
-    : { ...schedule, storage: null };
-}
-
-function beforeSix(seal: SealConfiguration): SealConfiguration {
-  if (seal.type === 'azurekeyvault') return { ...seal, environment: undefined, resource: undefined };
-  if (seal.type !== 'transit') return seal;
-  return { type: seal.type, address: seal.address, key_name: seal.key_name, mount_path: seal.mount_path };
-}
-
-function withoutCredentials(seal: SealConfiguration): SealConfiguration {
-  const { client_id: _, credentials_id: __, ...known } = { client_id: undefined, credentials_id: undefined, ...seal };
-  return known;
-}
-
-/**
- * `PUT /v1/configuration`. The secrets of the seal are not a part of the configuration; the machine keeps them in files
- * with mode 0600.
- */
-export const configureRequest = z.object({
-  configuration: runtimeConfiguration,
-  seal_token: z.string().optional(),
-  /** Keys of a static seal, the one in use first. */
-  seal_keys: z.array(sealKey).optional(),
-  /** Credentials for the key service of the seal, as its vendor gives them out. */
-  seal_credentials: z.string().optional(),
-  /** Credentials for the storage of snapshots: an AWS credentials file, or a private key of SSH. */
-  storage_credentials: z.string().optional(),
-  /** Private key and certificate of the stack's own names, with its chain: one PEM text, so that both change at once. */
-  names_certificate: z.string().optional(),
-});
-export type ConfigureRequest = z.infer<typeof configureRequest>;
 
 /** `PUT /v1/enrolment`: the signed certificate of the machine's own key, and the CAs it trusts (PEM). */
 export const enrolment = z.object({ certificate: z.string(), server_ca: z.string(), client_ca: z.string() });
@@ -243,7 +107,7 @@ export const agentStatus = z.object({
     digest: z.string().nullable(),
     /** Whether a changed setting takes effect only after a restart of the engine. */
     restart_needed: z.boolean(),
-    /** {@link CONFIGURATION_FORMAT} of the agent; agents of the first release do not send it. */
+    /** {@link PROTOCOL_VERSION} of the agent; agents of the first release do not send it. */
     format: z.number().optional(),
   }),
   /** Space on the disk with the engine's data; null from agents of earlier versions. */

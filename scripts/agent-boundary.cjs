@@ -1,0 +1,35 @@
+// The sources that the agent may import. Its bundle is part of an image's digest, so a change of any of them replaces
+// every user's machines. `npm run deps` checks the imports, and test/integration/agent/boundary.test.ts the bundle.
+
+/** Paths below src: a directory, or some files of one. */
+const AGENT_SOURCES = {
+  agent: ['agent/'],
+  protocol: ['protocol/'],
+  'engine client': [
+    'engine/client/(node-client|transport|connections|limited|answer|errors|options|path|listing|logical).ts',
+    'engine/client/(audit|auth|cert-auth|generate-root|health|init|leader|raft|seal|token|transit).ts',
+    'engine/(audit-device|cloud-identity|node-capabilities|stanzas|state|transit-server|upload-snapshot).ts',
+  ],
+  utilities: [
+    'lib/(atomic-file|checksum|git-ignore|log-file|runtime-directory).ts',
+    'lib/(exclusively|isolated-runner|pid-file|process-identity|program-output|spawn-detached|terminate).ts',
+    'lib/(bindable|cached-token|http|proxy-agent|serialize|wait-until|web-request).ts',
+    'lib/os/',
+  ],
+  storage: [
+    'snapshots/(folder|free-space|receive|retention).ts',
+    'snapshots/seal-key.ts',
+    'snapshots/copies/',
+    'snapshots/verify/(archive|protobuf|sealed-keys|stored|versioned-secrets).ts',
+    'object-storage/(bucket|open|s3/bucket|s3/client).ts',
+    'object-storage/(azure|google|sftp)/',
+    'channel/ssh/(session|target).ts',
+  ],
+  'cloud clients': [
+    'cloud-clients/aws/(aws-error|client-settings|metrics|roles).ts',
+    'cloud-clients/google/impersonation.ts',
+  ],
+};
+
+/** Regular expressions for paths from the project's root. */
+module.exports = Object.values(AGENT_SOURCES).flatMap((paths) => paths.map((path) => `^src/${path}`));
