@@ -18,7 +18,6 @@ const AGENT_SOURCES = {
   ],
   storage: [
     'snapshots/(folder|free-space|receive|retention).ts',
-    'snapshots/seal-key.ts',
     'snapshots/copies/',
     'snapshots/verify/(archive|protobuf|sealed-keys|stored|versioned-secrets).ts',
     'object-storage/(bucket|open|s3/bucket|s3/client).ts',

@@ -6,7 +6,7 @@ import {
   type ImagePlugin,
   imagePlugin,
   isKmsPlugin,
-  sealPluginName,
+  sealNamed,
 } from '../schema/index.js';
 
 /**
@@ -30,9 +30,6 @@ export type PluginFileProps = PluginProps | SealPluginProps;
 /** The properties of any kind of plugin. @internal */
 export type AnyPluginProps = Partial<PluginProps> & Pick<PluginProps, 'name'>;
 
-/** The names under which the OpenBao project releases the plugins of seals, after `kms-`. */
-const SEAL_RELEASES: Readonly<Record<string, string>> = { awskms: 'aws', azurekeyvault: 'azure', gcpckms: 'gcp' };
-
 /**
  * The vendor's name of a plugin that is given by name and version.
  *
@@ -42,7 +39,7 @@ const SEAL_RELEASES: Readonly<Record<string, string>> = { awskms: 'aws', azureke
 export function releaseOf({ type, name, version = '' }: AnyPluginProps): PluginRelease {
   assertTyped(type, name);
   const kind = type === 'secret' ? 'secrets' : (type ?? 'kms');
-  const release = parsePlugin(`${kind}-${(kind === 'kms' && SEAL_RELEASES[name]) || name}@${version}`);
+  const release = parsePlugin(`${kind}-${(kind === 'kms' && sealNamed(name)?.plugin?.release) || name}@${version}`);
   if (release?.version === version) return release;
   throw new Error(
     `A released plugin has a name like ldap and a version like v1.2.3, received "${name}" and "${version}". ${PLUGIN_RELEASES} lists them.`,
@@ -50,7 +47,7 @@ export function releaseOf({ type, name, version = '' }: AnyPluginProps): PluginR
 }
 
 function assertTyped(type: string | undefined, name: string): void {
-  if (type !== undefined || sealPluginName.safeParse(name).success) return;
+  if (type !== undefined || sealNamed(name)?.plugin) return;
   throw new Error(`The plugin ${name} needs a type: expected 'auth', 'secret', 'database' or 'kms', received none`);
 }
 

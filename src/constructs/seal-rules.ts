@@ -1,5 +1,5 @@
 import { PLUGIN_RELEASES } from '../engine/index.js';
-import { type EngineRelease, isKmsPlugin, needsSealPlugin, takesSealPlugins } from '../schema/index.js';
+import { type EngineRelease, isKmsPlugin, needsSealPlugin, SEALS, takesSealPlugins } from '../schema/index.js';
 import type { Engine } from './engine.js';
 import type { MachineImageProps } from './image.js';
 import type { Platform } from './platform.js';
@@ -37,14 +37,14 @@ export function assertSealPossible({ engine: { release }, seal, image, platform 
 
 function assertEngineHas(release: EngineRelease, { type }: Seal): void {
   if (release.name === 'openbao') return;
-  if (type === 'static') {
+  if (SEALS[type].vault === 'none') {
     throw new Error(
-      `Only OpenBao has a static seal, received ${nameOf(release)}; use Seal.transit() in a lab, or the key of a cloud`,
+      `Only OpenBao has a ${type} seal, received ${nameOf(release)}; use Seal.transit() in a lab, or the key of a cloud`,
     );
   }
-  if (type === 'pkcs11') {
+  if (SEALS[type].vault === 'enterprise') {
     throw new Error(
-      `Vault has the seal pkcs11 only in its Enterprise edition, which Quorate does not run, received ${nameOf(release)}; use OpenBao with its plugin, or the key of a cloud`,
+      `Vault has the seal ${type} only in its Enterprise edition, which Quorate does not run, received ${nameOf(release)}; use OpenBao with its plugin, or the key of a cloud`,
     );
   }
 }
@@ -59,7 +59,7 @@ function lackingPlugin(release: EngineRelease, type: string): Error {
 
 /** On a process of an Azure or Google machine the engine has that machine's identity; the machines of other platforms have none. */
 function assertCredentials({ type, options }: Seal): void {
-  if ((type !== 'azurekeyvault' && type !== 'gcpckms') || options['credentials_id']) return;
+  if (!SEALS[type].operatorNeeds || options['credentials_id']) return;
   throw new Error(
     `These machines have no identity with which they could use the key of ${type}: specify credentials for them, for example credentialsId: '1', and store them with \`quorate keys credentials\``,
   );

@@ -6,6 +6,7 @@ import {
   type ImagePlugin,
   isKmsPlugin,
   isOwnTransit,
+  SEALS,
   type SealConfiguration,
   type SealKey,
 } from '../protocol/index.js';
@@ -84,14 +85,11 @@ function attributesOf(
   if (seal.type === 'static') return staticSealAttributes(seal.key_id, keys);
   const { type, credentials_id, ...options } = seal;
   if (isOwnTransit(seal)) return { ...options, token, tls_ca_cert: serverCa };
-  if (!credentials_id) return options;
+  const { secret } = SEALS[type];
+  if (!credentials_id || !secret) return options;
   if (!credentials?.text) throw new Error(`the credentials of the seal ${type} were not delivered to this node`);
-  if (type === 'transit') {
-    return { ...options, ca_cert: undefined, token: credentials.text, tls_ca_cert: seal.ca_cert && sealCa };
-  }
-  // The engine reads only Google's credentials from a file.
-  if (type === 'gcpckms') return { ...options, credentials: credentials.file };
-  return { ...options, [type === 'pkcs11' ? 'pin' : 'client_secret']: credentials.text };
+  const ca = type === 'transit' && { ca_cert: undefined, tls_ca_cert: seal.ca_cert && sealCa };
+  return { ...options, [secret.attribute]: secret.as === 'text' ? credentials.text : credentials.file, ...ca };
 }
 
 /**

@@ -109,3 +109,16 @@ export const configureRequest = z.object({
   names_certificate: z.string().optional(),
 });
 export type ConfigureRequest = z.infer<typeof configureRequest>;
+
+/**
+ * The seal that an engine uses at present. During a seal migration that can still be the former one.
+ *
+ * @param type the seal's type, as the engine reports it
+ */
+export function sealInUse(
+  { seal, former_seal: former }: Pick<RuntimeConfiguration, 'seal' | 'former_seal'>,
+  type: string,
+): RuntimeConfiguration['seal'] {
+  if (type === 'shamir') return { type };
+  return former?.type === type || former?.type === 'peers' ? former : seal;
+}

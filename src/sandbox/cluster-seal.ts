@@ -28,13 +28,13 @@ import {
   isOwnTransit,
   masterFingerprints,
   QuorateError,
+  SEALS,
   type SealConfiguration,
   type SealKey,
   type SnapshotManifest,
 } from '../schema/index.js';
 import { peerKeysIn } from '../snapshots/index.js';
 import { PLUGINS } from './isolation.js';
-import { keyServicesOf } from './key-services.js';
 import type { Opening } from './network/network.js';
 import type { NotServing, SandboxSettings } from './sandbox.js';
 
@@ -55,15 +55,9 @@ const TOKEN_MS = 9 * 60_000;
 const NONE = { token: undefined, keys: [] };
 const OWN_SERVER = { address: '127.0.0.1', port: CREDENTIALS_PORT };
 
-/** What the operator needs to use the key of a seal that has no stored credentials. */
-const OPERATOR_ROLES: Readonly<Record<string, string>> = {
-  azurekeyvault: 'the role "Key Vault Crypto Service Encryption User" on the key, and a route to the vault',
-  gcpckms: 'roles/cloudkms.cryptoKeyEncrypterDecrypter and roles/cloudkms.viewer on the key',
-};
-
 /** @throws QuorateError `QRT-FENCE` for a seal that only the machines can use */
 export function assertUsable(seal: SealConfiguration): void {
-  if (seal.type !== 'pkcs11' && (seal.type !== 'awskms' || existsSync(seal.credentials_file ?? ''))) return;
+  if (SEALS[seal.type].endpoints && (seal.type !== 'awskms' || existsSync(seal.credentials_file ?? ''))) return;
   throw new QuorateError(
     'QRT-FENCE',
     `the sandbox cannot use the ${seal.type} key: only the machines have access to it`,
@@ -77,13 +71,13 @@ export function deniedToOperator(seal: SealConfiguration, cause: NotServing): Qu
   return new QuorateError(
     'QRT-FENCE',
     `the sandbox cannot use the ${seal.type} key with your cloud login: ${cause.reason}`,
-    `The cluster was not changed. You need ${OPERATOR_ROLES[seal.type]}.`,
+    `The cluster was not changed. You need ${SEALS[seal.type].operatorNeeds}.`,
     { cause },
   );
 }
 
 function usesOperator(seal: SealConfiguration) {
-  return (seal.type === 'azurekeyvault' || seal.type === 'gcpckms') && !seal.credentials_id;
+  return SEALS[seal.type].operatorNeeds !== null && !credentialsIdOf({ seal });
 }
 
 /** The addresses outside the sandbox that the seal needs. */
@@ -91,7 +85,9 @@ export function sealEndpoints(seal: SealConfiguration): readonly Endpoint[] {
   const missing = (name: string): never => {
     throw new QuorateError('QRT-FENCE', `the seal ${seal.type} is missing ${name}`, 'Correct it in the stack.');
   };
-  return keyServicesOf(seal.type, seal, missing).flatMap((url) => endpointIn(url) ?? []);
+  const stanza: Readonly<Record<string, string | undefined>> = seal;
+  const urls = SEALS[seal.type].endpoints?.(stanza, (name) => stanza[name] || missing(name)) ?? [];
+  return urls.flatMap((url) => endpointIn(url) ?? []);
 }
 
 /** @param inMemory a directory for the keys of a peer seal, which is created here and deleted by the caller */
@@ -164,7 +160,8 @@ async function storedAccess(environment: Environment, seal: SealConfiguration): 
 function operatorIdentity(seal: SealConfiguration): EngineIdentity {
   const lasting = async (token: Promise<string>) => ({ token: await token, expires: Date.now() + TOKEN_MS });
   if (seal.type === 'gcpckms') return googleIdentity(seal.project, 'operator', () => lasting(googleToken()));
-  return azureIdentity((seal.type === 'azurekeyvault' && seal.client_id) || '', async (resource) => {
+  if (seal.type !== 'azurekeyvault') throw new Error(`no cloud login is implemented for the seal ${seal.type}`);
+  return azureIdentity(seal.client_id ?? '', async (resource) => {
     if (!/^https:\/\/(vault|managedhsm)\./.test(resource))
       throw new Error('the sandbox only gets tokens for Key Vault');
     return await lasting(azureToken(resource, process.env['ARM_SUBSCRIPTION_ID']));

@@ -4,7 +4,6 @@ export { ClusterCopy, type CopyOrder, drillSockets, sharesForCopy } from './clus
 export { assertUsable } from './cluster-seal.js';
 export { SPACE_FACTOR } from './enclosure.js';
 export { assertLinux, Isolation, PLUGINS, probeSandbox, temporaryPaths } from './isolation.js';
-export { keyServicesOf } from './key-services.js';
 export * from './probes/index.js';
 export { NotServing, type Program, Sandbox, type SandboxSettings, SERVING_MS } from './sandbox.js';
 export { versionTrial } from './version-trial.js';

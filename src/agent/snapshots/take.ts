@@ -3,9 +3,10 @@ import {
   type RuntimeConfiguration,
   type SnapshotManifest,
   type SnapshotOrigin,
+  sealInUse,
+  sealKeyOf,
 } from '../../protocol/index.js';
 import type { SnapshotFolder } from '../../snapshots/folder.js';
-import { sealInUse, sealKeyOf } from '../../snapshots/seal-key.js';
 import type { Node } from '../node.js';
 
 /** Milliseconds; a snapshot of a large store takes long. */

@@ -1,6 +1,6 @@
 import type { CustodyEvent, ShareSet } from '../../custody/index.js';
-import { duration, type SnapshotManifest, sealType } from '../../schema/index.js';
-import { assertFits, sealInUse, sealKeyOf } from '../../snapshots/index.js';
+import { duration, type SnapshotManifest, sealInUse, sealKeyOf, sealType } from '../../schema/index.js';
+import { assertFits } from '../../snapshots/index.js';
 import { formerSharesFor } from '../keys/shares.js';
 import type { Situation } from '../plan/index.js';
 import { findStored, verifyStored } from '../snapshots/stored.js';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hasCode, type SnapshotManifest, type SnapshotOrder } from '../../schema/index.js';
-import { fetchCopy, sealInUse, sealKeyOf } from '../../snapshots/index.js';
+import { hasCode, type SnapshotManifest, type SnapshotOrder, sealInUse, sealKeyOf } from '../../schema/index.js';
+import { fetchCopy } from '../../snapshots/index.js';
 import { who } from '../../state/index.js';
 import { shareSnapshot } from '../snapshots/share.js';
 import { throughStorage } from '../snapshots/through-storage.js';

@@ -20,8 +20,8 @@ import {
   OUTSIDE,
   QuorateError,
   type SnapshotManifest,
+  sealKeyOf,
 } from '../../schema/index.js';
-import { sealKeyOf } from '../../snapshots/index.js';
 import { newOperationId, who } from '../../state/index.js';
 import { takeOver } from '../failover/take-over.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';

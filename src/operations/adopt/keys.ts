@@ -1,22 +1,22 @@
 import { addressOf, type ClusterAccess, type ClusterSpec } from '../../cluster/index.js';
 import { type EntryIn, encryptMessage, ensureKeyPair } from '../../custody/index.js';
-import type { SealType } from '../../schema/index.js';
+import { sealNamed } from '../../schema/index.js';
 import { newOperationId } from '../../state/index.js';
 
 /** Prefix of the operation id in the custody entry of an adopted cluster, which Quorate did not initialize. */
 const KIND = 'adopt';
 
-/** Auto-seals whose key several clusters can use. The key of any other one belongs to its own environment. */
-const SHARED: readonly string[] = ['awskms', 'azurekeyvault', 'gcpckms', 'pkcs11'] satisfies SealType[];
+/** Whether several clusters can use the key of this seal. The key of any other one belongs to its own environment. */
+const isShared = (seal: string) => !!sealNamed(seal)?.plugin;
 
 /** Whether a cluster with this seal and machines with that one can use the same key. */
 export function canShare(seal: string, wanted: string): boolean {
-  return seal === wanted && SHARED.includes(seal);
+  return seal === wanted && isShared(seal);
 }
 
 /** What to do with a cluster whose auto-seal has a key that the machines cannot use. */
 export function toShamir(seal: string): string {
-  const first = SHARED.includes(seal) ? 'Specify the same key as the seal of the stack, or move' : 'Move';
+  const first = isShared(seal) ? 'Specify the same key as the seal of the stack, or move' : 'Move';
   return `${first} it to Shamir first: \`vault operator unseal -migrate\`, with \`disabled = "true"\` in its seal stanza.`;
 }
 

@@ -16,8 +16,8 @@ import {
 } from '../../cluster/index.js';
 import { adoptKeyPair, readKeyPair, reencrypted, SealedStore } from '../../custody/index.js';
 import { type Environment, fetchSnapshot, withCluster, withCopies } from '../../environment/index.js';
-import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
-import { assertFits, isOrdinary, newestCopy, sealKeyOf } from '../../snapshots/index.js';
+import { QuorateError, type SnapshotManifest, sealKeyOf } from '../../schema/index.js';
+import { assertFits, isOrdinary, newestCopy } from '../../snapshots/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { joinRemaining } from '../job/join-remaining.js';
 import { operate } from '../job/operate.js';

@@ -2,8 +2,8 @@ import { readdir } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { type HclItem, hclString, parseHcl, repeatedAttributes } from '../../engine/index.js';
 import { textOf } from '../../lib/index.js';
-import { type Endpoint, endpointIn, keyServicesOf, PLUGINS, type SandboxSettings } from '../../sandbox/index.js';
-import { reasonOf } from '../../schema/index.js';
+import { type Endpoint, endpointIn, PLUGINS, type SandboxSettings } from '../../sandbox/index.js';
+import { reasonOf, SEALS, sealNamed, sealType } from '../../schema/index.js';
 import { givenFile, givenText, refusal } from './input-files.js';
 
 /** What a copy takes from the configuration of the user's servers: seal, plugins and license. */
@@ -23,32 +23,12 @@ export interface ServerSettings extends SandboxSettings {
 type Attributes = Readonly<Record<string, string>>;
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** What differs between the seals. */
-interface SealKind {
-  /** The attribute that `--credentials` sets, and what that file holds. */
-  readonly credential: readonly [attribute: string, what: string];
-  /** Other attributes that make `--credentials` needless. */
-  readonly otherwise?: string;
-}
-
-const SEALS: Readonly<Record<string, SealKind>> = {
-  transit: { credential: ['token', 'a token that may use the key'] },
-  static: { credential: ['current_key', 'the key'] },
-  awskms: {
-    credential: ['shared_creds_filename', 'a [default] profile, as in ~/.aws/credentials'],
-    otherwise: 'secret_key',
-  },
-  azurekeyvault: { credential: ['client_secret', 'the client secret'] },
-  gcpckms: { credential: ['credentials', 'the JSON key of a service account'] },
-};
-
 /** Attributes whose value is the path of a file. */
 const PATHS = [
   'tls_ca_cert',
   'tls_client_cert',
   'tls_client_key',
-  'credentials',
-  'shared_creds_filename',
+  ...Object.values(SEALS).flatMap(({ secret }) => (secret?.as === 'path' ? secret.attribute : [])),
   'license_path',
 ];
 
@@ -143,26 +123,24 @@ async function sealIn(items: readonly HclItem[], credentials: string | undefined
   );
   const { type, given } = stanzas.find((stanza) => stanza.given['disabled'] !== 'true') ?? {};
   if (type === undefined || given === undefined || type === 'shamir') return null;
-  const kind = SEALS[type];
-  if (kind === undefined) {
+  const { secret, endpoints } = sealNamed(type) ?? {};
+  if (!secret || !endpoints) {
+    const usable = sealType.options.filter((one) => SEALS[one].secret && SEALS[one].endpoints);
     throw refusal(
       `an isolated copy cannot use a seal of the type ${type}`,
-      `It can use ${Object.keys(SEALS).join(', ')} and Shamir. Rehearse with a snapshot of a cluster that has one of these.`,
+      `It can use ${usable.join(', ')} and Shamir. Rehearse with a snapshot of a cluster that has one of these.`,
     );
   }
-  const [credential, what] = kind.credential;
   const attributes: Record<string, string> = { ...given, ...(type === 'transit' && { disable_renewal: 'true' }) };
   if (credentials !== undefined) {
     const path = resolve(credentials);
-    const isText = type !== 'static' && !PATHS.includes(credential);
-    attributes[credential] = isText
-      ? (await givenText(path, 'the credentials')).trim()
-      : `${type === 'static' ? 'file://' : ''}${path}`;
+    const reference = secret.as === 'url' ? `file://${path}` : path;
+    attributes[secret.attribute] = secret.as === 'text' ? (await givenText(path, 'the credentials')).trim() : reference;
   }
-  if (!attributes[credential] && !attributes[kind.otherwise ?? credential]) {
+  if (!attributes[secret.attribute] && !(type === 'awskms' && attributes['secret_key'])) {
     throw refusal(
       `the stanza of the seal ${type} has no credentials, and the copy cannot use those of a machine or of the environment`,
-      `Add --credentials FILE. That file holds ${what}.`,
+      `Add --credentials FILE. That file holds ${secret.holds}.`,
     );
   }
   const missing = (name: string): never => {
@@ -171,7 +149,11 @@ async function sealIn(items: readonly HclItem[], credentials: string | undefined
       'Write it into the stanza: the copy gets no environment variables.',
     );
   };
-  return { type, attributes, endpoints: keyServicesOf(type, attributes, missing).map((url) => endpointOf(url)) };
+  return {
+    type,
+    attributes,
+    endpoints: endpoints(attributes, (name) => attributes[name] || missing(name)).map(endpointOf),
+  };
 }
 
 /** Host and port of a URL, or of `host:port`. @throws QuorateError `QRT-REHEARSE` */

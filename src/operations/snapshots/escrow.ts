@@ -14,8 +14,7 @@ import {
 import type { EngineClient } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
 import { assertUsable, ClusterCopy } from '../../sandbox/index.js';
-import { onCode, QuorateError, type SnapshotManifest } from '../../schema/index.js';
-import { sealKeyOf } from '../../snapshots/index.js';
+import { onCode, QuorateError, type SnapshotManifest, sealKeyOf } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 
