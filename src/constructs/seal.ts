@@ -89,6 +89,8 @@ export interface Pkcs11Props {
   readonly lib: string;
   readonly tokenLabel: string;
   readonly keyLabel: string;
+  /** The hash of RSA-OAEP, for an RSA key. SoftHSM 2.6 has only `sha1`. @default 'sha256' */
+  readonly rsaOaepHash?: 'sha1' | 'sha224' | 'sha256' | 'sha384' | 'sha512';
   /**
    * Name under which `quorate keys credentials` has stored the PIN. A new name gives the nodes another PIN.
    * @default '1'
@@ -225,11 +227,12 @@ export class Seal {
   }
 
   /** A key in a hardware security module (OpenBao only; Vault needs its Enterprise edition). */
-  static pkcs11({ lib, tokenLabel, keyLabel, credentialsId = '1' }: Pkcs11Props): Seal {
+  static pkcs11({ lib, tokenLabel, keyLabel, rsaOaepHash, credentialsId = '1' }: Pkcs11Props): Seal {
     return new Seal('pkcs11', {
       lib,
       token_label: tokenLabel,
       key_label: keyLabel,
+      ...(rsaOaepHash && { rsa_oaep_hash: rsaOaepHash }),
       ...credentialsOf(credentialsId),
     });
   }

@@ -179,6 +179,7 @@ const ROWS = {
       lib: text,
       token_label: text,
       key_label: text,
+      rsa_oaep_hash: z.enum(['sha1', 'sha224', 'sha256', 'sha384', 'sha512']).optional(),
       credentials_id: credentialsId,
     }),
     {

@@ -6,7 +6,10 @@ const READS_FORMAT = 5;
 /** The configuration without the fields that an agent with this format ignores. */
 export function asKeptBy(format: number | undefined, configuration: RuntimeConfiguration): RuntimeConfiguration {
   const has = (since: number) => (format ?? 1) >= since;
-  const known = (one: SealConfiguration) => (has(8) ? one : withoutWrapping(has(6) ? one : beforeSix(one)));
+  const known = (one: SealConfiguration) => {
+    if (one.type === 'pkcs11' && !has(9)) return { ...one, rsa_oaep_hash: undefined };
+    return has(8) ? one : withoutWrapping(has(6) ? one : beforeSix(one));
+  };
   const { audit } = configuration;
   const seal = known(configuration.seal);
   const former = configuration.former_seal && known(configuration.former_seal);

@@ -114,7 +114,7 @@ trackOptions('Seal', Seal, {
     },
   ],
   gcpCkms: [{ project: true, region: true, keyRing: true, cryptoKey: true, credentialsId: true }],
-  pkcs11: [{ lib: true, tokenLabel: true, keyLabel: true, credentialsId: true }],
+  pkcs11: [{ lib: true, tokenLabel: true, keyLabel: true, rsaOaepHash: true, credentialsId: true }],
 } satisfies FactoriesOf<typeof Seal>);
 trackOptions('Seal', Seal.prototype, { after: [true] } satisfies FactoriesOf<Seal>);
 

@@ -72,3 +72,14 @@ test("Azure's cloud and resource reach the engine; earlier agents drop them and 
   expect(digestOf(asKeptBy(5, sent))).toBe(digestOf({ ...CONFIGURATION, seal: configured(Seal.azureKeyVault(AZURE)) }));
   expect(digestOf(asKeptBy(6, sent))).toBe(digestOf(sent));
 });
+
+test('the hash of an RSA key in an HSM reaches the stanza, and agents that do not know it keep their digest', () => {
+  const key = { lib: '/hsm.so', tokenLabel: 't', keyLabel: 'k' };
+  const [plain, seal] = [configured(Seal.pkcs11(key)), configured(Seal.pkcs11({ ...key, rsaOaepHash: 'sha1' }))];
+  const secrets = { token: undefined, serverCa: '', keys: [], credentials: { text: '1234', file: '' } };
+  expect(sealStanza(seal, secrets)).toContain('rsa_oaep_hash = "sha1"');
+  expect(sealStanza(plain, secrets)).not.toContain('rsa_oaep_hash');
+  expect(digestOf(asKeptBy(8, { ...CONFIGURATION, seal }).seal)).toBe(digestOf(plain));
+  expect(asKeptBy(9, { ...CONFIGURATION, seal }).seal).toEqual(seal);
+  expect(() => configured(Seal.pkcs11({ ...key, rsaOaepHash: 'md5' as never }))).toThrow('rsa_oaep_hash');
+});
