@@ -23,22 +23,22 @@ export {
   sealableNamespaces,
   sealedNamespaces,
 } from './namespaces.js';
+export { observeNodes } from './observe/nodes.js';
+export { type Look, leaderOf, observe, observeWithRetry } from './observe/observe.js';
 export {
   assertLed,
   assertOneVersion,
   awaitActive,
-  awaitSituation,
+  awaitContext,
+  contextOnceLed,
+  contextOnceSettled,
   forgetLostNodes,
   isBack,
   leaderAddress,
+  readPlanContext,
   remember,
-  situationNow,
-  situationOnceLed,
-  situationOnceSettled,
   whoServes,
-} from './observe/current-situation.js';
-export { observeNodes } from './observe/nodes.js';
-export { type Look, leaderOf, observe, observeWithRetry } from './observe/observe.js';
+} from './observe/plan-context.js';
 export { deletePause, readPause, writePause } from './pause-store.js';
 export { heardStates, keysFromStore, keysOf } from './peer-seal/give.js';
 export {
@@ -51,6 +51,7 @@ export {
 export { caughtUp, deletePeerSeal, findPeerSeal, readPeerSeal, recordLost } from './peer-seal/record.js';
 export { replaceMasterKey } from './peer-seal/replace.js';
 export { wrappingProblem, wrappingProblems } from './peer-seal/wrapping.js';
+export { nodeOf } from './plan/context.js';
 export { isInSync } from './plan/gate.js';
 export {
   askRollback,
@@ -61,22 +62,21 @@ export {
   list,
   mayStop,
   noteObservation,
+  type PlanContext,
   type PlannedMember,
   type PlanTimeSettings,
   type PriorMember,
   plan,
   planAtPlanTime,
+  planContextOf,
   possibleLeaders,
   problemAtPlanTime,
   type RollbackRequest,
-  type Situation,
-  situationOf,
   stackRefusal,
   unknownLeader,
 } from './plan/index.js';
 export { noteBeforeStep } from './plan/memory-step.js';
 export { hasUsableData, isProvenDead, unseenVoters, vaultBesideOpenBao } from './plan/node-state.js';
-export { nodeOf } from './plan/situation.js';
 export { canLoseVote, isRemovalConfirmed } from './plan/tally.js';
 export { awaitReplaced, RESTORED_MS } from './restore/await-replaced.js';
 export { verifyEveryVoter } from './restore/await-serving.js';

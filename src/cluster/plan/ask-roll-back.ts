@@ -1,9 +1,9 @@
 import type { EngineCapabilities } from '../../engine/index.js';
 import { deployCommand } from '../../schema/index.js';
 import type { Desired, Observed, PlanProblem, RollbackFact } from '../model/index.js';
+import { list, nodeOf, type PlanContext, planContextOf, verb } from './context.js';
 import { wayBackOf } from './downgrade.js';
 import { isProvenDead } from './node-state.js';
-import { list, nodeOf, type Situation, situationOf, verb } from './situation.js';
 import { leaderProblem } from './unanswered.js';
 
 /** A rollback that an operator can start, or the reason why there is none. */
@@ -29,8 +29,8 @@ export function askRollback(
     const { code, message, cure } = leaderProblem(observed, environment, 'only an active one can remove nodes');
     return impossible(code, message, cure);
   }
-  const situation = situationOf(desired, { ...observed, facts: calm(observed) }, capabilities, now);
-  const { established, founding } = situation;
+  const ctx = planContextOf(desired, { ...observed, facts: calm(observed) }, capabilities, now);
+  const { established, founding } = ctx;
   const nodes = desired.nodes.map(({ id }) => id).filter((id) => !established.includes(id));
   if (founding || nodes.length === 0) {
     return impossible(
@@ -42,7 +42,7 @@ export function askRollback(
   const rollback: RollbackFact = { by: 'operator', reason: `${by} asked for it`, nodes };
   const way = wayBackOf(desired, { ...observed, facts: { ...observed.facts, rollback } }, established);
   const begun = nodes.every((id) => observed.facts.rollback?.nodes.includes(id));
-  const gone = begun ? [] : takenOut(situation);
+  const gone = begun ? [] : takenOut(ctx);
   if (way.kind === 'open' && gone.length === 0) return { kind: 'possible', rollback, backTo: way.nodes };
   const taken = `${list(gone)} of the old nodes ${verb(gone, 'has', 'have')} already been removed`;
   const closed = way.kind === 'closed' ? way.reason : 'the stack has other nodes';
@@ -54,9 +54,9 @@ export function askRollback(
 }
 
 /** Old nodes that were removed already although their machines run: without them the old cluster is not complete. */
-function takenOut(situation: Situation): readonly string[] {
-  const { established, members, observed } = situation;
-  return established.filter((id) => !members.has(id) && !isProvenDead(nodeOf(situation, id), observed));
+function takenOut(ctx: PlanContext): readonly string[] {
+  const { established, members, observed } = ctx;
+  return established.filter((id) => !members.has(id) && !isProvenDead(nodeOf(ctx, id), observed));
 }
 
 /** The facts without an earlier rollback, which the new request replaces. */

@@ -1,9 +1,9 @@
 import type { EngineCapabilities } from '../../engine/index.js';
 import { describeStep } from '../../schema/index.js';
 import { type Desired, isMutating, type Observed } from '../model/index.js';
+import { type PlanContext, planContextOf } from './context.js';
 import { type Decision, held, type Stage } from './decision.js';
 import { checkChange } from './refusal.js';
-import { type Situation, situationOf } from './situation.js';
 import { admit } from './stages/admit.js';
 import { awaitAudit } from './stages/audit.js';
 import { initialize, standBy } from './stages/bootstrap.js';
@@ -103,22 +103,22 @@ export function decide(
   now: number,
   stages: readonly Stage[] = STAGES,
 ): Decision {
-  const situation = situationOf(desired, observed, capabilities, now);
-  return permit(situation, choose(situation, stages));
+  const ctx = planContextOf(desired, observed, capabilities, now);
+  return permit(ctx, choose(ctx, stages));
 }
 
-function choose(situation: Situation, stages: readonly Stage[]): Decision {
+function choose(ctx: PlanContext, stages: readonly Stage[]): Decision {
   for (const stage of stages) {
-    const decision = stage(situation);
+    const decision = stage(ctx);
     if (decision !== null) return decision;
   }
   return { kind: 'nothing' };
 }
 
 /** A pause forbids changes, not observing: a cluster that needs no change still counts as converged. */
-function permit(situation: Situation, decision: Decision): Decision {
+function permit(ctx: PlanContext, decision: Decision): Decision {
   if (decision.kind !== 'steps' || !isMutating(decision.steps[0].step)) return decision;
-  const { observed, desired } = situation;
+  const { observed, desired } = ctx;
   const { paused } = observed;
   if (paused === null) return decision;
   return held(

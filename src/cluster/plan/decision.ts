@@ -1,6 +1,6 @@
 import type { Step, WaitReason } from '../../schema/index.js';
 import type { Phase, PlannedStep, PlanProblem } from '../model/index.js';
-import type { Situation } from './situation.js';
+import type { PlanContext } from './context.js';
 
 /** A step as a stage proposes it; quorum figures are added from the projection. */
 export type DraftStep = Pick<PlannedStep, 'step' | 'phase' | 'reason' | 'parallel'>;
@@ -12,7 +12,7 @@ export type Decision =
   | { readonly kind: 'held' | 'refused'; readonly problem: PlanProblem };
 
 /** One concern of planning: returns a decision, or null to leave the decision to the next stages. */
-export type Stage = (situation: Situation) => Decision | null;
+export type Stage = (ctx: PlanContext) => Decision | null;
 
 export function step(phase: Phase, what: Step, reason: string): Decision {
   return { kind: 'steps', steps: [{ step: what, phase, reason, parallel: null }] };
@@ -46,7 +46,7 @@ export function waitKey(until: WaitReason, nodes: readonly string[]): string {
 }
 
 /** How long exactly this wait has lasted, milliseconds; 0 if the plan was not waiting for it before. */
-export function waitedFor({ facts, now }: Situation, until: WaitReason, nodes: readonly string[]): number {
+export function waitedFor({ facts, now }: PlanContext, until: WaitReason, nodes: readonly string[]): number {
   const { waiting } = facts;
   return waiting?.key === waitKey(until, nodes) ? now - waiting.since : 0;
 }
@@ -56,7 +56,7 @@ export function waitedFor({ facts, now }: Situation, until: WaitReason, nodes: r
  * `late` there is no limit, because the wait ends by itself.
  */
 export function waitFor(
-  situation: Situation,
+  ctx: PlanContext,
   wait: {
     readonly phase: Phase;
     readonly until: WaitReason;
@@ -66,7 +66,7 @@ export function waitFor(
     readonly patience?: number;
   },
 ): Decision {
-  const patience = wait.patience ?? situation.desired.timing.patience;
-  if (wait.late && waitedFor(situation, wait.until, wait.nodes) > patience) return wait.late();
+  const patience = wait.patience ?? ctx.desired.timing.patience;
+  if (wait.late && waitedFor(ctx, wait.until, wait.nodes) > patience) return wait.late();
   return step(wait.phase, { type: 'wait', until: wait.until, nodes: wait.nodes }, wait.reason);
 }

@@ -1,5 +1,6 @@
 export { askRollback, type RollbackRequest } from './ask-roll-back.js';
 export { beginOperation } from './begin.js';
+export { list, type PlanContext, planContextOf } from './context.js';
 export { decide } from './decide.js';
 export { joiningProblem } from './joining.js';
 export { noteObservation } from './memory.js';
@@ -9,6 +10,5 @@ export { planAtPlanTime, problemAtPlanTime } from './plan-time.js';
 export type { PlannedMember, PlanTimeSettings, PriorMember } from './plan-time-observation.js';
 export { custodyRefusal, stackRefusal } from './refusal.js';
 export { Repetition } from './repetition.js';
-export { list, type Situation, situationOf } from './situation.js';
 export { mayStop } from './tally.js';
 export { leaderProblem, possibleLeaders, unanswered, unknownLeader } from './unanswered.js';

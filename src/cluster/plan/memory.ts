@@ -6,9 +6,9 @@ import {
   type OperationFacts,
   type RaftServer,
 } from '../model/index.js';
+import type { PlanContext } from './context.js';
 import { type Decision, waitKey } from './decision.js';
 import { isInSync, lagOf } from './gate.js';
-import type { Situation } from './situation.js';
 import { isRemovalConfirmed } from './tally.js';
 
 /**
@@ -76,16 +76,16 @@ export function countActive(observed: Observed): number {
 }
 
 /** Notes a decision before its steps run: since when the plan waits for the same thing, and which nodes converged. */
-export function noteDecision(situation: Situation, decision: Decision): OperationFacts {
-  const { wanted, now, founding, observed } = situation;
-  const known = founding || observed.cluster?.membership == null ? situation.facts.established : oldSet(situation);
-  const facts = { ...situation.facts, established: known };
+export function noteDecision(ctx: PlanContext, decision: Decision): OperationFacts {
+  const { wanted, now, founding, observed } = ctx;
+  const known = founding || observed.cluster?.membership == null ? ctx.facts.established : oldSet(ctx);
+  const facts = { ...ctx.facts, established: known };
   if (decision.kind === 'nothing') {
-    const peakVoters = Math.max(facts.peakVoters, situation.voting.length);
+    const peakVoters = Math.max(facts.peakVoters, ctx.voting.length);
     return { ...facts, waiting: null, established: wanted, peakVoters, rollback: null, returnTo: null };
   }
   // The operator has been told that the rollback is impossible, and has to decide again.
-  if (decision.kind !== 'steps') return situation.noWayBack === null ? facts : { ...facts, rollback: null };
+  if (decision.kind !== 'steps') return ctx.noWayBack === null ? facts : { ...facts, rollback: null };
   const wait = decision.steps[0].step;
   if (wait.type !== 'wait') return { ...facts, waiting: null };
   const key = waitKey(wait.until, wait.nodes);
@@ -96,7 +96,7 @@ export function noteDecision(situation: Situation, decision: Decision): Operatio
  * The nodes that a rollback would return to: those of the last converged plan. As long as no new node has joined, this
  * leaves out nodes that an unfinished scale-down has removed permanently.
  */
-function oldSet({ established, servers, members, desired, facts }: Situation): readonly string[] {
+function oldSet({ established, servers, members, desired, facts }: PlanContext): readonly string[] {
   if (servers.length === 0 || servers.some(({ id }) => !established.includes(id))) return established;
   const asked = desired.nodes.map(({ id }) => id);
   const { confirmation } = desired.timing;

@@ -1,7 +1,7 @@
 import { quorumOf } from '../model/index.js';
 import { faultProblem } from '../node-faults.js';
+import { list, nodeOf, type PlanContext, verb } from './context.js';
 import { hasUsableData, unseenVoters, vaultBesideOpenBao } from './node-state.js';
-import { list, nodeOf, type Situation, verb } from './situation.js';
 
 /** What helps a cluster that has no leader. */
 export interface OutageCause {
@@ -17,9 +17,9 @@ const SOON = 1 / 4;
  * Finds out why no leader is elected. A recovery discards data, so it is recommended only when too few voters are left
  * for any other fix.
  */
-export function outageCause(situation: Situation): OutageCause {
-  const cause = usualCause(situation);
-  const { observed, desired, facts } = situation;
+export function outageCause(ctx: PlanContext): OutageCause {
+  const cause = usualCause(ctx);
+  const { observed, desired, facts } = ctx;
   const ifLogged = (node: string | undefined, text: string, meaning: string, lost: readonly string[]) =>
     `If \`npx quorate logs ${desired.environment} ${node}\` shows "${text}", ${meaning}: run \`npx quorate recover quorum ${desired.environment} --lost ${lost.join(' ')}\`. Otherwise: ${cause.cure}`;
   const vault = vaultBesideOpenBao(observed);
@@ -30,16 +30,16 @@ export function outageCause(situation: Situation): OutageCause {
   const joiners = unseenVoters(observed);
   if (joiners.length === 0) return cause;
   const meaning = `${list(joiners)} got a vote before failing, and the quorum is lost`;
-  const witness = facts.lastServers.find(({ id, voter }) => voter && hasUsableData(nodeOf(situation, id)));
+  const witness = facts.lastServers.find(({ id, voter }) => voter && hasUsableData(nodeOf(ctx, id)));
   return { ...cause, cure: ifLogged(witness?.id, `Voter ${joiners[0]}`, meaning, joiners) };
 }
 
-function usualCause(situation: Situation): OutageCause {
-  const { environment, timing } = situation.desired;
-  const voters = situation.facts.lastServers.filter(({ voter }) => voter).map(({ id }) => nodeOf(situation, id));
+function usualCause(ctx: PlanContext): OutageCause {
+  const { environment, timing } = ctx.desired;
+  const voters = ctx.facts.lastServers.filter(({ voter }) => voter).map(({ id }) => nodeOf(ctx, id));
   const present = voters.filter(hasUsableData).flatMap(({ id, report }) => (report ? [{ id, ...report }] : []));
   const quorum = quorumOf(voters.length);
-  if (present.length === 0 || present.length < quorum) return { cure: recovery(situation), patience: timing.patience };
+  if (present.length === 0 || present.length < quorum) return { cure: recovery(ctx), patience: timing.patience };
   const patience = timing.patience * SOON;
   const expired = present.filter(({ certificateExpired }) => certificateExpired).map(({ id }) => id);
   if (expired.length > 0) {
@@ -56,7 +56,7 @@ function usualCause(situation: Situation): OutageCause {
     return { cure, patience };
   }
   const faulty = (open.length < quorum ? present : open).flatMap(({ id, faults }) => {
-    const node = situation.desired.nodes.find((one) => one.id === id) ?? { id };
+    const node = ctx.desired.nodes.find((one) => one.id === id) ?? { id };
     return faults
       .filter(({ kind }) => kind !== 'audit' && kind !== 'unrecorded')
       .map((fault) => faultProblem(fault.kind === 'leader' ? { ...fault, kind: 'log' } : fault, node, environment));
@@ -71,7 +71,7 @@ function usualCause(situation: Situation): OutageCause {
   };
 }
 
-function recovery({ following, desired: { environment } }: Situation): string {
+function recovery({ following, desired: { environment } }: PlanContext): string {
   const orFailOver =
     following.length === 0
       ? ''

@@ -1,6 +1,7 @@
 import type { EngineCapabilities } from '../../engine/index.js';
 import type { Step } from '../../schema/index.js';
 import type { Desired, Observed, OperationFacts, Plan, PlannedStep, Risk } from '../model/index.js';
+import { list, type PlanContext, planContextOf } from './context.js';
 import { decide } from './decide.js';
 import type { Decision, DraftStep } from './decision.js';
 import { isVersionChange } from './downgrade.js';
@@ -11,7 +12,6 @@ import { projectEngineStep } from './projection-engine.js';
 import { projectMembershipStep, projectWait } from './projection-wait.js';
 import { isRollout } from './rollout.js';
 import { sealGap, sealInForce } from './seal-change.js';
-import { list, type Situation, situationOf } from './situation.js';
 import { tally } from './tally.js';
 
 /** No operation on seven nodes has nearly as many steps: a plan that reaches this number goes in circles. */
@@ -24,7 +24,7 @@ const LONGEST_PLAN = 400;
  * is made on the projected outcome of the steps before it.
  */
 export function plan(desired: Desired, observed: Observed, capabilities: EngineCapabilities, now: number): Plan {
-  const risks = risksOf(situationOf(desired, observed, capabilities, now));
+  const risks = risksOf(planContextOf(desired, observed, capabilities, now));
   const first = decide(desired, observed, capabilities, now);
   if (first.kind === 'nothing') return { kind: 'nothing', steps: [], risks };
   if (first.kind !== 'steps') return { kind: first.kind, steps: [], risks, problem: first.problem };
@@ -48,10 +48,10 @@ export function planned(
   capabilities: EngineCapabilities,
   now: number,
 ): { readonly plan: Plan; readonly facts: OperationFacts } {
-  const situation = situationOf(desired, observed, capabilities, now);
+  const ctx = planContextOf(desired, observed, capabilities, now);
   const decision = decide(desired, observed, capabilities, now);
-  const facts = noteDecision(situation, decision);
-  const risks = risksOf(situation);
+  const facts = noteDecision(ctx, decision);
+  const risks = risksOf(ctx);
   if (decision.kind === 'nothing') return { plan: { kind: 'nothing', steps: [], risks }, facts };
   if (decision.kind !== 'steps')
     return { plan: { kind: decision.kind, steps: [], risks, problem: decision.problem }, facts };
@@ -72,33 +72,33 @@ function advance(
   for (const draft of drafts) {
     at = project(at, draft.step, { desired, capabilities });
     at = { now: at.now, observed: { ...at.observed, facts: noteObservation(at.observed, at.now) } };
-    into.push({ ...draft, ...tally(situationOf(desired, at.observed, capabilities, at.now)) });
+    into.push({ ...draft, ...tally(planContextOf(desired, at.observed, capabilities, at.now)) });
   }
   return at;
 }
 
 /** The risks that the plan accepts and that its reader should know of. */
-function risksOf(situation: Situation): readonly Risk[] {
+function risksOf(ctx: PlanContext): readonly Risk[] {
   const risks: Risk[] = [];
-  const { capabilities, voters, live, desired, observed } = situation;
-  if (!capabilities.nonVoters && isRollout(situation) && isVersionChange(situation)) {
+  const { capabilities, voters, live, desired, observed } = ctx;
+  if (!capabilities.nonVoters && isRollout(ctx) && isVersionChange(ctx)) {
     risks.push({
       code: 'QRT-RISK-WINDOW',
       message: `From the first join until the votes are given, an unplanned election can make ${desired.engine.version} the leader: Vault Community has no durable non-voters.`,
     });
   }
-  const before = sealInForce(situation);
+  const before = sealInForce(ctx);
   if (before !== null && before !== desired.seal) {
-    risks.push({ code: 'QRT-RISK-SEAL-GAP', message: `The seal changes: ${sealGap(situation, before)}.` });
+    risks.push({ code: 'QRT-RISK-SEAL-GAP', message: `The seal changes: ${sealGap(ctx, before)}.` });
   }
   const down = voters.filter((id) => !live.has(id));
   if (observed.cluster !== null && down.length > 0) {
     risks.push({
       code: 'QRT-RISK-VOTER-DOWN',
-      message: `${list(down)} was not seen serving: tolerance is ${Math.max(0, tally(situation).tolerance)}.`,
+      message: `${list(down)} was not seen serving: tolerance is ${Math.max(0, tally(ctx).tolerance)}.`,
     });
   }
-  if (situation.voting.length === 1) {
+  if (ctx.voting.length === 1) {
     risks.push({ code: 'QRT-RISK-SINGLE-NODE', message: 'One node cannot survive any failure.' });
   }
   return risks;

@@ -1,7 +1,7 @@
 // The planner's refusals on their own, so that they can be checked before anything is changed.
 import type { PlanProblem } from '../model/index.js';
+import type { PlanContext } from './context.js';
 import type { Decision, Stage } from './decision.js';
-import type { Situation } from './situation.js';
 import { initialize } from './stages/bootstrap.js';
 import { checkConsistency } from './stages/consistency.js';
 import { checkPlaces } from './stages/followers.js';
@@ -11,21 +11,21 @@ import { checkRequest } from './stages/request.js';
 import { checkVersions } from './stages/versions.js';
 
 /** Refuses a seal, version or image that a later stage would refuse, ahead of every stage that changes something. */
-export const checkChange: Stage = (situation) =>
-  situation.members.size === 0 ? null : firstRefusal(situation, [migrateSeal, checkVersions, checkPlugins]);
+export const checkChange: Stage = (ctx) =>
+  ctx.members.size === 0 ? null : firstRefusal(ctx, [migrateSeal, checkVersions, checkPlugins]);
 
 /** Why the convergence would reject this stack; null if it would not. The desired machines need not exist yet. */
-export function stackRefusal(situation: Situation): PlanProblem | null {
-  return problemOf(firstRefusal(situation, [checkPlaces, checkRequest, checkChange]) ?? migrationObstacle(situation));
+export function stackRefusal(ctx: PlanContext): PlanProblem | null {
+  return problemOf(firstRefusal(ctx, [checkPlaces, checkRequest, checkChange]) ?? migrationObstacle(ctx));
 }
 
 /** Why the nodes' data and the keys in custody do not belong together. Needs the agents' own reports. */
-export function custodyRefusal(situation: Situation): PlanProblem | null {
-  return problemOf(firstRefusal(situation, [checkConsistency, initialize]));
+export function custodyRefusal(ctx: PlanContext): PlanProblem | null {
+  return problemOf(firstRefusal(ctx, [checkConsistency, initialize]));
 }
 
-function firstRefusal(situation: Situation, stages: readonly Stage[]): Decision | null {
-  return stages.map((stage) => stage(situation)).find((decision) => decision?.kind === 'refused') ?? null;
+function firstRefusal(ctx: PlanContext, stages: readonly Stage[]): Decision | null {
+  return stages.map((stage) => stage(ctx)).find((decision) => decision?.kind === 'refused') ?? null;
 }
 
 function problemOf(decision: Decision | null): PlanProblem | null {

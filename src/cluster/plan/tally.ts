@@ -8,24 +8,24 @@ import {
   toleranceInHosts,
   votingOf,
 } from '../model/index.js';
+import { nodeOf, type PlanContext } from './context.js';
 import { isInSync } from './gate.js';
 import { joiningProblem } from './joining.js';
-import { nodeOf, type Situation } from './situation.js';
 
 /** Once a cluster has had this many voters, law 1 keeps at least as many live, even if the quorum is smaller. */
 const FLOOR = 3;
 
 /** Voters, quorum and tolerance as they are. Before the membership can be read, the active node is the only voter. */
-export function tally(situation: Situation): Quorum {
-  const { voters, live, observed } = situation;
+export function tally(ctx: PlanContext): Quorum {
+  const { voters, live, observed } = ctx;
   if (observed.cluster !== null && observed.cluster.membership === null) return { voters: 1, quorum: 1, tolerance: 0 };
-  const hosts = voters.filter((id) => live.has(id)).map((id) => nodeOf(situation, id).host);
+  const hosts = voters.filter((id) => live.has(id)).map((id) => nodeOf(ctx, id).host);
   return { voters: voters.length, quorum: quorumOf(voters.length), tolerance: toleranceInHosts(voters.length, hosts) };
 }
 
 /** How many live voters law 1 demands once the Raft configuration has only `voters` voters. */
-function leastLive(situation: Situation, voters: number): number {
-  const { facts, desired } = situation;
+function leastLive(ctx: PlanContext, voters: number): number {
+  const { facts, desired } = ctx;
   const meant = Math.max(
     facts.peakVoters,
     Math.min(
@@ -33,22 +33,22 @@ function leastLive(situation: Situation, voters: number): number {
         desired.nodes.map(({ id }) => id),
         facts,
       ).length,
-      situation.voters.length,
+      ctx.voters.length,
     ),
   );
   return Math.max(meant >= FLOOR ? FLOOR : 1, quorumOf(voters));
 }
 
 /** Whether the cluster stays within laws 1 and 3 when this server loses its vote. */
-export function canLoseVote(situation: Situation, id: string): boolean {
-  const left = situation.voters.filter((voter) => voter !== id);
-  if (left.length === situation.voters.length) return true;
-  const alive = left.filter((voter) => situation.live.has(voter)).length;
-  return alive >= leastLive(situation, left.length);
+export function canLoseVote(ctx: PlanContext, id: string): boolean {
+  const left = ctx.voters.filter((voter) => voter !== id);
+  if (left.length === ctx.voters.length) return true;
+  const alive = left.filter((voter) => ctx.live.has(voter)).length;
+  return alive >= leastLive(ctx, left.length);
 }
 
 /** Whether the live voters are a quorum of those that are left without this one, however few that may be. */
-export function keepsQuorumWithout({ voters, live }: Situation, id: string): boolean {
+export function keepsQuorumWithout({ voters, live }: PlanContext, id: string): boolean {
   const left = voters.filter((voter) => voter !== id);
   return left.filter((voter) => live.has(voter)).length >= quorumOf(left.length);
 }
@@ -58,11 +58,9 @@ export function keepsQuorumWithout({ voters, live }: Situation, id: string): boo
  * in sync, so that neither the quorum nor the last good copy depends on it. Once an operation, or a broken disk would
  * be filled again and again.
  */
-export function mayRejoin(situation: Situation, id: string): boolean {
-  const { voters, live, observed, facts, leader } = situation;
-  const able = voters.filter(
-    (voter) => voter !== id && live.has(voter) && isInSync(nodeOf(situation, voter), observed),
-  );
+export function mayRejoin(ctx: PlanContext, id: string): boolean {
+  const { voters, live, observed, facts, leader } = ctx;
+  const able = voters.filter((voter) => voter !== id && live.has(voter) && isInSync(nodeOf(ctx, voter), observed));
   const untried = (facts.nodes[id] ?? NO_NODE_FACTS).resetAskedAt === null;
   return id !== leader && untried && able.length >= quorumOf(voters.length);
 }

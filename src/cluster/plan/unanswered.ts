@@ -1,8 +1,8 @@
 // A node that did not answer in time is unknown, not down (law 9): the workstation or its network may be the slow part.
 import { deployCommand } from '../../schema/index.js';
 import { hasLeft, type Observed, type ObservedNode, type PlanProblem, quorumOf } from '../model/index.js';
+import { list } from './context.js';
 import { isProvenDead } from './node-state.js';
-import { list } from './situation.js';
 
 /** The nodes whose agent or engine gave no answer, and of which nothing else is known that would explain it. */
 export function unanswered(observed: Observed): readonly string[] {

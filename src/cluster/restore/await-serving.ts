@@ -1,9 +1,9 @@
 import { waitUntil } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import type { ObservedNode } from '../model/index.js';
-import { awaitSituation, whoServes } from '../observe/current-situation.js';
+import { awaitContext, whoServes } from '../observe/plan-context.js';
 import { isInSync } from '../plan/gate.js';
-import type { Situation } from '../plan/index.js';
+import type { PlanContext } from '../plan/index.js';
 import type { StepContext } from '../steps/context.js';
 import { prove } from '../steps/verify-write.js';
 
@@ -43,15 +43,15 @@ async function proveVoter(work: StepContext, voter: string): Promise<void> {
 function awaitVoters(
   work: StepContext,
   voters: readonly string[],
-  isBack: (situation: Situation, node: ObservedNode) => boolean,
+  isBack: (planContext: PlanContext, node: ObservedNode) => boolean,
 ): Promise<string> {
-  return awaitSituation(work, {
+  return awaitContext(work, {
     what: 'serve with all its voters',
     deadlineMs: SERVING_MS,
     last: whoServes,
-    seen: (situation) => {
-      const { leader, observed } = situation;
-      const back = observed.nodes.filter((node) => isBack(situation, node) && isInSync(node, observed));
+    seen: (planContext) => {
+      const { leader, observed } = planContext;
+      const back = observed.nodes.filter((node) => isBack(planContext, node) && isInSync(node, observed));
       return leader !== null && voters.every((voter) => back.some(({ id }) => id === voter)) ? leader : undefined;
     },
   });

@@ -2,7 +2,7 @@ import type { CustodyEvent, ShareSet } from '../../custody/index.js';
 import { duration, type SnapshotManifest, sealInUse, sealKeyOf, sealType } from '../../schema/index.js';
 import { assertFits } from '../../snapshots/index.js';
 import { formerSharesFor } from '../keys/shares.js';
-import type { Situation } from '../plan/index.js';
+import type { PlanContext } from '../plan/index.js';
 import { findStored, verifyStored } from '../snapshots/stored.js';
 import { runtimeConfigurationOf } from '../spec/runtime.js';
 import type { JobContext } from '../steps/context.js';
@@ -22,7 +22,7 @@ export interface ChosenSnapshot {
  */
 export async function chooseSnapshot(
   { access, spec }: JobContext,
-  { observed, leader }: Situation,
+  { observed, leader }: PlanContext,
   id: string,
   clusterId: string,
 ): Promise<ChosenSnapshot> {
@@ -62,7 +62,7 @@ export interface Loss {
 }
 
 /** Everything since the snapshot is lost with its restore: secrets, policies, tokens, leases. */
-export function lossOf({ index, taken }: SnapshotManifest, { observed, now }: Situation): Loss {
+export function lossOf({ index, taken }: SnapshotManifest, { observed, now }: PlanContext): Loss {
   const seconds = Math.max(0, Math.round((now - Date.parse(taken)) / 1000));
   if (observed.cluster === null) {
     return {

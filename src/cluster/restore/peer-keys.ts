@@ -1,7 +1,7 @@
 import { masterKey } from '../../custody/index.js';
 import { masterFingerprints, peerKeyId, peerKeyIds, type SnapshotManifest } from '../../schema/index.js';
 import { peerKeysIn } from '../../snapshots/index.js';
-import { situationNow } from '../observe/current-situation.js';
+import { readPlanContext } from '../observe/plan-context.js';
 import { changePeerSeal, giveSealKey } from '../peer-seal/give.js';
 import { readPeerSeal } from '../peer-seal/record.js';
 import { ensureLocal } from '../snapshots/stored.js';
@@ -54,7 +54,7 @@ export async function giveKeyOfSnapshot(
 /** Restarts the engines that have not read their keys yet: one at a time, the leader last. */
 async function restartForKeys(work: StepContext, live: readonly string[]): Promise<void> {
   if (live.length === 0) return;
-  const { leader } = await situationNow(work);
+  const { leader } = await readPlanContext(work);
   for (const node of live.toSorted((a, b) => Number(a === leader) - Number(b === leader))) {
     const agent = await work.access.platform.agent(node);
     if (!(await agent.status({ engine: false })).configuration.restart_needed) continue;

@@ -1,7 +1,7 @@
 import { EngineError, engineCapabilities, HUNG_MS } from '../../engine/index.js';
 import { deployCommand, QuorateError, type SnapshotManifest } from '../../schema/index.js';
-import { assertLed, situationNow, situationOnceSettled } from '../observe/current-situation.js';
-import { list, type Situation } from '../plan/situation.js';
+import { assertLed, contextOnceSettled, readPlanContext } from '../observe/plan-context.js';
+import { list, type PlanContext } from '../plan/context.js';
 import { desiredOf } from '../spec/desired.js';
 import { addressOf, type StepContext } from '../steps/context.js';
 import { correctSettings } from '../steps/keep-settings.js';
@@ -22,7 +22,7 @@ import { sendAhead, upload } from './upload.js';
  * `QRT-UNSEAL-NEEDED` when people have to unseal nodes, with the snapshot's shares or the current ones.
  */
 export async function restoreSnapshot(work: StepContext, { manifest, former }: ChosenSnapshot): Promise<number> {
-  const before = await situationOnceSettled(work);
+  const before = await contextOnceSettled(work);
   const live = before.voters.filter((voter) => before.live.has(voter));
   const open = openVoters(before);
   const begun = performance.now();
@@ -30,7 +30,7 @@ export async function restoreSnapshot(work: StepContext, { manifest, former }: C
   assertLed(before);
   const isMixed = await giveKeyOfSnapshot(work, manifest, { live });
   // Restarts for the key of a peer seal have moved leadership.
-  const leader = assertLed(manifest.seal.type === 'peers' ? await situationOnceSettled(work) : before);
+  const leader = assertLed(manifest.seal.type === 'peers' ? await contextOnceSettled(work) : before);
   await putBack(work, leader, manifest, { force: isSealedByThem || isMixed });
   if (isSealedByThem) await closeForThem(work, open);
   if (former !== null) await work.access.sealed.apply({ event: 'back-in-force', generation: former.generation });
@@ -47,7 +47,7 @@ export async function restoreSnapshot(work: StepContext, { manifest, former }: C
 }
 
 /** Voters that have data in memory, whether or not the leader finds them healthy: it learns of that only seconds later. */
-function openVoters({ observed, voters }: Situation): string[] {
+function openVoters({ observed, voters }: PlanContext): string[] {
   return observed.nodes.filter(({ id, report }) => voters.includes(id) && report?.sealed === false).map(({ id }) => id);
 }
 
@@ -76,7 +76,7 @@ async function openWithThem(work: StepContext, nodes: readonly string[], { id }:
  * somebody logged in while the storage was being replaced: Vault 1.19 then remembers that there is no role.
  */
 async function renewLogins(work: StepContext): Promise<void> {
-  const leader = assertLed(await situationNow(work));
+  const leader = assertLed(await readPlanContext(work));
   await writeRoles(work, await work.access.logins.as('configure', await addressOf(work, leader)));
 }
 

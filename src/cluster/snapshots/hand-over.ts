@@ -1,7 +1,7 @@
 import { hasCode, type Retention, reasonOf, type SnapshotManifest } from '../../schema/index.js';
 import { DAMAGE_CODES, retained } from '../../snapshots/index.js';
 import type { ClusterAccess } from '../access.js';
-import { list } from '../plan/situation.js';
+import { list } from '../plan/context.js';
 import { holdersAmong, manifestsOn, type SnapshotDisk, Transfers } from './disks.js';
 import { copyStored } from './stored.js';
 

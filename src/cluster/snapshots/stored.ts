@@ -4,7 +4,7 @@ import type { AgentClient } from '../../channel/index.js';
 import { hasCode, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { isOrdinary, type SnapshotFolder } from '../../snapshots/index.js';
 import type { ClusterAccess } from '../access.js';
-import { list } from '../plan/situation.js';
+import { list } from '../plan/context.js';
 import { holdersAmong, manifestsOn, snapshotDisks } from './disks.js';
 
 type Access = Pick<ClusterAccess, 'platform' | 'snapshots'>;

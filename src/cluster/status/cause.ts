@@ -1,7 +1,7 @@
 import { deployCommand, OUTSIDE, type Problem, peerKeysNeeded, type StatusReport } from '../../schema/index.js';
 import { isTakingOver, type Observed, quorumOf } from '../model/index.js';
+import { list } from '../plan/context.js';
 import { hasUsableData } from '../plan/node-state.js';
-import { list } from '../plan/situation.js';
 import { sharesNeeded } from '../plan/stages/unseal.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
 import { desiredOf } from '../spec/desired.js';

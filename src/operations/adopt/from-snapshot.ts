@@ -7,9 +7,9 @@ import {
   joiningProblem,
   membersOf,
   problemError,
+  readPlanContext,
   resumePeerSeal,
   runtimeConfigurationOf,
-  situationNow,
 } from '../../cluster/index.js';
 import { type EntryIn, findMasterKey, type MasterKey, masterKey } from '../../custody/index.js';
 import { waitUntil } from '../../lib/index.js';
@@ -73,7 +73,7 @@ export function adoptJob(path: string, ask: Ask): Preparation<Adopted> {
     const file = await readSnapshotFile(path, context.spec);
     const began = performance.now();
     const conclude = async (work: Work): Promise<Adopted> => {
-      const { observed, leader, voters } = await situationNow(work);
+      const { observed, leader, voters } = await readPlanContext(work);
       const took_ms = Math.round(performance.now() - began);
       return { cluster_id: observed.cluster?.clusterId ?? '', leader, voters, took_ms };
     };
@@ -82,7 +82,7 @@ export function adoptJob(path: string, ask: Ask): Preparation<Adopted> {
       return { steps: [joinRemaining], conclude };
     }
     await assertWaits(context);
-    const [founder = ''] = (await situationNow(context)).wanted;
+    const [founder = ''] = (await readPlanContext(context)).wanted;
     const isThere = (await throwawayOn(context, founder)) === null && (await hasData(context, founder));
     if (isThere) await assertSameFile(context, file);
     const archived = await archivedKeysOf(context.access, file);
@@ -298,7 +298,7 @@ async function opensItself({ access, signal }: Work, node: string): Promise<bool
 }
 
 async function hasData(context: JobContext, node: string): Promise<boolean> {
-  const { observed } = await situationNow(context);
+  const { observed } = await readPlanContext(context);
   return observed.nodes.find(({ id }) => id === node)?.report?.hasData === true;
 }
 

@@ -2,9 +2,9 @@ import {
   converge,
   type JobContext,
   membersOf,
+  readPlanContext,
   SNAPSHOT_MS,
   setUp,
-  situationNow,
   untilIntact,
 } from '../../cluster/index.js';
 import { waitUntil } from '../../lib/index.js';
@@ -36,7 +36,7 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
   return async (context): Promise<Job<HandedOver>> => {
     const began = performance.now();
     const conclude = async (work: Work, stop: HandedOver['stop'] = []): Promise<HandedOver> => {
-      const { observed, leader, voters } = await situationNow(work);
+      const { observed, leader, voters } = await readPlanContext(work);
       const took_ms = Math.round(performance.now() - began);
       return { cluster_id: observed.cluster?.clusterId ?? '', leader, voters, took_ms, stop };
     };

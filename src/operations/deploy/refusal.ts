@@ -13,10 +13,10 @@ import {
   type Observed,
   observe,
   type PlanProblem,
+  planContextOf,
   problemError,
   readSpec,
   runtimeConfigurationOf,
-  situationOf,
   stackRefusal,
 } from '../../cluster/index.js';
 import { masterKey, sealCredentials, storageCredentials } from '../../custody/index.js';
@@ -35,12 +35,12 @@ const OTHER_OPERATION = ['QRT-RECOVERY-UNDERWAY', 'QRT-FAILOVER-UNDERWAY', 'QRT-
 /** @param fromAgents whether the observation has the agents' own reports and the current state of custody */
 export function deployRefusal(desired: Desired, observed: Observed, fromAgents: boolean): Refusal | null {
   const begun = { ...observed, facts: beginOperation(observed.facts) };
-  const situation = situationOf(desired, begun, capabilitiesNow(desired, observed), Date.now());
-  const problem = stackRefusal(situation);
+  const planContext = planContextOf(desired, begun, capabilitiesNow(desired, observed), Date.now());
+  const problem = stackRefusal(planContext);
   if (problem) return { ...problem, cause: OTHER_OPERATION.includes(problem.code) ? 'environment' : 'stack' };
   // The apply may start a stopped machine, and only its agent knows what it has.
   const isComplete = fromAgents && observed.nodes.every(({ machine }) => machine !== 'stopped');
-  const mismatch = isComplete ? custodyRefusal(situation) : null;
+  const mismatch = isComplete ? custodyRefusal(planContext) : null;
   return mismatch && { ...mismatch, cause: 'environment' };
 }
 

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Situation } from '../../cluster/index.js';
-import { assertSecretsSaved, awaitSituation, isInSync, nodeOf, whoServes } from '../../cluster/index.js';
+import type { PlanContext } from '../../cluster/index.js';
+import { assertSecretsSaved, awaitContext, isInSync, nodeOf, whoServes } from '../../cluster/index.js';
 import type { Faults } from '../../platforms/index.js';
 import type { AnyStep } from '../../schema/index.js';
 import type { Job, JobStep } from '../job/job.js';
@@ -69,7 +69,7 @@ const LEADER_MS = 60_000;
 const WHOLE_MS = 180_000;
 
 /** Causes the fault, waits for a leader, ends the fault, and waits until every voter is back. */
-export function drillOf(before: Situation, leader: string, fault: Fault, { writes }: DrillTools): Job<DrillReport> {
+export function drillOf(before: PlanContext, leader: string, fault: Fault, { writes }: DrillTools): Job<DrillReport> {
   let after = leader;
   let leaderMs = 0;
   let wholeMs = 0;
@@ -83,7 +83,7 @@ export function drillOf(before: Situation, leader: string, fault: Fault, { write
       const began = performance.now();
       try {
         await fault.begin();
-        after = await awaitSituation(work, {
+        after = await awaitContext(work, {
           what: 'have a leader that clients can reach',
           deadlineMs: LEADER_MS,
           seen: (now) => (now.leader !== null && fault.mayLead(now.leader) ? now.leader : undefined),
@@ -101,7 +101,7 @@ export function drillOf(before: Situation, leader: string, fault: Fault, { write
     reason: 'with the data it had, in sync, and without intervention',
     run: async (work) => {
       const began = performance.now();
-      await awaitSituation(work, {
+      await awaitContext(work, {
         what: 'be healthy again',
         deadlineMs: WHOLE_MS,
         seen: (now) => (isWhole(now) && before.voters.every((id) => now.voters.includes(id)) ? true : undefined),
@@ -136,7 +136,7 @@ export function drillOf(before: Situation, leader: string, fault: Fault, { write
 }
 
 /** Whether every voter serves and is in sync. */
-export function isWhole(situation: Situation): boolean {
-  const { leader, voters, live, observed } = situation;
-  return leader !== null && voters.every((id) => live.has(id) && isInSync(nodeOf(situation, id), observed));
+export function isWhole(planContext: PlanContext): boolean {
+  const { leader, voters, live, observed } = planContext;
+  return leader !== null && voters.every((id) => live.has(id) && isInSync(nodeOf(planContext, id), observed));
 }

@@ -1,11 +1,11 @@
-import type { Situation } from '../../cluster/index.js';
+import type { PlanContext } from '../../cluster/index.js';
 import {
   assertLed,
   assertOneVersion,
+  contextOnceLed,
   FactsStore,
   membersOf,
   quorumOf,
-  situationOnceLed,
   whoServes,
 } from '../../cluster/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
@@ -18,9 +18,9 @@ const PARTITION_MS = 5_000;
 /** Power loss of the machine that is the leader, or of a whole zone. */
 export function failoverDrill(tools: DrillTools, zone?: string): Preparation<DrillReport> {
   const { faults } = tools;
-  return drill(tools, (situation, leader) => {
-    const struck = zone === undefined ? [leader] : votersIn(situation, zone);
-    assertQuorumOutside(situation, struck);
+  return drill(tools, (planContext, leader) => {
+    const struck = zone === undefined ? [leader] : votersIn(planContext, zone);
+    assertQuorumOutside(planContext, struck);
     return {
       drill: 'failover',
       struck,
@@ -54,10 +54,10 @@ export function rebootDrill(tools: DrillTools): Preparation<DrillReport> {
 /** The network of a zone is cut off, with the machines in it still running. */
 export function partitionDrill(tools: DrillTools, zone?: string): Preparation<DrillReport> {
   const { faults } = tools;
-  return drill(tools, (situation, leader) => {
-    const cut = zone ?? zoneOf(situation, leader);
-    const struck = votersIn(situation, cut);
-    assertQuorumOutside(situation, struck);
+  return drill(tools, (planContext, leader) => {
+    const cut = zone ?? zoneOf(planContext, leader);
+    const struck = votersIn(planContext, cut);
+    assertQuorumOutside(planContext, struck);
     return {
       drill: 'partition',
       struck,
@@ -100,19 +100,22 @@ export function healJob({ faults }: Pick<DrillTools, 'faults'>): Preparation<rea
 }
 
 /** @param faultOf returns the fault for a healthy cluster with this leader */
-function drill(tools: DrillTools, faultOf: (situation: Situation, leader: string) => Fault): Preparation<DrillReport> {
+function drill(
+  tools: DrillTools,
+  faultOf: (planContext: PlanContext, leader: string) => Fault,
+): Preparation<DrillReport> {
   return async (context) => {
-    const situation = await situationOnceLed(context);
-    const leader = assertHealthy(situation);
-    return drillOf(situation, leader, faultOf(situation, leader), tools);
+    const planContext = await contextOnceLed(context);
+    const leader = assertHealthy(planContext);
+    return drillOf(planContext, leader, faultOf(planContext, leader), tools);
   };
 }
 
-function zoneOf({ desired }: Situation, id: string): string {
+function zoneOf({ desired }: PlanContext, id: string): string {
   return desired.nodes.find((node) => node.id === id)?.zone ?? '';
 }
 
-function votersIn({ desired, voters }: Situation, zone: string): readonly string[] {
+function votersIn({ desired, voters }: PlanContext, zone: string): readonly string[] {
   const inside = desired.nodes.filter((node) => node.zone === zone && voters.includes(node.id)).map(({ id }) => id);
   if (inside.length > 0) return inside;
   throw new QuorateError(
@@ -128,14 +131,14 @@ function votersIn({ desired, voters }: Situation, zone: string): readonly string
  * @returns its leader
  * @throws QuorateError `QRT-NOT-WHOLE`; `QRT-UNATTENDED` when nodes that restart would wait for people with shares
  */
-export function assertHealthy(situation: Situation): string {
-  const { desired } = situation;
-  const leader = assertLed(situation);
-  assertOneVersion(situation);
-  if (!isWhole(situation)) {
+export function assertHealthy(planContext: PlanContext): string {
+  const { desired } = planContext;
+  const leader = assertLed(planContext);
+  assertOneVersion(planContext);
+  if (!isWhole(planContext)) {
     throw new QuorateError(
       'QRT-NOT-WHOLE',
-      `drills need a healthy cluster: expected every voter to serve and be in sync, received ${whoServes(situation)}`,
+      `drills need a healthy cluster: expected every voter to serve and be in sync, received ${whoServes(planContext)}`,
       `To undo an earlier drill: quorate drill heal ${desired.environment}. For everything else: ${deployCommand(desired.environment)}.`,
     );
   }
@@ -150,7 +153,7 @@ export function assertHealthy(situation: Situation): string {
 }
 
 /** @throws QuorateError `QRT-NOT-WHOLE` when the voters that are not struck are not a majority. */
-export function assertQuorumOutside({ voters, desired }: Situation, struck: readonly string[]): void {
+export function assertQuorumOutside({ voters, desired }: PlanContext, struck: readonly string[]): void {
   const left = voters.filter((id) => !struck.includes(id)).length;
   const quorum = quorumOf(voters.length);
   if (left >= quorum) return;

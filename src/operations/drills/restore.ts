@@ -8,7 +8,7 @@ import {
   ensureLocalOrNewer,
   type JobContext,
   newestStored,
-  situationNow,
+  readPlanContext,
   snapshot,
 } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
@@ -158,7 +158,7 @@ function stopwatch(): () => number {
 
 /** A client of the node that is the leader now, logged in with this role. @throws QuorateError `QRT-NO-LEADER` */
 async function engineOfLeader(context: JobContext, role: 'configure'): Promise<EngineClient> {
-  const leader = assertLed(await situationNow(context));
+  const leader = assertLed(await readPlanContext(context));
   return await context.access.logins.as(role, await addressOf(context, leader));
 }
 

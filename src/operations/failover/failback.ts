@@ -1,13 +1,13 @@
 import {
   assertLed,
   assertOneVersion,
+  contextOnceLed,
   converge,
   isTakingOver,
   list,
+  type PlanContext,
+  readPlanContext,
   remember,
-  type Situation,
-  situationNow,
-  situationOnceLed,
 } from '../../cluster/index.js';
 import { deployCommand, isInSecondPlace, QuorateError } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
@@ -26,14 +26,14 @@ export interface MovedBack {
  * does not answer, `QRT-NODE-COUNT` when the stack has fewer nodes there than vote now
  */
 export const backJob: Preparation<MovedBack> = async (context, interrupted): Promise<Job<MovedBack>> => {
-  const situation = await situationOnceLed(context);
-  const { facts, following, voters } = situation;
+  const planContext = await contextOnceLed(context);
+  const { facts, following, voters } = planContext;
   const isBegun = !facts.secondLeads && (interrupted.length > 0 || following.some((id) => voters.includes(id)));
-  if (!isBegun) assertMayMove(situation);
+  if (!isBegun) assertMayMove(planContext);
   return {
     steps: isBegun ? [MOVE] : [FOLLOW, TURN, MOVE],
     conclude: async (work) => {
-      const after = await situationNow(work);
+      const after = await readPlanContext(work);
       return { leader: assertLed(after), voters: after.voters, followers: after.following };
     },
   };
@@ -49,8 +49,8 @@ const TURN: JobStep = {
   step: { type: 'note-first-place' },
   reason: 'from here on a deploy finishes the move, too',
   run: async (work) => {
-    const situation = await situationNow(work);
-    assertAnswer(situation, (id) => situation.live.has(id));
+    const planContext = await readPlanContext(work);
+    assertAnswer(planContext, (id) => planContext.live.has(id));
     await remember(work, (facts) => ({ ...facts, secondLeads: false }));
   },
 };
@@ -61,8 +61,8 @@ const MOVE: JobStep = {
   run: async (work) => void (await converge(work)),
 };
 
-function assertMayMove(situation: Situation): void {
-  const { facts, desired, observed, returned, voters } = situation;
+function assertMayMove(planContext: PlanContext): void {
+  const { facts, desired, observed, returned, voters } = planContext;
   const { environment } = desired;
   if (!facts.secondLeads || isTakingOver(facts)) {
     throw new QuorateError(
@@ -73,9 +73,9 @@ function assertMayMove(situation: Situation): void {
         : 'There is nothing to fail back. Nothing was changed.',
     );
   }
-  assertLed(situation);
-  assertOneVersion(situation);
-  const first = firstPlace(situation);
+  assertLed(planContext);
+  assertOneVersion(planContext);
+  const first = firstPlace(planContext);
   if (first.length < Math.min(voters.length, 3)) {
     throw new QuorateError(
       'QRT-NODE-COUNT',
@@ -84,21 +84,21 @@ function assertMayMove(situation: Situation): void {
     );
   }
   assertAnswer(
-    situation,
+    planContext,
     (id) => returned.includes(id) || observed.nodes.some((node) => node.id === id && node.report),
   );
 }
 
-function firstPlace({ desired }: Situation): readonly string[] {
+function firstPlace({ desired }: PlanContext): readonly string[] {
   return desired.nodes.map(({ id }) => id).filter((id) => !isInSecondPlace(id));
 }
 
-function assertAnswer(situation: Situation, isThere: (id: string) => boolean): void {
-  const away = firstPlace(situation).filter((id) => !isThere(id));
+function assertAnswer(planContext: PlanContext, isThere: (id: string) => boolean): void {
+  const away = firstPlace(planContext).filter((id) => !isThere(id));
   if (away.length === 0) return;
   throw new QuorateError(
     'QRT-NODE-UNREACHABLE',
     `the primary site is not back: no answer from ${list(away)}`,
-    `Run ${deployCommand(situation.desired.environment)}, which starts or replaces machines, then this command again. The secondary site stays active.`,
+    `Run ${deployCommand(planContext.desired.environment)}, which starts or replaces machines, then this command again. The secondary site stays active.`,
   );
 }

@@ -3,8 +3,8 @@ import {
   isProvenDead,
   list,
   type ObservedNode,
+  type PlanContext,
   quorumOf,
-  type Situation,
   type TakeoverFact,
 } from '../../cluster/index.js';
 import { type AgentStatus, deployCommand, QuorateError } from '../../schema/index.js';
@@ -27,19 +27,19 @@ export const HEARD_MS = 4_000;
  * `QRT-QUORUM-THERE`, `QRT-NODE-UNREACHABLE` while a voter is neither off nor declared lost, `QRT-NO-SURVIVOR`
  */
 export function lostSite(
-  situation: Situation,
+  planContext: PlanContext,
   statuses: ReadonlyMap<string, AgentStatus>,
   declaredLost: readonly string[],
 ): LostSite {
-  const { observed, facts, desired } = situation;
+  const { observed, facts, desired } = planContext;
   const { environment } = desired;
   const followers = observed.nodes.filter(({ id }) => isFollower(id, facts));
   if (!desired.nodes.some(({ id }) => isFollower(id, facts))) throw noFollowers(environment);
-  assertSilent(situation, statuses);
+  assertSilent(planContext, statuses);
   const voters = observed.nodes.filter((node) => !followers.includes(node));
-  assertDown(situation, voters, declaredLost);
+  assertDown(planContext, voters, declaredLost);
   const indexOf = ({ report }: ObservedNode) => report?.appliedIndex ?? 0;
-  const isWanted = ({ id }: ObservedNode) => Number(situation.wanted.includes(id));
+  const isWanted = ({ id }: ObservedNode) => Number(planContext.wanted.includes(id));
   const [newest] = followers
     .filter((node) => node.report?.follows === true && node.report.sealed === false && indexOf(node) > 0)
     .sort((a, b) => indexOf(b) - indexOf(a) || isWanted(b) - isWanted(a));
@@ -78,7 +78,7 @@ export function hearingALeader(statuses: ReadonlyMap<string, AgentStatus>): read
   return [...statuses].filter(([, status]) => hears(status)).map(([id]) => id);
 }
 
-function assertSilent({ leader, desired }: Situation, statuses: ReadonlyMap<string, AgentStatus>): void {
+function assertSilent({ leader, desired }: PlanContext, statuses: ReadonlyMap<string, AgentStatus>): void {
   const hearing = hearingALeader(statuses);
   if (leader === null && hearing.length === 0) return;
   throw new QuorateError(
@@ -90,8 +90,8 @@ function assertSilent({ leader, desired }: Situation, statuses: ReadonlyMap<stri
   );
 }
 
-function assertDown(situation: Situation, voters: readonly ObservedNode[], declaredLost: readonly string[]): void {
-  const { observed, facts, desired } = situation;
+function assertDown(planContext: PlanContext, voters: readonly ObservedNode[], declaredLost: readonly string[]): void {
+  const { observed, facts, desired } = planContext;
   const { environment } = desired;
   const known = [...observed.nodes, ...facts.lastServers].map(({ id }) => id);
   const strangers = declaredLost.filter((id) => !known.includes(id) && !facts.stale.includes(id));

@@ -1,4 +1,4 @@
-import { type ClusterSpec, type JobContext, list, type Situation, situationNow } from '../../cluster/index.js';
+import { type ClusterSpec, type JobContext, list, type PlanContext, readPlanContext } from '../../cluster/index.js';
 import { type EntryIn, SealedStore } from '../../custody/index.js';
 import { type Environment, withCluster } from '../../environment/index.js';
 import { QuorateError } from '../../schema/index.js';
@@ -12,7 +12,7 @@ export interface Origin {
   readonly leader: string | null;
   /** Machines whose engine may run and whose agent answers. */
   readonly reached: readonly string[];
-  readonly situation: Situation;
+  readonly planContext: PlanContext;
 }
 
 /** What the operator says about the environment that the cluster moves away from. */
@@ -38,8 +38,8 @@ export async function originOf(
   const { name } = environment;
   const keys = await new SealedStore(environment.store, spec.name).read();
   if (keys?.state !== 'confirmed') throw noKeys(name);
-  const situation = await withCluster(environment, spec, (access) => situationNow({ access, spec, signal }));
-  const { observed, leader } = situation;
+  const planContext = await withCluster(environment, spec, (access) => readPlanContext({ access, spec, signal }));
+  const { observed, leader } = planContext;
   const silent = observed.nodes.filter(
     ({ id, machine, report }) => report === null && machine !== 'gone' && machine !== 'stopped' && !lost.includes(id),
   );
@@ -59,7 +59,7 @@ export async function originOf(
     );
   }
   const reached = observed.nodes.filter(({ report }) => report !== null).map(({ id }) => id);
-  return { environment, spec, keys, leader, reached, situation };
+  return { environment, spec, keys, leader, reached, planContext };
 }
 
 function noKeys(name: string): QuorateError {

@@ -1,4 +1,4 @@
-import type { Situation } from '../../cluster/index.js';
+import type { PlanContext } from '../../cluster/index.js';
 import {
   addressOf,
   aloneAfterTakeover,
@@ -11,9 +11,9 @@ import {
   listAs,
   type OperationFacts,
   observeNodes,
+  readPlanContext,
   remember,
   type StepContext,
-  situationNow,
   type TakeoverFact,
   verifyEveryVoter,
 } from '../../cluster/index.js';
@@ -53,20 +53,20 @@ export interface TakenOver {
 
 /** A failover that is about to begin, or one that an earlier run has begun. */
 type Course =
-  | { readonly begun: TakeoverFact; readonly situation: Situation }
+  | { readonly begun: TakeoverFact; readonly planContext: PlanContext }
   | { readonly begun: null; readonly place: LostSite };
 
 async function courseOf(context: JobContext, lost: readonly string[], interrupted: readonly StepRecord[]) {
-  const situation = await situationNow(context);
-  const { facts } = situation;
+  const planContext = await readPlanContext(context);
+  const { facts } = planContext;
   const isEnding = interrupted.some((step) => isStep(step, { type: 'lead-alone', node: facts.takeover?.node ?? '' }));
   if (facts.takeover && (isTakingOver(facts) || (isEnding && facts.takeover.state === 'done')))
-    return { begun: facts.takeover, situation } satisfies Course;
-  return { begun: null, place: lostSite(situation, await statusesOf(context, situation), lost) } satisfies Course;
+    return { begun: facts.takeover, planContext } satisfies Course;
+  return { begun: null, place: lostSite(planContext, await statusesOf(context, planContext), lost) } satisfies Course;
 }
 
 /** The followers' word on a leader counts only a few seconds after it fell silent. */
-async function statusesOf({ access, spec, signal }: JobContext, { leader, facts }: Situation) {
+async function statusesOf({ access, spec, signal }: JobContext, { leader, facts }: PlanContext) {
   let statuses = new Map<string, AgentStatus>();
   const isQuiet = async () => {
     const nodes = await observeNodes(access.platform, spec, facts);
@@ -99,8 +99,8 @@ export async function followersLoss(
 export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> {
   return async (context, interrupted): Promise<Job<TakenOver>> => {
     const course = await courseOf(context, lost, interrupted);
-    if (course.begun && course.begun.state !== 'done' && isSurvivorLost(course.situation, course.begun, lost)) {
-      const steps = [abandon(course.situation.facts, course.begun)];
+    if (course.begun && course.begun.state !== 'done' && isSurvivorLost(course.planContext, course.begun, lost)) {
+      const steps = [abandon(course.planContext.facts, course.begun)];
       return { steps, conclude: (work) => runJob(work, toFollowersJob(lost)) };
     }
     const takeover = course.begun ?? course.place;
@@ -124,7 +124,7 @@ export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> 
         joinRemaining,
       ],
       conclude: async (work) => {
-        const { leader, voters, facts, observed } = await situationNow(work);
+        const { leader, voters, facts, observed } = await readPlanContext(work);
         return {
           node,
           cluster_id: observed.cluster?.clusterId ?? null,
@@ -222,7 +222,7 @@ async function change({ access, lock }: StepContext, to: (facts: OperationFacts)
 }
 
 /** Whether the follower that an unfinished failover had chosen is lost as well. One that is only off can go on later. */
-function isSurvivorLost({ observed }: Situation, { node }: TakeoverFact, declaredLost: readonly string[]) {
+function isSurvivorLost({ observed }: PlanContext, { node }: TakeoverFact, declaredLost: readonly string[]) {
   const found = observed.nodes.find(({ id }) => id === node);
   return found === undefined || found.machine === 'gone' || (found.report === null && declaredLost.includes(node));
 }

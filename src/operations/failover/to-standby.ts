@@ -7,11 +7,11 @@ import {
   formerShares,
   type JobContext,
   localSnapshot,
+  type PlanContext,
+  readPlanContext,
   recordedWith,
   runtimeConfigurationOf,
-  type Situation,
   type StoredSnapshot,
-  situationNow,
   storedSnapshots,
 } from '../../cluster/index.js';
 import { adoptKeyPair, readKeyPair, reencrypted, SealedStore } from '../../custody/index.js';
@@ -73,7 +73,7 @@ export function failoverJob(
       const present = sealKeyOf(runtimeConfigurationOf(fromSpec).seal, known.cluster_id);
       assertOpens(origin.leader === null ? known : { ...known, seal: present }, spec, origin);
     }
-    const before = await situationNow(context);
+    const before = await readPlanContext(context);
     const [founder = ''] = before.wanted;
     const isThere = isAdopted && (await hasArrived(context, before, founder));
     const loss: Loss = { snapshot: known, until: Date.now() };
@@ -93,7 +93,7 @@ export function failoverJob(
         reason: `the cluster knows only the operators of ${from.name}; a quorum of shares adds those of ${to.name}`,
         run: async (work) => {
           await noteMoved(origin, to, work);
-          if ((await situationNow(work)).observed.cluster?.membership != null) return;
+          if ((await readPlanContext(work)).observed.cluster?.membership != null) return;
           await takeOver(work, founder, await availableShares(work.access, share), 'failover');
         },
       },
@@ -102,7 +102,7 @@ export function failoverJob(
     return {
       steps,
       conclude: async (work) => {
-        const { leader, voters } = await situationNow(work);
+        const { leader, voters } = await readPlanContext(work);
         return {
           from: from.name,
           to: to.name,
@@ -155,13 +155,13 @@ function moveSteps(origin: Origin, to: Environment, founder: string, loss: Loss)
 }
 
 /** Whether the founder already holds the restored cluster, and not a throwaway one that a restore is to replace. */
-async function hasArrived(context: JobContext, { observed }: Situation, founder: string): Promise<boolean> {
+async function hasArrived(context: JobContext, { observed }: PlanContext, founder: string): Promise<boolean> {
   const { report } = observed.nodes.find(({ id }) => id === founder) ?? { report: null };
   return report?.hasData === true && (await throwawayOn(context, founder)) === null;
 }
 
 async function restoreInto(work: Work, { keys }: Origin, manifest: SnapshotManifest | null): Promise<void> {
-  const gone = await lostCluster(work, await situationNow(work), []);
+  const gone = await lostCluster(work, await readPlanContext(work), []);
   if (gone === null || manifest === null) throw new Error('waiting machines are empty and have keys by now');
   for (const [node, operation] of gone.leftovers) await discardThrowaway(work, node, operation);
   await restoreAlone(work, gone.founder, manifest, recordedWith({ manifest, former: formerShares(keys, manifest) }));

@@ -1,5 +1,5 @@
 import type { Convergence, JobContext } from '../../cluster/index.js';
-import { addressOf, assertLed, ceremonyEngine, situationOnceLed } from '../../cluster/index.js';
+import { addressOf, assertLed, ceremonyEngine, contextOnceLed } from '../../cluster/index.js';
 import type { EngineClient } from '../../engine/index.js';
 import type { Job } from '../job/job.js';
 
@@ -43,9 +43,9 @@ export interface Leader {
 }
 
 export async function leaderWithoutToken(context: JobContext): Promise<Leader> {
-  const situation = await situationOnceLed(context);
+  const planContext = await contextOnceLed(context);
   // It is enough to know who is the leader. The operator's login may not work any more, which is when people need their shares.
-  const leader = situation.leader ?? assertLed(situation);
+  const leader = planContext.leader ?? assertLed(planContext);
   const { engine: ceremonies, caution } = await ceremonyEngine(context, leader);
   const engine = await context.access.logins.connect('operator', await addressOf(context, leader));
   return { leader, engine, ceremonies, caution };

@@ -4,6 +4,7 @@ import {
   assertOneVersion,
   availableShares,
   confirmedKeys,
+  contextOnceSettled,
   converge,
   givingShares,
   type JobContext,
@@ -12,7 +13,6 @@ import {
   readPeerSeal,
   replaceMasterKey,
   shareHolders,
-  situationOnceSettled,
   snapshot,
 } from '../../cluster/index.js';
 import { masterKey } from '../../custody/index.js';
@@ -136,12 +136,12 @@ function withNewShares({ access }: JobContext, engine: EngineClient): Ceremony {
 
 /** An unsealed standby that is cut off would miss the new encryption key. A sealed one reads it when it unseals. */
 async function assertReady(context: JobContext, seal: string): Promise<void> {
-  const situation = await situationOnceSettled(context);
-  assertLed(situation);
-  assertOneVersion(situation);
+  const planContext = await contextOnceSettled(context);
+  assertLed(planContext);
+  assertOneVersion(planContext);
   if (seal !== context.spec.seal.type) throw refused(context, 'a seal migration is in progress');
-  const absent = situation.voters.filter(
-    (id) => !situation.live.has(id) && nodeOf(situation, id).report?.sealed !== true,
+  const absent = planContext.voters.filter(
+    (id) => !planContext.live.has(id) && nodeOf(planContext, id).report?.sealed !== true,
   );
   if (absent.length > 0) throw refused(context, `${list(absent)} would miss the new keys`);
 }

@@ -1,4 +1,4 @@
-import { activeEngine, assertLed, situationOnceLed } from '../../cluster/index.js';
+import { activeEngine, assertLed, contextOnceLed } from '../../cluster/index.js';
 import { engineCapabilities } from '../../engine/index.js';
 import type { Job, Preparation } from '../job/job.js';
 
@@ -10,7 +10,7 @@ export interface RotatedKey {
 
 /** Has the engine encrypt new writes with a new key; older data stays readable. */
 export const rotateKeyJob: Preparation<RotatedKey> = async (context): Promise<Job<RotatedKey>> => {
-  const leader = assertLed(await situationOnceLed(context));
+  const leader = assertLed(await contextOnceLed(context));
   const { engine, standby_reads } = context.spec;
   const isReadByStandbys = standby_reads === true && engineCapabilities(engine).standbysAnswerThemselves;
   const gap = isReadByStandbys ? '; standbys cannot read new writes for up to 10 s' : '';

@@ -1,15 +1,15 @@
-import type { Situation } from '../../cluster/index.js';
+import type { PlanContext } from '../../cluster/index.js';
 import {
   assertLed,
   assertOneVersion,
   canLoseVote,
+  contextOnceLed,
+  contextOnceSettled,
   converge,
   isBack,
   NO_NODE_FACTS,
+  readPlanContext,
   remember,
-  situationNow,
-  situationOnceLed,
-  situationOnceSettled,
 } from '../../cluster/index.js';
 import { deployCommand, isStep, QuorateError } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
@@ -27,20 +27,20 @@ export interface RejoinedMember {
  */
 export function rejoinJob(node: string): Preparation<RejoinedMember> {
   return async (context, interrupted): Promise<Job<RejoinedMember>> => {
-    const situation = await situationOnceSettled(context, node);
-    assertLed(situation);
-    assertOneVersion(situation);
-    const { voters, live } = situation;
+    const planContext = await contextOnceSettled(context, node);
+    assertLed(planContext);
+    assertOneVersion(planContext);
+    const { voters, live } = planContext;
     const isIn = voters.includes(node) && live.has(node);
     const out = removal(node, 'it comes back with another log, as another member');
     const wasBegun = ({ step }: JobStep) => interrupted.some((record) => isStep(record, step));
     // A removal begins by taking the node's traffic away, so it may be without traffic and still have its old data.
-    const hasComeAfresh = wasBegun(joining(node)) || (!isBack(situation, node) && !wasBegun(out));
+    const hasComeAfresh = wasBegun(joining(node)) || (!isBack(planContext, node) && !wasBegun(out));
     // An earlier run was interrupted after the node got its vote: at most its traffic is missing.
     if (isIn && hasComeAfresh) return { steps: [joining(node)], conclude: async (work) => await rejoined(work, node) };
-    const report = assertMayRejoin(situation, node);
+    const report = assertMayRejoin(planContext, node);
     const steps: JobStep[] = [];
-    if (situation.members.has(node)) steps.push(out);
+    if (planContext.members.has(node)) steps.push(out);
     if (report.hasData) steps.push(wipe(node));
     return { steps: [...steps, joining(node)], conclude: async (work) => await rejoined(work, node) };
   };
@@ -49,11 +49,11 @@ export function rejoinJob(node: string): Preparation<RejoinedMember> {
 /** Lets an empty node join; one with data is refused, because nobody can tell whose data that is. */
 export function joinJob(node: string): Preparation<RejoinedMember> {
   return async (context): Promise<Job<RejoinedMember>> => {
-    const situation = await situationOnceLed(context);
-    assertLed(situation);
-    assertOneVersion(situation);
-    if (!situation.members.has(node) && assertMayRejoin(situation, node).hasData) throw oldData(situation, node);
-    const steps = isBack(situation, node) ? [] : [joining(node)];
+    const planContext = await contextOnceLed(context);
+    assertLed(planContext);
+    assertOneVersion(planContext);
+    if (!planContext.members.has(node) && assertMayRejoin(planContext, node).hasData) throw oldData(planContext, node);
+    const steps = isBack(planContext, node) ? [] : [joining(node)];
     return { steps, conclude: async (work) => await rejoined(work, node) };
   };
 }
@@ -82,12 +82,12 @@ function joining(node: string): JobStep {
 }
 
 async function rejoined(context: Parameters<Preparation<RejoinedMember>>[0], node: string): Promise<RejoinedMember> {
-  const { voters } = await situationNow(context);
+  const { voters } = await readPlanContext(context);
   return { node, voters };
 }
 
-function assertMayRejoin(situation: Situation, node: string) {
-  const { desired, observed, voters, live } = situation;
+function assertMayRejoin(planContext: PlanContext, node: string) {
+  const { desired, observed, voters, live } = planContext;
   const { environment } = desired;
   if (!desired.nodes.some(({ id }) => id === node)) {
     throw new QuorateError(
@@ -104,7 +104,7 @@ function assertMayRejoin(situation: Situation, node: string) {
       `If its machine is gone, deploy: ${deployCommand(environment)} creates another.`,
     );
   }
-  if (voters.includes(node) && live.has(node) && !canLoseVote(situation, node)) {
+  if (voters.includes(node) && live.has(node) && !canLoseVote(planContext, node)) {
     throw new QuorateError(
       'QRT-QUORUM-AT-RISK',
       `${node} is one of ${voters.length} voters and serves: while it is away fewer than three would be live`,
@@ -114,7 +114,7 @@ function assertMayRejoin(situation: Situation, node: string) {
   return report;
 }
 
-function oldData({ desired }: Situation, node: string): QuorateError {
+function oldData({ desired }: PlanContext, node: string): QuorateError {
   return new QuorateError(
     'QRT-OLD-DATA',
     `${node} is not a member, and cannot join with the Raft data of its earlier membership`,

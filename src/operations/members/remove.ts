@@ -2,17 +2,17 @@ import type { JobContext } from '../../cluster/index.js';
 import {
   assertLed,
   assertOneVersion,
-  awaitSituation,
+  awaitContext,
+  contextOnceSettled,
   FactsStore,
   isProvenDead,
   isRemovalConfirmed,
   noteBeforeStep,
+  type PlanContext,
   type Quorum,
   quorumOf,
   remember,
   remove,
-  type Situation,
-  situationOnceSettled,
   toleranceOf,
   whoServes,
 } from '../../cluster/index.js';
@@ -36,16 +36,16 @@ export interface RemovedMember {
  */
 export function removeJob(node: string, lost: boolean): Preparation<RemovedMember> {
   return async (context, interrupted): Promise<Job<RemovedMember>> => {
-    const seen = await situationOnceSettled(context, node);
+    const seen = await contextOnceSettled(context, node);
     const facts = lost ? { ...seen.facts, declaredLost: [...seen.facts.declaredLost, node] } : seen.facts;
-    const situation = { ...seen, facts, observed: { ...seen.observed, facts } };
-    const leader = assertLed(situation);
-    assertOneVersion(situation);
+    const planContext = { ...seen, facts, observed: { ...seen.observed, facts } };
+    const leader = assertLed(planContext);
+    assertOneVersion(planContext);
     const out = lost
       ? removal(node, 'the operator confirmed that it will not come back')
       : removal(node, 'a dead member still counts towards the quorum');
-    const isOut = !situation.members.has(node) && interrupted.some((step) => isStep(step, out.step));
-    const after = isOut ? afterRemoval(situation, node) : assertMayBeRemoved(situation, node, leader);
+    const isOut = !planContext.members.has(node) && interrupted.some((step) => isStep(step, out.step));
+    const after = isOut ? afterRemoval(planContext, node) : assertMayBeRemoved(planContext, node, leader);
     return {
       steps: lost ? [declareLost(node), out] : [out],
       conclude: async () => ({ removed: node, ...after, tolerance: Math.max(0, after.tolerance) }),
@@ -80,7 +80,7 @@ function declareLost(node: string): JobStep {
 
 async function confirmRemoval(work: JobContext, node: string): Promise<void> {
   const memory = new FactsStore(work.access.store);
-  await awaitSituation(work, {
+  await awaitContext(work, {
     what: `not list ${node} in two consecutive reads`,
     deadlineMs: CONFIRMATION_MS,
     last: whoServes,
@@ -99,10 +99,10 @@ type AfterRemoval = Omit<Quorum, 'voters'> & { readonly voters: readonly string[
  *
  * @throws QuorateError `QRT-NOT-A-MEMBER`, `QRT-QUORUM-AT-RISK`, `QRT-TOLERANCE-AT-RISK` or `QRT-NODE-UNREACHABLE`
  */
-export function assertMayBeRemoved(situation: Situation, node: string, leader: string): AfterRemoval {
-  const { members, voters, live, observed, desired } = situation;
-  if (!members.has(node)) throw notAMember(situation, node);
-  const after = afterRemoval(situation, node);
+export function assertMayBeRemoved(planContext: PlanContext, node: string, leader: string): AfterRemoval {
+  const { members, voters, live, observed, desired } = planContext;
+  if (!members.has(node)) throw notAMember(planContext, node);
+  const after = afterRemoval(planContext, node);
   if (!voters.includes(node)) return after;
   const alive = voters.filter((id) => live.has(id)).length;
   const before = { quorum: quorumOf(voters.length), tolerance: toleranceOf(voters.length, alive) };
@@ -135,7 +135,7 @@ export function assertMayBeRemoved(situation: Situation, node: string, leader: s
 }
 
 /** The voters without this node, with their quorum and tolerance. */
-function afterRemoval({ voters, live }: Situation, node: string): AfterRemoval {
+function afterRemoval({ voters, live }: PlanContext, node: string): AfterRemoval {
   const left = voters.filter((id) => id !== node);
   const alive = left.filter((id) => live.has(id)).length;
   return { voters: left, quorum: quorumOf(left.length), tolerance: toleranceOf(left.length, alive) };
@@ -145,7 +145,7 @@ function failures(tolerance: number): string {
   return tolerance === 1 ? '1 node may fail' : `${Math.max(0, tolerance)} nodes may fail`;
 }
 
-function notAMember({ members, desired }: Situation, node: string): QuorateError {
+function notAMember({ members, desired }: PlanContext, node: string): QuorateError {
   return new QuorateError(
     'QRT-NOT-A-MEMBER',
     `${node} is not in the Raft configuration; members are ${[...members].join(', ')}`,

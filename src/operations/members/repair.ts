@@ -1,5 +1,5 @@
 import type { JobContext } from '../../cluster/index.js';
-import { capabilitiesNow, converge, isInForce, isMutating, plan, situationOnceLed } from '../../cluster/index.js';
+import { capabilitiesNow, contextOnceLed, converge, isInForce, isMutating, plan } from '../../cluster/index.js';
 import { deployCommand, describeStep, QuorateError, type Step, type StepType } from '../../schema/index.js';
 import type { Job, Preparation } from '../job/job.js';
 
@@ -45,7 +45,7 @@ export const repairJob: Preparation<Repaired> = async (context): Promise<Job<Rep
 
 /** Why a repair is needed; null when it is not. */
 async function neededRepair(context: JobContext): Promise<string | null> {
-  const { desired, observed, now } = await situationOnceLed(context);
+  const { desired, observed, now } = await contextOnceLed(context);
   const next = plan(desired, observed, capabilitiesNow(context.spec, observed), now);
   if (next.kind === 'nothing') return null;
   if (next.kind !== 'steps') throw new QuorateError(next.problem.code, next.problem.message, next.problem.cure);

@@ -1,14 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Situation } from '../../cluster/index.js';
+import type { PlanContext } from '../../cluster/index.js';
 import {
   assertLed,
   assertOneVersion,
   assertSecretsSaved,
-  awaitSituation,
+  awaitContext,
+  contextOnceLed,
   isInSync,
   remember,
   STEP_DOWN_SLEEP,
-  situationOnceLed,
   stepDown,
   whoServes,
 } from '../../cluster/index.js';
@@ -27,14 +27,14 @@ export interface LeadershipMove {
 
 /** The active node gives up leadership. Which voter follows it cannot be chosen. */
 export const stepDownJob: Preparation<LeadershipMove> = async (context): Promise<Job<LeadershipMove>> => {
-  const situation = await situationOnceLed(context);
-  const from = assertLed(situation);
-  assertOneVersion(situation);
-  assertSuccessor(situation, from);
+  const planContext = await contextOnceLed(context);
+  const from = assertLed(planContext);
+  assertOneVersion(planContext);
+  assertSuccessor(planContext, from);
   let move: LeadershipMove | undefined;
   const reason = 'the operator asked for it; the voter with the newest log takes over, and cannot be chosen';
   return {
-    steps: leadershipMove(situation, from, reason, (made) => {
+    steps: leadershipMove(planContext, from, reason, (made) => {
       move = made;
     }),
     conclude: async () => {
@@ -46,13 +46,13 @@ export const stepDownJob: Preparation<LeadershipMove> = async (context): Promise
 
 /** The steps with which the leader gives up leadership. @param moved is told who is the leader after them */
 export function leadershipMove(
-  situation: Situation,
+  planContext: PlanContext,
   from: string,
   reason: string,
   moved?: (move: LeadershipMove) => void,
 ): JobStep[] {
   return [
-    ...spacing(situation),
+    ...spacing(planContext),
     {
       step: { type: 'step-down', node: from },
       reason,
@@ -61,7 +61,7 @@ export function leadershipMove(
         await remember(work, (facts) => ({ ...facts, lastLeadershipMoveAt: Date.now() }));
         const asked = performance.now();
         await stepDown(work, from);
-        const to = await awaitSituation(work, {
+        const to = await awaitContext(work, {
           what: `have a leader other than ${from}`,
           deadlineMs: SUCCESSION_MS,
           seen: ({ leader }) => (leader !== null && leader !== from ? leader : undefined),
@@ -74,7 +74,7 @@ export function leadershipMove(
 }
 
 /** A node that stepped down sleeps for ten seconds: a second move meanwhile leaves the cluster without a leader. */
-function spacing({ facts, now }: Situation): JobStep[] {
+function spacing({ facts, now }: PlanContext): JobStep[] {
   const left = (facts.lastLeadershipMoveAt ?? 0) + STEP_DOWN_SLEEP - now;
   if (left <= 0) return [];
   return [
@@ -86,13 +86,13 @@ function spacing({ facts, now }: Situation): JobStep[] {
   ];
 }
 
-function assertSuccessor(situation: Situation, leader: string): void {
-  const { observed, voters, live, desired } = situation;
+function assertSuccessor(planContext: PlanContext, leader: string): void {
+  const { observed, voters, live, desired } = planContext;
   const able = observed.nodes.filter(
     (node) => node.id !== leader && voters.includes(node.id) && live.has(node.id) && isInSync(node, observed),
   );
   // The voter that steps down takes part in the election, but cannot win it for ten seconds.
-  if (able.length > 0 && situation.voters.filter((id) => live.has(id)).length > voters.length / 2) return;
+  if (able.length > 0 && planContext.voters.filter((id) => live.has(id)).length > voters.length / 2) return;
   throw new QuorateError(
     'QRT-NO-SUCCESSOR',
     `${leader} is the leader of ${voters.length} voters, and no other live voter is in sync: the cluster would be without a leader`,

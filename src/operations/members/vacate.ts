@@ -1,4 +1,4 @@
-import { assertLed, isInSync, type Situation, situationOnceSettled } from '../../cluster/index.js';
+import { assertLed, contextOnceSettled, isInSync, type PlanContext } from '../../cluster/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
 import type { Job, Preparation } from '../job/job.js';
 import { removal } from './remove.js';
@@ -10,18 +10,18 @@ import { leadershipMove } from './step-down.js';
  */
 export function vacateJob(node: string, address: string): Preparation<void> {
   return async (context): Promise<Job<void>> => {
-    const situation = await situationOnceSettled(context, node);
-    const leader = assertLed(situation);
+    const planContext = await contextOnceSettled(context, node);
+    const leader = assertLed(planContext);
     const conclude = async () => undefined;
-    if (!situation.members.has(node)) return { steps: [], conclude };
-    assertMayVacate(situation, node);
-    const move = leader === node ? leadershipMove(situation, node, `${node} is the leader, and has to leave`) : [];
+    if (!planContext.members.has(node)) return { steps: [], conclude };
+    assertMayVacate(planContext, node);
+    const move = leader === node ? leadershipMove(planContext, node, `${node} is the leader, and has to leave`) : [];
     return { steps: [...move, removal(node, `its replacement needs its address ${address}`)], conclude };
   };
 }
 
 /** @throws QuorateError `QRT-QUORUM-AT-RISK` when a voter that serves would leave while another one does not serve */
-export function assertMayVacate({ voters, live, observed, desired }: Situation, node: string): void {
+export function assertMayVacate({ voters, live, observed, desired }: PlanContext, node: string): void {
   if (!voters.includes(node) || !live.has(node)) return;
   const able = observed.nodes.filter((one) => live.has(one.id) && isInSync(one, observed)).map(({ id }) => id);
   const lacking = voters.filter((id) => id !== node && !able.includes(id));

@@ -1,4 +1,4 @@
-import { assertLed, forgetLostNodes, isBack, situationNow } from '../../cluster/index.js';
+import { assertLed, forgetLostNodes, isBack, readPlanContext } from '../../cluster/index.js';
 import { isStep } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { joinRemaining } from '../job/join-remaining.js';
@@ -25,11 +25,11 @@ export const finishRecoveryJob: Preparation<FinishedRecovery> = async (
   context,
   interrupted,
 ): Promise<Job<FinishedRecovery>> => {
-  const situation = await situationNow(context);
-  const { observed, facts, leader, wanted } = situation;
+  const planContext = await readPlanContext(context);
+  const { observed, facts, leader, wanted } = planContext;
   // An earlier run was interrupted while the other nodes joined: nothing else is left to do.
   const hasBegunToEnd =
-    interrupted.some((step) => isStep(step, joinRemaining.step)) || wanted.some((id) => !isBack(situation, id));
+    interrupted.some((step) => isStep(step, joinRemaining.step)) || wanted.some((id) => !isBack(planContext, id));
   const isEnding = facts.recovery === null && leader !== null && hasBegunToEnd;
   const { node } = isEnding ? { node: leader } : await recoveryUnderWay(context);
   const others = observed.nodes.filter(({ id, report }) => id !== node && report !== null).map(({ id }) => id);
@@ -57,7 +57,7 @@ export const finishRecoveryJob: Preparation<FinishedRecovery> = async (
   return {
     steps: [...(isEnding ? [] : beforehand), joinRemaining],
     conclude: async (work) => {
-      const after = await situationNow(work);
+      const after = await readPlanContext(work);
       return {
         node,
         leader: assertLed(after),

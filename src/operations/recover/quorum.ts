@@ -1,5 +1,5 @@
 import type { JobContext } from '../../cluster/index.js';
-import { assertLed, forgetLostNodes, remember, situationNow, situationOnceLed } from '../../cluster/index.js';
+import { assertLed, contextOnceLed, forgetLostNodes, readPlanContext, remember } from '../../cluster/index.js';
 import { isStep, type StepRecord } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
@@ -26,11 +26,11 @@ export async function quorumLoss(
   declaredLost: readonly string[],
   interrupted: readonly StepRecord[],
 ): Promise<LostQuorum | null> {
-  const situation = await situationOnceLed(context);
-  const begun = situation.facts.recovery?.quorum;
-  if (begun === undefined && situation.leader !== null && interrupted.some((step) => isStep(step, LAST_STEP)))
+  const planContext = await contextOnceLed(context);
+  const begun = planContext.facts.recovery?.quorum;
+  if (begun === undefined && planContext.leader !== null && interrupted.some((step) => isStep(step, LAST_STEP)))
     return null;
-  return begun ?? lostQuorum(situation, declaredLost);
+  return begun ?? lostQuorum(planContext, declaredLost);
 }
 
 /**
@@ -42,7 +42,7 @@ export function recoverQuorumJob(declaredLost: readonly string[]): Preparation<R
   return async (context, interrupted): Promise<Job<RecoveredQuorum>> => {
     const loss = await quorumLoss(context, declaredLost, interrupted);
     if (loss === null) {
-      const node = assertLed(await situationNow(context));
+      const node = assertLed(await readPlanContext(context));
       return { steps: [], conclude: async () => ({ node, wiped: [], lost: declaredLost, recovery_ms: null }) };
     }
     const { node, others, lost } = loss;

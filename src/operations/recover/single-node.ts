@@ -1,5 +1,5 @@
 import type { StepContext } from '../../cluster/index.js';
-import { awaitSituation, situationOnceLed, unseal, verifyEveryVoter, whoServes } from '../../cluster/index.js';
+import { awaitContext, contextOnceLed, unseal, verifyEveryVoter, whoServes } from '../../cluster/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import type { JobStep } from '../job/job.js';
@@ -32,14 +32,14 @@ export function wipe(node: string): JobStep {
  * @throws QuorateError `QRT-UNSEAL-NEEDED` when people have to unseal the node
  */
 export async function continueAlone(work: StepContext, node: string): Promise<void> {
-  if ((await situationOnceLed(work)).leader !== node) {
+  if ((await contextOnceLed(work)).leader !== node) {
     const agent = await work.access.platform.agent(node);
     // A sealed node has been restarted already: another restart would lose the shares that were given since.
     if ((await agent.status()).engine.sealed !== true) await agent.recover('alone');
     await awaitUnsealed(work, node);
   }
   work.access.logins.forget();
-  await awaitSituation(work, {
+  await awaitContext(work, {
     what: `have ${node} as its leader and only member`,
     deadlineMs: ACTIVE_MS,
     last: whoServes,

@@ -1,5 +1,5 @@
-import type { Situation } from '../../cluster/index.js';
-import { assertOneVersion, isInSync, remember, situationOnceLed, snapshot } from '../../cluster/index.js';
+import type { PlanContext } from '../../cluster/index.js';
+import { assertOneVersion, contextOnceLed, isInSync, remember, snapshot } from '../../cluster/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
@@ -17,13 +17,13 @@ export interface StartedRecovery {
  */
 export function startRecoveryJob(node: string): Preparation<StartedRecovery> {
   return async (context): Promise<Job<StartedRecovery>> => {
-    const situation = await situationOnceLed(context);
-    assertRecoverable(situation, node);
-    const reached = situation.observed.nodes.filter(({ report }) => report?.hasData === true).map(({ id }) => id);
-    const halted = haltingOrder(reached, situation.leader, node);
+    const planContext = await contextOnceLed(context);
+    assertRecoverable(planContext, node);
+    const reached = planContext.observed.nodes.filter(({ report }) => report?.hasData === true).map(({ id }) => id);
+    const halted = haltingOrder(reached, planContext.leader, node);
     return {
       steps: [
-        ...(situation.leader === null ? [] : [safety(situation.leader)]),
+        ...(planContext.leader === null ? [] : [safety(planContext.leader)]),
         announce(node),
         ...halted.map((id) => halt(id, 'no node may serve or vote while the storage of another is changed')),
         {
@@ -58,8 +58,8 @@ function announce(node: string): JobStep {
   };
 }
 
-function assertRecoverable(situation: Situation, node: string): void {
-  const { observed, desired, facts, voters, leader } = situation;
+function assertRecoverable(planContext: PlanContext, node: string): void {
+  const { observed, desired, facts, voters, leader } = planContext;
   const { environment } = desired;
   if (facts.recovery !== null && facts.recovery.node !== node) {
     throw new QuorateError(
@@ -68,7 +68,7 @@ function assertRecoverable(situation: Situation, node: string): void {
       `End it first: quorate recover finish ${environment}.`,
     );
   }
-  assertOneVersion(situation);
+  assertOneVersion(planContext);
   const silent = observed.nodes.filter(({ machine, report }) => machine === 'running' && report === null);
   if (silent.length > 0) {
     throw new QuorateError(

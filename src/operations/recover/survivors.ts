@@ -2,8 +2,8 @@ import {
   hasUsableData,
   isFollower,
   list,
+  type PlanContext,
   quorumOf,
-  type Situation,
   unseenVoters,
   vaultBesideOpenBao,
 } from '../../cluster/index.js';
@@ -30,8 +30,8 @@ export interface LostQuorum {
  * @throws QuorateError `QRT-QUORUM-THERE` while a majority could elect a leader by itself, `QRT-NODE-UNREACHABLE` while
  * a voter is neither gone nor declared lost, `QRT-NO-SURVIVOR` when no engine tells how far its log goes.
  */
-export function lostQuorum(situation: Situation, declaredLost: readonly string[]): LostQuorum {
-  const { observed, facts, leader, desired } = situation;
+export function lostQuorum(planContext: PlanContext, declaredLost: readonly string[]): LostQuorum {
+  const { observed, facts, leader, desired } = planContext;
   const { environment } = desired;
   const promoted = unseenVoters(observed).filter((id) => declaredLost.includes(id));
   const voters = facts.lastServers.filter(({ id, voter }) => voter || promoted.includes(id)).map(({ id }) => id);
@@ -40,7 +40,7 @@ export function lostQuorum(situation: Situation, declaredLost: readonly string[]
   const usable = holders.filter((node) => hasUsableData(node) && !givenUp.includes(node.id));
   const voting = usable.filter(({ id }) => voters.includes(id));
   const quorum = quorumOf(voters.length);
-  if (leader !== null || voting.length >= quorum) throw stillThere(situation, voting.length, quorum);
+  if (leader !== null || voting.length >= quorum) throw stillThere(planContext, voting.length, quorum);
   // Autopilot may have promoted other joiners too after the membership was last read.
   const isOutdated = givenUp.length > 0 || promoted.length > 0;
   const members = facts.lastServers.filter(({ id }) => !isFollower(id, facts)).map(({ id }) => id);
@@ -60,7 +60,7 @@ export function lostQuorum(situation: Situation, declaredLost: readonly string[]
     .filter(({ report }) => report?.appliedIndex != null)
     .sort((a, b) => (b.report?.appliedIndex ?? 0) - (a.report?.appliedIndex ?? 0));
   if (newest === undefined) {
-    const orFollowers = situation.following.length > 0 ? `run quorate failover ${environment} --to-followers, ` : '';
+    const orFollowers = planContext.following.length > 0 ? `run quorate failover ${environment} --to-followers, ` : '';
     throw new QuorateError(
       'QRT-NO-SURVIVOR',
       `none of ${list(voters)} has an unsealed engine that reports its log index`,
@@ -86,7 +86,7 @@ function statement({ node, others, lost }: Omit<LostQuorum, 'text'>, index: numb
     .join(' ');
 }
 
-function stillThere({ leader, desired }: Situation, alive: number, quorum: number): QuorateError {
+function stillThere({ leader, desired }: PlanContext, alive: number, quorum: number): QuorateError {
   return new QuorateError(
     'QRT-QUORUM-THERE',
     leader === null

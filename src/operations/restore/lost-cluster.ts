@@ -2,9 +2,9 @@ import {
   type JobContext,
   list,
   nodeOf,
+  type PlanContext,
   possibleLeaders,
   problemError,
-  type Situation,
   unknownLeader,
 } from '../../cluster/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
@@ -30,16 +30,16 @@ export interface LostCluster {
  */
 export async function lostCluster(
   context: JobContext,
-  situation: Situation,
+  planContext: PlanContext,
   declaredLost: readonly string[],
 ): Promise<LostCluster | null> {
-  const { observed, wanted } = situation;
+  const { observed, wanted } = planContext;
   const { custody } = observed;
   if (custody.state !== 'confirmed') return null;
   const leftovers = await leftoversOn(context, wanted);
   if (observed.cluster !== null && leftovers.size === 0) return null;
-  assertNothingLeft(situation, leftovers, declaredLost);
-  assertNewMachines(situation);
+  assertNothingLeft(planContext, leftovers, declaredLost);
+  assertNewMachines(planContext);
   const [founder = ''] = wanted;
   return { clusterId: custody.clusterId, founder, leftovers, lost: declaredLost };
 }
@@ -50,7 +50,7 @@ async function leftoversOn(context: JobContext, wanted: readonly string[]): Prom
 }
 
 function assertNothingLeft(
-  { observed, wanted, desired: { environment } }: Situation,
+  { observed, wanted, desired: { environment } }: PlanContext,
   leftovers: ReadonlyMap<string, string>,
   declaredLost: readonly string[],
 ): void {
@@ -78,10 +78,10 @@ function assertNothingLeft(
   );
 }
 
-function assertNewMachines(situation: Situation): void {
-  const missing = situation.wanted.filter((id) => nodeOf(situation, id).report?.enrolled !== true);
+function assertNewMachines(planContext: PlanContext): void {
+  const missing = planContext.wanted.filter((id) => nodeOf(planContext, id).report?.enrolled !== true);
   if (missing.length === 0) return;
-  const { environment } = situation.desired;
+  const { environment } = planContext.desired;
   throw new QuorateError(
     'QRT-NO-MACHINE',
     `the machines ${list(missing)} are gone or do not answer; a restore needs empty machines that run`,

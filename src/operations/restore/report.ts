@@ -1,4 +1,4 @@
-import { assertLed, type JobContext, type Loss, situationNow } from '../../cluster/index.js';
+import { assertLed, type JobContext, type Loss, readPlanContext } from '../../cluster/index.js';
 import type { SnapshotManifest } from '../../schema/index.js';
 
 /** What a restore did. */
@@ -20,7 +20,7 @@ export async function restoredReport(
   { id, cluster_id }: SnapshotManifest,
   done: Pick<Restored, 'safety_snapshot' | 'lost' | 'recovery_ms'>,
 ): Promise<Restored> {
-  const after = await situationNow(context);
+  const after = await readPlanContext(context);
   return {
     snapshot: id,
     safety_snapshot: done.safety_snapshot,

@@ -1,16 +1,16 @@
-import type { ClusterAccess, ClusterSpec, Situation } from '../../cluster/index.js';
+import type { ClusterAccess, ClusterSpec, PlanContext } from '../../cluster/index.js';
 import {
   activeEngine,
   assertLed,
   assertOneVersion,
   type ChosenSnapshot,
   chooseSnapshot,
+  contextOnceLed,
   ensureLocal,
   holdersOf,
   listAs,
   lossOf,
   restoreSnapshot,
-  situationOnceLed,
   snapshot,
   storedSnapshots,
 } from '../../cluster/index.js';
@@ -29,23 +29,23 @@ import { endOfTotalLoss, isEndOfTotalLoss, totalLossJob } from './total-loss.js'
  */
 export function restoreJob(id: string, declaredLost: readonly string[] = []): Preparation<Restored> {
   return async (context, interrupted): Promise<Job<Restored>> => {
-    const situation = await situationOnceLed(context);
-    assertNotWaiting(context.spec, situation);
+    const planContext = await contextOnceLed(context);
+    assertNotWaiting(context.spec, planContext);
     const begunWith = id === 'latest' && interrupted.length > 0 ? await namedIn(context.access, interrupted) : null;
     const wanted = begunWith ?? id;
-    const gone = await lostCluster(context, situation, declaredLost);
-    if (gone !== null) return await totalLossJob(context, situation, gone, wanted);
-    const leader = assertLed(situation);
-    assertOneVersion(situation);
-    const fitting = await chooseSnapshot(context, situation, wanted, situation.observed.cluster?.clusterId ?? '');
+    const gone = await lostCluster(context, planContext, declaredLost);
+    if (gone !== null) return await totalLossJob(context, planContext, gone, wanted);
+    const leader = assertLed(planContext);
+    assertOneVersion(planContext);
+    const fitting = await chooseSnapshot(context, planContext, wanted, planContext.observed.cluster?.clusterId ?? '');
     const { manifest } = fitting;
-    if (isEndOfTotalLoss(situation, manifest, interrupted)) return endOfTotalLoss(situation, manifest, interrupted);
-    return ofTheRunning(situation, leader, fitting, begunWith !== null);
+    if (isEndOfTotalLoss(planContext, manifest, interrupted)) return endOfTotalLoss(planContext, manifest, interrupted);
+    return ofTheRunning(planContext, leader, fitting, begunWith !== null);
   };
 }
 
 /** Machines that wait for a cluster have no keys in custody, so only `quorate adopt` can restore into them. */
-function assertNotWaiting({ standby_of, environment }: ClusterSpec, { observed }: Situation): void {
+function assertNotWaiting({ standby_of, environment }: ClusterSpec, { observed }: PlanContext): void {
   if (standby_of !== OUTSIDE || observed.custody.state !== 'none') return;
   throw new QuorateError(
     'QRT-ADOPT',
@@ -54,9 +54,14 @@ function assertNotWaiting({ standby_of, environment }: ClusterSpec, { observed }
   );
 }
 
-function ofTheRunning(situation: Situation, leader: string, fitting: ChosenSnapshot, isAgain: boolean): Job<Restored> {
+function ofTheRunning(
+  planContext: PlanContext,
+  leader: string,
+  fitting: ChosenSnapshot,
+  isAgain: boolean,
+): Job<Restored> {
   const { manifest, former } = fitting;
-  const lost = lossOf(manifest, situation);
+  const lost = lossOf(manifest, planContext);
   const needs = former === null ? '' : `; ${holdersOf(former)}`;
   const again = isAgain ? 'an interrupted restore began with it; ' : '';
   let safety: SnapshotManifest | undefined;
@@ -77,7 +82,7 @@ function ofTheRunning(situation: Situation, leader: string, fitting: ChosenSnaps
         recovery = await restoreSnapshot(work, fitting);
       },
     },
-    ...(hasSecondPlace(situation.wanted) ? [listFollowers(situation)] : []),
+    ...(hasSecondPlace(planContext.wanted) ? [listFollowers(planContext)] : []),
   ];
   return {
     steps,
@@ -90,7 +95,7 @@ function ofTheRunning(situation: Situation, leader: string, fitting: ChosenSnaps
   };
 }
 
-function listFollowers({ voting, following, members }: Situation): JobStep {
+function listFollowers({ voting, following, members }: PlanContext): JobStep {
   return {
     step: { type: 'list-followers' },
     reason: 'the snapshot has the list of non-voters from when it was taken, and autopilot acts on it',

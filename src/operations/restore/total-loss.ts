@@ -1,4 +1,4 @@
-import type { JobContext, Situation, StepContext } from '../../cluster/index.js';
+import type { JobContext, PlanContext, StepContext } from '../../cluster/index.js';
 import {
   awaitReplaced,
   chooseSnapshot,
@@ -53,13 +53,13 @@ export async function restoreAlone(
  */
 export async function totalLossJob(
   context: JobContext,
-  situation: Situation,
+  planContext: PlanContext,
   { clusterId, founder, leftovers, lost: given }: LostCluster,
   id: string,
 ): Promise<Job<Restored>> {
-  const fitting = await chooseSnapshot(context, situation, id, clusterId);
+  const fitting = await chooseSnapshot(context, planContext, id, clusterId);
   const { manifest, former } = fitting;
-  const lost = lossOf(manifest, situation);
+  const lost = lossOf(manifest, planContext);
   const needs = former === null ? '' : `; ${holdersOf(former)}`;
   let began = 0;
   const steps: JobStep[] = [
@@ -92,7 +92,7 @@ export async function totalLossJob(
 
 /** Whether a restore of this snapshot after a total loss was interrupted once its first node led, alone. */
 export function isEndOfTotalLoss(
-  { leader }: Situation,
+  { leader }: PlanContext,
   manifest: SnapshotManifest,
   interrupted: readonly StepRecord[],
 ): boolean {
@@ -102,12 +102,12 @@ export function isEndOfTotalLoss(
 
 /** Finishes such an interrupted restore; what was written since is kept. */
 export function endOfTotalLoss(
-  situation: Situation,
+  planContext: PlanContext,
   manifest: SnapshotManifest,
   interrupted: readonly StepRecord[],
 ): Job<Restored> {
   const began = performance.now();
-  const lost = lossOf(manifest, { ...situation, observed: { ...situation.observed, cluster: null } });
+  const lost = lossOf(manifest, { ...planContext, observed: { ...planContext.observed, cluster: null } });
   return {
     steps: isJoining(interrupted) ? [joinRemaining] : [forget, joinRemaining],
     conclude: async (work) =>

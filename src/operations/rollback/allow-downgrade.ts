@@ -1,5 +1,5 @@
-import type { ReturnFact, Situation } from '../../cluster/index.js';
-import { assertLed, chooseSnapshot, compareVersions, lossOf, remember, situationNow } from '../../cluster/index.js';
+import type { PlanContext, ReturnFact } from '../../cluster/index.js';
+import { assertLed, chooseSnapshot, compareVersions, lossOf, readPlanContext, remember } from '../../cluster/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import type { Job, Preparation } from '../job/job.js';
@@ -12,16 +12,16 @@ import type { Job, Preparation } from '../job/job.js';
  */
 export function returnJob(id: string): Preparation<ReturnFact> {
   return async (context): Promise<Job<ReturnFact>> => {
-    const situation = await situationNow(context);
-    assertLed(situation);
-    assertHasLed(situation);
-    const { manifest } = await chooseSnapshot(context, situation, id, situation.observed.cluster?.clusterId ?? '');
+    const planContext = await readPlanContext(context);
+    assertLed(planContext);
+    assertHasLed(planContext);
+    const { manifest } = await chooseSnapshot(context, planContext, id, planContext.observed.cluster?.clusterId ?? '');
     const wanted: ReturnFact = { by: who(), snapshot: manifest.id, version: manifest.engine.version, done: false };
     return {
       steps: [
         {
           step: { type: 'accept-loss', version: wanted.version },
-          reason: `${lossOf(manifest, situation).text}, and all writes until the deploy that restores the snapshot`,
+          reason: `${lossOf(manifest, planContext).text}, and all writes until the deploy that restores the snapshot`,
           run: () => remember(context, (facts) => ({ ...facts, returnTo: wanted })),
         },
       ],
@@ -31,7 +31,7 @@ export function returnJob(id: string): Preparation<ReturnFact> {
 }
 
 /** Refuses when the newer version has never led: then going back loses nothing and needs no restore. */
-function assertHasLed({ desired, observed }: Situation): void {
+function assertHasLed({ desired, observed }: PlanContext): void {
   const { version } = desired.engine;
   const history = observed.cluster?.membership?.versionHistory ?? [];
   if (history.some((active) => compareVersions(active, version) === 0)) return;

@@ -4,7 +4,7 @@ import {
   type Convergence,
   chooseSnapshot,
   confirmedKeys,
-  situationNow,
+  readPlanContext,
 } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
@@ -49,7 +49,7 @@ function secretJob<R>(
   return async (context): Promise<Job<R>> => {
     const { access, spec } = context;
     const entry = await confirmedKeys(access, spec);
-    const { manifest } = await chooseSnapshot(context, await situationNow(context), snapshot, entry.cluster_id);
+    const { manifest } = await chooseSnapshot(context, await readPlanContext(context), snapshot, entry.cluster_id);
     // Get the shares first: a job that cannot unseal the copy must not begin.
     const shares = await sharesForCopy(context, manifest);
     let result: R | undefined;
@@ -81,14 +81,14 @@ function secretJob<R>(
 
 /** Whether the cluster has this engine or method. Asked as `operator`, who may list them. */
 async function isThere(work: Convergence, { path }: Mounted): Promise<boolean> {
-  const engine = await work.access.logins.as('operator', await addressOf(work, assertLed(await situationNow(work))));
+  const engine = await work.access.logins.as('operator', await addressOf(work, assertLed(await readPlanContext(work))));
   return (await mountedAt(engine, path))?.path === path;
 }
 
 /** A client with the operator's own rights. @throws QuorateError `QRT-SECRET-ACCESS` */
 export async function clientOf(work: Convergence, token: string | undefined): Promise<EngineClient> {
   const { logins } = work.access;
-  const address = await addressOf(work, assertLed(await situationNow(work)));
+  const address = await addressOf(work, assertLed(await readPlanContext(work)));
   if (token !== undefined) return (await logins.connect('operator', address)).withToken(token);
   try {
     return await logins.as('admin', address);

@@ -4,10 +4,10 @@ import {
   type ClusterAccess,
   type ClusterSpec,
   confirmedKeys,
+  contextOnceLed,
   runtimeConfigurationOf,
   SNAPSHOT_MS,
   type StepContext,
-  situationOnceLed,
   snapshot,
   untilIntact,
 } from '../../cluster/index.js';
@@ -34,7 +34,7 @@ export function escrowJob(
     const { access, spec } = context;
     const { seal, shares: all, threshold } = await confirmedKeys(access, spec);
     if (seal === 'shamir') throw needless(spec);
-    assertLed(await situationOnceLed(context));
+    assertLed(await contextOnceLed(context));
     if (spec.seal.type === 'shamir') throw needless(spec);
     assertUsable(runtimeConfigurationOf(spec).seal);
     let shares = await sharesOfLab(access);

@@ -1,11 +1,11 @@
-import { assertLed, situationOnceLed, snapshot } from '../../cluster/index.js';
+import { assertLed, contextOnceLed, snapshot } from '../../cluster/index.js';
 import type { SnapshotManifest } from '../../schema/index.js';
 import type { Job, Preparation } from '../job/job.js';
 
 /** Takes a snapshot of the active node, verifies it and keeps it. */
 export function takeSnapshotJob(reason: string): Preparation<SnapshotManifest> {
   return async (context): Promise<Job<SnapshotManifest>> => {
-    const leader = assertLed(await situationOnceLed(context));
+    const leader = assertLed(await contextOnceLed(context));
     let taken: SnapshotManifest | undefined;
     return {
       steps: [

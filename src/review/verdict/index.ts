@@ -8,7 +8,7 @@ import { destroyedFindings, preventDestroyFindings } from './destruction/destroy
 import { safetyNetFindings } from './destruction/safety-nets.js';
 import { switchedOffFindings } from './destruction/switched-off.js';
 import { type Draft, findingOf } from './draft.js';
-import { situationOf } from './quorum/situation.js';
+import { quorumContext } from './quorum/context.js';
 import { judgeQuorum } from './quorum/verdict.js';
 import { securityFindings } from './security/index.js';
 import { Surroundings } from './security/surroundings.js';
@@ -50,7 +50,7 @@ export function judge(evidence: Evidence, masker: Masker): { findings: Finding[]
   const { plan, items, fleets, configurations } = evidence;
   const around = new Surroundings(plan, items);
   const isDestroy = destroysStack(plan);
-  const quorum = fleets.map((fleet) => judgeQuorum(situationOf(fleet, plan.errored === true, isDestroy), masker));
+  const quorum = fleets.map((fleet) => judgeQuorum(quorumContext(fleet, plan.errored === true, isDestroy), masker));
   const drafts: Draft[] = [
     ...soundnessFindings(evidence),
     ...quorum.flatMap(({ findings }) => findings),

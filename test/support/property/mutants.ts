@@ -89,8 +89,8 @@ function settleMinQuorum({ desired, observed }: Parameters<Stage>[0]): Decision 
 }
 
 function mute(stage: Stage): Stage {
-  return (situation) => {
-    const decision = stage(situation);
+  return (ctx) => {
+    const decision = stage(ctx);
     if (decision?.kind !== 'steps') return decision;
     const [first, ...rest] = decision.steps;
     return { kind: 'steps', steps: [{ ...first, reason: '' }, ...rest] };

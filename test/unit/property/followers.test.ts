@@ -67,14 +67,14 @@ describe('with followers, the laws of the planner', () => {
     expect([world.voters().length, world.raft?.servers.size]).toEqual([3, 4]);
   });
 
-  test.each<[string, (situation: Parameters<Stage>[0]) => Parameters<Stage>[0]]>([
+  test.each<[string, (planContext: Parameters<Stage>[0]) => Parameters<Stage>[0]]>([
     ['treats followers as voters', (seen) => ({ ...seen, voting: seen.wanted, following: [] })],
     ['wipes nobody', (seen) => ({ ...seen, returned: [] })],
   ])('catch a planner that %s', (_, mistake) => {
     const stages = STAGES.map(
       (stage): Stage =>
-        (situation) =>
-          stage(mistake(situation)),
+        (planContext) =>
+          stage(mistake(planContext)),
     );
     expect(play(THERE_AND_BACK, stages).violations).not.toEqual([]);
   });

@@ -1,15 +1,15 @@
 import { faultProblem } from '../../node-faults.js';
+import { nodeOf } from '../context.js';
 import { held, type Stage, waitFor } from '../decision.js';
-import { nodeOf } from '../situation.js';
 
 /** A leader that cannot write its audit log rejects every login. Its agent hands over if another node is ready. */
-export const awaitAudit: Stage = (situation) => {
-  const { leader, observed, desired } = situation;
+export const awaitAudit: Stage = (ctx) => {
+  const { leader, observed, desired } = ctx;
   if (leader === null || observed.cluster?.membership !== null) return null;
-  const fault = nodeOf(situation, leader).report?.faults.find(({ kind }) => kind === 'audit');
+  const fault = nodeOf(ctx, leader).report?.faults.find(({ kind }) => kind === 'audit');
   if (fault === undefined) return null;
   const { code, message, cure } = faultProblem(fault, { id: leader }, desired.environment);
-  return waitFor(situation, {
+  return waitFor(ctx, {
     phase: 'preflight',
     until: 'new-leader',
     nodes: [leader],

@@ -1,27 +1,27 @@
 import { destroyCommand } from '../../../schema/index.js';
 import type { ObservedNode } from '../../model/index.js';
+import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
 import { type Decision, held, refused, type Stage, step, together, waitFor } from '../decision.js';
-import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 
 /** Initializes one node of empty machines, and never a second one (law 8). */
-export const initialize: Stage = (situation) => {
-  const { custody, cluster } = situation.observed;
+export const initialize: Stage = (ctx) => {
+  const { custody, cluster } = ctx.observed;
   if (cluster !== null && custody.state === 'none') return unknownKeys(list([cluster.active]));
-  if (custody.state === 'none') return chooseInitializer(situation);
-  if (custody.state === 'intent') return resumeInitializer(situation, custody.node);
+  if (custody.state === 'none') return chooseInitializer(ctx);
+  if (custody.state === 'intent') return resumeInitializer(ctx, custody.node);
   return null;
 };
 
 /** @param spared a node that was asked to initialize, but is not wanted any more and known to be empty */
-function chooseInitializer(situation: Situation, spared?: string): Decision | null {
-  const nodes = situation.wanted.map((id) => nodeOf(situation, id));
-  const used = situation.observed.nodes.filter(
+function chooseInitializer(ctx: PlanContext, spared?: string): Decision | null {
+  const nodes = ctx.wanted.map((id) => nodeOf(ctx, id));
+  const used = ctx.observed.nodes.filter(
     ({ id, report }) => id !== spared && (report?.hasData === true || report?.initialized === true),
   );
   if (used.length > 0) return unknownKeys(list(used.map(({ id }) => id)));
   const away = nodes.filter((node) => node.report === null).map(({ id }) => id);
-  if (away.length > 0) return awaitAgents(situation, away);
-  const prepared = prepare(situation, nodes);
+  if (away.length > 0) return awaitAgents(ctx, away);
+  const prepared = prepare(ctx, nodes);
   if (prepared !== null) return prepared;
   const first = nodes[0];
   if (first === undefined) return null;
@@ -30,13 +30,13 @@ function chooseInitializer(situation: Situation, spared?: string): Decision | nu
 }
 
 /** Configures and starts empty nodes; null once every one of them answers. */
-function prepare(situation: Situation, nodes: readonly ObservedNode[]): Decision | null {
+function prepare(ctx: PlanContext, nodes: readonly ObservedNode[]): Decision | null {
   const configure = nodes.filter((node) => node.configuration !== 'current' || node.report?.enrolled !== true);
   const ids = configure.map(({ id }) => id);
   const configured = together('preflight', ids, (node) => ({ type: 'configure', node }), configureReason);
   if (configured !== null) return configured;
   const stopped = nodes
-    .filter(({ id, report }) => report?.process === 'stopped' && factsOf(situation, id).startAskedAt === null)
+    .filter(({ id, report }) => report?.process === 'stopped' && factsOf(ctx, id).startAskedAt === null)
     .map(({ id }) => id);
   const started = together('preflight', stopped, (node) => ({ type: 'start', node }), startReason);
   if (started !== null) return started;
@@ -44,7 +44,7 @@ function prepare(situation: Situation, nodes: readonly ObservedNode[]): Decision
   return silent.length === 0
     ? null
     : awaitAgents(
-        situation,
+        ctx,
         silent.map(({ id }) => id),
       );
 }
@@ -57,19 +57,19 @@ function startReason(node: string): string {
   return `the engine of ${node} is stopped`;
 }
 
-function resumeInitializer(situation: Situation, id: string): Decision | null {
-  const node = nodeOf(situation, id);
+function resumeInitializer(ctx: PlanContext, id: string): Decision | null {
+  const node = nodeOf(ctx, id);
   const { report } = node;
-  const others = situation.observed.nodes.filter((other) => other.id !== id && other.report?.hasData === true);
+  const others = ctx.observed.nodes.filter((other) => other.id !== id && other.report?.hasData === true);
   if (node.machine === 'gone') {
     // If it was initialized, that data went with its disk, and no other node had joined it.
-    return others.length === 0 ? chooseInitializer(situation) : initLost(situation, id, 'its machine is gone');
+    return others.length === 0 ? chooseInitializer(ctx) : initLost(ctx, id, 'its machine is gone');
   }
   if (others.length > 0) return unknownKeys(list(others.map((other) => other.id)));
-  const isWanted = situation.wanted.includes(id);
+  const isWanted = ctx.wanted.includes(id);
   if (node.machine === 'stopped' && !isWanted)
-    return initLost(situation, id, 'its machine has stopped and is no longer in the stack');
-  if (report === null) return awaitAgents(situation, [id]);
+    return initLost(ctx, id, 'its machine has stopped and is no longer in the stack');
+  if (report === null) return awaitAgents(ctx, [id]);
   if (report.init === 'replied') {
     return step(
       'initialize',
@@ -78,25 +78,25 @@ function resumeInitializer(situation: Situation, id: string): Decision | null {
     );
   }
   if (report.initialized === true)
-    return initLost(situation, id, 'its engine is initialized, but the reply was never stored');
-  if (!isWanted) return giveUp(situation, node);
-  const prepared = prepare(situation, [node]);
+    return initLost(ctx, id, 'its engine is initialized, but the reply was never stored');
+  if (!isWanted) return giveUp(ctx, node);
+  const prepared = prepare(ctx, [node]);
   if (prepared !== null) return prepared;
   return step('initialize', { type: 'initialize', node: id }, `an earlier deploy chose ${id} to initialize`);
 }
 
 /** Chooses another node to initialize when the recorded one is not wanted any more and known to be empty. */
-function giveUp(situation: Situation, { id, report }: ObservedNode): Decision | null {
+function giveUp(ctx: PlanContext, { id, report }: ObservedNode): Decision | null {
   const isEmpty = report?.initialized === false || report?.hasData === false;
-  return isEmpty ? chooseInitializer(situation, id) : awaitAgents(situation, [id]);
+  return isEmpty ? chooseInitializer(ctx, id) : awaitAgents(ctx, [id]);
 }
 
-function awaitAgents(situation: Situation, nodes: readonly string[]): Decision {
+function awaitAgents(ctx: PlanContext, nodes: readonly string[]): Decision {
   const said = nodes.flatMap((id) => {
-    const error = nodeOf(situation, id).report?.lastError;
+    const error = nodeOf(ctx, id).report?.lastError;
     return error ? [` The last error of the engine of ${id}: ${error}`] : [];
   });
-  return waitFor(situation, {
+  return waitFor(ctx, {
     phase: 'preflight',
     until: 'agent',
     nodes,
@@ -105,12 +105,12 @@ function awaitAgents(situation: Situation, nodes: readonly string[]): Decision {
       held(
         'QRT-NODE-UNREACHABLE',
         `No answer from ${list(nodes)}, and a cluster is initialized only when every node is known to be empty.${said[0] ?? ''}`,
-        `Check \`quorate logs ${situation.desired.environment}\`, or replace the machine, then deploy again.`,
+        `Check \`quorate logs ${ctx.desired.environment}\`, or replace the machine, then deploy again.`,
       ),
   });
 }
 
-function initLost({ desired: { environment } }: Situation, id: string, why: string): Decision {
+function initLost({ desired: { environment } }: PlanContext, id: string, why: string): Decision {
   return refused(
     'QRT-INIT-LOST',
     `${id} was asked to initialize and ${why}: its keys may exist without anybody having them.`,
@@ -130,10 +130,10 @@ function unknownKeys(nodes: string): Decision {
  * Prepares the machines of a standby environment, but does not initialize them: another environment's cluster will be
  * restored into them. A copy that ran beside that cluster would revoke its leases, and could be taken for the original.
  */
-export const standBy: Stage = (situation) => {
-  const { desired, observed, wanted } = situation;
+export const standBy: Stage = (ctx) => {
+  const { desired, observed, wanted } = ctx;
   if (!desired.standby || observed.custody.state !== 'none' || observed.cluster !== null) return null;
-  const nodes = wanted.map((id) => nodeOf(situation, id));
+  const nodes = wanted.map((id) => nodeOf(ctx, id));
   if (nodes.some(({ report }) => report === null || report.hasData || report.initialized === true)) return null;
-  return prepare(situation, nodes) ?? { kind: 'nothing' };
+  return prepare(ctx, nodes) ?? { kind: 'nothing' };
 };

@@ -1,47 +1,43 @@
 import { deployCommand } from '../../../schema/index.js';
 import { faultProblem } from '../../node-faults.js';
+import { list, nodeOf, type PlanContext } from '../context.js';
 import { type Decision, held, type Stage, waitFor } from '../decision.js';
 import { isRollout } from '../rollout.js';
-import { list, nodeOf, type Situation } from '../situation.js';
 import { turnDown } from './roll-back.js';
 import { awaitDisks, hasFault, wakeStandingStill } from './wake.js';
 
 /** Waits until every wanted node is a live voter or follower, because nothing is removed before that (law 3). */
-export const complete: Stage = (situation) => {
-  const { wanted, voting, voters, live } = situation;
+export const complete: Stage = (ctx) => {
+  const { wanted, voting, voters, live } = ctx;
   const missing = wanted.filter((id) => (voting.includes(id) && !voters.includes(id)) || !live.has(id));
   if (missing.length === 0) return null;
-  const woken = awaitDisks(situation, missing) ?? wakeStandingStill(situation, missing);
+  const woken = awaitDisks(ctx, missing) ?? wakeStandingStill(ctx, missing);
   if (woken !== null) return woken;
   // Only a person can end the program that has the port.
-  if (missing.some((id) => hasFault(situation, id, 'port-taken'))) return late(situation, missing);
-  return waitFor(situation, {
+  if (missing.some((id) => hasFault(ctx, id, 'port-taken'))) return late(ctx, missing);
+  return waitFor(ctx, {
     phase: 'confirm',
     until: 'live',
     nodes: missing,
     reason: `nothing is removed before every node of the stack is a live voter; missing: ${list(missing)}`,
-    late: () => late(situation, missing),
+    late: () => late(ctx, missing),
   });
 };
 
 /** If the engine of a new, trusted node fails, the rollout is turned down. If its machine is dead, it is replaced. */
-function late(situation: Situation, missing: readonly string[]): Decision {
-  const found = missing.map((id) => describe(situation, id)).join('; ');
-  const failed = missing.some((id) => situation.newcomers.includes(id) && nodeOf(situation, id).report !== null);
-  if (failed && isRollout(situation)) return turnDown(situation, found);
-  const role = situation.following.length > 0 ? 'voter or follower' : 'voter';
-  return held(
-    'QRT-NODE-DOWN',
-    `${found}. Every node of the stack has to be a live ${role}.`,
-    cureOf(situation, missing),
-  );
+function late(ctx: PlanContext, missing: readonly string[]): Decision {
+  const found = missing.map((id) => describe(ctx, id)).join('; ');
+  const failed = missing.some((id) => ctx.newcomers.includes(id) && nodeOf(ctx, id).report !== null);
+  if (failed && isRollout(ctx)) return turnDown(ctx, found);
+  const role = ctx.following.length > 0 ? 'voter or follower' : 'voter';
+  return held('QRT-NODE-DOWN', `${found}. Every node of the stack has to be a live ${role}.`, cureOf(ctx, missing));
 }
 
 /** Names a command for each of these nodes. A node that answers is not replaced by a deploy, however often it is run. */
-function cureOf(situation: Situation, missing: readonly string[]): string {
-  const { environment, nodes } = situation.desired;
+function cureOf(ctx: PlanContext, missing: readonly string[]): string {
+  const { environment, nodes } = ctx.desired;
   const cures = missing.map((id) => {
-    const { report } = nodeOf(situation, id);
+    const { report } = nodeOf(ctx, id);
     const [fault] = report?.faults ?? [];
     if (fault !== undefined)
       return faultProblem(fault, nodes.find((node) => node.id === id) ?? { id }, environment).cure;
@@ -53,9 +49,9 @@ function cureOf(situation: Situation, missing: readonly string[]): string {
   return [...new Set(cures)].join(' ');
 }
 
-function describe(situation: Situation, id: string): string {
-  const { machine, report } = nodeOf(situation, id);
-  const member = situation.members.has(id) ? (situation.voters.includes(id) ? 'voter' : 'non-voter') : 'no member';
+function describe(ctx: PlanContext, id: string): string {
+  const { machine, report } = nodeOf(ctx, id);
+  const member = ctx.members.has(id) ? (ctx.voters.includes(id) ? 'voter' : 'non-voter') : 'no member';
   if (report === null) return `${id} (${member}) does not answer, its machine is ${machine}`;
   const why = report.faults.map(({ reason }) => `, ${reason}`).join('');
   return `${id} (${member}) has its engine ${report.process}, sealed ${report.sealed ?? 'unknown'}, health ${report.healthCode ?? 'unknown'}${why}`;

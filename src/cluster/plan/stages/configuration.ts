@@ -1,12 +1,12 @@
+import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
 import { type Decision, held, type Stage, step, together, waitFor } from '../decision.js';
-import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 import { mayRestart } from './open-joined.js';
 import { hasFault } from './wake.js';
 
 /** Delivers changed configuration. Where the engine has to restart for it, one voter restarts at a time. */
-export const convergeConfiguration: Stage = (situation) => {
-  const { wanted, leader, voters } = situation;
-  const state = (id: string) => nodeOf(situation, id).configuration;
+export const convergeConfiguration: Stage = (ctx) => {
+  const { wanted, leader, voters } = ctx;
+  const state = (id: string) => nodeOf(ctx, id).configuration;
   const outdated = wanted.filter((id) => state(id) === 'none' || state(id) === 'outdated');
   const delivered = together(
     'restart',
@@ -15,14 +15,14 @@ export const convergeConfiguration: Stage = (situation) => {
     (node) => `the configuration of ${node} has changed`,
   );
   if (delivered !== null) return delivered;
-  const pending = wanted.filter((id) => state(id) === 'restart' || hasFault(situation, id, 'port'));
+  const pending = wanted.filter((id) => state(id) === 'restart' || hasFault(ctx, id, 'port'));
   const next = pending.find((id) => id !== leader) ?? pending[0];
   if (next === undefined) return null;
-  if (mayRestart(situation, next) && (next !== leader || voters.length === 1 || isLeaderRested(situation))) {
+  if (mayRestart(ctx, next) && (next !== leader || voters.length === 1 || isLeaderRested(ctx))) {
     const why = state(next) === 'restart' ? 'with its new configuration' : 'again to open its cluster port';
     return step('restart', { type: 'restart', node: next }, `${next} has to start ${why}`);
   }
-  return waitFor(situation, {
+  return waitFor(ctx, {
     phase: 'restart',
     until: next === leader ? 'leadership-spacing' : 'sync',
     nodes: voters.filter((id) => id !== next),
@@ -40,11 +40,11 @@ export const convergeConfiguration: Stage = (situation) => {
  * Delivers new configuration to those of these nodes whose engine ends whenever it is started with the old one. Without
  * it they would never come back, and everything that waits for them would wait forever.
  */
-export function configureFallen(situation: Situation, nodes: readonly string[]): Decision | null {
+export function configureFallen(ctx: PlanContext, nodes: readonly string[]): Decision | null {
   return together(
     'restart',
     nodes.filter((id) => {
-      const { report, configuration } = nodeOf(situation, id);
+      const { report, configuration } = nodeOf(ctx, id);
       return report?.process === 'backing-off' && configuration === 'outdated';
     }),
     (node) => ({ type: 'configure', node }),
@@ -56,18 +56,18 @@ export function configureFallen(situation: Situation, nodes: readonly string[]):
  * Starts members again, once, whose engine ends whenever it is started although nothing has changed: with a transit seal
  * they get a new token with it. The one that they had ends when a node is off for a month.
  */
-export function startFallen(situation: Situation, nodes: readonly string[]): Decision | null {
-  if (situation.desired.seal !== 'transit') return null;
+export function startFallen(ctx: PlanContext, nodes: readonly string[]): Decision | null {
+  if (ctx.desired.seal !== 'transit') return null;
   const fallen = nodes.filter((id) => {
-    const isFallen = nodeOf(situation, id).report?.process === 'backing-off' && !hasFault(situation, id, 'data');
-    return isFallen && !hasFault(situation, id, 'disk') && factsOf(situation, id).startAskedAt === null;
+    const isFallen = nodeOf(ctx, id).report?.process === 'backing-off' && !hasFault(ctx, id, 'data');
+    return isFallen && !hasFault(ctx, id, 'disk') && factsOf(ctx, id).startAskedAt === null;
   });
   const reason = (node: string) =>
     `the engine of ${node} exits whenever it is started: it gets a new token for its seal`;
   return together('restart', fallen, (node) => ({ type: 'start', node }), reason);
 }
 
-function isLeaderRested({ facts, observed, desired, now }: Situation): boolean {
+function isLeaderRested({ facts, observed, desired, now }: PlanContext): boolean {
   const last = Math.max(facts.lastLeadershipMoveAt ?? 0, observed.cluster?.activeSince ?? 0);
   return now - last >= desired.timing.leadershipSpacing;
 }

@@ -1,15 +1,15 @@
+import { list } from '../context.js';
 import { held, type Stage, waitFor } from '../decision.js';
-import { list } from '../situation.js';
 import { isRemovalConfirmed } from '../tally.js';
 
 /** Reads each removal back twice before the next one and before any machine stops: autopilot can undo it (law 2). */
-export const confirmRemovals: Stage = (situation) => {
-  const { facts, members, desired } = situation;
+export const confirmRemovals: Stage = (ctx) => {
+  const { facts, members, desired } = ctx;
   const open = Object.keys(facts.nodes)
     .filter((id) => (facts.nodes[id]?.removeAskedAt ?? null) !== null && !members.has(id))
     .filter((id) => !isRemovalConfirmed(facts, id, desired.timing.confirmation));
   if (open.length === 0) return null;
-  return waitFor(situation, {
+  return waitFor(ctx, {
     phase: 'confirm',
     until: 'removal-confirmed',
     nodes: open,

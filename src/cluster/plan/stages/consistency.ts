@@ -1,10 +1,10 @@
+import { list } from '../context.js';
 import { refused, type Stage, waitFor } from '../decision.js';
 import { countActive } from '../memory.js';
-import { list } from '../situation.js';
 
 /** There has to be one cluster with one leader. Anything else is observed again, or refused for a person to look at. */
-export const checkConsistency: Stage = (situation) => {
-  const { observed, desired } = situation;
+export const checkConsistency: Stage = (ctx) => {
+  const { observed, desired } = ctx;
   const expected = observed.cluster?.clusterId ?? null;
   const confirmed = 'clusterId' in observed.custody ? observed.custody.clusterId : null;
   if (expected !== null && confirmed !== null && expected !== confirmed) {
@@ -30,7 +30,7 @@ export const checkConsistency: Stage = (situation) => {
     );
   }
   if (countActive(observed) < 2) return null;
-  return waitFor(situation, {
+  return waitFor(ctx, {
     phase: 'preflight',
     until: 'leader',
     nodes: [],

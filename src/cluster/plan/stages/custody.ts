@@ -1,13 +1,13 @@
+import { nodeOf } from '../context.js';
 import { type Decision, refused, type Stage, step } from '../decision.js';
-import { nodeOf } from '../situation.js';
 
 /** Refuses to continue when custody has keys but their cluster is gone: to initialize again would overwrite them. */
-export const checkKeys: Stage = (situation) => {
-  const { observed, desired } = situation;
+export const checkKeys: Stage = (ctx) => {
+  const { observed, desired } = ctx;
   const { custody, cluster } = observed;
   if (cluster !== null || custody.state === 'none' || custody.state === 'intent') return null;
   if (custody.state === 'reply') {
-    const { machine, report } = nodeOf(situation, custody.node);
+    const { machine, report } = nodeOf(ctx, custody.node);
     const lost = machine === 'gone' || report?.initialized === false;
     return lost
       ? keysWithoutCluster(

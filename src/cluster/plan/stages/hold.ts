@@ -1,9 +1,9 @@
 import type { AutopilotSettings } from '../../../schema/index.js';
 import type { HoldFact } from '../../model/index.js';
+import { factsOf } from '../context.js';
 import { held, type Stage, step, waitFor } from '../decision.js';
 import { isTrusted } from '../gate.js';
 import { isHookOpen, isRollout } from '../rollout.js';
-import { factsOf } from '../situation.js';
 import { isReadyToJoin } from './non-member.js';
 
 /** The longest hold that is set, seconds; gates are over long before. */
@@ -13,9 +13,9 @@ const LONGEST_HOLD = 3600;
  * Keeps joiners from voting where the engine has no non-voters. The hold cannot be longer than the leader has been the leader. So a
  * rollout waits until a new leader has been the leader for a while; repair and scaling use the hold that is possible.
  */
-export const holdJoiners: Stage = (situation) => {
-  const { capabilities, founding, observed, facts, now, desired, wanted, members } = situation;
-  const joining = wanted.some((id) => !members.has(id) && isReadyToJoin(situation, id));
+export const holdJoiners: Stage = (ctx) => {
+  const { capabilities, founding, observed, facts, now, desired, wanted, members } = ctx;
+  const joining = wanted.some((id) => !members.has(id) && isReadyToJoin(ctx, id));
   const { cluster } = observed;
   const membership = cluster?.membership ?? null;
   if (!joining || cluster === null || membership === null) return null;
@@ -25,8 +25,8 @@ export const holdJoiners: Stage = (situation) => {
     return step('join', { type: 'release' }, 'autopilot must not remove servers or delay promotions while nodes join');
   }
   const age = now - cluster.activeSince;
-  if (isRollout(situation) && age < desired.timing.minimalHold + 1000) {
-    return waitFor(situation, {
+  if (isRollout(ctx) && age < desired.timing.minimalHold + 1000) {
+    return waitFor(ctx, {
       phase: 'preflight',
       until: 'leader-age',
       nodes: [cluster.active],
@@ -51,17 +51,17 @@ export const holdJoiners: Stage = (situation) => {
 };
 
 /** Lengthens the hold before it runs out while joiners are still untrusted, now that the leader has been the leader for longer. */
-export const renewHold: Stage = (situation) => {
-  const { capabilities, founding, observed, facts, now, wanted, members, voters } = situation;
+export const renewHold: Stage = (ctx) => {
+  const { capabilities, founding, observed, facts, now, wanted, members, voters } = ctx;
   const { cluster } = observed;
   const autopilot = cluster?.membership?.autopilot;
   const { hold } = facts;
   if (capabilities.nonVoters || founding || cluster === null || autopilot === undefined || hold === null) return null;
   const age = now - cluster.activeSince;
   if (hold.leader !== cluster.active || !isHolding(hold, autopilot, age)) return null;
-  const open = isHookOpen(situation);
-  const braked = wanted.filter((id) => members.has(id) && !voters.includes(id) && (open || !isTrusted(situation, id)));
-  const longest = Math.max(0, ...braked.map((id) => now - (factsOf(situation, id).memberSince ?? now)));
+  const open = isHookOpen(ctx);
+  const braked = wanted.filter((id) => members.has(id) && !voters.includes(id) && (open || !isTrusted(ctx, id)));
+  const longest = Math.max(0, ...braked.map((id) => now - (factsOf(ctx, id).memberSince ?? now)));
   const seconds = Math.min(LONGEST_HOLD, Math.floor(age / 1000) - 1);
   if (!isRenewalDue(hold.seconds, hold.seconds - longest / 1000, seconds - hold.seconds)) return null;
   return step(

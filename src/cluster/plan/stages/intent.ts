@@ -1,17 +1,17 @@
+import { factsOf, type PlanContext } from '../context.js';
 import { type Stage, step } from '../decision.js';
 import { isLedByOther, isVersionChange } from '../downgrade.js';
-import { factsOf, type Situation } from '../situation.js';
 import { isReadyToJoin } from './non-member.js';
 
 /** Records that the new version may come to lead before it can (law 7): it can as soon as one of its nodes votes. */
-export const recordIntent: Stage = (situation) => {
-  const { capabilities, facts, desired, wanted, members, voters, rollingBack } = situation;
+export const recordIntent: Stage = (ctx) => {
+  const { capabilities, facts, desired, wanted, members, voters, rollingBack } = ctx;
   const { version } = desired.engine;
-  if (rollingBack || !isVersionChange(situation) || facts.noReturnIntent === version) return null;
-  const joining = !capabilities.nonVoters && wanted.some((id) => !members.has(id) && isReadyToJoin(situation, id));
-  const voting = situation.voting.some((id) => members.has(id) && !voters.includes(id) && situation.live.has(id));
-  if (!joining && !(voting && isTimeToVote(situation))) return null;
-  const reason = isLedByOther(situation)
+  if (rollingBack || !isVersionChange(ctx) || facts.noReturnIntent === version) return null;
+  const joining = !capabilities.nonVoters && wanted.some((id) => !members.has(id) && isReadyToJoin(ctx, id));
+  const voting = ctx.voting.some((id) => members.has(id) && !voters.includes(id) && ctx.live.has(id));
+  if (!joining && !(voting && isTimeToVote(ctx))) return null;
+  const reason = isLedByOther(ctx)
     ? `once ${desired.engine.name} has been the leader, only the snapshot can undo the upgrade: the old engine cannot read what it writes`
     : joining
       ? 'an election ends the stabilization time: from the first join on, the new version can become the leader'
@@ -20,6 +20,6 @@ export const recordIntent: Stage = (situation) => {
 };
 
 /** On engines with non-voters the intent is recorded only after every new node has verified a write. */
-function isTimeToVote(situation: Situation): boolean {
-  return situation.newcomers.every((id) => factsOf(situation, id).writeProvenAt !== null);
+function isTimeToVote(ctx: PlanContext): boolean {
+  return ctx.newcomers.every((id) => factsOf(ctx, id).writeProvenAt !== null);
 }

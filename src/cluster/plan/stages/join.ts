@@ -1,15 +1,15 @@
+import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
 import { type Decision, type DraftStep, held, type Stage, together, waitFor } from '../decision.js';
 import { isRollout } from '../rollout.js';
-import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 import { type Outsider, outsiderState } from './non-member.js';
 import { unsealOrHold } from './unseal.js';
 
 /** The step that joins one node to the current leader. */
-export function joinStep(situation: Situation, node: string, leader: string): DraftStep {
-  const { nonVoters } = situation.capabilities;
+export function joinStep(ctx: PlanContext, node: string, leader: string): DraftStep {
+  const { nonVoters } = ctx.capabilities;
   const how = nonVoters
     ? 'as a non-voter'
-    : situation.founding
+    : ctx.founding
       ? 'as the cluster is initialized'
       : 'held back by the stabilization time';
   return {
@@ -21,8 +21,8 @@ export function joinStep(situation: Situation, node: string, leader: string): Dr
 }
 
 /** Prepares wanted nodes that are not members: they have to be configured, running and empty. */
-export const prepareOutsiders: Stage = (situation) => {
-  const { unconfigured, stopped, leftover, foreign } = sort(situation);
+export const prepareOutsiders: Stage = (ctx) => {
+  const { unconfigured, stopped, leftover, foreign } = sort(ctx);
   const configured = together(
     'join',
     unconfigured,
@@ -47,17 +47,17 @@ export const prepareOutsiders: Stage = (situation) => {
 };
 
 /** Lets prepared nodes join: in a rollout all together, to keep the risk window short; else each as soon as it can. */
-export const join: Stage = (situation) => {
-  const leader = situation.leader;
+export const join: Stage = (ctx) => {
+  const leader = ctx.leader;
   if (leader === null) return null;
-  const { ready, pending, joining, unreachable, silent } = sort(situation);
+  const { ready, pending, joining, unreachable, silent } = sort(ctx);
   const away = [...unreachable, ...silent];
-  const together = isRollout(situation) || situation.founding;
-  if (away.length > 0 && together) return awaitNodes(situation, away);
-  const [first, ...rest] = inTurn(situation, ready).map((id) => joinStep(situation, id, leader));
+  const together = isRollout(ctx) || ctx.founding;
+  if (away.length > 0 && together) return awaitNodes(ctx, away);
+  const [first, ...rest] = inTurn(ctx, ready).map((id) => joinStep(ctx, id, leader));
   if (first !== undefined) return { kind: 'steps', steps: [first, ...rest] };
-  if (pending.length > 0) return unsealOrHold(situation, inTurn(situation, pending));
-  if (joining.length > 0) return awaitNodes(situation, joining);
+  if (pending.length > 0) return unsealOrHold(ctx, inTurn(ctx, pending));
+  if (joining.length > 0) return awaitNodes(ctx, joining);
   return null;
 };
 
@@ -65,11 +65,11 @@ export const join: Stage = (situation) => {
  * Only one node at a time on engines with non-voters. When two are added to OpenBao's list of non-voters or taken off
  * it at the same time, one of them can get lost, and that joiner votes at once (measured with 2.5.5).
  */
-export function inTurn({ capabilities }: Situation, nodes: readonly string[]): readonly string[] {
+export function inTurn({ capabilities }: PlanContext, nodes: readonly string[]): readonly string[] {
   return capabilities.nonVoters ? nodes.slice(0, 1) : nodes;
 }
 
-function sort(situation: Situation): Readonly<Record<Outsider, readonly string[]>> {
+function sort(ctx: PlanContext): Readonly<Record<Outsider, readonly string[]>> {
   const sorted: Record<Outsider, string[]> = {
     unreachable: [],
     unconfigured: [],
@@ -81,32 +81,32 @@ function sort(situation: Situation): Readonly<Record<Outsider, readonly string[]
     joining: [],
     ready: [],
   };
-  for (const id of situation.wanted) {
-    if (!situation.members.has(id)) sorted[outsiderState(situation, id)].push(id);
+  for (const id of ctx.wanted) {
+    if (!ctx.members.has(id)) sorted[outsiderState(ctx, id)].push(id);
   }
   return sorted;
 }
 
-function awaitNodes(situation: Situation, nodes: readonly string[]): Decision {
-  return waitFor(situation, {
+function awaitNodes(ctx: PlanContext, nodes: readonly string[]): Decision {
+  return waitFor(ctx, {
     phase: 'join',
     until: 'agent',
     nodes,
     reason: `no node joins before all answer; missing: ${list(nodes)}`,
-    patience: situation.desired.timing.gate,
+    patience: ctx.desired.timing.gate,
     late: () =>
       held(
         'QRT-GATE-FAILED',
-        `A new node never became ready to join: ${nodes.map((id) => lastSeen(situation, id)).join('; ')}. No old node was touched.`,
-        `Check \`quorate logs ${situation.desired.environment} ${nodes[0]}\`, correct the image, and deploy again.`,
+        `A new node never became ready to join: ${nodes.map((id) => lastSeen(ctx, id)).join('; ')}. No old node was touched.`,
+        `Check \`quorate logs ${ctx.desired.environment} ${nodes[0]}\`, correct the image, and deploy again.`,
       ),
   });
 }
 
-function lastSeen(situation: Situation, id: string): string {
-  const { machine, report } = nodeOf(situation, id);
+function lastSeen(ctx: PlanContext, id: string): string {
+  const { machine, report } = nodeOf(ctx, id);
   if (report === null) return `${id} does not answer, its machine is ${machine}`;
-  const asked = factsOf(situation, id).joinAskedAt === null ? '' : ', asked to join';
+  const asked = factsOf(ctx, id).joinAskedAt === null ? '' : ', asked to join';
   return `${id} has its engine ${report.process}${asked}${report.lastError === null ? '' : ` (${report.lastError})`}`;
 }
 

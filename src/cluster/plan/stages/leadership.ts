@@ -1,6 +1,6 @@
+import type { PlanContext } from '../context.js';
 import { type Decision, held, type Stage, step, waitFor } from '../decision.js';
 import { isLedByOther } from '../downgrade.js';
-import type { Situation } from '../situation.js';
 import { canLoseVote } from '../tally.js';
 import { hasFault } from './wake.js';
 
@@ -8,34 +8,34 @@ import { hasFault } from './wake.js';
  * Moves leadership once, when the leader is the last of the old voters (law 6). Between rollouts it leaves a leader that
  * the others cannot reach.
  */
-export const moveLeadership: Stage = (situation) => {
-  const { leader, outgoing, voters } = situation;
-  if (leader !== null && outgoing.length === 0 && hasFault(situation, leader, 'port-taken') && voters.length > 1) {
+export const moveLeadership: Stage = (ctx) => {
+  const { leader, outgoing, voters } = ctx;
+  if (leader !== null && outgoing.length === 0 && hasFault(ctx, leader, 'port-taken') && voters.length > 1) {
     return moveFrom(
-      situation,
+      ctx,
       leader,
       `another program uses the cluster port of ${leader}: standbys cannot forward writes to it`,
     );
   }
-  if (leader === null || !outgoing.includes(leader) || !canLoseVote(situation, leader)) return null;
+  if (leader === null || !outgoing.includes(leader) || !canLoseVote(ctx, leader)) return null;
   if (outgoing.some((id) => id !== leader && voters.includes(id))) return null;
   // Vault panics on what OpenBao writes, and one of two voters is no quorum. A leader that is removed steps down.
-  if (voters.length === 2 && isLedByOther(situation)) {
+  if (voters.length === 2 && isLedByOther(ctx)) {
     const reason = `${leader} could not follow the new engine, which needs its vote until it is removed`;
     return step('move-leadership', { type: 'remove', node: leader }, reason);
   }
-  return moveFrom(situation, leader, `${leader} is the last old voter and is the leader`);
+  return moveFrom(ctx, leader, `${leader} is the last old voter and is the leader`);
 };
 
 /** Takes leadership from this node, once enough time has passed since leadership last moved. */
-export function moveFrom(situation: Situation, leader: string, reason: string): Decision {
-  const { facts, observed, desired, now } = situation;
+export function moveFrom(ctx: PlanContext, leader: string, reason: string): Decision {
+  const { facts, observed, desired, now } = ctx;
   const asked = facts.lastLeadershipMoveAt ?? 0;
   const since = observed.cluster?.activeSince ?? 0;
   if (now - Math.max(asked, since) >= desired.timing.leadershipSpacing) {
     return step('move-leadership', { type: 'step-down', node: leader }, reason);
   }
-  return waitFor(situation, {
+  return waitFor(ctx, {
     phase: 'move-leadership',
     until: asked > since ? 'new-leader' : 'leadership-spacing',
     nodes: [leader],

@@ -1,9 +1,9 @@
 import { quorumOf } from '../../model/index.js';
 import { compareVersions } from '../../versions.js';
+import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
 import { type Decision, held, refused, type Stage, step, waitFor } from '../decision.js';
 import { isProvenDead } from '../node-state.js';
 import { sealBehind, sealGap, sealInForce } from '../seal-change.js';
-import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 import { moveFrom } from './leadership.js';
 import { mayRestart } from './open-joined.js';
 
@@ -12,37 +12,35 @@ import { mayRestart } from './open-joined.js';
  * first, one at a time, and are unsealed with migration shares. Then leadership moves, and the new leader migrates the
  * storage. Members that still have the old seal follow at once: one that led again could not rely on what it reads.
  */
-export const migrateSeal: Stage = (situation) => {
-  const { desired, leader, observed } = situation;
-  const before = sealInForce(situation);
+export const migrateSeal: Stage = (ctx) => {
+  const { desired, leader, observed } = ctx;
+  const before = sealInForce(ctx);
   if (leader === null || before === null) return null;
   const { custody } = observed;
-  const asked = [leader, ...situation.members]
-    .map((id) => factsOf(situation, id).sealAsked)
-    .find((seal) => seal === before);
+  const asked = [leader, ...ctx.members].map((id) => factsOf(ctx, id).sealAsked).find((seal) => seal === before);
   if (custody.state === 'confirmed' && custody.seal !== undefined && custody.seal !== before && asked) {
     const reason = `the storage has the new seal: the shares are ${before === 'shamir' ? 'unseal' : 'recovery'} shares from now on`;
     return step('migrate-seal', { type: 'record-seal', seal: asked }, reason);
   }
-  const behind = sealBehind(situation);
-  if (before !== desired.seal) return refuseMigration(situation, before) ?? approach(situation, before, behind);
+  const behind = sealBehind(ctx);
+  if (before !== desired.seal) return refuseMigration(ctx, before) ?? approach(ctx, before, behind);
   // If no standby can restart now, lost members are replaced first: new nodes come with the new seal.
-  const next = behind.find((id) => id !== leader && mayRestart(situation, id));
+  const next = behind.find((id) => id !== leader && mayRestart(ctx, id));
   const sealed = `the cluster is sealed by ${desired.seal}`;
-  if (next !== undefined) return startNext(situation, [next], sealed);
+  if (next !== undefined) return startNext(ctx, [next], sealed);
   // Members that are not wanted are removed first. If the leader is one of them, leadership moves then (law 6).
-  if (situation.retirees.length > 0 || !behind.includes(leader) || !mayRestart(situation, leader)) return null;
-  return moveFrom(situation, leader, `${leader} is the leader with the previous seal, and ${sealed}`);
+  if (ctx.retirees.length > 0 || !behind.includes(leader) || !mayRestart(ctx, leader)) return null;
+  return moveFrom(ctx, leader, `${leader} is the leader with the previous seal, and ${sealed}`);
 };
 
 /** Why a migration is certain to be held: an upgrade is unfinished, or too few voters are left for one to restart. */
-export const migrationObstacle: Stage = (situation) => {
-  const { desired, voters, wanted, observed } = situation;
-  const before = sealInForce(situation);
+export const migrationObstacle: Stage = (ctx) => {
+  const { desired, voters, wanted, observed } = ctx;
+  const before = sealInForce(ctx);
   if (before === null || before === desired.seal) return null;
-  const versions = versionsOf(situation);
+  const versions = versionsOf(ctx);
   if (versions.length > 1) return finishFirst(before, versions);
-  const lost = voters.filter((id) => !wanted.includes(id) && isProvenDead(nodeOf(situation, id), observed));
+  const lost = voters.filter((id) => !wanted.includes(id) && isProvenDead(nodeOf(ctx, id), observed));
   if (lost.length === 0 || voters.length - lost.length > quorumOf(voters.length)) return null;
   return held(
     'QRT-RESTART-HELD',
@@ -52,8 +50,8 @@ export const migrationObstacle: Stage = (situation) => {
 };
 
 /** Refuses migrations that cannot work, before anything is changed. */
-function refuseMigration(situation: Situation, before: string): Decision | null {
-  const { desired } = situation;
+function refuseMigration(ctx: PlanContext, before: string): Decision | null {
+  const { desired } = ctx;
   const { seal, formerSeal, environment } = desired;
   if (before !== 'shamir' && seal !== 'shamir') {
     return refused(
@@ -72,18 +70,18 @@ function refuseMigration(situation: Situation, before: string): Decision | null 
   return null;
 }
 
-function approach(situation: Situation, before: string, behind: readonly string[]): Decision {
-  const { desired, leader, voters, facts } = situation;
+function approach(ctx: PlanContext, before: string, behind: readonly string[]): Decision {
+  const { desired, leader, voters, facts } = ctx;
   const migration = `${before} to ${desired.seal}`;
-  const versions = versionsOf(situation);
+  const versions = versionsOf(ctx);
   if (versions.length > 1) return finishFirst(before, versions);
   if (facts.snapshotFor !== migration) {
     return step('migrate-seal', { type: 'snapshot', rollout: migration }, `it allows a rollback to ${before}`);
   }
   const followers = behind.filter((id) => id !== leader);
-  if (followers.length > 0 || voters.length === 1) return startNext(situation, behind, sealGap(situation, before));
-  if (leader === null || !mayRestart(situation, leader)) return awaitOthers(situation, leader === null ? [] : [leader]);
-  return moveFrom(situation, leader, `every other voter starts with ${desired.seal}; ${sealGap(situation, before)}`);
+  if (followers.length > 0 || voters.length === 1) return startNext(ctx, behind, sealGap(ctx, before));
+  if (leader === null || !mayRestart(ctx, leader)) return awaitOthers(ctx, leader === null ? [] : [leader]);
+  return moveFrom(ctx, leader, `every other voter starts with ${desired.seal}; ${sealGap(ctx, before)}`);
 }
 
 /** Holds the migration during an upgrade: the next leader would also decide which version stays. */
@@ -95,28 +93,28 @@ function finishFirst(before: string, versions: readonly string[]): Decision {
   );
 }
 
-function versionsOf(situation: Situation): readonly string[] {
-  const versions = [...situation.members].map((id) => nodeOf(situation, id).report?.version ?? null);
+function versionsOf(ctx: PlanContext): readonly string[] {
+  const versions = [...ctx.members].map((id) => nodeOf(ctx, id).report?.version ?? null);
   return [...new Set(versions.filter((version) => version !== null))].toSorted(compareVersions);
 }
 
 /** Restarts the next node with the new seal: standbys before the leader, one at a time. */
-function startNext(situation: Situation, behind: readonly string[], why: string): Decision {
-  const { leader, desired } = situation;
+function startNext(ctx: PlanContext, behind: readonly string[], why: string): Decision {
+  const { leader, desired } = ctx;
   const node = behind.find((id) => id !== leader) ?? behind[0] ?? '';
-  const { report, configuration } = nodeOf(situation, node);
+  const { report, configuration } = nodeOf(ctx, node);
   const from = report?.sealType ?? '';
   // The configuration of a node that is to be removed is not compared with the desired one.
   const isCurrent = configuration === 'current' && desired.nodes.some(({ id }) => id === node);
-  if (isCurrent && from !== desired.seal) return stays(situation, node, from);
+  if (isCurrent && from !== desired.seal) return stays(ctx, node, from);
   // No client uses the cluster yet while it is being initialized.
-  if (!situation.founding && !mayRestart(situation, node)) return awaitOthers(situation, [node]);
+  if (!ctx.founding && !mayRestart(ctx, node)) return awaitOthers(ctx, [node]);
   const state = from === desired.seal ? `runs with ${from} since before the storage was moved` : `is sealed by ${from}`;
   return step('migrate-seal', { type: 'migrate-seal', node, from, to: desired.seal }, `${node} ${state}; ${why}`);
 }
 
 /** The node was started with the new seal and still reports the old one: another restart would not help. */
-function stays({ desired }: Situation, node: string, from: string): Decision {
+function stays({ desired }: PlanContext, node: string, from: string): Decision {
   return held(
     'QRT-RESTART-HELD',
     `${node} was started with the seal ${desired.seal} and reports ${from}.`,
@@ -124,8 +122,8 @@ function stays({ desired }: Situation, node: string, from: string): Decision {
   );
 }
 
-function awaitOthers(situation: Situation, nodes: readonly string[]): Decision {
-  const { voters } = situation;
+function awaitOthers(ctx: PlanContext, nodes: readonly string[]): Decision {
+  const { voters } = ctx;
   const heldBack = () =>
     held(
       'QRT-RESTART-HELD',
@@ -134,7 +132,7 @@ function awaitOthers(situation: Situation, nodes: readonly string[]): Decision {
     );
   // Waiting does not help two voters: neither can ever restart, and no other node joins before the migration is over.
   if (voters.length === 2) return heldBack();
-  return waitFor(situation, {
+  return waitFor(ctx, {
     phase: 'migrate-seal',
     until: 'sync',
     nodes: voters.filter((id) => !nodes.includes(id)),

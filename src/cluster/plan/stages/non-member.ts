@@ -1,5 +1,5 @@
 import type { NodeReport } from '../../model/index.js';
-import { factsOf, nodeOf, type Situation } from '../situation.js';
+import { factsOf, nodeOf, type PlanContext } from '../context.js';
 import { isDamaged } from './wake.js';
 
 /** State of a wanted node that is not a member yet. */
@@ -18,21 +18,21 @@ export type Outsider =
   | 'ready';
 
 /** Judges a node that is not in the configuration. */
-export function outsiderState(situation: Situation, id: string): Outsider {
-  const node = nodeOf(situation, id);
+export function outsiderState(ctx: PlanContext, id: string): Outsider {
+  const node = nodeOf(ctx, id);
   const { report } = node;
   if (report === null) return 'unreachable';
   if (node.configuration === 'none' || node.configuration === 'outdated' || !report.enrolled) return 'unconfigured';
-  const { joinAskedAt, removeAskedAt, startAskedAt, resetAskedAt } = factsOf(situation, id);
+  const { joinAskedAt, removeAskedAt, startAskedAt, resetAskedAt } = factsOf(ctx, id);
   if (report.process === 'stopped') return startAskedAt === null ? 'stopped' : 'silent';
   // An engine with damaged data never answers, but a node that we removed has nothing worth keeping.
-  if (removeAskedAt !== null && resetAskedAt === null && isDamaged(situation, id)) return 'leftover';
+  if (removeAskedAt !== null && resetAskedAt === null && isDamaged(ctx, id)) return 'leftover';
   if (report.process !== 'running' || report.initialized === null) return 'silent';
   if (!report.hasData && !report.initialized) return 'ready';
-  if (isPending(situation, id, report)) return 'pending';
-  const recent = joinAskedAt !== null && situation.now - joinAskedAt < situation.desired.timing.contact;
+  if (isPending(ctx, id, report)) return 'pending';
+  const recent = joinAskedAt !== null && ctx.now - joinAskedAt < ctx.desired.timing.contact;
   if (recent) return 'joining';
-  const ours = report.clusterId !== null && report.clusterId === situation.observed.cluster?.clusterId;
+  const ours = report.clusterId !== null && report.clusterId === ctx.observed.cluster?.clusterId;
   if (resetAskedAt !== null) return 'silent';
   return ours || report.removed === true || joinAskedAt !== null || removeAskedAt !== null ? 'leftover' : 'foreign';
 }
@@ -42,15 +42,15 @@ export function outsiderState(situation: Situation, id: string): Outsider {
  * once it is unsealed, although Vault calls it initialized at once. In a lab this has a time limit; people take the
  * time they need.
  */
-function isPending(situation: Situation, id: string, report: NodeReport): boolean {
-  const { desired, now } = situation;
-  const { joinAskedAt, removeAskedAt } = factsOf(situation, id);
+function isPending(ctx: PlanContext, id: string, report: NodeReport): boolean {
+  const { desired, now } = ctx;
+  const { joinAskedAt, removeAskedAt } = factsOf(ctx, id);
   if (desired.seal !== 'shamir' || joinAskedAt === null || removeAskedAt !== null) return false;
   if (report.sealed !== true || report.removed === true) return false;
   return !report.hasData || !desired.unattendedUnseal || now - joinAskedAt < desired.timing.patience;
 }
 
 /** Whether a node passes every check that is possible before the join (law 4): empty, configured, closed, answering. */
-export function isReadyToJoin(situation: Situation, id: string): boolean {
-  return outsiderState(situation, id) === 'ready';
+export function isReadyToJoin(ctx: PlanContext, id: string): boolean {
+  return outsiderState(ctx, id) === 'ready';
 }

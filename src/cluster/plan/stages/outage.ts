@@ -1,21 +1,21 @@
 import type { ObservedNode } from '../../model/index.js';
+import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
 import { type Decision, held, type Stage, step, together, waitedFor, waitFor } from '../decision.js';
 import { outageCause } from '../outage-cause.js';
 import { isLeftBehind, takesShares } from '../seal-change.js';
-import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 import { possibleLeaders, unknownLeader } from '../unanswered.js';
 import { configureFallen, startFallen } from './configuration.js';
 import { unsealOrHold } from './unseal.js';
 import { memberHangs, wakeDeaf, wakeLeader } from './wake.js';
 
 /** With no active node, starts and unseals nodes with data, then waits: membership cannot change without a leader. */
-export const endOutage: Stage = (situation) => {
-  const { observed, facts } = situation;
+export const endOutage: Stage = (ctx) => {
+  const { observed, facts } = ctx;
   const { custody } = observed;
   if (observed.cluster !== null) return null;
   const holders = observed.nodes.filter(({ report }) => report?.hasData === true && report.removed !== true);
   const stopped = holders
-    .filter(({ id, report }) => report?.process === 'stopped' && factsOf(situation, id).startAskedAt === null)
+    .filter(({ id, report }) => report?.process === 'stopped' && factsOf(ctx, id).startAskedAt === null)
     .map(({ id }) => id);
   const start = together(
     'initialize',
@@ -24,7 +24,7 @@ export const endOutage: Stage = (situation) => {
     (node) => `no node is active and the engine of ${node} is stopped`,
   );
   if (start !== null) return start;
-  const configured = configureFallen(situation, idsOf(holders)) ?? startFallen(situation, idsOf(holders));
+  const configured = configureFallen(ctx, idsOf(holders)) ?? startFallen(ctx, idsOf(holders));
   if (configured !== null) return configured;
   const closed = holders.find((node) => custody.state === 'reply' && custody.node === node.id && isClosed(node));
   if (closed !== undefined) {
@@ -33,19 +33,19 @@ export const endOutage: Stage = (situation) => {
   const sealed = holders
     .filter(({ report }) => report?.sealed === true && (report.shares ?? 0) > 0)
     .map(({ id }) => id);
-  const waiting = worthUnsealing(situation, sealed);
-  const behind = waiting.find((id) => isLeftBehind(situation, nodeOf(situation, id)));
-  if (behind !== undefined) return followSeal(situation, behind);
-  const shared = waiting.filter((id) => takesShares(situation, nodeOf(situation, id).report));
-  if (shared.length > 0) return unsealOrHold(situation, shared);
-  const woken = wakeDeaf(situation, idsOf(holders)) ?? startAgain(situation) ?? wakeLeader(situation);
+  const waiting = worthUnsealing(ctx, sealed);
+  const behind = waiting.find((id) => isLeftBehind(ctx, nodeOf(ctx, id)));
+  if (behind !== undefined) return followSeal(ctx, behind);
+  const shared = waiting.filter((id) => takesShares(ctx, nodeOf(ctx, id).report));
+  if (shared.length > 0) return unsealOrHold(ctx, shared);
+  const woken = wakeDeaf(ctx, idsOf(holders)) ?? startAgain(ctx) ?? wakeLeader(ctx);
   if (woken !== null) return woken;
   const nodes = (facts.lastServers.length > 0 ? facts.lastServers : observed.nodes).map(({ id }) => id);
   // An engine that stays silent to its own agent for the whole wait serves nobody.
-  const unseen = possibleLeaders(observed).filter((id) => nodeOf(situation, id).report === null);
-  if (unseen.length > 0) return awaitAnswers(situation, unseen);
-  const { cure, patience } = outageCause(situation);
-  return waitFor(situation, {
+  const unseen = possibleLeaders(observed).filter((id) => nodeOf(ctx, id).report === null);
+  if (unseen.length > 0) return awaitAnswers(ctx, unseen);
+  const { cure, patience } = outageCause(ctx);
+  return waitFor(ctx, {
     phase: 'initialize',
     until: 'leader',
     nodes: [],
@@ -55,9 +55,9 @@ export const endOutage: Stage = (situation) => {
   });
 };
 
-function awaitAnswers(situation: Situation, unseen: readonly string[]): Decision {
-  const problem = unknownLeader(unseen, situation.desired.environment, outageCause(situation).cure);
-  return waitFor(situation, {
+function awaitAnswers(ctx: PlanContext, unseen: readonly string[]): Decision {
+  const problem = unknownLeader(unseen, ctx.desired.environment, outageCause(ctx).cure);
+  return waitFor(ctx, {
     phase: 'initialize',
     until: 'leader',
     nodes: [],
@@ -70,18 +70,18 @@ function awaitAnswers(situation: Situation, unseen: readonly string[]): Decision
  * Unseals voters first, because they elect a leader. Other nodes may be unable to unseal, and waiting for them would
  * keep us from restarting a member that hangs.
  */
-function worthUnsealing(situation: Situation, sealed: readonly string[]): readonly string[] {
-  const { lastServers } = situation.facts;
+function worthUnsealing(ctx: PlanContext, sealed: readonly string[]): readonly string[] {
+  const { lastServers } = ctx.facts;
   const members = sealed.filter((id) => lastServers.some((server) => server.id === id));
   const voters = members.filter((id) => lastServers.some((server) => server.id === id && server.voter));
-  if (voters.length > 0 || memberHangs(situation)) return voters;
+  if (voters.length > 0 || memberHangs(ctx)) return voters;
   return members.length > 0 ? members : sealed;
 }
 
 /** Restarts a sealed node with the cluster's present seal. That is always possible, because no client is served. */
-function followSeal(situation: Situation, node: string): Decision {
-  const { seal: to } = situation.desired;
-  const from = nodeOf(situation, node).report?.sealType ?? '';
+function followSeal(ctx: PlanContext, node: string): Decision {
+  const { seal: to } = ctx.desired;
+  const from = nodeOf(ctx, node).report?.sealType ?? '';
   const reason = `${node} waits for the seal ${from}, and the cluster is sealed by ${to}`;
   return step('initialize', { type: 'migrate-seal', node, from, to }, reason);
 }
@@ -90,15 +90,15 @@ function followSeal(situation: Situation, node: string): Decision {
  * Restarts voters that stay sealed or keep exiting, each of them once. An engine that was sealed manually uses its
  * auto-seal only when it starts, and one that exits may wait half a minute for its next attempt.
  */
-function startAgain(situation: Situation): Decision | null {
-  if (waitedFor(situation, 'leader', []) <= situation.desired.timing.autoUnseal) return null;
-  const stuck = situation.facts.lastServers.filter(({ id, voter }) => {
-    const { report } = nodeOf(situation, id);
+function startAgain(ctx: PlanContext): Decision | null {
+  if (waitedFor(ctx, 'leader', []) <= ctx.desired.timing.autoUnseal) return null;
+  const stuck = ctx.facts.lastServers.filter(({ id, voter }) => {
+    const { report } = nodeOf(ctx, id);
     if (!voter || !report?.hasData || report.removed === true || report.listener !== 'public') return false;
     const isSealed = report.sealed === true && (report.shares ?? 0) > 0;
     const exits =
       report.process === 'backing-off' && report.faults.every(({ kind }) => kind !== 'data' && kind !== 'disk');
-    return (isSealed || exits) && factsOf(situation, id).startAskedAt === null;
+    return (isSealed || exits) && factsOf(ctx, id).startAskedAt === null;
   });
   return together(
     'initialize',

@@ -1,5 +1,5 @@
+import { list, nodeOf, verb } from '../context.js';
 import { type Stage, step } from '../decision.js';
-import { list, nodeOf, verb } from '../situation.js';
 
 /** Gives the keys of a peer seal to nodes that are new, have lost them with their power, or have missed a change. */
 export const giveSealKey: Stage = ({ observed: { peerSeal, nodes }, wanted }) => {
@@ -19,14 +19,14 @@ export const giveSealKey: Stage = ({ observed: { peerSeal, nodes }, wanted }) =>
  * Rotates the key of a peer seal once a node that had it is out. The restarts that follow make a leader seal the storage
  * again. An engine has two keys, so the rotation before has to be finished on every member.
  */
-export const rotateSealKey: Stage = (situation) => {
-  const { observed, desired, members, live, rollingBack } = situation;
+export const rotateSealKey: Stage = (ctx) => {
+  const { observed, desired, members, live, rollingBack } = ctx;
   const { peerSeal } = observed;
   // The nodes to which a rollback returns are not restarted for their configuration.
   if (peerSeal === undefined || desired.seal !== 'peers' || rollingBack) return null;
   if (!peerSeal.exposed && peerSeal.members.every((id) => members.has(id))) return null;
   const nodes = [...members];
-  const isReady = (id: string) => live.has(id) && nodeOf(situation, id).configuration === 'current';
+  const isReady = (id: string) => live.has(id) && nodeOf(ctx, id).configuration === 'current';
   if (nodes.length === 0 || !nodes.every(isReady)) return null;
   return step(
     'restart',

@@ -1,6 +1,6 @@
+import { factsOf, nodeOf, type PlanContext } from '../context.js';
 import { type Decision, held, type Stage, step, waitedFor, waitFor } from '../decision.js';
 import { isLedByOther } from '../downgrade.js';
-import { factsOf, nodeOf, type Situation } from '../situation.js';
 import { canLoseVote } from '../tally.js';
 import { hasFailedJoin, resetFailedJoin } from './failed-join.js';
 import { RECONCILE_TIME } from './promote.js';
@@ -9,33 +9,33 @@ import { RECONCILE_TIME } from './promote.js';
  * Removes members that are not wanted, one at a time: the dead first, the leader last (law 3). Followers that
  * vote lose their votes in the same order, and stay.
  */
-export const remove: Stage = (situation) => {
-  const { retirees, outgoing, live, voters, leader, capabilities } = situation;
-  const stillborn = retirees.find((id) => hasFailedJoin(situation, id));
+export const remove: Stage = (ctx) => {
+  const { retirees, outgoing, live, voters, leader, capabilities } = ctx;
+  const stillborn = retirees.find((id) => hasFailedJoin(ctx, id));
   if (stillborn !== undefined) return resetFailedJoin(stillborn);
   const dead = retirees.find((id) => !live.has(id));
   if (dead !== undefined) {
-    return awaitSentOn(situation, dead) ?? takeOut(situation, dead, `${dead} is not in the stack and does not serve`);
+    return awaitSentOn(ctx, dead) ?? takeOut(ctx, dead, `${dead} is not in the stack and does not serve`);
   }
-  const unable = retirees.find((id) => cannotFollow(situation, id));
-  if (unable !== undefined) return takeOut(situation, unable, `${unable} cannot read what the new engine writes`);
+  const unable = retirees.find((id) => cannotFollow(ctx, id));
+  if (unable !== undefined) return takeOut(ctx, unable, `${unable} cannot read what the new engine writes`);
   const followers = outgoing.filter((id) => id !== leader && voters.includes(id));
   const voteless = retirees.filter((id) => !voters.includes(id));
   if (capabilities.nonVoters) {
-    const demoted = demoteNext(situation, followers);
+    const demoted = demoteNext(ctx, followers);
     if (demoted !== null) return demoted;
     if (leader !== null && outgoing.includes(leader)) return null;
   }
   // The others leave while the former leader has to stay.
-  const former = formerLeader(situation, voteless);
+  const former = formerLeader(ctx, voteless);
   const other = former && voteless.find((id) => id !== former);
-  if (other) return takeOut(situation, other, `${other} is not in the stack and has no vote`);
+  if (other) return takeOut(ctx, other, `${other} is not in the stack and has no vote`);
   const next = voteless[0] ?? followers[0];
   if (next === undefined) return null;
   return (
-    awaitSentOn(situation, next) ??
+    awaitSentOn(ctx, next) ??
     takeOut(
-      situation,
+      ctx,
       next,
       `${next} is not in the stack${voters.includes(next) ? ' and is a follower' : ' and has no vote'}`,
     )
@@ -43,18 +43,16 @@ export const remove: Stage = (situation) => {
 };
 
 /** Which of these nodes led until we moved leadership: it was demoted last. Undefined after an election of its own. */
-function formerLeader(situation: Situation, nodes: readonly string[]): string | undefined {
-  const demoted = (id: string) => factsOf(situation, id).demoteAskedAt ?? Number.POSITIVE_INFINITY;
+function formerLeader(ctx: PlanContext, nodes: readonly string[]): string | undefined {
+  const demoted = (id: string) => factsOf(ctx, id).demoteAskedAt ?? Number.POSITIVE_INFINITY;
   const last = nodes.toSorted((a, b) => demoted(a) - demoted(b)).at(-1);
-  return last !== undefined && demoted(last) <= (situation.facts.lastLeadershipMoveAt ?? 0) ? last : undefined;
+  return last !== undefined && demoted(last) <= (ctx.facts.lastLeadershipMoveAt ?? 0) ? last : undefined;
 }
 
 /** Whether a node has the former engine while the new one is the leader: such a node applies no log entries (measured). */
-function cannotFollow(situation: Situation, id: string): boolean {
-  const name = nodeOf(situation, id).report?.release?.name;
-  return (
-    id !== situation.leader && name !== undefined && name !== situation.desired.engine.name && !isLedByOther(situation)
-  );
+function cannotFollow(ctx: PlanContext, id: string): boolean {
+  const name = nodeOf(ctx, id).report?.release?.name;
+  return id !== ctx.leader && name !== undefined && name !== ctx.desired.engine.name && !isLedByOther(ctx);
 }
 
 /**
@@ -65,18 +63,18 @@ const SENT_ON = 5_000;
 /** The longest that it stays for clients who wait there because it cannot forward yet: three tries of ten seconds. */
 const HELD = 35_000;
 
-function awaitSentOn(situation: Situation, node: string): Decision | null {
-  const { facts, observed, now } = situation;
+function awaitSentOn(ctx: PlanContext, node: string): Decision | null {
+  const { facts, observed, now } = ctx;
   if (facts.lastLeadershipMoveAt === null) return null;
   // That is noted before the step, which may take long, and so may the election.
   const moved = Math.max(facts.lastLeadershipMoveAt, observed.cluster?.activeSince ?? 0);
   // The leader's clock may be ahead.
-  const stayed = Math.max(now - moved, waitedFor(situation, 'leadership-spacing', [node]));
-  const { report } = nodeOf(situation, node);
+  const stayed = Math.max(now - moved, waitedFor(ctx, 'leadership-spacing', [node]));
+  const { report } = nodeOf(ctx, node);
   if (stayed >= ((report?.heldClientAgo ?? SENT_ON) < SENT_ON ? HELD : SENT_ON)) return null;
   // Only the node's own word counts, and silence is none: an engine does not answer while it gives up leadership.
   if (report?.process !== 'running' || report.sealed === true) return null;
-  return waitFor(situation, {
+  return waitFor(ctx, {
     phase: 'retire',
     until: 'leadership-spacing',
     nodes: [node],
@@ -84,25 +82,25 @@ function awaitSentOn(situation: Situation, node: string): Decision | null {
   });
 }
 
-function takeOut(situation: Situation, node: string, reason: string): Decision {
-  if (!canLoseVote(situation, node)) return atRisk(situation, node);
+function takeOut(ctx: PlanContext, node: string, reason: string): Decision {
+  if (!canLoseVote(ctx, node)) return atRisk(ctx, node);
   return step('retire', { type: 'remove', node }, reason);
 }
 
 /** Demotes one standby after the other, then the leader; the next leader carries the leader's demotion out. */
-function demoteNext(situation: Situation, followers: readonly string[]): Decision | null {
-  const { leader, outgoing, following } = situation;
+function demoteNext(ctx: PlanContext, followers: readonly string[]): Decision | null {
+  const { leader, outgoing, following } = ctx;
   const last = leader !== null && outgoing.includes(leader) ? leader : undefined;
-  const next = followers[0] ?? (last !== undefined && !wasAsked(situation, last) ? last : undefined);
+  const next = followers[0] ?? (last !== undefined && !wasAsked(ctx, last) ? last : undefined);
   if (next === undefined) return null;
-  if (!canLoseVote(situation, next)) return atRisk(situation, next);
-  if (next === last || !wasAsked(situation, next)) {
+  if (!canLoseVote(ctx, next)) return atRisk(ctx, next);
+  if (next === last || !wasAsked(ctx, next)) {
     const why = following.includes(next)
       ? 'is a follower and must not vote'
       : 'is not in the stack and must not become the leader again';
     return step('retire', { type: 'demote', node: next }, `${next} ${why}`);
   }
-  return waitFor(situation, {
+  return waitFor(ctx, {
     phase: 'retire',
     until: 'non-voter',
     nodes: [next],
@@ -116,18 +114,18 @@ function demoteNext(situation: Situation, followers: readonly string[]): Decisio
   });
 }
 
-function wasAsked(situation: Situation, id: string): boolean {
-  const { demoteAskedAt } = factsOf(situation, id);
+function wasAsked(ctx: PlanContext, id: string): boolean {
+  const { demoteAskedAt } = factsOf(ctx, id);
   if (demoteAskedAt === null) return false;
-  if (id !== situation.leader) return situation.now - demoteAskedAt <= RECONCILE_TIME;
-  return demoteAskedAt >= (situation.observed.cluster?.activeSince ?? 0);
+  if (id !== ctx.leader) return ctx.now - demoteAskedAt <= RECONCILE_TIME;
+  return demoteAskedAt >= (ctx.observed.cluster?.activeSince ?? 0);
 }
 
-function atRisk(situation: Situation, node: string): Decision {
-  const alive = situation.voters.filter((id) => situation.live.has(id)).length;
+function atRisk(ctx: PlanContext, node: string): Decision {
+  const alive = ctx.voters.filter((id) => ctx.live.has(id)).length;
   return held(
     'QRT-QUORUM-AT-RISK',
-    `Demoting ${node} would leave too few live voters: ${alive} of ${situation.voters.length} are live.`,
+    `Demoting ${node} would leave too few live voters: ${alive} of ${ctx.voters.length} are live.`,
     'Bring back the voters that are down (quorate status lists them), then deploy again.',
   );
 }

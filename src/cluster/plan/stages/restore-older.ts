@@ -5,10 +5,10 @@ import { moveFrom } from './leadership.js';
 import { mayRestart } from './open-joined.js';
 
 /** Restores the snapshot of the older version once no node of the newer version is left. */
-export const putSnapshotBack: Stage = (situation) => {
-  const { facts, rollingBack, retirees } = situation;
+export const putSnapshotBack: Stage = (ctx) => {
+  const { facts, rollingBack, retirees } = ctx;
   const { returnTo } = facts;
-  if (returnTo === null || returnTo.done || rollingBack || retirees.length > 0 || !isReturning(situation)) return null;
+  if (returnTo === null || returnTo.done || rollingBack || retirees.length > 0 || !isReturning(ctx)) return null;
   return step(
     'confirm',
     { type: 'restore', snapshot: returnTo.snapshot },
@@ -21,17 +21,17 @@ export const putSnapshotBack: Stage = (situation) => {
  * lead, so that leadership has to move after the restore; a single node restarts instead. Otherwise a deploy of another
  * image of the older version would be taken for a downgrade.
  */
-export const forgetNewerVersion: Stage = (situation) => {
-  const { facts, leader, voters, live, desired, observed } = situation;
+export const forgetNewerVersion: Stage = (ctx) => {
+  const { facts, leader, voters, live, desired, observed } = ctx;
   if (facts.returnTo?.done !== true || leader === null) return null;
   const history = observed.cluster?.membership?.versionHistory ?? [];
   const newer = history.find((version) => compareVersions(version, desired.engine.version) > 0);
-  if (newer === undefined || !isReturning(situation)) return null;
+  if (newer === undefined || !isReturning(ctx)) return null;
   const reason = `${leader} still has a record that ${newer} has been the leader`;
   if (voters.length === 1) {
-    if (!mayRestart(situation, leader)) return null;
+    if (!mayRestart(ctx, leader)) return null;
     return step('restart', { type: 'restart', node: leader }, `${reason}; after a restart it reads the restored data`);
   }
   if (!voters.some((id) => id !== leader && live.has(id))) return null;
-  return moveFrom(situation, leader, `${reason}; the next leader reads what was restored`);
+  return moveFrom(ctx, leader, `${reason}; the next leader reads what was restored`);
 };

@@ -1,7 +1,7 @@
 import { deployCommand } from '../../../schema/index.js';
+import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
 import { type Decision, held, type Stage, step, together } from '../decision.js';
 import { takesShares } from '../seal-change.js';
-import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 import { mayRejoin } from '../tally.js';
 import { configureFallen, startFallen } from './configuration.js';
 import { renewHold } from './hold.js';
@@ -9,16 +9,16 @@ import { unsealOrHold } from './unseal.js';
 import { isDamaged, wakeDeaf } from './wake.js';
 
 /** Starts or unseals members that need nothing else. A member that lost its data cannot come back. */
-export const reviveMembers: Stage = (situation) => {
-  const { members, desired, wanted, voters } = situation;
-  const leaving = (id: string) => factsOf(situation, id).removeAskedAt !== null && !wanted.includes(id);
+export const reviveMembers: Stage = (ctx) => {
+  const { members, desired, wanted, voters } = ctx;
+  const leaving = (id: string) => factsOf(ctx, id).removeAskedAt !== null && !wanted.includes(id);
   const useful = [...members].filter((id) => (wanted.includes(id) || voters.includes(id)) && !leaving(id));
-  const reached = useful.filter((id) => nodeOf(situation, id).report !== null);
-  const configured = configureFallen(situation, reached) ?? startFallen(situation, reached);
+  const reached = useful.filter((id) => nodeOf(ctx, id).report !== null);
+  const configured = configureFallen(ctx, reached) ?? startFallen(ctx, reached);
   if (configured !== null) return configured;
   const stopped = reached.filter((id) => {
-    const { report } = nodeOf(situation, id);
-    return report?.process === 'stopped' && report.hasData && report.removed !== true && isUntried(situation, id);
+    const { report } = nodeOf(ctx, id);
+    return report?.process === 'stopped' && report.hasData && report.removed !== true && isUntried(ctx, id);
   });
   const started = together(
     'join',
@@ -26,30 +26,30 @@ export const reviveMembers: Stage = (situation) => {
     (node) => ({ type: 'start', node }),
     (node) => `${node} is a member and its engine is stopped`,
   );
-  const begun = started ?? wakeDeaf(situation, reached);
+  const begun = started ?? wakeDeaf(ctx, reached);
   if (begun !== null) return begun;
-  const emptied = wanted.filter((id) => members.has(id) && (isEmptied(situation, id) || isDamaged(situation, id)));
-  const rejoin = emptied.length > 0 ? rejoinOrHold(situation, emptied) : renewSelfRemoved(situation);
+  const emptied = wanted.filter((id) => members.has(id) && (isEmptied(ctx, id) || isDamaged(ctx, id)));
+  const rejoin = emptied.length > 0 ? rejoinOrHold(ctx, emptied) : renewSelfRemoved(ctx);
   // A wipe takes time, and autopilot would promote a stopped joiner whose hold ends meanwhile.
-  if (rejoin !== null) return renewHold(situation) ?? rejoin;
-  const sealed = reached.filter((id) => isOpenAndSealed(situation, id));
+  if (rejoin !== null) return renewHold(ctx) ?? rejoin;
+  const sealed = reached.filter((id) => isOpenAndSealed(ctx, id));
   const urgent = desired.unattendedUnseal ? sealed : sealed.filter((id) => wanted.includes(id));
-  return urgent.length === 0 ? null : unsealOrHold(situation, urgent);
+  return urgent.length === 0 ? null : unsealOrHold(ctx, urgent);
 };
 
-function isUntried(situation: Situation, id: string): boolean {
-  return factsOf(situation, id).startAskedAt === null;
+function isUntried(ctx: PlanContext, id: string): boolean {
+  return factsOf(ctx, id).startAskedAt === null;
 }
 
-function isEmptied(situation: Situation, id: string): boolean {
-  const { report } = nodeOf(situation, id);
+function isEmptied(ctx: PlanContext, id: string): boolean {
+  const { report } = nodeOf(ctx, id);
   return report !== null && !report.hasData && (report.process === 'stopped' || report.initialized === false);
 }
 
-function isOpenAndSealed(situation: Situation, id: string): boolean {
-  const { report } = nodeOf(situation, id);
+function isOpenAndSealed(ctx: PlanContext, id: string): boolean {
+  const { report } = nodeOf(ctx, id);
   const isSealed = report?.sealed === true && report.listener === 'public';
-  return isSealed && report.hasData && (report.shares ?? 0) > 0 && takesShares(situation, report);
+  return isSealed && report.hasData && (report.shares ?? 0) > 0 && takesShares(ctx, report);
 }
 
 /**
@@ -57,11 +57,11 @@ function isOpenAndSealed(situation: Situation, id: string): boolean {
  * time. From Vault 1.19 on this happens to a joiner that is slow to replay its first log. It is final, although the
  * leader still counts the node as a member (issue 32099).
  */
-function renewSelfRemoved(situation: Situation): Decision | null {
-  const { wanted, members, voters } = situation;
+function renewSelfRemoved(ctx: PlanContext): Decision | null {
+  const { wanted, members, voters } = ctx;
   return together(
     'join',
-    wanted.filter((id) => members.has(id) && !voters.includes(id) && nodeOf(situation, id).report?.removed === true),
+    wanted.filter((id) => members.has(id) && !voters.includes(id) && nodeOf(ctx, id).report?.removed === true),
     (node) => ({ type: 'reset', node, member: true }),
     (node) => `${node} reports that it was removed, after replaying its first log entries; it joins again`,
   );
@@ -71,8 +71,8 @@ function renewSelfRemoved(situation: Situation): Decision | null {
  * Lets members without usable data leave and join again, voters one at a time, as long as the others keep quorum and
  * data. Where they would not, a person has to decide.
  */
-function rejoinOrHold(situation: Situation, emptied: readonly string[]): Decision | null {
-  const voters = emptied.filter((id) => situation.voters.includes(id));
+function rejoinOrHold(ctx: PlanContext, emptied: readonly string[]): Decision | null {
+  const voters = emptied.filter((id) => ctx.voters.includes(id));
   const reset = together(
     'join',
     emptied.filter((id) => !voters.includes(id)),
@@ -80,13 +80,13 @@ function rejoinOrHold(situation: Situation, emptied: readonly string[]): Decisio
     (node) => `${node} is a member without data: it has to leave before it can join again`,
   );
   if (reset !== null) return reset;
-  const next = voters.find((id) => mayRejoin(situation, id));
+  const next = voters.find((id) => mayRejoin(ctx, id));
   if (next !== undefined) {
-    const why = isDamaged(situation, next) ? 'cannot start with its data' : 'has lost its data';
+    const why = isDamaged(ctx, next) ? 'cannot start with its data' : 'has lost its data';
     const reason = `${next} ${why}; the others have it, and the node joins again`;
     return step('join', { type: 'reset', node: next, member: true }, reason);
   }
-  const { environment } = situation.desired;
+  const { environment } = ctx.desired;
   return held(
     'QRT-NODE-SPENT',
     `${list(voters)} cannot use its data, and the other voters are not a quorum in sync without it.`,

@@ -1,11 +1,11 @@
 import { deployCommand } from '../../../schema/index.js';
 import { votingOf } from '../../model/index.js';
+import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
 import { type Decision, held, type Stage, step } from '../decision.js';
 import { isPastReturn, leastToGoBackTo } from '../downgrade.js';
 import { findingOf, findingsOf } from '../gate.js';
 import { isProvenDead } from '../node-state.js';
 import { isRollout } from '../rollout.js';
-import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 import { keepsQuorumWithout } from '../tally.js';
 import { confirmRemovals } from './confirm.js';
 
@@ -20,28 +20,28 @@ export const checkWayBack: Stage = ({ facts, noWayBack, desired, observed }) => 
 };
 
 /** If one new node fails a gate, all new nodes are taken out again, as long as a rollback is possible (law 7). */
-export const judgeNewcomers: Stage = (situation) => {
-  if (situation.rollingBack) return null;
-  const findings = [...findingsOf(situation)];
-  const { hookFinding } = situation.facts;
-  if (hookFinding !== null && isRollout(situation)) findings.push(`the hook rejected them: ${hookFinding}`);
+export const judgeNewcomers: Stage = (ctx) => {
+  if (ctx.rollingBack) return null;
+  const findings = [...findingsOf(ctx)];
+  const { hookFinding } = ctx.facts;
+  if (hookFinding !== null && isRollout(ctx)) findings.push(`the hook rejected them: ${hookFinding}`);
   if (findings.length === 0) return null;
-  return takeVoteBack(situation) ?? turnDown(situation, findings.join('; '));
+  return takeVoteBack(ctx) ?? turnDown(ctx, findings.join('; '));
 };
 
 /**
  * Removes a replacement that failed verification after autopilot gave it a vote: a repair has no full cluster to roll
  * back to, and the node would count in the quorum and in elections (law 3).
  */
-function takeVoteBack(situation: Situation): Decision | null {
-  const { newcomers, voters, leader, founding } = situation;
-  if (founding || isRollout(situation) || canGoBack(situation)) return null;
-  const unconfirmed = confirmRemovals(situation);
+function takeVoteBack(ctx: PlanContext): Decision | null {
+  const { newcomers, voters, leader, founding } = ctx;
+  if (founding || isRollout(ctx) || canGoBack(ctx)) return null;
+  const unconfirmed = confirmRemovals(ctx);
   if (unconfirmed !== null) return unconfirmed;
   for (const node of newcomers.filter((id) => voters.includes(id) && id !== leader)) {
-    const finding = findingOf(situation, node);
-    const isKnown = nodeOf(situation, node).report !== null;
-    if (finding !== null && isKnown && keepsQuorumWithout(situation, node))
+    const finding = findingOf(ctx, node);
+    const isKnown = nodeOf(ctx, node).report !== null;
+    if (finding !== null && isKnown && keepsQuorumWithout(ctx, node))
       return step(
         'retire',
         { type: 'remove', node, finding },
@@ -52,29 +52,28 @@ function takeVoteBack(situation: Situation): Decision | null {
 }
 
 /** Takes the new nodes out again if a rollback is possible; otherwise says what was found and how to continue (law 7). */
-export function turnDown(situation: Situation, reason: string): Decision {
-  const inside = situation.newcomers.filter((id) => situation.members.has(id));
-  if (situation.founding || inside.length === 0) {
-    const wasRemoved = situation.newcomers.some((id) => factsOf(situation, id).removeAskedAt !== null);
-    return failed(situation, reason, wasRemoved ? 'It was removed again.' : 'No member was touched.');
+export function turnDown(ctx: PlanContext, reason: string): Decision {
+  const inside = ctx.newcomers.filter((id) => ctx.members.has(id));
+  if (ctx.founding || inside.length === 0) {
+    const wasRemoved = ctx.newcomers.some((id) => factsOf(ctx, id).removeAskedAt !== null);
+    return failed(ctx, reason, wasRemoved ? 'It was removed again.' : 'No member was touched.');
   }
-  if (isPastReturn(situation)) {
+  if (isPastReturn(ctx)) {
     return failed(
-      situation,
+      ctx,
       reason,
       'A node of the new version has been the leader: finish the upgrade, or restore the snapshot.',
     );
   }
-  if (!canGoBack(situation))
-    return failed(situation, reason, 'The old nodes alone are not a full cluster: finish the upgrade.');
-  const nodes = situation.desired.nodes.map(({ id }) => id).filter((id) => situation.newcomers.includes(id));
+  if (!canGoBack(ctx)) return failed(ctx, reason, 'The old nodes alone are not a full cluster: finish the upgrade.');
+  const nodes = ctx.desired.nodes.map(({ id }) => id).filter((id) => ctx.newcomers.includes(id));
   return step('roll-back', { type: 'roll-back', nodes, reason }, `the new nodes are rejected: ${reason}`);
 }
 
 /** Whether the old nodes are enough: all that are not verified dead are live, and they are a full cluster. */
-function canGoBack(situation: Situation): boolean {
-  const { established, live, observed, desired, facts } = situation;
-  const left = established.filter((id) => !isProvenDead(nodeOf(situation, id), observed));
+function canGoBack(ctx: PlanContext): boolean {
+  const { established, live, observed, desired, facts } = ctx;
+  const left = established.filter((id) => !isProvenDead(nodeOf(ctx, id), observed));
   const asked = votingOf(
     desired.nodes.map(({ id }) => id),
     facts,
@@ -82,11 +81,11 @@ function canGoBack(situation: Situation): boolean {
   return left.every((id) => live.has(id)) && votingOf(left, facts).length >= leastToGoBackTo(asked, facts.peakVoters);
 }
 
-function failed(situation: Situation, reason: string, where: string): Decision {
-  const spent = situation.newcomers.length === 0 ? '' : ` New nodes: ${list(situation.newcomers)}.`;
+function failed(ctx: PlanContext, reason: string, where: string): Decision {
+  const spent = ctx.newcomers.length === 0 ? '' : ` New nodes: ${list(ctx.newcomers)}.`;
   return held(
     'QRT-GATE-FAILED',
     `A new node failed verification: ${reason}. ${where}${spent}`,
-    `Correct the image or the machine and deploy again; quorate status ${situation.desired.environment} shows the nodes.`,
+    `Correct the image or the machine and deploy again; quorate status ${ctx.desired.environment} shows the nodes.`,
   );
 }

@@ -1,6 +1,6 @@
 import { isInForce } from '../../model/index.js';
+import { list } from '../context.js';
 import { held, type Stage, step } from '../decision.js';
-import { list } from '../situation.js';
 
 /** Sets autopilot back to the settings for the time between operations. */
 export const settle: Stage = ({ observed, desired }) => {

@@ -3,10 +3,10 @@ import { isPastReturn } from '../downgrade.js';
 import { isRollout, rolloutKey } from '../rollout.js';
 
 /** Takes a verified snapshot before the first new node of a rollout joins. */
-export const takeSnapshot: Stage = (situation) => {
-  if (!isRollout(situation) || isPastReturn(situation)) return null;
-  const rollout = rolloutKey(situation);
-  if (situation.facts.snapshotFor === rollout) return null;
+export const takeSnapshot: Stage = (ctx) => {
+  if (!isRollout(ctx) || isPastReturn(ctx)) return null;
+  const rollout = rolloutKey(ctx);
+  if (ctx.facts.snapshotFor === rollout) return null;
   return step(
     'snapshot',
     { type: 'snapshot', rollout },

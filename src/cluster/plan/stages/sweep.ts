@@ -1,10 +1,10 @@
+import { list } from '../context.js';
 import { held, type Stage, together, waitFor } from '../decision.js';
-import { list } from '../situation.js';
 import { mayStop } from '../tally.js';
 
 /** Stops and wipes machines that are in no Terraform state, once it is certain that they are not members. */
-export const sweepOrphans: Stage = (situation) => {
-  const { observed, wanted, members, desired } = situation;
+export const sweepOrphans: Stage = (ctx) => {
+  const { observed, wanted, members, desired } = ctx;
   const orphans = observed.nodes.filter(
     ({ id, known, machine }) => !known && machine !== 'gone' && !wanted.includes(id) && !members.has(id),
   );
@@ -17,7 +17,7 @@ export const sweepOrphans: Stage = (situation) => {
     (node) => `${node} is not a member, and Terraform's state does not have its machine`,
   );
   if (swept !== null || ids.length === 0) return swept;
-  return waitFor(situation, {
+  return waitFor(ctx, {
     phase: 'confirm',
     until: 'removal-confirmed',
     nodes: ids,

@@ -1,10 +1,10 @@
 import { deployCommand } from '../../../schema/index.js';
 import type { Desired, Observed, PlanProblem } from '../../model/index.js';
+import { list, type PlanContext } from '../context.js';
 import { type Decision, held, together } from '../decision.js';
-import { list, type Situation } from '../situation.js';
 
 /** Unseals nodes of a Shamir cluster, or says that people are needed. */
-export function unsealOrHold({ desired, observed }: Situation, nodes: readonly string[]): Decision {
+export function unsealOrHold({ desired, observed }: PlanContext, nodes: readonly string[]): Decision {
   const unseal = desired.unattendedUnseal
     ? together(
         'unseal',

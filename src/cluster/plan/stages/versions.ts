@@ -1,27 +1,27 @@
 import { type EngineRelease, rehearseCommand } from '../../../schema/index.js';
 import { compareVersions, judgePair, type PairVerdict } from '../../versions.js';
+import { nodeOf, type PlanContext } from '../context.js';
 import { held, refused, type Stage, step } from '../decision.js';
 import { isLedByOther, isPastReturn, isReturning } from '../downgrade.js';
 import { isRollout, rolloutKey } from '../rollout.js';
-import { nodeOf, type Situation } from '../situation.js';
 
 /** Refuses downgrades and version pairs that break; holds unknown pairs that no rollout can try (laws 7 and 10). */
-export const checkVersions: Stage = (situation) => {
-  const { desired, observed, wanted, members, leader } = situation;
+export const checkVersions: Stage = (ctx) => {
+  const { desired, observed, wanted, members, leader } = ctx;
   const outside = wanted.filter((id) => !members.has(id));
-  if (outside.length === 0 || leader === null || isReturning(situation)) return null;
+  if (outside.length === 0 || leader === null || isReturning(ctx)) return null;
   const { engine } = desired;
   const newest = newestLeading(observed.cluster?.membership?.versionHistory ?? []);
-  if (newest !== null && !isLedByOther(situation) && compareVersions(engine.version, newest) < 0) {
+  if (newest !== null && !isLedByOther(ctx) && compareVersions(engine.version, newest) < 0) {
     return refused(
       'QRT-DOWNGRADE',
       `${engine.name} ${engine.version} is in the stack, but ${newest} has been the leader of this cluster and may have changed its data.`,
       `Keep the newer version, or restore the snapshot taken before the upgrade: quorate rollback ${desired.environment} --restore.`,
     );
   }
-  const verdict = pairOf(situation);
+  const verdict = pairOf(ctx);
   if (verdict?.verdict === 'refused') return refused('QRT-VERSION-PAIR', `${verdict.reason}.`, verdict.wayRound);
-  if (verdict?.verdict !== 'unknown' || desired.allowUnknownVersionPair || isRollout(situation)) return null;
+  if (verdict?.verdict !== 'unknown' || desired.allowUnknownVersionPair || isRollout(ctx)) return null;
   return held(
     'QRT-VERSION-PAIR-UNKNOWN',
     `${verdict.reason}.`,
@@ -30,30 +30,30 @@ export const checkVersions: Stage = (situation) => {
 };
 
 /** Tries a version on a copy of the cluster's own data, if nobody has run it beside the current one or it is not known at all. */
-export const tryVersion: Stage = (situation) => {
-  const { desired, facts } = situation;
-  if (!isRollout(situation) || isPastReturn(situation) || isReturning(situation)) return null;
-  const verdict = pairOf(situation);
-  const rollout = rolloutKey(situation);
+export const tryVersion: Stage = (ctx) => {
+  const { desired, facts } = ctx;
+  if (!isRollout(ctx) || isPastReturn(ctx) || isReturning(ctx)) return null;
+  const verdict = pairOf(ctx);
+  const rollout = rolloutKey(ctx);
   if (desired.allowUnknownVersionPair || facts.triedFor === rollout) return null;
   const { name, version } = desired.engine;
   const trial = { type: 'try-version', engine: `${name} ${version}`, rollout } as const;
   if (verdict?.verdict === 'unknown') return step('snapshot', trial, verdict.reason);
-  const from = leadingRelease(situation)?.version;
+  const from = leadingRelease(ctx)?.version;
   if (!desired.unknownRelease || from === undefined || compareVersions(from, version) === 0) return null;
   return step('snapshot', { ...trial, from }, `this version of Quorate does not know ${trial.engine}`);
 };
 
 /** Whether the leader's version and the desired one can run together; null while the leader's version is not known. */
-function pairOf(situation: Situation): PairVerdict | null {
-  const from = leadingRelease(situation);
-  return from && judgePair(from, situation.desired.engine);
+function pairOf(ctx: PlanContext): PairVerdict | null {
+  const from = leadingRelease(ctx);
+  return from && judgePair(from, ctx.desired.engine);
 }
 
-function leadingRelease(situation: Situation): EngineRelease | null {
-  const { desired, observed, leader } = situation;
+function leadingRelease(ctx: PlanContext): EngineRelease | null {
+  const { desired, observed, leader } = ctx;
   if (leader === null) return null;
-  const report = nodeOf(situation, leader).report;
+  const report = nodeOf(ctx, leader).report;
   const version = report?.version ?? newestLeading(observed.cluster?.membership?.versionHistory ?? []);
   return version === null ? null : { name: report?.release?.name ?? desired.engine.name, version };
 }

@@ -1,21 +1,21 @@
 import type { FaultKind } from '../../../schema/index.js';
 import { hasLeft, type ObservedNode } from '../../model/index.js';
 import { faultProblem } from '../../node-faults.js';
+import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
 import { type Decision, held, step, together, waitedFor, waitFor } from '../decision.js';
 import { loadTime } from '../gate.js';
 import { isServing } from '../node-state.js';
-import { factsOf, list, nodeOf, type Situation } from '../situation.js';
 
 /**
  * Restarts a leader that hangs. An engine can lock itself up when it gives up leadership: it answers nothing but goes
  * on leading raft, so that no other node is elected (docs/engine-notes.md). It is restarted only if a standby answers,
  * which shows that not the whole computer is slow, and only once per operation, like any start.
  */
-export function wakeLeader(situation: Situation): Decision | null {
-  const { custody, nodes } = situation.observed;
-  if (waitedFor(situation, 'leader', []) < situation.desired.timing.hang) return null;
+export function wakeLeader(ctx: PlanContext): Decision | null {
+  const { custody, nodes } = ctx.observed;
+  if (waitedFor(ctx, 'leader', []) < ctx.desired.timing.hang) return null;
   // The engine of a node that has left is not asked, so it only seems to hang.
-  const hanging = nodes.find((node) => isUntriedHang(situation, node) && !hasLeft(situation.facts, node.id));
+  const hanging = nodes.find((node) => isUntriedHang(ctx, node) && !hasLeft(ctx.facts, node.id));
   const clusterId = 'clusterId' in custody ? custody.clusterId : '';
   if (hanging === undefined || !nodes.some((node) => isServing(node, clusterId))) return null;
   const reason = `${hanging.id} does not answer, and no other node becomes the leader`;
@@ -23,18 +23,18 @@ export function wakeLeader(situation: Situation): Decision | null {
 }
 
 /** Restarts a member that hangs after another node was elected: otherwise it would stay a voter that never votes. */
-export function wakeMember(situation: Situation, silent: readonly string[]): Decision | null {
-  if (waitedFor(situation, 'unsealed', silent) < situation.desired.timing.hang + loadTime(situation)) return null;
-  const hanging = silent.find((id) => isUntriedHang(situation, nodeOf(situation, id)));
+export function wakeMember(ctx: PlanContext, silent: readonly string[]): Decision | null {
+  if (waitedFor(ctx, 'unsealed', silent) < ctx.desired.timing.hang + loadTime(ctx)) return null;
+  const hanging = silent.find((id) => isUntriedHang(ctx, nodeOf(ctx, id)));
   if (hanging === undefined) return null;
   return step('join', { type: 'wake', node: hanging }, `${hanging} does not answer although its engine runs`);
 }
 
 /** Restarts members that have no cluster port, because it was taken when they started, and so get no log. */
-export function wakeDeaf(situation: Situation, nodes: readonly string[]): Decision | null {
+export function wakeDeaf(ctx: PlanContext, nodes: readonly string[]): Decision | null {
   const deaf = nodes.filter((id) => {
-    const isDeaf = !situation.live.has(id) && hasFault(situation, id, 'port');
-    return isDeaf && factsOf(situation, id).startAskedAt === null;
+    const isDeaf = !ctx.live.has(id) && hasFault(ctx, id, 'port');
+    return isDeaf && factsOf(ctx, id).startAskedAt === null;
   });
   const reason = (node: string) =>
     `${node} has no cluster port and does not replicate: it opens the port when it starts`;
@@ -45,13 +45,13 @@ export function wakeDeaf(situation: Situation, nodes: readonly string[]): Decisi
  * Restarts a member that answers as a standby and gets no log for a reason that its agent does not know: its connections
  * may hang. If that does not help, something outside keeps the log away.
  */
-export function wakeStandingStill(situation: Situation, missing: readonly string[]): Decision | null {
-  if (waitedFor(situation, 'live', missing) < situation.desired.timing.contact) return null;
+export function wakeStandingStill(ctx: PlanContext, missing: readonly string[]): Decision | null {
+  if (waitedFor(ctx, 'live', missing) < ctx.desired.timing.contact) return null;
   const still = missing.find((id) => {
-    const { report } = nodeOf(situation, id);
+    const { report } = nodeOf(ctx, id);
     const runs = report?.process === 'running' && report.sealed === false && report.removed !== true;
-    const helps = !hasFault(situation, id, 'port-taken') && factsOf(situation, id).startAskedAt === null;
-    return runs && helps && situation.members.has(id);
+    const helps = !hasFault(ctx, id, 'port-taken') && factsOf(ctx, id).startAskedAt === null;
+    return runs && helps && ctx.members.has(id);
   });
   if (still === undefined) return null;
   return step(
@@ -65,10 +65,10 @@ export function wakeStandingStill(situation: Situation, missing: readonly string
 const DISK_BACK = 20_000;
 
 /** What is to be done while disks of these nodes hang: wait for a moment, then name them. Null when none does. */
-export function awaitDisks(situation: Situation, nodes: readonly string[]): Decision | null {
-  const hanging = nodes.filter((id) => hasFault(situation, id, 'disk'));
+export function awaitDisks(ctx: PlanContext, nodes: readonly string[]): Decision | null {
+  const hanging = nodes.filter((id) => hasFault(ctx, id, 'disk'));
   if (hanging.length === 0) return null;
-  return waitFor(situation, {
+  return waitFor(ctx, {
     phase: 'join',
     until: 'live',
     nodes: hanging,
@@ -76,8 +76,8 @@ export function awaitDisks(situation: Situation, nodes: readonly string[]): Deci
     patience: DISK_BACK,
     late: () => {
       const problems = hanging.flatMap((id) => {
-        const fault = nodeOf(situation, id).report?.faults.find(({ kind }) => kind === 'disk');
-        return fault ? [faultProblem(fault, { id }, situation.desired.environment)] : [];
+        const fault = nodeOf(ctx, id).report?.faults.find(({ kind }) => kind === 'disk');
+        return fault ? [faultProblem(fault, { id }, ctx.desired.environment)] : [];
       });
       const told = (what: 'message' | 'cure') => [...new Set(problems.map((problem) => problem[what]))].join(' ');
       return held('QRT-DISK-HANGS', `${told('message')}.`, told('cure'));
@@ -86,28 +86,28 @@ export function awaitDisks(situation: Situation, nodes: readonly string[]): Deci
 }
 
 /** Whether the node's agent reports this fault. */
-export function hasFault(situation: Situation, id: string, fault: FaultKind): boolean {
-  return nodeOf(situation, id).report?.faults.some(({ kind }) => kind === fault) === true;
+export function hasFault(ctx: PlanContext, id: string, fault: FaultKind): boolean {
+  return nodeOf(ctx, id).report?.faults.some(({ kind }) => kind === fault) === true;
 }
 
 /** Whether its engine ends whenever it is started, because of its data. */
-export function isDamaged(situation: Situation, id: string): boolean {
-  const { report } = nodeOf(situation, id);
-  return report?.hasData === true && report.healthCode === null && hasFault(situation, id, 'data');
+export function isDamaged(ctx: PlanContext, id: string): boolean {
+  const { report } = nodeOf(ctx, id);
+  return report?.hasData === true && report.healthCode === null && hasFault(ctx, id, 'data');
 }
 
 /** Whether an engine of the last known members runs and answers nothing. */
-export function memberHangs(situation: Situation): boolean {
-  const { facts, observed } = situation;
-  return observed.nodes.some((node) => hangs(situation, node) && facts.lastServers.some(({ id }) => id === node.id));
+export function memberHangs(ctx: PlanContext): boolean {
+  const { facts, observed } = ctx;
+  return observed.nodes.some((node) => hangs(ctx, node) && facts.lastServers.some(({ id }) => id === node.id));
 }
 
-function isUntriedHang(situation: Situation, node: ObservedNode): boolean {
-  return hangs(situation, node) && factsOf(situation, node.id).startAskedAt === null;
+function isUntriedHang(ctx: PlanContext, node: ObservedNode): boolean {
+  return hangs(ctx, node) && factsOf(ctx, node.id).startAskedAt === null;
 }
 
 /** An engine with damaged data also runs without answering, for a moment after each start. */
-function hangs(situation: Situation, { id, report }: ObservedNode): boolean {
+function hangs(ctx: PlanContext, { id, report }: ObservedNode): boolean {
   const isSilent = report?.process === 'running' && report.hasData && report.healthCode === null;
-  return isSilent && !report.certificateExpired && !isDamaged(situation, id);
+  return isSilent && !report.certificateExpired && !isDamaged(ctx, id);
 }

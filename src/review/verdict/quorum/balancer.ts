@@ -2,15 +2,15 @@ import type { MachineFact, PartFact } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { listed, say } from '../../mask/safe-text.js';
 import type { Draft } from '../draft.js';
-import type { Situation } from './situation.js';
+import type { QuorumContext } from './context.js';
 
 /** Findings for a load balancer that does not follow the changes of its machines. */
-export function balancerFindings(situation: Situation, masker: Masker): Draft[] {
-  const attachments = situation.fleet.parts.filter(({ kind }) => kind === 'attachment');
-  if (attachments.length === 0 || situation.tornDown) return [];
+export function balancerFindings(ctx: QuorumContext, masker: Masker): Draft[] {
+  const attachments = ctx.fleet.parts.filter(({ kind }) => kind === 'attachment');
+  if (attachments.length === 0 || ctx.tornDown) return [];
   return [
-    ...staleTargets(situation.leaving, attachments, masker),
-    ...missingTargets(situation, attachments, masker),
+    ...staleTargets(ctx.leaving, attachments, masker),
+    ...missingTargets(ctx, attachments, masker),
     ...emptyMoments(attachments, masker),
   ];
 }
@@ -39,7 +39,11 @@ function belongs({ machineId, raw }: PartFact, machine: MachineFact): boolean {
 }
 
 /** New machines without an attachment. Attachments are counted, because the ids of new machines are not known yet. */
-function missingTargets({ arriving, members }: Situation, attachments: readonly PartFact[], masker: Masker): Draft[] {
+function missingTargets(
+  { arriving, members }: QuorumContext,
+  attachments: readonly PartFact[],
+  masker: Masker,
+): Draft[] {
   const unattached = arriving.filter(({ slot }) => {
     if (slot === null) return false;
     const own = attachments.filter(({ raw }) => raw.index === slot);

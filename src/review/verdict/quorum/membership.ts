@@ -3,14 +3,14 @@ import type { Masker } from '../../mask/masker.js';
 import { say } from '../../mask/safe-text.js';
 import { listField } from '../../value/json.js';
 import type { Draft } from '../draft.js';
-import { quorumOf, type Situation } from './situation.js';
+import { type QuorumContext, quorumOf } from './context.js';
 
 /** Clusters of this size and more are expected to survive the loss of one voter at every moment. */
 const REDUNDANT = 3;
 
 /** Findings about the steps that the convergence has planned. */
-export function membershipFindings(situation: Situation, masker: Masker): Draft[] {
-  const { cluster, converges, arriving, leaving, votersBefore } = situation;
+export function membershipFindings(ctx: QuorumContext, masker: Masker): Draft[] {
+  const { cluster, converges, arriving, leaving, votersBefore } = ctx;
   if (cluster === undefined || !converges) return [];
   const address = masker.text(cluster.raw.address);
   const moves = arriving.length > 0 || leaving.length > 0;
@@ -40,11 +40,11 @@ export function membershipFindings(situation: Situation, masker: Masker): Draft[
   );
   if (worst === undefined || votersBefore === null) return [];
   // Voters that were lost before the plan are not its fault: a repair starts with the tolerance that is left.
-  const start = votersBefore - situation.deadBefore - quorumOf(votersBefore);
+  const start = votersBefore - ctx.deadBefore - quorumOf(votersBefore);
   const tolerance = toleranceOf(worst);
   if (tolerance < 0 && start < 0) {
     const title = say`the quorum is lost: ${worst.quorum + tolerance} of ${worst.voters} voters left, ${worst.quorum} needed`;
-    const cure = say`A deploy cannot bring it back. Run \`npx quorate recover quorum ${masker.text(situation.fleet.environment ?? 'ENV')}\` first.`;
+    const cure = say`A deploy cannot bring it back. Run \`npx quorate recover quorum ${masker.text(ctx.fleet.environment ?? 'ENV')}\` first.`;
     return [{ code: 'QRV-QUORUM-LOST', address, title, cure }];
   }
   if (tolerance >= Math.min(1, start)) return [];

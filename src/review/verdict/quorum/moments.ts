@@ -2,26 +2,26 @@ import type { MembershipPlan, PartKind } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { counted, type SafeText, say } from '../../mask/safe-text.js';
 import type { Fate, Moment } from '../../model.js';
-import { quorumOf, type Situation, votesOf } from './situation.js';
+import { type QuorumContext, quorumOf, votesOf } from './context.js';
 
 /** The apply as a sequence of moments, each with voters, quorum and tolerance. */
-export function momentsOf(situation: Situation, masker: Masker): Moment[] {
-  const { votersBefore, votersAfter, destroyedFirst, arriving, leaving, cluster, converges } = situation;
+export function momentsOf(ctx: QuorumContext, masker: Masker): Moment[] {
+  const { votersBefore, votersAfter, destroyedFirst, arriving, leaving, cluster, converges } = ctx;
   const moments: Moment[] = [];
-  let figures = figuresOf(votersBefore, situation.deadBefore);
+  let figures = figuresOf(votersBefore, ctx.deadBefore);
   const at = (what: SafeText) => {
     moments.push({ what, ...figures });
   };
 
   if (votersBefore !== 0) at(say`now`);
   if (destroyedFirst.length > 0) {
-    figures = lose(figures, votesOf(situation, destroyedFirst));
+    figures = lose(figures, votesOf(ctx, destroyedFirst));
     at(say`${counted(destroyedFirst.length, 'old machine')} destroyed`);
   }
   if (arriving.length > 0) at(say`${counted(arriving.length, 'new machine')} created`);
-  const enrolled = countParts(situation, 'member', COMING);
+  const enrolled = countParts(ctx, 'member', COMING);
   if (enrolled > 0) at(say`${counted(enrolled, 'member')} enrolled`);
-  const attached = countParts(situation, 'attachment', COMING);
+  const attached = countParts(ctx, 'attachment', COMING);
   if (attached > 0) at(say`${counted(attached, 'machine')} attached to the balancer`);
   const steps = cluster === undefined ? [] : stepsOf(cluster.membershipPlan);
   // The provider knows more than the state: the quorum was recovered, or the deploy starts the stopped machines.
@@ -41,11 +41,11 @@ export function momentsOf(situation: Situation, masker: Masker): Moment[] {
     }
     figures = figuresOf(votersAfter, 0);
   }
-  const detached = countParts(situation, 'attachment', ['replace', 'destroy']);
+  const detached = countParts(ctx, 'attachment', ['replace', 'destroy']);
   if (detached > 0) at(say`${counted(detached, 'old machine')} drained and detached`);
   const removed = leaving.filter(({ destroyedFirst: gone }) => !gone);
   if (removed.length > 0) {
-    if (!converges) figures = lose(figures, votesOf(situation, removed));
+    if (!converges) figures = lose(figures, votesOf(ctx, removed));
     at(say`${counted(removed.length, 'old machine')} destroyed`);
   }
   return moments;
@@ -74,6 +74,6 @@ function stepsOf(plan: MembershipPlan) {
   return plan.state === 'known' ? plan.steps : [];
 }
 
-function countParts({ fleet }: Situation, kind: PartKind, fates: readonly Fate[]): number {
+function countParts({ fleet }: QuorumContext, kind: PartKind, fates: readonly Fate[]): number {
   return fleet.parts.filter((part) => part.kind === kind && fates.includes(part.fate)).length;
 }

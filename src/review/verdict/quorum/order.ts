@@ -3,14 +3,14 @@ import type { ClusterFact, MachineFact } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { counted, listed, say } from '../../mask/safe-text.js';
 import type { Draft } from '../draft.js';
-import { quorumOf, type Situation, votesOf } from './situation.js';
+import { type QuorumContext, quorumOf, votesOf } from './context.js';
 
 /** Findings for machines that are destroyed before the convergence removes them from the voters. */
-export function orderFindings(situation: Situation, masker: Masker): Draft[] {
-  const { destroyedFirst, votersBefore, deadBefore, tornDown } = situation;
+export function orderFindings(ctx: QuorumContext, masker: Masker): Draft[] {
+  const { destroyedFirst, votersBefore, deadBefore, tornDown } = ctx;
   if (destroyedFirst.length === 0 || votersBefore === 0 || votersBefore === null || tornDown) return [];
   const quorum = quorumOf(votersBefore);
-  const left = Math.max(0, votersBefore - deadBefore - votesOf(situation, destroyedFirst));
+  const left = Math.max(0, votersBefore - deadBefore - votesOf(ctx, destroyedFirst));
   const detail = say`${namesOf(destroyedFirst, masker)}: destroyed first, then created; the convergence comes after both`;
   const cure = say`Set create_before_destroy on the machines, so that new ones join before old ones go.`;
   const gone = counted(destroyedFirst.length, 'voter is', 'voters are');
@@ -23,16 +23,16 @@ export function orderFindings(situation: Situation, masker: Masker): Draft[] {
 }
 
 /** Findings for machines that change while the membership does not change with them. */
-export function convergenceFindings(situation: Situation, masker: Masker): Draft[] {
-  const { converges, tornDown, arriving, leaving, cluster, votersBefore, deadBefore } = situation;
+export function convergenceFindings(ctx: QuorumContext, masker: Masker): Draft[] {
+  const { converges, tornDown, arriving, leaving, cluster, votersBefore, deadBefore } = ctx;
   const moving = [...new Set([...leaving, ...arriving])].filter((machine) => !isNoMember(machine, cluster));
-  if (situation.unfinished && moving.length > 0) {
+  if (ctx.unfinished && moving.length > 0) {
     const title = say`an unfinished first deploy is removed: ${counted(moving.length, 'machine')} and any data there`;
     return [{ code: 'QRV-DATA-DESTROYED', title, detail: namesOf(moving, masker) }];
   }
   if (tornDown || moving.length === 0) return [];
-  if (converges) return keptAsMember(situation, masker);
-  if (situation.clusterNotPlanned) {
+  if (converges) return keptAsMember(ctx, masker);
+  if (ctx.clusterNotPlanned) {
     const title = say`cannot tell whether quorum is kept: planning failed before it came to the cluster`;
     return [{ code: 'QRV-QUORUM-UNKNOWN', title, cure: say`Read the errors of the plan, cure them, and plan again.` }];
   }
@@ -52,7 +52,7 @@ export function convergenceFindings(situation: Situation, masker: Masker): Draft
     },
   ];
   if (votersBefore !== null && votersBefore > 0) {
-    const left = Math.max(0, votersBefore - deadBefore - votesOf(situation, leaving));
+    const left = Math.max(0, votersBefore - deadBefore - votesOf(ctx, leaving));
     const quorum = quorumOf(votersBefore);
     if (left < quorum) {
       drafts.push({
@@ -77,7 +77,7 @@ function isNoMember({ id, fate }: MachineFact, cluster: ClusterFact | undefined)
 }
 
 /** Findings for machines that are destroyed although the planned membership still contains them. */
-function keptAsMember({ leaving, cluster }: Situation, masker: Masker): Draft[] {
+function keptAsMember({ leaving, cluster }: QuorumContext, masker: Masker): Draft[] {
   const kept = leaving.filter(({ slot, id }) => {
     const planned = slot === null ? undefined : cluster?.after?.get(slot)?.machineId;
     return id !== null && planned === id;

@@ -4,11 +4,11 @@ import type { Masker } from '../../mask/masker.js';
 import { counted, say } from '../../mask/safe-text.js';
 import { engineChange } from '../../model.js';
 import type { Draft } from '../draft.js';
-import { quorumOf, type Situation } from './situation.js';
+import { type QuorumContext, quorumOf } from './context.js';
 
 /** Findings about the number of voters and their zones after the apply. */
-export function shapeFindings(situation: Situation, masker: Masker): Draft[] {
-  const { cluster, votersBefore, votersAfter, voting, tornDown } = situation;
+export function shapeFindings(ctx: QuorumContext, masker: Masker): Draft[] {
+  const { cluster, votersBefore, votersAfter, voting, tornDown } = ctx;
   if (cluster === undefined || tornDown || votersAfter === null || cluster.fate === 'destroy') return [];
   const address = masker.text(cluster.raw.address);
   const drafts: Draft[] = [];
@@ -55,11 +55,11 @@ function crowdedZone(places: readonly (string | null)[]) {
 }
 
 /** Findings about the engine version that a changed cluster is going to run. */
-export function engineFindings(situation: Situation, masker: Masker): Draft[] {
-  return [...supportFindings(situation, masker), ...versionFindings(situation, masker)];
+export function engineFindings(ctx: QuorumContext, masker: Masker): Draft[] {
+  return [...supportFindings(ctx, masker), ...versionFindings(ctx, masker)];
 }
 
-function supportFindings({ cluster }: Situation, masker: Masker): Draft[] {
+function supportFindings({ cluster }: QuorumContext, masker: Masker): Draft[] {
   const [name, version] = cluster?.engineAfter?.split(' ') ?? [];
   const release = engineRelease.safeParse({ name, version });
   // Only the data of the package: the same plan gets the same review on every computer and every day.
@@ -76,7 +76,7 @@ function supportFindings({ cluster }: Situation, masker: Masker): Draft[] {
 }
 
 /** Findings for an upgrade, which only a snapshot can undo, and for a downgrade. */
-function versionFindings({ cluster }: Situation, masker: Masker): Draft[] {
+function versionFindings({ cluster }: QuorumContext, masker: Masker): Draft[] {
   const [before, after] = [cluster?.engineBefore, cluster?.engineAfter];
   if (cluster === undefined || before == null || after == null || before === after) return [];
   const address = masker.text(cluster.raw.address);

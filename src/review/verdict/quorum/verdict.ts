@@ -6,11 +6,11 @@ import type { Finding, Moment, QuorumVerdict } from '../../model.js';
 import { describeNewCluster } from '../../naming/new-cluster.js';
 import { type Draft, findingOf } from '../draft.js';
 import { balancerFindings } from './balancer.js';
+import type { QuorumContext } from './context.js';
 import { membershipFindings } from './membership.js';
 import { momentsOf } from './moments.js';
 import { convergenceFindings, orderFindings } from './order.js';
 import { engineFindings, shapeFindings } from './shape.js';
-import type { Situation } from './situation.js';
 
 /** Most machines of a cluster that are listed. */
 const MOST_MACHINES = 100;
@@ -22,18 +22,18 @@ export interface Judgement {
 }
 
 /** Judges from the plan alone whether a cluster keeps quorum at every moment of the apply. */
-export function judgeQuorum(situation: Situation, masker: Masker): Judgement {
+export function judgeQuorum(ctx: QuorumContext, masker: Masker): Judgement {
   const findings = [
-    ...orderFindings(situation, masker),
-    ...convergenceFindings(situation, masker),
-    ...membershipFindings(situation, masker),
-    ...balancerFindings(situation, masker),
-    ...shapeFindings(situation, masker),
-    ...engineFindings(situation, masker),
+    ...orderFindings(ctx, masker),
+    ...convergenceFindings(ctx, masker),
+    ...membershipFindings(ctx, masker),
+    ...balancerFindings(ctx, masker),
+    ...shapeFindings(ctx, masker),
+    ...engineFindings(ctx, masker),
   ];
-  const { cluster, fleet } = situation;
-  const moments = momentsOf(situation, masker);
-  const verdict = kindOf(situation, findings.map(findingOf));
+  const { cluster, fleet } = ctx;
+  const moments = momentsOf(ctx, masker);
+  const verdict = kindOf(ctx, findings.map(findingOf));
   const lowest = lowestTolerance(moments);
   const optional = (text: string | null | undefined) => (text == null ? null : masker.text(text));
   return {
@@ -42,20 +42,20 @@ export function judgeQuorum(situation: Situation, masker: Masker): Judgement {
       environment: optional(fleet.environment),
       cluster: cluster === undefined ? say`machines without a cluster resource` : masker.text(cluster.raw.address),
       verdict,
-      headline: headlineOf(verdict, situation, findings, lowest),
+      headline: headlineOf(verdict, ctx, findings, lowest),
       engine: { before: optional(cluster?.engineBefore), after: optional(cluster?.engineAfter) },
-      voters: { before: situation.votersBefore, after: situation.votersAfter },
+      voters: { before: ctx.votersBefore, after: ctx.votersAfter },
       lowest_tolerance: lowest === null ? null : Math.max(0, lowest),
-      machines: situation.members.slice(0, MOST_MACHINES).map((machine) => machineOf(machine, masker)),
+      machines: ctx.members.slice(0, MOST_MACHINES).map((machine) => machineOf(machine, masker)),
       moments: verdict === 'untouched' ? [] : moments.map(withShortfall),
-      membership_plan: membershipPlanOf(situation, masker),
+      membership_plan: membershipPlanOf(ctx, masker),
       ...(cluster?.fate === 'create' && { settings: describeNewCluster(cluster, masker) }),
     },
   };
 }
 
-function kindOf(situation: Situation, findings: readonly Finding[]): QuorumVerdict['verdict'] {
-  const { cluster, members, votersBefore, tornDown } = situation;
+function kindOf(ctx: QuorumContext, findings: readonly Finding[]): QuorumVerdict['verdict'] {
+  const { cluster, members, votersBefore, tornDown } = ctx;
   if (tornDown) return 'destroyed';
   if (findings.some(({ severity }) => severity === 'blocked')) return 'blocked';
   if (findings.some(({ severity }) => severity === 'unclear')) return 'unclear';
@@ -67,12 +67,12 @@ function kindOf(situation: Situation, findings: readonly Finding[]): QuorumVerdi
 
 function headlineOf(
   verdict: QuorumVerdict['verdict'],
-  situation: Situation,
+  ctx: QuorumContext,
   findings: readonly Draft[],
   lowest: number | null,
 ): SafeText {
-  const replaced = situation.members.filter(({ fate }) => fate === 'replace').length;
-  const { votersBefore, votersAfter, deadBefore } = situation;
+  const replaced = ctx.members.filter(({ fate }) => fate === 'replace').length;
+  const { votersBefore, votersAfter, deadBefore } = ctx;
   const parts: SafeText[] = [];
   if (replaced > 0) parts.push(say`${counted(replaced, 'machine')} replaced`);
   if (votersBefore !== null && votersAfter !== null && votersBefore !== votersAfter) {
@@ -84,9 +84,9 @@ function headlineOf(
     case 'unclear':
       return firstTitle(findings, 'unclear');
     case 'bootstrap':
-      return situation.votersAfter === null
+      return ctx.votersAfter === null
         ? say`a new cluster: there is no quorum to lose yet`
-        : say`a new cluster of ${counted(situation.votersAfter, 'voter')}: there is no quorum to lose yet`;
+        : say`a new cluster of ${counted(ctx.votersAfter, 'voter')}: there is no quorum to lose yet`;
     case 'destroyed':
       return say`the whole cluster is destroyed`;
     case 'untouched':
@@ -132,7 +132,7 @@ function machineOf(machine: MachineFact, masker: Masker): QuorumVerdict['machine
   };
 }
 
-function membershipPlanOf({ cluster }: Situation, masker: Masker): QuorumVerdict['membership_plan'] {
+function membershipPlanOf({ cluster }: QuorumContext, masker: Masker): QuorumVerdict['membership_plan'] {
   if (cluster?.membershipPlan.state !== 'known') return null;
   return cluster.membershipPlan.steps.map((step) => ({
     ...withShortfall(step),

@@ -7,8 +7,8 @@ import {
   noteAfterStep,
   noteBeforeStep,
   noteObservation,
+  planContextOf,
   Repetition,
-  situationOf,
 } from '../../../../src/cluster/plan/index.js';
 import { noteDecision } from '../../../../src/cluster/plan/memory.js';
 import { capabilitiesNow } from '../../../../src/cluster/spec/desired.js';
@@ -57,7 +57,7 @@ export function converge(world: World, desired: Desired, weather: Weather, stage
     const observed = { ...first, facts: noteObservation(first, world.now) };
     const capabilities = capabilitiesNow(desired, observed);
     const decision = decide(desired, observed, capabilities, world.now, stages);
-    world.facts = noteDecision(situationOf(desired, observed, capabilities, world.now), decision);
+    world.facts = noteDecision(planContextOf(desired, observed, capabilities, world.now), decision);
     if (decision.kind === 'nothing') return 'done';
     if (decision.kind !== 'steps') {
       world.note(`${decision.problem.code} ${decision.problem.message}`);

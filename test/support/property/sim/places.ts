@@ -1,5 +1,5 @@
 import { aloneAfterTakeover, type Desired } from '../../../../src/cluster/model/index.js';
-import { situationOf } from '../../../../src/cluster/plan/index.js';
+import { planContextOf } from '../../../../src/cluster/plan/index.js';
 import { capabilitiesNow } from '../../../../src/cluster/spec/desired.js';
 import { lostSite } from '../../../../src/operations/failover/lost-site.js';
 import { QuorateError } from '../../../../src/schema/index.js';
@@ -53,7 +53,7 @@ export function failOver(world: World, desired: Desired): void {
 function placeOf(world: World, desired: Desired) {
   const observed = look(world);
   try {
-    return lostSite(situationOf(desired, observed, capabilitiesNow(desired, observed), world.now), new Map(), []);
+    return lostSite(planContextOf(desired, observed, capabilitiesNow(desired, observed), world.now), new Map(), []);
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     world.note(`failover refused: ${error.code}`);

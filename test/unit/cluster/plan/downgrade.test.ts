@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { NO_NODE_FACTS, type Observed, type RollbackFact } from '../../../../src/cluster/model/index.js';
-import { askRollback, decide, situationOf } from '../../../../src/cluster/plan/index.js';
+import { askRollback, decide, planContextOf } from '../../../../src/cluster/plan/index.js';
 import { noteDecision } from '../../../../src/cluster/plan/memory.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
 import {
@@ -101,7 +101,7 @@ describe('a roll-back that was asked for', () => {
 
   test('is given up once the operator was told, so that the next deploy goes forward', () => {
     const lost = led(asked(halfWay()));
-    const facts = noteDecision(situationOf(WANTED, lost, VAULT, NOW), decide(WANTED, lost, VAULT, NOW));
+    const facts = noteDecision(planContextOf(WANTED, lost, VAULT, NOW), decide(WANTED, lost, VAULT, NOW));
     expect(facts.rollback).toBeNull();
     expect(decided(WANTED, { ...lost, facts })).not.toMatch(/^held|remove/);
   });
@@ -155,7 +155,7 @@ describe('the nodes that a roll-back returns to', () => {
   const away = { ...NO_NODE_FACTS, removeAskedAt: NOW - 9_000, absentSince: NOW - 9_000, absentSeenAt: NOW };
   const confirmed = { ...shrunk, facts: { ...shrunk.facts, nodes: { 'd-1': away } } };
   const remembered = (observed: Observed) =>
-    noteDecision(situationOf(WANTED, observed, VAULT, NOW), decide(WANTED, observed, VAULT, NOW)).established;
+    noteDecision(planContextOf(WANTED, observed, VAULT, NOW), decide(WANTED, observed, VAULT, NOW)).established;
 
   test('do not include those that an unfinished scale-down removed for good', () => {
     expect(remembered(confirmed)).toEqual(OLD);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Observed, ReturnFact } from '../../../../src/cluster/model/index.js';
-import { decide, noteAfterStep, plan, situationOf } from '../../../../src/cluster/plan/index.js';
+import { decide, noteAfterStep, plan, planContextOf } from '../../../../src/cluster/plan/index.js';
 import { noteDecision } from '../../../../src/cluster/plan/memory.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
 import { decided, desired, EMPTY, NOW, node, plus, running, withMembership, withServers } from '../builders.js';
@@ -59,7 +59,7 @@ describe('the snapshot', () => {
     expect(decided(BACK, done)).toBe('step-down a-2');
     const read = withMembership(done, { versionHistory: ['1.19.0'] });
     expect(decided(BACK, read)).toBe('nothing');
-    const { returnTo } = noteDecision(situationOf(BACK, read, VAULT, NOW), decide(BACK, read, VAULT, NOW));
+    const { returnTo } = noteDecision(planContextOf(BACK, read, VAULT, NOW), decide(BACK, read, VAULT, NOW));
     expect(returnTo).toBeNull();
   });
 
@@ -77,6 +77,6 @@ describe('the snapshot', () => {
     const wanted = desired(NEW);
     expect(decided(wanted, stays)).toBe('nothing');
     const decision = decide(wanted, stays, VAULT, NOW);
-    expect(noteDecision(situationOf(wanted, stays, VAULT, NOW), decision).returnTo).toBeNull();
+    expect(noteDecision(planContextOf(wanted, stays, VAULT, NOW), decision).returnTo).toBeNull();
   });
 });

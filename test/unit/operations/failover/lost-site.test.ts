@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Observed } from '../../../../src/cluster/model/index.js';
-import { situationOf } from '../../../../src/cluster/plan/index.js';
+import { planContextOf } from '../../../../src/cluster/plan/index.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
 import { lossInWords, lostSite } from '../../../../src/operations/failover/lost-site.js';
 import type { AgentStatus } from '../../../../src/schema/index.js';
@@ -27,8 +27,8 @@ function heard(leader_index: number, seconds: number): AgentStatus {
 }
 
 function judge(observed: Observed, lost: string[] = [], statuses: Record<string, AgentStatus> = {}, ids = ALL) {
-  const situation = situationOf(desired(ids, { engine }), observed, engineCapabilities(engine), NOW);
-  return lostSite(situation, new Map(Object.entries(statuses)), lost);
+  const planContext = planContextOf(desired(ids, { engine }), observed, engineCapabilities(engine), NOW);
+  return lostSite(planContext, new Map(Object.entries(statuses)), lost);
 }
 
 const refusedWith = (code: string) => expect.objectContaining({ code });

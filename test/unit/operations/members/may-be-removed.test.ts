@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Observed } from '../../../../src/cluster/model/index.js';
-import { isWeighed } from '../../../../src/cluster/observe/current-situation.js';
-import { situationOf } from '../../../../src/cluster/plan/index.js';
+import { isWeighed } from '../../../../src/cluster/observe/plan-context.js';
+import { planContextOf } from '../../../../src/cluster/plan/index.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
 import { assertMayBeRemoved } from '../../../../src/operations/members/remove.js';
 import { desired, NOW, running, withNode, withServers } from '../../cluster/builders.js';
@@ -11,7 +11,7 @@ const FIVE = ['a-1', 'b-1', 'c-1', 'd-1', 'e-1'];
 
 function judge(observed: Observed, node: string) {
   const what = desired(THREE);
-  return assertMayBeRemoved(situationOf(what, observed, engineCapabilities(what.engine), NOW), node, 'a-1');
+  return assertMayBeRemoved(planContextOf(what, observed, engineCapabilities(what.engine), NOW), node, 'a-1');
 }
 
 const refusal = (observed: Observed, node: string): string => {
@@ -66,7 +66,7 @@ test('a member without a vote may be removed, and a node that is no member canno
 test('a running voter that does not answer at the moment is looked at again before votes are weighed', () => {
   const weighed = (observed: Observed, node: string) => {
     const what = desired(THREE);
-    return isWeighed(situationOf(what, observed, engineCapabilities(what.engine), NOW), node);
+    return isWeighed(planContextOf(what, observed, engineCapabilities(what.engine), NOW), node);
   };
   expect(weighed(running(THREE), 'b-1')).toBe(true);
   expect(weighed(silent(running(THREE), 'c-1'), 'b-1')).toBe(false);

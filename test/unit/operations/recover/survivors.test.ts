@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Observed } from '../../../../src/cluster/model/index.js';
-import { situationOf } from '../../../../src/cluster/plan/index.js';
+import { planContextOf } from '../../../../src/cluster/plan/index.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
 import { haltingOrder } from '../../../../src/operations/recover/start.js';
 import { lostQuorum } from '../../../../src/operations/recover/survivors.js';
@@ -17,7 +17,7 @@ const without = (ids: readonly string[], machine: 'stopped' | 'gone' | 'running'
 
 function judge(observed: Observed, declaredLost: readonly string[] = []) {
   const what = desired(FIVE);
-  return lostQuorum(situationOf(what, observed, engineCapabilities(what.engine), NOW), declaredLost);
+  return lostQuorum(planContextOf(what, observed, engineCapabilities(what.engine), NOW), declaredLost);
 }
 
 function refusal(observed: Observed, declaredLost: readonly string[] = []): string {

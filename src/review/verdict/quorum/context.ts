@@ -3,7 +3,7 @@ import { refusesDeletion } from '../../changes/protection.js';
 import { arrives, type ClusterFact, exists, type Fleet, leaves, type MachineFact } from '../../fleet/index.js';
 
 /** One cluster and its machines, with the questions that every rule asks. */
-export interface Situation {
+export interface QuorumContext {
   readonly fleet: Fleet;
   readonly cluster: ClusterFact | undefined;
   /** Machines that are or become members. The machine of the seal is not one of them. */
@@ -29,8 +29,8 @@ export interface Situation {
   readonly votersAfter: number | null;
 }
 
-/** The situation of the cluster of a fleet. @param isDestroy whether the plan deletes the whole stack */
-export function situationOf(fleet: Fleet, errored = false, isDestroy = false): Situation {
+/** The context of the cluster of a fleet. @param isDestroy whether the plan deletes the whole stack */
+export function quorumContext(fleet: Fleet, errored = false, isDestroy = false): QuorumContext {
   const cluster = fleet.clusters.find(({ fate }) => fate !== 'destroy') ?? fleet.clusters[0];
   const members = fleet.machines.filter(({ role }) => role !== 'seal');
   const [lead] = (cluster?.before ?? cluster?.after)?.keys() ?? [];
@@ -57,7 +57,7 @@ export function situationOf(fleet: Fleet, errored = false, isDestroy = false): S
 }
 
 /** The votes that go with these machines. */
-export function votesOf({ voting }: Situation, machines: readonly MachineFact[]): number {
+export function votesOf({ voting }: QuorumContext, machines: readonly MachineFact[]): number {
   return machines.filter((machine) => machine.alive && voting.includes(machine)).length;
 }
 

@@ -3,7 +3,7 @@ import { waitUntil } from '../../lib/index.js';
 import { deployCommand, QuorateError, REMOVED_CODE, reasonOf, slownessOf } from '../../schema/index.js';
 import { FactsStore } from '../facts-store.js';
 import { NO_FACTS, NO_NODE_FACTS, type OperationFacts, problemError } from '../model/index.js';
-import { leaderProblem, noteObservation, possibleLeaders, type Situation, situationOf } from '../plan/index.js';
+import { leaderProblem, noteObservation, type PlanContext, planContextOf, possibleLeaders } from '../plan/index.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
 import { activeAddress, type JobContext, type StepContext } from '../steps/context.js';
 import { observe } from './observe.js';
@@ -13,19 +13,19 @@ const SETTLING_MS = 6_000;
 const WEIGHING_MS = 10_000;
 
 /** Observes the cluster once, as planning does. Changes nothing, not even the saved facts. */
-export async function situationNow({ access, spec }: JobContext): Promise<Situation> {
+export async function readPlanContext({ access, spec }: JobContext): Promise<PlanContext> {
   const { observed } = await observe(access, spec, await new FactsStore(access.store).read());
   const now = Date.now();
   const facts = noteObservation(observed, now);
-  return situationOf(desiredOf(spec), { ...observed, facts }, capabilitiesNow(spec, observed), now);
+  return planContextOf(desiredOf(spec), { ...observed, facts }, capabilitiesNow(spec, observed), now);
 }
 
 /**
- * Like {@link situationNow}, for a command that is about to begin: while leadership moves, or an engine is too busy to
+ * Like {@link readPlanContext}, for a command that is about to begin: while leadership moves, or an engine is too busy to
  * answer, it observes again for a few seconds. There may still be no leader then: the caller has to check.
  */
-export function situationOnceLed(context: JobContext): Promise<Situation> {
-  return situationOnce(context, SETTLING_MS, isLed);
+export function contextOnceLed(context: JobContext): Promise<PlanContext> {
+  return contextOnce(context, SETTLING_MS, isLed);
 }
 
 /**
@@ -34,19 +34,19 @@ export function situationOnceLed(context: JobContext): Promise<Situation> {
  *
  * @param node from which the command takes a vote: it is not waited for if its agent is silent
  */
-export function situationOnceSettled(context: JobContext, node?: string): Promise<Situation> {
-  return situationOnce(context, WEIGHING_MS, (seen) => isLed(seen) && isWeighed(seen, node));
+export function contextOnceSettled(context: JobContext, node?: string): Promise<PlanContext> {
+  return contextOnce(context, WEIGHING_MS, (seen) => isLed(seen) && isWeighed(seen, node));
 }
 
-async function situationOnce(
+async function contextOnce(
   context: JobContext,
   deadlineMs: number,
-  isSettled: (seen: Situation) => boolean,
-): Promise<Situation> {
-  let seen = await situationNow(context);
+  isSettled: (seen: PlanContext) => boolean,
+): Promise<PlanContext> {
+  let seen = await readPlanContext(context);
   const settled = async () => {
     if (isSettled(seen)) return true;
-    seen = await situationNow(context);
+    seen = await readPlanContext(context);
     return undefined;
   };
   await waitUntil(settled, {
@@ -57,7 +57,7 @@ async function situationOnce(
   return seen;
 }
 
-function isLed({ observed }: Situation): boolean {
+function isLed({ observed }: PlanContext): boolean {
   const { cluster, nodes } = observed;
   if (possibleLeaders(observed).length > 0) return false;
   return cluster?.membership != null || !nodes.some(({ report }) => report?.hasData === true);
@@ -67,7 +67,7 @@ function isLed({ observed }: Situation): boolean {
  * Whether all voters serve, or are known not to. For some seconds after an election autopilot calls sound ones
  * unhealthy: a command that believed it would take the vote of a live voter.
  */
-export function isWeighed({ observed, voters, live }: Situation, node?: string): boolean {
+export function isWeighed({ observed, voters, live }: PlanContext, node?: string): boolean {
   const silent = observed.nodes.filter(({ id }) => voters.includes(id) && !live.has(id));
   return !silent.some(
     ({ id, machine, report }) =>
@@ -91,18 +91,18 @@ interface Awaited<T> {
   readonly what: string;
   readonly deadlineMs: number;
   /** The result, or undefined while it does not exist. */
-  readonly seen: (situation: Situation) => T | undefined | Promise<T | undefined>;
+  readonly seen: (planContext: PlanContext) => T | undefined | Promise<T | undefined>;
   /** Describes the last observation in that error. */
-  readonly last: (situation: Situation) => string;
+  readonly last: (planContext: PlanContext) => string;
 }
 
 /** @throws QuorateError `QRT-NOT-REACHED` with the last state seen. */
-export async function awaitSituation<T>(context: JobContext, { what, deadlineMs, seen, last }: Awaited<T>): Promise<T> {
+export async function awaitContext<T>(context: JobContext, { what, deadlineMs, seen, last }: Awaited<T>): Promise<T> {
   let lastSeen = 'nothing';
   const look = async () => {
-    const situation = await situationNow(context);
-    lastSeen = last(situation);
-    return await seen(situation);
+    const planContext = await readPlanContext(context);
+    lastSeen = last(planContext);
+    return await seen(planContext);
   };
   const found = await waitUntil(look, { deadlineMs, intervalMs: INTERVAL_MS, signal: context.signal });
   if (found !== undefined) return found;
@@ -115,7 +115,7 @@ export async function awaitSituation<T>(context: JobContext, { what, deadlineMs,
 }
 
 /** The leader, and how many voters serve, in a few words. */
-export function whoServes({ leader, live, voters }: Situation): string {
+export function whoServes({ leader, live, voters }: PlanContext): string {
   const serving = voters.filter((id) => live.has(id));
   return `${leader === null ? 'no leader seen' : `${leader} leads`}, ${serving.length} of ${voters.length} voters live`;
 }
@@ -179,7 +179,7 @@ export async function leaderAddress(context: Pick<StepContext, 'access' | 'spec'
 }
 
 /** Whether a node is fully back: it is live and admitted, and votes unless it is a follower. */
-export function isBack({ observed, voters, following, live }: Situation, id: string): boolean {
+export function isBack({ observed, voters, following, live }: PlanContext, id: string): boolean {
   const report = observed.nodes.find((node) => node.id === id)?.report;
   return report?.admitted === true && (voters.includes(id) || following.includes(id)) && live.has(id);
 }
@@ -211,7 +211,7 @@ export async function forgetLostNodes(
  *
  * @throws QuorateError `QRT-ROLLOUT-UNDERWAY`
  */
-export function assertOneVersion({ observed, voters, desired }: Situation): void {
+export function assertOneVersion({ observed, voters, desired }: PlanContext): void {
   const reports = observed.nodes.filter(({ id }) => voters.includes(id)).map(({ report }) => report?.version ?? null);
   const versions = [...new Set(reports.filter((version) => version !== null))];
   if (versions.length < 2) return;
@@ -223,7 +223,7 @@ export function assertOneVersion({ observed, voters, desired }: Situation): void
 }
 
 /** @throws QuorateError `QRT-NO-LEADER`, `QRT-LEADER-UNKNOWN` or `QRT-MEMBERSHIP-UNREADABLE` */
-export function assertLed({ leader, observed, desired }: Situation): string {
+export function assertLed({ leader, observed, desired }: PlanContext): string {
   if (leader !== null && observed.cluster?.membership != null) return leader;
   throw problemError(
     leaderProblem(observed, desired.environment, 'only an active one can change membership or leadership'),

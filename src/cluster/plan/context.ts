@@ -14,7 +14,7 @@ import { wayBackOf } from './downgrade.js';
 import { isLive } from './node-state.js';
 
 /** Everything that the stages look at, derived once from what is desired and observed. */
-export interface Situation {
+export interface PlanContext {
   readonly desired: Desired;
   /** Without the nodes that may have data from before a failover. */
   readonly observed: Observed;
@@ -49,13 +49,13 @@ export interface Situation {
   readonly noWayBack: string | null;
 }
 
-/** Derives the situation; pure. */
-export function situationOf(
+/** Derives the context; pure. */
+export function planContextOf(
   desired: Desired,
   seen: Observed,
   capabilities: EngineCapabilities,
   now: number,
-): Situation {
+): PlanContext {
   const { facts, cluster } = seen;
   const isStale = (id: string) => facts.stale.includes(id);
   const observed = facts.stale.length === 0 ? seen : { ...seen, nodes: seen.nodes.filter(({ id }) => !isStale(id)) };
@@ -97,16 +97,16 @@ export function situationOf(
 }
 
 /** What was observed of a node. A node that was not observed counts as unreachable, not as down. */
-export function nodeOf(situation: Situation, id: string): ObservedNode {
-  const found = situation.observed.nodes.find((node) => node.id === id);
+export function nodeOf(ctx: PlanContext, id: string): ObservedNode {
+  const found = ctx.observed.nodes.find((node) => node.id === id);
   if (found !== undefined) return found;
   const slot = id.split('-')[0] ?? id;
   return { id, slot, machine: 'unknown', known: true, report: null, configuration: 'none', target: 'unknown' };
 }
 
 /** What is remembered of a node. */
-export function factsOf(situation: Situation, id: string): NodeFacts {
-  return situation.facts.nodes[id] ?? NO_NODE_FACTS;
+export function factsOf(ctx: PlanContext, id: string): NodeFacts {
+  return ctx.facts.nodes[id] ?? NO_NODE_FACTS;
 }
 
 /** Ids as a reader wants them in a sentence. */
