@@ -158,7 +158,7 @@ const platforms = [
     to: { path: '^src/platforms/(?!resources/)[^/]+/' },
   },
   {
-    name: 'aws-stays-in-its-folders',
+    name: 'aws-stays-in-its-directories',
     comment: 'beside the platform, only the store in Secrets Manager and the signer in KMS use the clients of AWS',
     from: {
       path: '^src/',
@@ -184,7 +184,7 @@ const stacks = {
 
 const domains = {
   name: 'known-domain',
-  comment: 'a new folder below src needs its arrows here',
+  comment: 'a new directory below src needs its arrows here',
   severity: 'error',
   from: { path: '^src/', pathNot: `^src/((${Object.keys(ARROWS).join('|')})/|index\\.ts$)` },
   to: {},

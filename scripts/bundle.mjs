@@ -83,7 +83,7 @@ const SCRIPT_OPTIONS = {
 // `import()` would load Node's loader for ES modules, and fails in code that comes from V8's cache (Node.js 20).
 const REQUIRING = { ...SCRIPT_OPTIONS, supported: { 'dynamic-import': false } };
 
-/** Files below a folder, or the file itself, as absolute paths in a stable order. */
+/** Files below a directory, or the file itself, as absolute paths in a stable order. */
 function filesOf(path) {
   if (!statSync(path).isDirectory()) return [path];
   return readdirSync(path)
@@ -91,7 +91,7 @@ function filesOf(path) {
     .flatMap((name) => filesOf(join(path, name)));
 }
 
-/** When a file was last changed, or anything in a folder. */
+/** When a file was last changed, or anything in a directory. */
 function newestChange(path) {
   const found = statSync(path);
   const { mtimeMs } = found;
@@ -275,18 +275,18 @@ function replaceDist(draft) {
   }
 }
 
-/** Fills the folder that is shipped as the provider, with the sha256 of every file in it. */
+/** Fills the directory that is shipped as the provider, with the sha256 of every file in it. */
 function collectAssets(draft) {
-  const folder = join(draft, 'assets');
-  mkdirSync(folder, { recursive: true });
+  const dir = join(draft, 'assets');
+  mkdirSync(dir, { recursive: true });
   for (const name of ['balancer.mjs', 'fence.mjs', 'metadata.mjs', 'provider.mjs', 'provider.cjs']) {
-    cpSync(join(draft, name), join(folder, name));
+    cpSync(join(draft, name), join(dir, name));
   }
-  cpSync(join(draft, 'agent'), join(folder, 'agent'), { recursive: true });
-  cpSync(join(root, 'templates'), join(folder, 'templates'), { recursive: true });
-  cpSync(join(root, 'engines'), join(folder, 'engines'), { recursive: true });
-  const files = Object.fromEntries(filesOf(folder).map((file) => [relative(folder, file), sha256(file)]));
-  writeFileSync(join(folder, 'assets.json'), `${JSON.stringify({ files }, null, 2)}\n`);
+  cpSync(join(draft, 'agent'), join(dir, 'agent'), { recursive: true });
+  cpSync(join(root, 'templates'), join(dir, 'templates'), { recursive: true });
+  cpSync(join(root, 'engines'), join(dir, 'engines'), { recursive: true });
+  const files = Object.fromEntries(filesOf(dir).map((file) => [relative(dir, file), sha256(file)]));
+  writeFileSync(join(dir, 'assets.json'), `${JSON.stringify({ files }, null, 2)}\n`);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) await bringStacksUpToDate();

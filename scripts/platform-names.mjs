@@ -1,9 +1,9 @@
-// Part of `npm run deps`: fails when code outside a platform's folders decides by the name of that platform.
+// Part of `npm run deps`: fails when code outside a platform's directories decides by the name of that platform.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * By the name of a platform's folders: the type of its places, the form of its images, its resource types. Union types,
+ * By the name of a platform's directories: the type of its places, the form of its images, its resource types. Union types,
  * and attributes that a plan sets, decide nothing.
  */
 const NAMES = {

@@ -31,12 +31,12 @@ for (const tier of asked === 'all' ? Object.keys(TIERS) : [asked]) {
 
 async function test(tier) {
   const { projects, variables } = TIERS[tier];
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-tests-'));
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-tests-'));
   const isWhole = given.every((option) => /^--(reporter|outputFile)\b.*=/.test(option));
-  const env = { ...variables, ...(isWhole && { QUORATE_TEST_COMMANDS: join(folder, 'commands') }) };
+  const env = { ...variables, ...(isWhole && { QUORATE_TEST_COMMANDS: join(dir, 'commands') }) };
   const chosen = projects.map((name) => `--project=${name}:*`);
   const tested = await runTool('vitest', ['run', ...chosen, ...given], { env });
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
   const complete = await runTool('tsx', ['test/runner/prerequisites.ts', tier], { env });
   return tested || complete;
 }

@@ -14,7 +14,7 @@ import { Engine, HaCluster, Platform, Seal, Snapshots } from 'quorate';
 export class LabStack extends TerraformStack {
   constructor(scope: Construct, id: string, environment: NodeJS.ProcessEnv = process.env) {
     super(scope, id);
-    // Relative, so that a plan can be applied from another checkout and the environment's folder can be copied.
+    // Relative, so that a plan can be applied from another checkout and the environment's directory can be copied.
     new LocalBackend(this, { path: `../../../.quorate/${id}/terraform.tfstate` });
     const deployed = deployedLab(id);
     const engine = Engine.parse(environment['QUORATE_LAB_ENGINE'] || deployed?.engine || 'openbao@2.7.2');

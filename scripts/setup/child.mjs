@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The project's folder. */
+/** The project's directory. */
 export const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 
 /**
@@ -21,7 +21,7 @@ export function childEnvironment(env = process.env) {
   };
 }
 
-/** Runs a program in the project's folder, with our output. Returns its exit code. */
+/** Runs a program in the project's directory, with our output. Returns its exit code. */
 export function run(program, args, { env = {}, stdio = 'inherit' } = {}) {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { cwd: root, env: { ...childEnvironment(), ...env }, stdio });

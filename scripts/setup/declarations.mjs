@@ -10,11 +10,11 @@ const SPECIFIER = /(?<=\b(?:from|import\() ?['"])[^'"]+(?=['"])/g;
  * Writes one file for each source that the entry's types need. Every declaration is made from its own source alone,
  * which is fast but needs explicit types. What is marked `@internal` is left out.
  *
- * @param {string} entry absolute path of a source, in the folder that the others are in or below
- * @param {string} folder where the declarations go
+ * @param {string} entry absolute path of a source, in the directory that the others are in or below
+ * @param {string} directory where the declarations go
  * @throws Error when a type is not explicit, or would need a package that projects do not have
  */
-export async function writeDeclarations(entry, folder) {
+export async function writeDeclarations(entry, dir) {
   const { default: ts } = await import('typescript');
   const root = dirname(entry);
   const sources = new Set([entry]);
@@ -41,7 +41,7 @@ export async function writeDeclarations(entry, folder) {
       if (KNOWN.includes(specifier)) return specifier;
       throw new Error(`${name}: its public types need ${specifier}, which projects do not have; mark them @internal`);
     });
-    const file = join(folder, name.replace(/\.ts$/, '.d.cts'));
+    const file = join(dir, name.replace(/\.ts$/, '.d.cts'));
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);
   }

@@ -7,23 +7,23 @@ const AWS_BINDINGS = '@cdktf/provider-aws';
 const AWS_LINK = join(root, 'node_modules', AWS_BINDINGS);
 
 /** Whether node_modules has what the lock file names. Optional packages may be missing, as on another platform. */
-export function isInstalled(folder = root) {
-  const installed = join(folder, 'node_modules', '.package-lock.json');
+export function isInstalled(dir = root) {
+  const installed = join(dir, 'node_modules', '.package-lock.json');
   if (!existsSync(installed)) return false;
   const there = packagesOf(installed);
-  return Object.entries(packagesOf(join(folder, 'package-lock.json'))).every(([place, { version, optional }]) => {
+  return Object.entries(packagesOf(join(dir, 'package-lock.json'))).every(([place, { version, optional }]) => {
     if (place === '') return true;
     return there[place] === undefined ? optional === true : there[place].version === version;
   });
 }
 
 /** Runs `npm ci` if needed. Ends the program if that fails. */
-export async function install(folder = root, options = []) {
-  if (isInstalled(folder)) return;
-  process.stderr.write(`Installing ${relative(root, folder) || 'the dependencies'} (npm ci)\n`);
+export async function install(dir = root, options = []) {
+  if (isInstalled(dir)) return;
+  process.stderr.write(`Installing ${relative(root, dir) || 'the dependencies'} (npm ci)\n`);
   // Standard output belongs to the command that waits for this.
   const stdio = ['ignore', process.stderr, process.stderr];
-  const code = await run('npm', ['ci', '--prefix', folder, '--no-audit', '--no-fund', ...options], { stdio });
+  const code = await run('npm', ['ci', '--prefix', dir, '--no-audit', '--no-fund', ...options], { stdio });
   if (code === 0) return;
   process.stderr.write('QRT-INSTALL: npm ci failed\nRead what it says above; it needs a package registry.\n');
   process.exit(code);
@@ -35,9 +35,9 @@ export async function install(folder = root, options = []) {
  * @param {'aws' | 'cdktf' | 'checks'} name
  */
 export async function installTools(name) {
-  const folder = join(root, 'tools', name);
-  await install(folder, ['--ignore-scripts', '--loglevel=error']);
-  return join(folder, 'node_modules');
+  const dir = join(root, 'tools', name);
+  await install(dir, ['--ignore-scripts', '--loglevel=error']);
+  return join(dir, 'node_modules');
 }
 
 /** Installs the AWS constructs if needed, and links them to where the sources find them. */

@@ -32,8 +32,8 @@ function isCommonJs(file) {
   if (file.endsWith('.cjs')) return true;
   // Some packages for bundlers have ES modules with the same ending; bundlers look at the code.
   if (/^(import|export)[\s{*]/m.test(readFileSync(file, 'utf8'))) return false;
-  for (let folder = dirname(file); ; folder = dirname(folder)) {
-    const manifest = join(folder, 'package.json');
+  for (let dir = dirname(file); ; dir = dirname(dir)) {
+    const manifest = join(dir, 'package.json');
     if (existsSync(manifest)) return JSON.parse(readFileSync(manifest, 'utf8')).type !== 'module';
   }
 }

@@ -8,16 +8,16 @@ const LICENCE = /^(licen[cs]e|copying|notice)/i;
 /** One text with the name, version and licence of every package that bundles were made of. */
 export function licencesOf(metafiles, root) {
   const inputs = metafiles.flatMap(({ inputs }) => Object.keys(inputs));
-  const folders = new Set(inputs.flatMap((input) => PACKAGE.exec(input)?.[1] ?? []));
-  const texts = new Map([...folders].map((folder) => licenceIn(resolve(root, folder))));
+  const dirs = new Set(inputs.flatMap((input) => PACKAGE.exec(input)?.[1] ?? []));
+  const texts = new Map([...dirs].map((dir) => licenceIn(resolve(root, dir))));
   const sorted = [...texts].toSorted(([a], [b]) => (a < b ? -1 : 1));
   return sorted.map(([name, text]) => `${'='.repeat(80)}\n${name}\n\n${text.trim()}\n`).join('\n');
 }
 
-function licenceIn(folder) {
-  const { name, version, license, author } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  const files = readdirSync(folder).filter((file) => LICENCE.test(file));
-  const texts = files.map((file) => readFileSync(join(folder, file), 'utf8'));
+function licenceIn(dir) {
+  const { name, version, license, author } = JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'));
+  const files = readdirSync(dir).filter((file) => LICENCE.test(file));
+  const texts = files.map((file) => readFileSync(join(dir, file), 'utf8'));
   const by = typeof author === 'object' ? author?.name : author;
   return [
     license ? `${name} ${version} (${license})` : `${name} ${version}`,

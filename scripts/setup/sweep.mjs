@@ -9,42 +9,42 @@ import { root } from './child.mjs';
 const GRACE_MS = 20_000;
 const KILL_MS = 5_000;
 
-/** Ends every process that a pid file of the environment names, then removes its folder. */
+/** Ends every process that a pid file of the environment names, then removes its directory. */
 export async function sweep(environment, { force = false } = {}) {
   if (!/^[a-z][a-z0-9-]{0,30}$/.test(environment))
     throw new Error(`"${environment}" is not the name of an environment`);
-  const folder = join(root, '.quorate', environment);
-  const owner = ownerOf(folder) ?? environment;
+  const dir = join(root, '.quorate', environment);
+  const owner = ownerOf(dir) ?? environment;
   if (owner !== environment) {
     process.stderr.write(
-      `QRT-FOREIGN-STORE: ${folder} holds the records of the environment ${owner}: if it is a copy, delete it with rm\n`,
+      `QRT-FOREIGN-STORE: ${dir} holds the records of the environment ${owner}: if it is a copy, delete it with rm\n`,
     );
     process.exitCode = 1;
     return;
   }
-  if (isElsewhere(folder, environment)) {
+  if (isElsewhere(dir, environment)) {
     process.stderr.write(
       `QRT-ELSEWHERE: machines or keys of ${environment} are not on this computer: run \`npm ci\` first, so that they can be looked at\n`,
     );
     process.exitCode = 1;
     return;
   }
-  if (!force && isProtected(folder)) {
+  if (!force && isProtected(dir)) {
     process.stderr.write(`QRT-PROTECTED: the cluster of ${environment} is protected against deletion\n`);
     process.exitCode = 1;
     return;
   }
-  if (hasRealMachines(folder)) {
+  if (hasRealMachines(dir)) {
     process.stderr.write(`${environment} has real machines: run \`npm ci\` first, so that all of them can be found\n`);
     process.exitCode = 1;
     return;
   }
-  const pidFiles = filesBelow(folder).filter((file) => file.endsWith('.pid'));
+  const pidFiles = filesBelow(dir).filter((file) => file.endsWith('.pid'));
   // Agents first: they stop their engines, and would start them again if the engines ended first.
   const agents = pidFiles.filter((file) => basename(file) === 'agent.pid');
   await end(agents.map(identityIn));
   await end(pidFiles.map(identityIn));
-  for (const one of [folder, `${folder}.refusal.json`]) rmSync(one, { recursive: true, force: true });
+  for (const one of [dir, `${dir}.refusal.json`]) rmSync(one, { recursive: true, force: true });
   process.stdout.write(`${environment} is gone\n`);
 }
 
@@ -98,22 +98,22 @@ function identityIn(file) {
   }
 }
 
-/** The environment that the machines in this folder were created for; undefined without machines. */
-function ownerOf(folder) {
-  const records = filesBelow(join(folder, 'balancer')).filter((file) => basename(file) === 'balancer.json');
-  const machines = join(folder, 'machines');
+/** The environment that the machines in this directory were created for; undefined without machines. */
+function ownerOf(dir) {
+  const records = filesBelow(join(dir, 'balancer')).filter((file) => basename(file) === 'balancer.json');
+  const machines = join(dir, 'machines');
   if (existsSync(machines)) records.push(...readdirSync(machines).map((id) => join(machines, id, 'machine.json')));
   return records.map((file) => identityIn(file)?.environment).find(Boolean);
 }
 
-function isProtected(folder) {
-  const spec = join(folder, 'cluster', 'spec');
+function isProtected(dir) {
+  const spec = join(dir, 'cluster', 'spec');
   return existsSync(spec) && /"deletion_protection":\s*true/.test(readFileSync(spec, 'utf8'));
 }
 
 /** Whether a deploy has recorded another place for the machines, or the keys were moved, or `cdktf.json` says so. */
-function isElsewhere(folder, environment) {
-  if (existsSync(join(folder, 'site')) || existsSync(join(folder, 'working', 'moved'))) return true;
+function isElsewhere(dir, environment) {
+  if (existsSync(join(dir, 'site')) || existsSync(join(dir, 'working', 'moved'))) return true;
   const project = join(root, 'cdktf.json');
   if (!existsSync(project)) return false;
   const { context } = JSON.parse(readFileSync(project, 'utf8').replace(/^\uFEFF/, ''));
@@ -121,17 +121,17 @@ function isElsewhere(folder, environment) {
 }
 
 /** Their file systems are mounted and must not be deleted as files, and only the driver knows what else they have. */
-function hasRealMachines(folder) {
-  const machines = join(folder, 'machines');
+function hasRealMachines(dir) {
+  const machines = join(dir, 'machines');
   if (!existsSync(machines)) return false;
   const records = readdirSync(machines).map((id) => join(machines, id, 'machine.json'));
   return records.some((file) => existsSync(file) && /"driver":\s*"nspawn"/.test(readFileSync(file, 'utf8')));
 }
 
-function filesBelow(folder) {
-  if (!existsSync(folder)) return [];
-  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-    const path = join(folder, entry.name);
+function filesBelow(dir) {
+  if (!existsSync(dir)) return [];
+  return readdirSync(dir, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(dir, entry.name);
     if (entry.isDirectory()) return entry.name === 'data' ? [] : filesBelow(path);
     return [path];
   });

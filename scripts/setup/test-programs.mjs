@@ -41,8 +41,8 @@ export async function installFor(tier, env = process.env) {
   const consul = tier === 'long' && (await fromCondaForge('consul', '1.7.3', 'bin/consul'));
   if (consul) env.QUORATE_TEST_CONSUL ||= join(consul, 'bin');
   for (const [name, version, program, variable] of NEWEST) {
-    const folder = await fromCondaForge(name, version, program);
-    if (folder) env[variable] ||= join(folder, 'bin');
+    const dir = await fromCondaForge(name, version, program);
+    if (dir) env[variable] ||= join(dir, 'bin');
   }
   const older = ['openbao@2.7.1', ...(tier === 'long' ? ['vault@1.21.3'] : [])];
   return await runQuorate(['engine', 'fetch', ...OPENBAO, ...VAULT, ...older]);

@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { environmentOf, projectFolder } from '../environment/index.js';
+import { environmentOf, findProjectDir } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
 import { type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { configurationOf, hasStacks } from '../terraform/synthesis.js';
@@ -26,7 +26,7 @@ export function doctorCommand(shell: Shell = processShell): Command {
       ending(shell, EXIT.failed, async () => {
         const environment = name === undefined ? null : environmentOf(shell.cwd, name).name;
         const { findings, configuration } = await lookAtStack(shell, environment);
-        const surroundings = { project: projectFolder(shell.cwd), env: shell.env, environment, configuration };
+        const surroundings = { project: findProjectDir(shell.cwd), env: shell.env, environment, configuration };
         const [ofHost, { recovery, findings: ofRecovery }] = await Promise.all([
           examine(surroundings),
           checkRecovery(surroundings),

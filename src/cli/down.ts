@@ -8,7 +8,7 @@ import {
   assertOwnStore,
   type Environment,
   environmentOf,
-  projectFolder,
+  findProjectDir,
   sharedStateOf,
   terraformLockHolder,
 } from '../environment/index.js';
@@ -17,7 +17,7 @@ import { takeDown } from '../operations/destroy/take-down.js';
 import { QuorateError } from '../schema/index.js';
 import { currentHolder, DiskStore } from '../state/index.js';
 import { terraformBinary } from '../terraform/run.js';
-import { stackFolder } from '../terraform/synthesis.js';
+import { stackDir } from '../terraform/synthesis.js';
 import { confirm } from './confirm.js';
 import { assertNotDeployedElsewhere } from './deploy/still-running.js';
 import { environmentCommand, runOrFail, withExitCodes } from './exit.js';
@@ -44,7 +44,7 @@ export function downCommand(shell: Shell = processShell): Command {
         await takeDown(environment, force, shell.note);
         const left = sharedStateOf(environment.name, environment.paths)
           ? null
-          : removeState(projectFolder(shell.cwd), environment.name);
+          : removeState(findProjectDir(shell.cwd), environment.name);
         if (left !== null) shell.note(left);
         if (what === '') shell.note(`${name}: there is nothing here`);
         else if (isKnown || what !== DIRECTORY) shell.note(`${name} is gone: ${what}`);
@@ -121,12 +121,12 @@ const state = z.object({
  * @returns what the user still has to do manually, or null
  */
 function removeState(root: string, name: string): string | null {
-  const folder = stackFolder(root, name);
-  const backend = backendOf(folder);
+  const dir = stackDir(root, name);
+  const backend = backendOf(dir);
   if (backend !== null && backend.type !== 'local') {
-    return `The state of ${name} is in a remote backend (${backend.type}). Unless the stack was destroyed before, it still lists what is gone. ${forget(root, folder, [])}`;
+    return `The state of ${name} is in a remote backend (${backend.type}). Unless the stack was destroyed before, it still lists what is gone. ${forget(root, dir, [])}`;
   }
-  const file = resolve(folder, backend?.path ?? join(root, `terraform.${name}.tfstate`));
+  const file = resolve(dir, backend?.path ?? join(root, `terraform.${name}.tfstate`));
   if (!existsSync(file)) return null;
   const read = state.safeParse(JSON.parse(readFileSync(file, 'utf8') || '{}'));
   const resources = read.data?.resources ?? [];
@@ -139,24 +139,22 @@ function removeState(root: string, name: string): string | null {
   if (resources.some((each) => each.mode === 'managed' && !isOurs(each))) {
     const ours = resources.filter(isOurs).map(({ type, name: id }) => `${type}.${id}`);
     if (ours.length === 0) return null;
-    return `${relative(root, file)} holds more than the cluster and is kept. ${forget(root, folder, ours)}`;
+    return `${relative(root, file)} holds more than the cluster and is kept. ${forget(root, dir, ours)}`;
   }
   for (const each of [file, `${file}.backup`]) rmSync(each, { force: true });
   return null;
 }
 
-function backendOf(folder: string): { readonly type: string; readonly path?: string | null | undefined } | null {
+function backendOf(dir: string): { readonly type: string; readonly path?: string | null | undefined } | null {
   try {
-    const { backend } = initialised.parse(
-      JSON.parse(readFileSync(join(folder, '.terraform/terraform.tfstate'), 'utf8')),
-    );
+    const { backend } = initialised.parse(JSON.parse(readFileSync(join(dir, '.terraform/terraform.tfstate'), 'utf8')));
     return { type: backend.type, path: backend.config.path };
   } catch {
     return null;
   }
 }
 
-function forget(root: string, folder: string, addresses: readonly string[]): string {
+function forget(root: string, dir: string, addresses: readonly string[]): string {
   const what = addresses.length === 0 ? 'ADDRESS … (each one that begins with quorate_)' : addresses.join(' ');
-  return `Remove the cluster from it with \`${terraformBinary()} -chdir=${relative(root, folder)} state rm ${what}\`.`;
+  return `Remove the cluster from it with \`${terraformBinary()} -chdir=${relative(root, dir)} state rm ${what}\`.`;
 }

@@ -17,7 +17,7 @@ import {
   type VerifiedEngine,
   verifyEngines,
 } from '../engine/index.js';
-import { projectFolder } from '../environment/index.js';
+import { findProjectDir } from '../environment/index.js';
 import { interruptible, processShell, type Shell } from '../lib/index.js';
 import { lockRelease } from './engine/lock.js';
 import { newsCommand } from './engine/news.js';
@@ -91,7 +91,7 @@ function addCommand({
 
 /** In a checkout of Quorate an engine goes into the package's own lock. */
 async function add(name: string, options: Omit<AcquireOptions, 'policy'>, note: Shell['note'] | undefined) {
-  const root = projectFolder(process.cwd());
+  const root = findProjectDir(process.cwd());
   const isCheckout = ['engines/lock.json', 'scripts/bundle.mjs'].every((file) => existsSync(join(root, file)));
   const enginesDir = options.enginesDir ?? (isCheckout ? join(root, 'engines') : undefined);
   if (enginesDir === undefined || options.projectDir !== undefined || parsePlugin(name))

@@ -52,14 +52,14 @@ export function evidenceCommand(shell: Shell = processShell): Command {
             [`${base}.json`]: `${JSON.stringify(evidence, null, 2)}\n`,
           };
           const signatures = Object.entries(signed).map(([file, text]) => [`${file}.sig`, sign(text)] as const);
-          const folder = resolve(shell.cwd, out);
-          write(folder, {
+          const dir = resolve(shell.cwd, out);
+          write(dir, {
             ...signed,
             ...Object.fromEntries(signatures),
             'signer.pem': certificate,
             'authority.pem': authority,
           });
-          shell.note(`wrote ${base}.html and ${base}.json, signed, to ${relative(shell.cwd, folder) || '.'}`);
+          shell.note(`wrote ${base}.html and ${base}.json, signed, to ${relative(shell.cwd, dir) || '.'}`);
         }
         shell.print(json ? JSON.stringify(evidence, null, 2) : summary(evidence, shell));
       });
@@ -72,14 +72,14 @@ function withoutSecrets(evidence: Evidence): Evidence {
   return JSON.parse(JSON.stringify(evidence), (_, value) => (typeof value === 'string' ? maskShapes(value) : value));
 }
 
-function write(folder: string, files: Readonly<Record<string, string | Uint8Array>>): void {
+function write(dir: string, files: Readonly<Record<string, string | Uint8Array>>): void {
   try {
-    mkdirSync(folder, { recursive: true });
-    for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content);
+    mkdirSync(dir, { recursive: true });
+    for (const [name, content] of Object.entries(files)) writeFileSync(join(dir, name), content);
   } catch (error) {
     throw new QuorateError(
       'QRT-EVIDENCE-FOLDER',
-      `the evidence cannot be written to ${folder}: ${reasonOf(error)}`,
+      `the evidence cannot be written to ${dir}: ${reasonOf(error)}`,
       'Specify another directory with --out, or get write permission.',
     );
   }

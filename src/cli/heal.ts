@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Command, InvalidArgumentError } from 'commander';
-import { type Environment, environmentOf, projectFolder } from '../environment/index.js';
+import { type Environment, environmentOf, findProjectDir } from '../environment/index.js';
 import { interruptible, processShell, type Shell } from '../lib/index.js';
 import { heal } from '../operations/heal/heal.js';
 import type { HealingRules } from '../operations/heal/losses.js';
@@ -76,7 +76,7 @@ export function healCommand(shell: Shell = processShell): Command {
 function install({ cwd, env, note }: Shell, { name }: Environment, { patience, most, window }: Options): number {
   const service = serviceOf({
     environment: name,
-    folder: projectFolder(cwd),
+    dir: findProjectDir(cwd),
     command: [
       process.execPath,
       process.argv[1] ?? '',

@@ -16,8 +16,8 @@ export async function logInToHosts({ configurationFile }: SynthesisedStack, cwd:
   const hosts = hostsIn(JSON.parse(await readFile(configurationFile, 'utf8')));
   if (hosts.length === 0) return;
   const { HostShell } = await import('../drivers/index.js');
-  const { projectFolder } = await import('../environment/project.js');
-  await HostShell.logInFirst(hosts, projectFolder(cwd));
+  const { findProjectDir } = await import('../environment/project.js');
+  await HostShell.logInFirst(hosts, findProjectDir(cwd));
 }
 
 /** The hosts of a synthesized stack. */

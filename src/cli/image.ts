@@ -2,9 +2,9 @@ import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { Command } from 'commander';
 import * as z from 'zod';
-import { environmentOf, environmentPaths, imagesInUse, openEnvironment, projectFolder } from '../environment/index.js';
+import { environmentOf, environmentPaths, findProjectDir, imagesInUse, openEnvironment } from '../environment/index.js';
 import {
-  assetsFolder,
+  assetsDir,
   bakeDisk,
   inspectImage,
   listImages,
@@ -116,7 +116,7 @@ function signCommand(shell: Shell): Command {
 }
 
 async function look({ cwd }: Shell) {
-  const project = projectFolder(cwd);
+  const project = findProjectDir(cwd);
   const { root, images } = environmentPaths(project, '');
   const used = await imagesInUse(root, (name) => openEnvironment(project, name));
   return { images, used, stored: await listImages(images) };
@@ -178,10 +178,10 @@ function buildCommand(shell: Shell): Command {
     .action((name: string) =>
       runOrFail(shell, async () => {
         environmentOf(shell.cwd, name);
-        const projectDir = projectFolder(shell.cwd);
+        const projectDir = findProjectDir(shell.cwd);
         const declared = await declaredImage(shell, name);
         const { path, baked } = await interruptible((signal) =>
-          bakeImage(declared, { projectDir, assets: assetsFolder(), signal, progress: (line) => shell.note(line) }),
+          bakeImage(declared, { projectDir, assets: assetsDir(), signal, progress: (line) => shell.note(line) }),
         );
         shell.note(baked ? `baked: ${path}` : `already baked: ${path}`);
         shell.print(declared.digest);
@@ -222,11 +222,11 @@ async function programsFor(shell: Shell, name: string, work: { signal: AbortSign
       'Its machines need no disk: a deploy bakes their image.',
     );
   }
-  const projectDir = projectFolder(shell.cwd);
-  const { path: folder } = await bakeImage(declared, { ...work, projectDir, assets: assetsFolder() });
-  const image = await inspectImage(folder);
+  const projectDir = findProjectDir(shell.cwd);
+  const { path: dir } = await bakeImage(declared, { ...work, projectDir, assets: assetsDir() });
+  const image = await inspectImage(dir);
   if (image.condition !== 'intact') throw notIntact(declared.digest, image);
-  return await programsIn({ ...work, folder, manifest: image.manifest, architecture: 'amd64' });
+  return await programsIn({ ...work, dir, manifest: image.manifest, architecture: 'amd64' });
 }
 
 async function declaredImage({ cwd, note }: Shell, name: string): Promise<DeclaredImage> {

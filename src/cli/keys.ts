@@ -103,10 +103,10 @@ function exportCommand(shell: Shell): Command {
       runOnDeployed(shell, name, async ({ environment, spec }) => {
         const kept = await readShares(environment, spec, options.new);
         const peers = options.new ? null : await peerSealShares(environment, spec);
-        const folder = resolve(shell.cwd, options.to);
+        const dir = resolve(shell.cwd, options.to);
         const files = [
-          ...(await writeShares(folder, 'share', kept)),
-          ...(peers ? await writeShares(folder, 'seal-share', peers.shares) : []),
+          ...(await writeShares(dir, 'share', kept)),
+          ...(peers ? await writeShares(dir, 'seal-share', peers.shares) : []),
         ];
         await recorded(shell, recordExport(environment, peers ? [kept, peers.shares] : [kept]));
         const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);

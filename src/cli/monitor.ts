@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
-import { projectFolder, writeMonitoring } from '../environment/index.js';
+import { findProjectDir, writeMonitoring } from '../environment/index.js';
 import { processShell, type Shell, shellWord } from '../lib/index.js';
 import { runOnDeployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
@@ -29,14 +29,14 @@ export function monitorCommand(shell: Shell = processShell): Command {
     .option('--json', 'print the names of the files as JSON', false)
     .action((name: string, { out, manual, json }: MonitorOptions) =>
       runOnDeployed(shell, name, async ({ environment }) => {
-        const folder = resolve(shell.cwd, out);
+        const dir = resolve(shell.cwd, out);
         const files = await writeMonitoring(
           environment,
-          folder,
-          manual ?? (existsSync(resolve(projectFolder(shell.cwd), INSTALLED)) ? INSTALLED : 'docs'),
+          dir,
+          manual ?? (existsSync(resolve(findProjectDir(shell.cwd), INSTALLED)) ? INSTALLED : 'docs'),
         );
-        const where = relative(shell.cwd, folder) || '.';
-        shell.print(json ? JSON.stringify({ folder, files }, null, 2) : `wrote ${files.join(', ')} to ${where}`);
+        const where = relative(shell.cwd, dir) || '.';
+        shell.print(json ? JSON.stringify({ folder: dir, files }, null, 2) : `wrote ${files.join(', ')} to ${where}`);
         if (!json)
           shell.note(
             `\nNext:\n  prometheus --config.file=${shellWord(`${where}/prometheus.yml`)}\n  import dashboard.json in Grafana`,

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import * as z from 'zod';
-import { originalName, placesOf, projectFolder } from '../environment/index.js';
+import { findProjectDir, originalName, placesOf } from '../environment/index.js';
 import { processShell, type Shell } from '../lib/index.js';
 import { accountOf } from '../platforms/index.js';
 import { deployCommand } from '../schema/index.js';
@@ -24,7 +24,7 @@ export function permissionsCommand(shell: Shell = processShell): Command {
       ending(shell, EXIT.failed, async () => {
         const configuration = await configurationOf(shell.cwd, given, shell);
         const name = originalName(shell.cwd, given);
-        const place = bucketOf(placesOf(projectFolder(shell.cwd)).stores[name]);
+        const place = bucketOf(placesOf(findProjectDir(shell.cwd)).stores[name]);
         const { resource } = synthesised.parse(configuration);
         const account = await accountOf(Object.keys(resource), Object.values(resource.quorate_operator ?? {})[0]?.site);
         const { permissions, unknown, notes } = account.permissions(name, configuration, place);

@@ -3,8 +3,8 @@ import { basename, isAbsolute, join, relative, resolve } from 'node:path';
 import { Command } from 'commander';
 import { execa } from 'execa';
 import { installProvider, obstructingFile } from '../distribution/index.js';
-import { projectFolder } from '../environment/index.js';
-import { assetsFolder } from '../image/index.js';
+import { findProjectDir } from '../environment/index.js';
+import { assetsDir } from '../image/index.js';
 import { endOfOutput, processShell, type Shell, shellWord } from '../lib/index.js';
 import { QuorateError } from '../schema/index.js';
 import { PROVIDER } from '../schema/resources/index.js';
@@ -24,11 +24,11 @@ function installCommand(shell: Shell): Command {
     .option('--to <folder>', 'directory of a filesystem mirror (default: ~/.terraform.d/plugins)')
     .action(({ to }: { to?: string }) =>
       runOrFail(shell, async () => {
-        const { version, plugins, folders } = installProvider(
-          assetsFolder(),
+        const { version, plugins, dirs } = installProvider(
+          assetsDir(),
           to === undefined ? undefined : resolve(shell.cwd, to),
         );
-        for (const folder of folders) shell.note(`installed in ${folder}`);
+        for (const dir of dirs) shell.note(`installed in ${dir}`);
         const obstacle = to === undefined ? obstructingFile(shell.env, 'quorate/quorate') : null;
         if (obstacle !== null) {
           shell.note(
@@ -60,9 +60,9 @@ function exportCommand(shell: Shell): Command {
     .description('write a stack as a Terraform configuration (HCL) that uses the same state, without CDKTF')
     .argument('<environment>', 'stack of the project, for example lab')
     .argument('<folder>', 'new directory for the module')
-    .action((name: string, folder: string) =>
+    .action((name: string, dir: string) =>
       runOrFail(shell, async () => {
-        const target = resolve(shell.cwd, folder);
+        const target = resolve(shell.cwd, dir);
         await exportStack(shell, name, target);
         const where = relative(shell.cwd, target);
         shell.print(`wrote ${where}/main.tf`);
@@ -84,13 +84,13 @@ function exportCommand(shell: Shell): Command {
 async function exportStack({ cwd, note }: Shell, name: string, target: string): Promise<void> {
   const file = join(target, 'main.tf');
   if (existsSync(file)) throw new QuorateError('QRT-EXPORT', `${file} already exists`, 'Specify another directory.');
-  const root = projectFolder(cwd);
+  const root = findProjectDir(cwd);
   // As deep as the usual output directory, because stacks contain relative paths.
   const scratch = mkdtempSync(join(root, '.quorate-export-'));
   try {
     const stack = await synthesise(cwd, name, { note, hcl: true, output: basename(scratch) });
     await chooseTerraform(cwd, name);
-    const text = moduleText(readFileSync(stack.configurationFile, 'utf8'), { from: stack.folder, to: target });
+    const text = moduleText(readFileSync(stack.configurationFile, 'utf8'), { from: stack.dir, to: target });
     const formatted = await execa(terraformBinary(), ['fmt', '-'], { input: text, reject: false });
     if (formatted.exitCode !== 0) {
       const why = endOfOutput(formatted.stderr || formatted.shortMessage || '');
@@ -108,8 +108,8 @@ async function exportStack({ cwd, note }: Shell, name: string, target: string): 
 }
 
 /** Cleans up the HCL that cdktf writes: no quoted references, no paths that depend on the directory it was written in. */
-function moduleText(hcl: string, folders: { readonly from: string; readonly to: string }): string {
-  const moved = (path: string) => relative(folders.to, isAbsolute(path) ? path : resolve(folders.from, path)) || '.';
+function moduleText(hcl: string, dirs: { readonly from: string; readonly to: string }): string {
+  const moved = (path: string) => relative(dirs.to, isAbsolute(path) ? path : resolve(dirs.from, path)) || '.';
   const text = hcl
     .replace(/(?<=\bbackend "local" \{\s*path = ")[^"]*/, moved)
     .replace(/(?<=^\s*project_dir = ")[^"]*/m, moved)

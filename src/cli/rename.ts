@@ -3,10 +3,10 @@ import { readSpec } from '../cluster/index.js';
 import {
   assertOwnStore,
   environmentOf,
+  findProjectDir,
   notDeployed,
   openEnvironment,
   placesOf,
-  projectFolder,
   validName,
   writeRenamed,
 } from '../environment/index.js';
@@ -36,7 +36,7 @@ async function rename({ cwd, note }: Shell, name: string, next: string): Promise
       'In HCL, keep the `environment` argument as it is. You can rename the module with a `moved` block.',
     );
   }
-  const project = projectFolder(cwd);
+  const project = findProjectDir(cwd);
   const environment = environmentOf(cwd, name);
   await assertOwnStore(environment);
   if (!(await readSpec(environment.store))) throw notDeployed(environment);

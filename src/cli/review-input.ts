@@ -140,9 +140,9 @@ async function plansOfArtifact(
     throw new QuorateError('QRT-REVIEW-INPUT', what, 'Unpack it, and name the plan.');
   }
   return found.map(({ json, project, file }) => {
-    const folder = dirname(file);
-    const isAlone = found.every((other) => other.file === file || dirname(other.file) !== folder);
-    const name = isAlone ? folder : file.replace(JSON_FILE, '');
+    const dir = dirname(file);
+    const isAlone = found.every((other) => other.file === file || dirname(other.file) !== dir);
+    const name = isAlone ? dir : file.replace(JSON_FILE, '');
     return { json, project: project ?? (name === '.' ? null : name) };
   });
 }

@@ -2,7 +2,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { shellWord } from '../lib/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
-import { privateFolder } from '../terraform/private-directory.js';
+import { privateDir } from '../terraform/private-directory.js';
 import { showPlan, terraformBinary } from '../terraform/run.js';
 
 /** A plan file, which only the program that made it can read. */
@@ -22,10 +22,10 @@ interface ShownPlan {
 }
 
 /** `terraform -chdir=infra apply plan.bin`, from the current directory. */
-export function applyCommand(program: string, folder: string, file: string): string {
-  const place = relative(process.cwd(), folder);
+export function applyCommand(program: string, dir: string, file: string): string {
+  const place = relative(process.cwd(), dir);
   const change = place === '' ? '' : ` -chdir=${shellWord(place)}`;
-  return `${shellWord(program)}${change} apply ${shellWord(relative(folder, file))}`;
+  return `${shellWord(program)}${change} apply ${shellWord(relative(dir, file))}`;
 }
 
 /**
@@ -35,18 +35,18 @@ export function applyCommand(program: string, folder: string, file: string): str
  * @throws QuorateError `QRT-REVIEW-PLAN` when no program can show it
  */
 export async function showPlanFile({ bytes, name, path, madeBy }: PlanFile): Promise<ShownPlan> {
-  const own = privateFolder('review');
+  const own = privateDir('review');
   try {
     const file = path ?? join(own.path, 'plan');
     if (path === undefined) writeFileSync(file, bytes, { mode: 0o600 });
-    const folders = path === undefined ? [process.cwd()] : [...foldersAbove(dirname(path)), process.cwd()];
-    const ready = folders.filter((folder) => existsSync(join(folder, '.terraform')));
+    const dirs = path === undefined ? [process.cwd()] : [...dirsAbove(dirname(path)), process.cwd()];
+    const ready = dirs.filter((dir) => existsSync(join(dir, '.terraform')));
     const errors: unknown[] = [];
     for (const program of programsFor(madeBy)) {
-      for (const folder of new Set([...ready, folders[0] ?? process.cwd()])) {
+      for (const dir of new Set([...ready, dirs[0] ?? process.cwd()])) {
         try {
-          const json = await showPlan(file, folder, program);
-          return { json, apply: path === undefined ? undefined : applyCommand(program, folder, file) };
+          const json = await showPlan(file, dir, program);
+          return { json, apply: path === undefined ? undefined : applyCommand(program, dir, file) };
         } catch (error) {
           errors.push(error);
         }
@@ -73,6 +73,6 @@ function notShown(errors: readonly unknown[], name: string, madeBy: PlanFile['ma
   );
 }
 
-function foldersAbove(folder: string): string[] {
-  return dirname(folder) === folder ? [folder] : [folder, ...foldersAbove(dirname(folder))];
+function dirsAbove(dir: string): string[] {
+  return dirname(dir) === dir ? [dir] : [dir, ...dirsAbove(dirname(dir))];
 }

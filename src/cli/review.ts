@@ -250,6 +250,6 @@ function projectNames(plans: readonly NamedPlan[]): string[] {
  */
 function commandFor({ apply, file }: NamedPlan, isAlone: boolean): string | undefined {
   if (apply !== undefined) return apply;
-  const folder = dirname(file);
-  return file === '-' || !isAlone ? undefined : applyCommand('terraform', folder, join(folder, 'PLANFILE'));
+  const dir = dirname(file);
+  return file === '-' || !isAlone ? undefined : applyCommand('terraform', dir, join(dir, 'PLANFILE'));
 }

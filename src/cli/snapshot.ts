@@ -18,7 +18,7 @@ import { escrowJob } from '../operations/snapshots/escrow.js';
 import { pruneSnapshotsJob } from '../operations/snapshots/prune.js';
 import { takeSnapshotJob } from '../operations/snapshots/take.js';
 import { paintFor, reasonOf } from '../schema/index.js';
-import { allCopies, type SnapshotCopies, SnapshotFolder } from '../snapshots/index.js';
+import { allCopies, type SnapshotCopies, SnapshotDir } from '../snapshots/index.js';
 import { recorded } from './backup-record.js';
 import { type DayTwoOptions, dayTwoOptions, deployed, runDayTwo, runOnDeployed } from './day-two.js';
 import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
@@ -205,10 +205,10 @@ function pullCommand(shell: Shell): Command {
     .description('copy a snapshot and its manifest to a directory, and verify the copy')
     .requiredOption('--to <folder>', 'directory for the copy');
   return reading(shell, command, async (access, { json, to = '.' }, id = 'latest') => {
-    const folder = new SnapshotFolder(resolve(shell.cwd, to));
-    const kept = await readStored(access, id, (found) => copyStored(access, found, folder));
+    const dir = new SnapshotDir(resolve(shell.cwd, to));
+    const kept = await readStored(access, id, (found) => copyStored(access, found, dir));
     await recorded(shell, recordPull(access, kept.manifest));
-    const file = folder.archiveOf(kept.manifest.id);
+    const file = dir.archiveOf(kept.manifest.id);
     shell.print(json ? JSON.stringify({ ...kept.manifest, file }, null, 2) : file);
     if (!json) shell.note(whatOpens(kept.manifest.seal));
     return EXIT.done;

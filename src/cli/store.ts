@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { originalName, placesOf, projectFolder, validName } from '../environment/index.js';
+import { findProjectDir, originalName, placesOf, validName } from '../environment/index.js';
 import { interruptible, processShell, type Shell } from '../lib/index.js';
 import { type Shared, shareEnvironment } from '../operations/store/share.js';
 import { readStack } from '../operations/store/stack.js';
@@ -63,7 +63,7 @@ function moveCommand(shell: Shell): Command {
 }
 
 async function move(shell: Shell, given: string, options: MoveOptions): Promise<number> {
-  const projectDir = projectFolder(shell.cwd);
+  const projectDir = findProjectDir(shell.cwd);
   const name = originalName(projectDir, validName(given));
   const progress = options.json ? () => undefined : shell.note;
   const present = placesOf(projectDir).stores[name];

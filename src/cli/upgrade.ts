@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { type AcquireOptions, isLockedRelease, PROJECT_LOCK, releaseName } from '../engine/index.js';
-import { environmentOf, notDeployed, originalName, projectFolder } from '../environment/index.js';
+import { environmentOf, findProjectDir, notDeployed, originalName } from '../environment/index.js';
 import { placeName, processShell, type Shell, wrap } from '../lib/index.js';
 import { readStatus } from '../operations/status/status.js';
 import { type Review, render } from '../review/index.js';
@@ -77,7 +77,7 @@ async function upgrade(shell: Shell, name: string, { to, json, details, review: 
 }
 
 async function upgradeStack(shell: Shell, environment: string, asked: string | undefined): Promise<Outcome> {
-  const root = projectFolder(shell.cwd);
+  const root = findProjectDir(shell.cwd);
   const synthesize = () =>
     lockingReleases(shell, async () => (await synthesise(root, environment, { note: () => undefined })).releases ?? []);
   shell.note(`reading the stack ${environment} …`);
@@ -121,7 +121,7 @@ async function lock(
   release: EngineRelease,
   machines: Pick<AcquireOptions, 'architecture' | 'system'> = {},
 ): Promise<void> {
-  const options = { projectDir: projectFolder(cwd), env, ...machines };
+  const options = { projectDir: findProjectDir(cwd), env, ...machines };
   if (isLockedRelease(release, options)) return;
   await lockRelease(releaseName(release), options, note);
   note(nowLocked(releaseName(release)));

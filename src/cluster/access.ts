@@ -1,7 +1,7 @@
 import type { AgentClient } from '../channel/index.js';
 import type { SealedStore, Signer, WorkingStore } from '../custody/index.js';
 import type { Problem } from '../schema/index.js';
-import type { SnapshotCopies, SnapshotFolder } from '../snapshots/index.js';
+import type { SnapshotCopies, SnapshotDir } from '../snapshots/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 import type { KeysState } from './keys/state.js';
 import type { Logins } from './logins.js';
@@ -65,7 +65,7 @@ export interface ClusterAccess extends ClusterView {
   readonly working: WorkingStore;
   readonly signer: Signer;
   readonly sealed: SealedStore;
-  readonly snapshots: SnapshotFolder;
+  readonly snapshots: SnapshotDir;
   /** Runs the user's hook on the operator's computer. @returns why the hook refused the new nodes, or null */
   runHook(
     hook: Hook,

@@ -18,9 +18,9 @@ export class Audit {
    * Ships to a directory that is mounted on the machines, one file per machine. The directory's owner rotates the
    * files.
    */
-  static toFolder(folder: string): Audit {
-    if (!isAbsolute(folder)) throw new Error(`Audit.toFolder expects an absolute path, received '${folder}'`);
-    return new Audit(pathToFileURL(folder).href);
+  static toFolder(dir: string): Audit {
+    if (!isAbsolute(dir)) throw new Error(`Audit.toFolder expects an absolute path, received '${dir}'`);
+    return new Audit(pathToFileURL(dir).href);
   }
 
   /**

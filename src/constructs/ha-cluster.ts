@@ -1,7 +1,7 @@
 import { TerraformStack } from 'cdktf';
 import { Construct } from 'constructs';
 import { systemFor } from '../engine/index.js';
-import { assetsFolder, readImageInputs } from '../image/index.js';
+import { assetsDir, readImageInputs } from '../image/index.js';
 import {
   entrySize,
   imageDigestOf,
@@ -73,7 +73,7 @@ export class HaCluster extends Construct {
     const platform: Platform = rehearsal ? new RehearsalPlatform(props.platform) : props.platform;
     const zones = zonesOf(props);
     const custody = platform.custodyOf(props.custody);
-    const assets = assetsFolder();
+    const assets = assetsDir();
     new QuorateProvider(this, 'provider', { assets });
 
     const isLab = rehearsal || custody.type === 'lab';

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { remoteFolder, sealSecretId } from '../schema/index.js';
+import { remoteDir, sealSecretId } from '../schema/index.js';
 
 /** Object storage for copies of snapshots: Amazon S3, or a server with the same API. */
 export interface ObjectStorageProps {
@@ -84,7 +84,7 @@ export interface SnapshotStorage {
 
 /** @throws Error when a property is invalid, or contradicts another one. */
 export function storageOf(props: ObjectStorageProps | RemoteFolderProps): SnapshotStorage {
-  return 'host' in props ? folderOf(props) : bucketOf(props);
+  return 'host' in props ? dirOf(props) : bucketOf(props);
 }
 
 /**
@@ -116,11 +116,11 @@ function bucketOf(props: ObjectStorageProps): SnapshotStorage {
   if (kmsKeyId !== null && !serverSideEncryption) {
     throw new Error('A kmsKeyId is for server-side encryption, received serverSideEncryption: false');
   }
-  const folder = prefix.replace(/^\/+|\/+$/g, '');
+  const dir = prefix.replace(/^\/+|\/+$/g, '');
   return {
     bucket,
     region,
-    prefix: folder === '' ? '' : `${folder}/`,
+    prefix: dir === '' ? '' : `${dir}/`,
     endpoint,
     kmsKeyId,
     credentialsFile,
@@ -131,8 +131,8 @@ function bucketOf(props: ObjectStorageProps): SnapshotStorage {
   };
 }
 
-function folderOf({ host, port = 22, user, folder, hostKey, credentialsId }: RemoteFolderProps): SnapshotStorage {
-  const { data, error } = remoteFolder.safeParse({ host, port, user, folder, host_key: hostKey?.trim() });
+function dirOf({ host, port = 22, user, folder, hostKey, credentialsId }: RemoteFolderProps): SnapshotStorage {
+  const { data, error } = remoteDir.safeParse({ host, port, user, folder, host_key: hostKey?.trim() });
   if (error) {
     // Nothing that was received is shown: it may be a private key in the wrong place.
     const faults = error.issues.map(({ path, message }) => `${String(path[0]).replace('_key', 'Key')}: ${message}`);

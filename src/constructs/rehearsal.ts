@@ -74,8 +74,8 @@ export class RehearsalState extends Construct {
 }
 
 /** Deletes the record of the last backend if it was the other one: Terraform would offer to copy its state. */
-function forgetOther(folder: string, rehearsal: boolean): void {
-  const file = path.join(folder, '.terraform', 'terraform.tfstate');
+function forgetOther(dir: string, rehearsal: boolean): void {
+  const file = path.join(dir, '.terraform', 'terraform.tfstate');
   if (!existsSync(file)) return;
   const remembered = backendRecord.safeParse(JSON.parse(readFileSync(file, 'utf8')));
   const wasRehearsal = remembered.data?.backend.config.path?.includes(`${REHEARSAL_SUFFIX}/`) ?? false;

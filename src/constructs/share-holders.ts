@@ -11,6 +11,6 @@ import { holdersIn, keyFilesIn } from '../custody/pgp/index.js';
  * const recipients = shareHolders('stacks/recipients/prod');
  * Custody.pgp({ recipients, threshold: 2 });
  */
-export function shareHolders(folder: string): readonly string[] {
-  return holdersIn(keyFilesIn(folder)).map(({ key }) => key);
+export function shareHolders(dir: string): readonly string[] {
+  return holdersIn(keyFilesIn(dir)).map(({ key }) => key);
 }

@@ -53,8 +53,8 @@ export function useSharedState(scope: Construct, stack: TerraformStack): void {
 }
 
 /** Otherwise Terraform would offer to copy this checkout's old state over the shared one. */
-function forgetLocalBackend(folder: string): void {
-  const file = path.join(folder, '.terraform', 'terraform.tfstate');
+function forgetLocalBackend(dir: string): void {
+  const file = path.join(dir, '.terraform', 'terraform.tfstate');
   if (!existsSync(file)) return;
   if (backendRecord.safeParse(JSON.parse(readFileSync(file, 'utf8'))).data?.backend.type === 'local') rmSync(file);
 }

@@ -51,13 +51,13 @@ export function configurationFiles(environment: Variables): readonly string[] {
     path.join(home, '.terraformrc'),
     ...(opentofu ? [path.join(opentofu, 'tofurc')] : []),
   ].find((file) => existsSync(file));
-  const folder = [path.join(home, '.terraform.d'), ...(opentofu ? [opentofu] : [])].find((each) => existsSync(each));
-  return [...(main === undefined ? [] : [main]), ...(folder === undefined ? [] : filesOf(folder))];
+  const dir = [path.join(home, '.terraform.d'), ...(opentofu ? [opentofu] : [])].find((each) => existsSync(each));
+  return [...(main === undefined ? [] : [main]), ...(dir === undefined ? [] : filesOf(dir))];
 }
 
-function filesOf(folder: string): readonly string[] {
-  const names = readdirSync(folder).filter((name) => /\.tfrc(\.json)?$/.test(name));
-  return names.toSorted().map((name) => path.join(folder, name));
+function filesOf(dir: string): readonly string[] {
+  const names = readdirSync(dir).filter((name) => /\.tfrc(\.json)?$/.test(name));
+  return names.toSorted().map((name) => path.join(dir, name));
 }
 
 /** Whether the file has no `provider_installation` block, or one that names our provider. */

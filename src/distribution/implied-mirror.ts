@@ -30,20 +30,20 @@ const PLATFORMS = ['darwin_amd64', 'darwin_arm64', 'linux_amd64', 'linux_arm64']
  *
  * Files are copied, not linked: a rebuilt asset must not change a package that is in use.
  *
- * @param folder the stack's directory
+ * @param dir the stack's directory
  */
-export function writeImpliedMirror(folder: string, provider: ProviderPackage): void {
-  const versions = versionsIn(folder);
+export function writeImpliedMirror(dir: string, provider: ProviderPackage): void {
+  const versions = versionsIn(dir);
   writeVersion(versions, provider);
   prune(versions, provider.version);
 }
 
 /** The script that Node.js runs as this version of the provider, in the mirror of a stack's directory. */
-export function mirroredScript(folder: string, version: string): string {
-  return path.join(versionsIn(folder), version, OWN_PLATFORM, 'provider.mjs');
+export function mirroredScript(dir: string, version: string): string {
+  return path.join(versionsIn(dir), version, OWN_PLATFORM, 'provider.mjs');
 }
 
-const versionsIn = (folder: string): string => path.join(folder, 'terraform.d', 'plugins', PROVIDER.source);
+const versionsIn = (dir: string): string => path.join(dir, 'terraform.d', 'plugins', PROVIDER.source);
 
 /** Puts a package into the directory of its provider in a mirror, beside other versions. */
 function writeVersion(versions: string, provider: ProviderPackage): void {
@@ -82,9 +82,9 @@ function offer(link: string): void {
 function prune(versions: string, current: string): void {
   const others = readdirSync(versions)
     .filter((version) => version !== current)
-    .map((version) => ({ folder: path.join(versions, version), age: statSync(path.join(versions, version)).mtimeMs }))
+    .map((version) => ({ dir: path.join(versions, version), age: statSync(path.join(versions, version)).mtimeMs }))
     .toSorted((a, b) => b.age - a.age);
-  for (const { folder } of others.slice(KEPT_PACKAGES - 1)) rmSync(folder, { recursive: true, force: true });
+  for (const { dir } of others.slice(KEPT_PACKAGES - 1)) rmSync(dir, { recursive: true, force: true });
 }
 
 /** The default registries of Terraform and of OpenTofu, for a provider source without a host. */
@@ -95,7 +95,7 @@ export interface InstalledProvider {
   readonly version: string;
   /** The mirror. */
   readonly plugins: string;
-  readonly folders: readonly string[];
+  readonly dirs: readonly string[];
 }
 
 /**
@@ -108,13 +108,13 @@ export interface InstalledProvider {
 export function installProvider(assets: string, plugins = userPlugins()): InstalledProvider {
   const provider = providerPackage(assets, PROVIDER.release);
   const name = PROVIDER.source.split('/').slice(1).join('/');
-  const folders = HOSTS.map((host) => path.join(plugins, host, name));
-  for (const folder of folders) {
+  const dirs = HOSTS.map((host) => path.join(plugins, host, name));
+  for (const dir of dirs) {
     // What is installed under this version may be another build.
-    rmSync(path.join(folder, provider.version), { recursive: true, force: true });
-    writeVersion(folder, provider);
+    rmSync(path.join(dir, provider.version), { recursive: true, force: true });
+    writeVersion(dir, provider);
   }
-  return { version: provider.version, plugins, folders };
+  return { version: provider.version, plugins, dirs };
 }
 
 function userPlugins(): string {

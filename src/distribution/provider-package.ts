@@ -64,11 +64,11 @@ function directoryHash(files: readonly PackageFile[]): string {
   return `h1:${createHash('sha256').update(lines.join('')).digest('base64')}`;
 }
 
-function listFiles(folder: string): string[] {
+function listFiles(dir: string): string[] {
   try {
-    return readdirSync(folder, { recursive: true, withFileTypes: true })
+    return readdirSync(dir, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
-      .map((entry) => path.relative(folder, path.join(entry.parentPath, entry.name)).split(path.sep).join('/'))
+      .map((entry) => path.relative(dir, path.join(entry.parentPath, entry.name)).split(path.sep).join('/'))
       .toSorted();
   } catch {
     return [];

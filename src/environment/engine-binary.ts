@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { type ClusterSpec, membersOf } from '../cluster/index.js';
 import { acquireEngine } from '../engine/index.js';
-import { assertBuiltFor, imageFolder, readManifest } from '../image/index.js';
+import { assertBuiltFor, imageDir, readManifest } from '../image/index.js';
 import {
   type EngineRelease,
   type ImagePlugin,
@@ -35,11 +35,11 @@ export async function engineBinary(
   image = { digest: membersOf(spec)[0]?.image ?? '', release: spec.engine as EngineRelease },
 ): Promise<EngineBinary> {
   const { release } = image;
-  const folder = imageFolder(paths.images, image.digest);
-  const manifest = readManifest(folder);
-  const path = join(folder, manifest?.engine.file ?? '');
+  const dir = imageDir(paths.images, image.digest);
+  const manifest = readManifest(dir);
+  const path = join(dir, manifest?.engine.file ?? '');
   if (manifest?.form === 'process' || (manifest?.form === 'stock' && (await runsHere(path)))) {
-    const plugins = (manifest.plugins ?? []).map((plugin) => ({ ...plugin, file: join(folder, plugin.file) }));
+    const plugins = (manifest.plugins ?? []).map((plugin) => ({ ...plugin, file: join(dir, plugin.file) }));
     return { release, path, plugins, isFromImage: true };
   }
   if (needsSealPlugin(release, spec.seal.type)) {

@@ -5,7 +5,7 @@ import { LocalDriver, type MachineDriver } from '../drivers/index.js';
 import { ignoreDotQuorate } from '../lib/index.js';
 import type { Discovery } from '../monitoring/index.js';
 import { PLATFORMS, type Place, readPlatform, type Site, writePlace } from '../platforms/index.js';
-import { SnapshotFolder } from '../snapshots/index.js';
+import { SnapshotDir } from '../snapshots/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 import { signerOf, storeOf } from './open-store.js';
 import { operatorKey } from './operator-key.js';
@@ -28,7 +28,7 @@ export interface Environment {
   siteAt(place: Place): Promise<Site>;
   /** Records where the machines are; null for the local host. */
   moveSite<P extends Place>(place: P | null): Promise<void>;
-  readonly snapshots: SnapshotFolder;
+  readonly snapshots: SnapshotDir;
   /**
    * @param slowness how many times as long as usual its requests may take. @default 1
    * @throws QuorateError `QRT-NO-MACHINE` when there is no such machine.
@@ -75,7 +75,7 @@ export function openEnvironment(projectDir: string, name: string, platforms = PL
       await writePlace(store, place);
       opened = undefined;
     },
-    snapshots: new SnapshotFolder(join(paths.home, 'snapshots')),
+    snapshots: new SnapshotDir(join(paths.home, 'snapshots')),
     agent: async (machineId, slowness) => new AgentClient(await (await site()).channel(machineId), slowness),
     operatorKey: async () => (await operatorKey(working)).publicKey,
   };

@@ -12,11 +12,11 @@ const GRACE_MS = 5_000;
  * Runs hooks in this directory, each in a process group of its own, so that its child processes can be ended with it. Its
  * output is shown and not kept.
  */
-export function hookRunner(folder: string): ClusterAccess['runHook'] {
+export function hookRunner(dir: string): ClusterAccess['runHook'] {
   return async (hook, variables, { signal, progress }) => {
     const [file = '', ...args] = hook.command;
     const env = { ...passedOn(), ...variables };
-    const child = spawn(file, args, { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
+    const child = spawn(file, args, { cwd: dir, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
     for (const output of [child.stdout, child.stderr]) {
       createInterface({ input: output }).on('line', (line) => progress(`hook: ${maskShapes(line)}`));
     }

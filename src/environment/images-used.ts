@@ -25,9 +25,9 @@ export async function imagesInUse(
   root: string,
   open: (name: string) => Environment,
 ): Promise<ReadonlyMap<string, string>> {
-  const folders = (await readdir(root, { withFileTypes: true }).catch(() => [])).filter((each) => each.isDirectory());
+  const dirs = (await readdir(root, { withFileTypes: true }).catch(() => [])).filter((each) => each.isDirectory());
   const used = new Map<string, string>();
-  for (const name of folders.map((each) => each.name).filter((each) => each !== 'images')) {
+  for (const name of dirs.map((each) => each.name).filter((each) => each !== 'images')) {
     for (const digest of await read(join(root, name))) used.set(digest, name);
     for (const { image } of await (await open(name).site()).machines()) used.set(image, name);
   }

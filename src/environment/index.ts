@@ -23,7 +23,7 @@ export {
   readPlanningAccess,
   tryPlanningAccess,
 } from './planning-access.js';
-export { environmentOf, notDeployed, originalName, projectFolder, stackName, validName } from './project.js';
+export { environmentOf, findProjectDir, notDeployed, originalName, stackName, validName } from './project.js';
 export { enrolSealServer, findSealServer, prepareSealServer, sealTokenFor } from './seal-server.js';
 export { openSharedState, sharedStateOf } from './shared-state.js';
 export { fetchSnapshot, withCopies } from './snapshot-copies.js';

@@ -20,34 +20,34 @@ const monitoring = () => import('../monitoring/index.js');
  * Writes what Prometheus and Grafana need to watch an environment. From then on its operations keep the list of
  * machines and the CAs in that directory up to date.
  *
- * @param folder absolute path
+ * @param dir absolute path
  * @param manual where people read the directory `docs`: a URL, or its path
  * @returns names of the files
  * @throws QuorateError `QRT-MONITORING-FOLDER` when the directory cannot be written
  */
-export async function writeMonitoring(environment: Environment, folder: string, manual: string): Promise<string[]> {
+export async function writeMonitoring(environment: Environment, dir: string, manual: string): Promise<string[]> {
   const { alertRules, dashboard, scrapeConfiguration, ...names } = await monitoring();
   const { name, paths } = environment;
   const discovery = await environment.discovery();
   const files = {
-    'prometheus.yml': scrapeConfiguration({ environment: name, folder, discovery }),
+    'prometheus.yml': scrapeConfiguration({ environment: name, dir, discovery }),
     [names.RULES_FILE]: alertRules(name, manual, await knownReleaseData(process.env, Date.now())),
     'dashboard.json': dashboard(name),
   };
   try {
-    await mkdir(folder, { recursive: true });
-    for (const [file, text] of Object.entries(files)) await writeFileAtomically(join(folder, file), text, FOR_ALL);
+    await mkdir(dir, { recursive: true });
+    for (const [file, text] of Object.entries(files)) await writeFileAtomically(join(dir, file), text, FOR_ALL);
   } catch (cause) {
     throw new QuorateError(
       'QRT-MONITORING-FOLDER',
-      `the files for monitoring cannot be written to ${folder}: ${reasonOf(cause)}`,
+      `the files for monitoring cannot be written to ${dir}: ${reasonOf(cause)}`,
       'Specify another directory with --out, or get write permission for this one.',
       { cause },
     );
   }
   await mkdir(paths.home, { recursive: true, mode: 0o700 });
   await rm(join(paths.home, LINK), { force: true });
-  await symlink(folder, join(paths.home, LINK));
+  await symlink(dir, join(paths.home, LINK));
   await updateMonitoring(environment);
   return [...Object.keys(files), names.AUTHORITIES_FILE, ...(discovery ? [] : [names.TARGETS_FILE])];
 }
@@ -57,12 +57,12 @@ export async function writeMonitoring(environment: Environment, folder: string, 
  * finds the machines by itself.
  */
 export async function updateMonitoring(environment: Environment): Promise<void> {
-  const folder = join(environment.paths.home, LINK);
-  if (!existsSync(folder)) return;
+  const dir = join(environment.paths.home, LINK);
+  if (!existsSync(dir)) return;
   const { AUTHORITIES_FILE, TARGETS_FILE, targetList } = await monitoring();
-  await publishAuthorities(environment, join(folder, AUTHORITIES_FILE));
+  await publishAuthorities(environment, join(dir, AUTHORITIES_FILE));
   if (await environment.discovery()) return;
-  const file = join(folder, TARGETS_FILE);
+  const file = join(dir, TARGETS_FILE);
   let written = await readFile(file, 'utf8').catch(() => null);
   // Several machines are made or destroyed at the same time, and each updates the list: the last one has to be right.
   for (;;) {

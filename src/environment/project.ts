@@ -12,7 +12,7 @@ import { placesOf } from './store-locations.js';
  */
 export function environmentOf(cwd: string, name: string): Environment {
   if (isAppliedIn(cwd, validName(name))) return openEnvironment(cwd, name);
-  return openEnvironment(projectFolder(cwd), originalName(cwd, name));
+  return openEnvironment(findProjectDir(cwd), originalName(cwd, name));
 }
 
 /** The name that an environment was created with, which differs after `quorate rename`. */
@@ -26,12 +26,12 @@ export function stackName(cwd: string, name: string): string {
 }
 
 function renamesOf(cwd: string): readonly (readonly [stack: string, original: string])[] {
-  return Object.entries(placesOf(projectFolder(cwd)).renamed);
+  return Object.entries(placesOf(findProjectDir(cwd)).renamed);
 }
 
 /** Whether this directory is a configuration in HCL that has the environment. It may lie inside a CDKTF project. */
-function isAppliedIn(folder: string, name: string): boolean {
-  return existsSync(environmentPaths(folder, name).home) && readdirSync(folder).some((file) => file.endsWith('.tf'));
+function isAppliedIn(dir: string, name: string): boolean {
+  return existsSync(environmentPaths(dir, name).home) && readdirSync(dir).some((file) => file.endsWith('.tf'));
 }
 
 /** @throws QuorateError `QRT-ENVIRONMENT` when the name is not valid. */
@@ -45,10 +45,10 @@ export function validName(name: string): string {
 }
 
 /** The nearest directory upwards that is a CDKTF project, or the directory itself. */
-export function projectFolder(cwd: string): string {
-  for (let folder = cwd; ; folder = dirname(folder)) {
-    if (existsSync(join(folder, 'cdktf.json'))) return folder;
-    if (dirname(folder) === folder) return cwd;
+export function findProjectDir(cwd: string): string {
+  for (let dir = cwd; ; dir = dirname(dir)) {
+    if (existsSync(join(dir, 'cdktf.json'))) return dir;
+    if (dirname(dir) === dir) return cwd;
   }
 }
 

@@ -8,12 +8,11 @@ import { fileURLToPath } from 'node:url';
  *
  * @throws Error when they were not built.
  */
-export function assetsFolder(): string {
-  let folder = path.dirname(fileURLToPath(import.meta.url));
-  if (existsSync(path.join(folder, 'assets.json'))) return folder;
-  while (!existsSync(path.join(folder, 'package.json')) && path.dirname(folder) !== folder)
-    folder = path.dirname(folder);
-  const assets = path.join(folder, 'dist', 'assets');
+export function assetsDir(): string {
+  let dir = path.dirname(fileURLToPath(import.meta.url));
+  if (existsSync(path.join(dir, 'assets.json'))) return dir;
+  while (!existsSync(path.join(dir, 'package.json')) && path.dirname(dir) !== dir) dir = path.dirname(dir);
+  const assets = path.join(dir, 'dist', 'assets');
   if (existsSync(path.join(assets, 'assets.json'))) return assets;
   throw new Error(
     `The bundles are not built: expected ${assets}. Run \`npm run build\`; \`npm run up\` does so by itself.`,

@@ -1,5 +1,5 @@
 export { architectureOf, assertBuiltFor, assertRunsHere } from './architecture.js';
-export { assetsFolder } from './assets.js';
+export { assetsDir } from './assets.js';
 export { type Customization, lockedArtefacts, readImageInputs } from './inputs.js';
 export { bakeMachineImage, earlierResult, ROOT_FILE } from './machine/bake.js';
 export { BASE_PACKAGES } from './machine/base.js';
@@ -16,7 +16,7 @@ export { billOfMaterials } from './machine/sbom.js';
 export { runSteps, type Step } from './machine/steps.js';
 export { bringPackages, CARRIED, installPackages, missingPackages } from './machine/stock-packages.js';
 export { exportCaches, importCaches } from './offline/transfer.js';
-export { type AcquiredEngine, type BakeSources, bakeProcessImage, imageFolder } from './process/bake.js';
+export { type AcquiredEngine, type BakeSources, bakeProcessImage, imageDir } from './process/bake.js';
 export { draftOf, removeAbandonedDrafts } from './process/drafts.js';
 export { inspectImage, readManifest } from './process/verify.js';
 export { assertSigned, signImage } from './signature.js';

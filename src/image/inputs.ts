@@ -75,7 +75,7 @@ export function readImageInputs(
   const artefacts = sha256 ? [{ sha256 }] : lockedArtefacts(assets, engine, platform, projectDir);
   if (artefacts.length === 0) throw notLocked([releaseName(engine)], platform, projectDir);
   const plugins = (custom.plugins ?? []).map((plugin) => [keyOf(plugin), plugin.sha256]);
-  const below = (folder: string) => Object.entries(files).filter(([path]) => path.startsWith(folder));
+  const below = (dir: string) => Object.entries(files).filter(([path]) => path.startsWith(dir));
   const templates = below('templates/').filter(([path]) => form !== 'process' || !path.startsWith(MACHINE_TEMPLATES));
   return {
     schema: 1,

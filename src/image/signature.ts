@@ -17,12 +17,12 @@ const SIGNATURES = 'manifest.sig';
  * @param privateKey Ed25519, PEM or DER, as it was saved
  * @throws QuorateError `QRT-IMAGE-KEY` when it is not such a key.
  */
-export async function signImage(folder: string, privateKey: string | Uint8Array): Promise<void> {
+export async function signImage(dir: string, privateKey: string | Uint8Array): Promise<void> {
   const key = keyOf(() => createPrivateKey(keyInput(privateKey, 'pkcs8')), 'private');
-  const signature = sign(null, await readFile(join(folder, MANIFEST)), key).toString('base64');
-  const known = await signaturesOf(folder);
+  const signature = sign(null, await readFile(join(dir, MANIFEST)), key).toString('base64');
+  const known = await signaturesOf(dir);
   if (known.includes(signature)) return;
-  await writeFileAtomically(join(folder, SIGNATURES), `${[...known, signature].join('\n')}\n`);
+  await writeFileAtomically(join(dir, SIGNATURES), `${[...known, signature].join('\n')}\n`);
 }
 
 /**
@@ -32,12 +32,12 @@ export async function signImage(folder: string, privateKey: string | Uint8Array)
  * @param signers Ed25519 public keys, PEM
  * @throws QuorateError `QRT-IMAGE-OTHER`, `QRT-IMAGE-UNSIGNED`, `QRT-IMAGE-KEY`
  */
-export async function assertSigned(folder: string, digest: string, signers: readonly string[]): Promise<void> {
+export async function assertSigned(dir: string, digest: string, signers: readonly string[]): Promise<void> {
   if (signers.length === 0) return;
   const keys = signers.map((signer) => keyOf(() => createPublicKey(keyInput(signer, 'spki')), 'public'));
-  const found = readManifest(folder)?.digest ?? 'none';
+  const found = readManifest(dir)?.digest ?? 'none';
   if (found !== digest) throw other(digest, found);
-  const [manifest, signatures] = await Promise.all([readFile(join(folder, MANIFEST)), signaturesOf(folder)]);
+  const [manifest, signatures] = await Promise.all([readFile(join(dir, MANIFEST)), signaturesOf(dir)]);
   const good = signatures.some((text) => keys.some((key) => verify(null, manifest, key, Buffer.from(text, 'base64'))));
   if (good) return;
   throw new QuorateError(
@@ -55,8 +55,8 @@ function other(expected: string, found: string): QuorateError {
   );
 }
 
-async function signaturesOf(folder: string): Promise<string[]> {
-  const text = await readFile(join(folder, SIGNATURES), 'utf8').catch(() => '');
+async function signaturesOf(dir: string): Promise<string[]> {
+  const text = await readFile(join(dir, SIGNATURES), 'utf8').catch(() => '');
   return text.split('\n').filter(Boolean);
 }
 

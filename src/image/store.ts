@@ -1,6 +1,6 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { imageFolder } from './process/bake.js';
+import { imageDir } from './process/bake.js';
 import { type ImageCondition, inspectImage } from './process/verify.js';
 
 /** An image in the store, with the result of its check. */
@@ -10,11 +10,11 @@ export interface StoredImage {
   readonly state: ImageCondition;
 }
 
-const FOLDER = /^[0-9a-f]{64}$/;
+const DIR = /^[0-9a-f]{64}$/;
 
 /** Every image of the store, compared with its manifest. Drafts of running bakes are left out. */
 export async function listImages(images: string): Promise<StoredImage[]> {
-  const names = (await readdir(images).catch(() => [])).filter((name) => FOLDER.test(name)).sort();
+  const names = (await readdir(images).catch(() => [])).filter((name) => DIR.test(name)).sort();
   return await Promise.all(
     names.map(async (name) => ({
       digest: `sha256:${name}`,
@@ -26,5 +26,5 @@ export async function listImages(images: string): Promise<StoredImage[]> {
 
 /** Removes an image. The caller has to know that nothing needs it. */
 export async function removeImage(images: string, digest: string): Promise<void> {
-  await rm(imageFolder(images, digest), { recursive: true, force: true });
+  await rm(imageDir(images, digest), { recursive: true, force: true });
 }

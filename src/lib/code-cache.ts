@@ -21,7 +21,7 @@ type Code = Map<string, Buffer>;
  * @param use what it is run for, such as a command. Code is kept for each use, because each calls other functions.
  */
 export function runWithCodeCache(bundle: string, use = ''): void {
-  const folder = path.dirname(bundle);
+  const dir = path.dirname(bundle);
   const first = sourceOf(bundle);
   // The tag stands for V8's version and options.
   const tag = cachedDataVersionTag();
@@ -33,7 +33,7 @@ export function runWithCodeCache(bundle: string, use = ''): void {
   const modules = new Map<string, { exports: unknown }>();
   const ordinary = createRequire(bundle);
 
-  const require = (id: string): unknown => (PART.test(id) ? load(path.join(folder, id)) : ordinary(id));
+  const require = (id: string): unknown => (PART.test(id) ? load(path.join(dir, id)) : ordinary(id));
   const load = (file: string): unknown => {
     const known = modules.get(file);
     if (known) return known.exports;
@@ -46,7 +46,7 @@ export function runWithCodeCache(bundle: string, use = ''): void {
     if (!cachedData || script.cachedDataRejected) compiled.set(hash, script);
     const module = { exports: {} };
     modules.set(file, module);
-    script.runInThisContext()(module.exports, Object.assign(require, ordinary), module, file, folder);
+    script.runInThisContext()(module.exports, Object.assign(require, ordinary), module, file, dir);
     return module.exports;
   };
 
@@ -81,19 +81,19 @@ function readOwn(entry: string): Code {
 
 /** Writes a cache entry. Errors are ignored: without a cache the next start only takes longer. */
 function keep(entry: string, code: Code, compiled: ReadonlyMap<string, Script>): void {
-  const folder = path.dirname(entry);
+  const dir = path.dirname(entry);
   try {
     // Only this directory is private: engines lie beside it.
-    mkdirSync(path.dirname(folder), { recursive: true });
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    mkdirSync(path.dirname(dir), { recursive: true });
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
     // Root with another user's home would delete that user's entries, and never read its own.
-    if (statSync(folder).uid !== process.getuid?.()) return;
+    if (statSync(dir).uid !== process.getuid?.()) return;
     for (const [hash, script] of compiled) code.set(hash, script.createCachedData());
     const draft = `${entry}.${process.pid}`;
     // V8 does not check the code that it is given: half an entry must not outlast a power cut.
     writeFileSync(draft, serialize(code), { mode: 0o600, flush: true });
     renameSync(draft, entry);
-    const entries = readdirSync(folder).map((name) => path.join(folder, name));
+    const entries = readdirSync(dir).map((name) => path.join(dir, name));
     const byAge = entries.toSorted((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs);
     for (const old of byAge.slice(KEPT_ENTRIES)) rmSync(old, { force: true });
   } catch {

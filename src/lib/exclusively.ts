@@ -16,28 +16,28 @@ const LONGEST_PAUSE_MS = 500;
  */
 export async function exclusively<T>(path: string, work: () => Promise<T>): Promise<T> {
   const { pid, startTime, bootId } = (await identityOf()) ?? {};
-  const [folder, prefix] = [dirname(path), `.${basename(path)}.claim_`];
+  const [dir, prefix] = [dirname(path), `.${basename(path)}.claim_`];
   const own = `${prefix}${[pid, startTime, bootId, randomBytes(4).toString('hex')].join('_')}`;
   const deadline = performance.now() + DEADLINE_MS;
   for (let pause = 5; ; pause = Math.min(pause * 2, LONGEST_PAUSE_MS)) {
-    await writeFile(join(folder, own), '', { mode: 0o600 });
+    await writeFile(join(dir, own), '', { mode: 0o600 });
     try {
-      const rival = await rivalOf(folder, prefix, own);
+      const rival = await rivalOf(dir, prefix, own);
       if (rival === null) return await work();
       if (performance.now() > deadline) throw new Error(`process ${rival} does not release ${path}`);
     } finally {
-      await rm(join(folder, own), { force: true });
+      await rm(join(dir, own), { force: true });
     }
     await sleep(Math.random() * pause);
   }
 }
 
-async function rivalOf(folder: string, prefix: string, own: string): Promise<number | null> {
-  for (const name of await readdir(folder)) {
+async function rivalOf(dir: string, prefix: string, own: string): Promise<number | null> {
+  for (const name of await readdir(dir)) {
     if (!name.startsWith(prefix) || name === own) continue;
     const [pid, startTime, bootId = ''] = name.slice(prefix.length).split('_');
     if (await isAlive({ pid: Number(pid), startTime: Number(startTime), bootId })) return Number(pid);
-    await rm(join(folder, name), { force: true });
+    await rm(join(dir, name), { force: true });
   }
   return null;
 }

@@ -18,7 +18,7 @@ export interface Discovery {
 export interface ScrapeProps {
   readonly environment: string;
   /** Absolute path of the directory in which the files are. */
-  readonly folder: string;
+  readonly dir: string;
   /** Null: the machines are listed in a file. */
   readonly discovery: Discovery | null;
 }
@@ -29,9 +29,9 @@ export function jobOf(environment: string): string {
 }
 
 /** A configuration of Prometheus that scrapes all agents of an environment, also on machines that are made later. */
-export function scrapeConfiguration({ environment, folder, discovery }: ScrapeProps): string {
+export function scrapeConfiguration({ environment, dir, discovery }: ScrapeProps): string {
   // Machines on this host are scraped from here, others from a computer in their network, to which files are copied.
-  const at = (file: string) => (discovery ? file : join(folder, file));
+  const at = (file: string) => (discovery ? file : join(dir, file));
   const job = {
     job_name: jobOf(environment),
     scrape_interval: '15s',

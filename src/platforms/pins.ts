@@ -10,7 +10,7 @@ import {
   StoreConflict,
 } from '../state/index.js';
 
-const FOLDER = 'machines/';
+const DIR = 'machines/';
 
 /** What the store records of a machine from its enrollment on. Nothing in it is secret. */
 const pin = z.object({
@@ -45,7 +45,7 @@ export class Pins {
   constructor(private readonly store: EnvironmentStore) {}
 
   async all(): Promise<readonly Pin[]> {
-    const keys = await this.store.list(FOLDER);
+    const keys = await this.store.list(DIR);
     const values = await Promise.all(keys.map(async (key) => ({ key, value: await this.store.get(key) })));
     return values.flatMap(({ key, value }) => (value ? [decodeJson(pin, value.body, key)] : []));
   }
@@ -82,9 +82,9 @@ export async function hasRecordOf(store: EnvironmentStore, id: string): Promise<
 
 /** Deletes the records of all machines. */
 export async function eraseRecords(store: EnvironmentStore): Promise<void> {
-  for (const key of (await store.list(FOLDER)).filter(isStoreKey)) await store.delete(key);
+  for (const key of (await store.list(DIR)).filter(isStoreKey)) await store.delete(key);
 }
 
 function keyOf(id: string): string {
-  return `${FOLDER}${id}`;
+  return `${DIR}${id}`;
 }

@@ -65,10 +65,10 @@ export interface Images {
   recipe(baseImageId: string | null, architecture: Architecture): string | undefined;
   /** Bakes the image unless an intact one exists. Can be repeated after a crash. */
   bake(image: DeclaredImage, work: Bake): Promise<ReadyImage>;
-  /** Looks for the image, and changes nothing. @param folder of the project's images */
-  find(image: DeclaredImage, folder: string): Promise<FoundImage>;
+  /** Looks for the image, and changes nothing. @param dir of the project's images */
+  find(image: DeclaredImage, dir: string): Promise<FoundImage>;
   /** @throws QuorateError `QRT-IMAGE-UNSIGNED` when the image lacks a signature that the stack requires */
-  assertSigned(image: DeclaredImage, folder: string): Promise<void>;
+  assertSigned(image: DeclaredImage, dir: string): Promise<void>;
   /** @throws QuorateError when the environment's machines cannot boot an image of this form */
   assertBootable(form: ImageForm, environment: Pick<SiteOwner, 'name' | 'driver'> | null): Promise<void>;
 }

@@ -48,7 +48,7 @@ export const objectStorage = z.object({
 export type ObjectStorage = z.infer<typeof objectStorage>;
 
 /** A directory on another host, reached by SFTP. Nothing in it is secret. */
-export const remoteFolder = z.object({
+export const remoteDir = z.object({
   host: serverName,
   port: tcpPort.default(22),
   user: z.string().regex(/^\w[\w.@-]*$/, 'expected the name of a user'),
@@ -61,7 +61,7 @@ export const remoteFolder = z.object({
       "expected the line of the host's /etc/ssh/ssh_host_ed25519_key.pub, which begins with ssh-ed25519",
     ),
 });
-export type RemoteFolder = z.infer<typeof remoteFolder>;
+export type RemoteDir = z.infer<typeof remoteDir>;
 
 /** Where copies of snapshots go: a bucket with its region, or `sftp`. Terraform knows no alternatives. */
 export const snapshotStorage = objectStorage
@@ -73,7 +73,7 @@ export const snapshotStorage = objectStorage
     ca_cert: z.string().optional(),
     /** False: the storage is not asked to encrypt the objects. */
     server_side_encryption: z.boolean().optional(),
-    sftp: remoteFolder.optional(),
+    sftp: remoteDir.optional(),
     /** Name of the credentials in the credential store, which a deploy gives to the nodes. */
     credentials_id: sealSecretId.optional(),
   })

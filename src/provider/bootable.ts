@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { MachineSpec } from '../drivers/index.js';
-import { imageFolder, inspectImage, ROOT_FILE } from '../image/index.js';
+import { imageDir, inspectImage, ROOT_FILE } from '../image/index.js';
 import { QuorateError } from '../schema/index.js';
 
 /**
@@ -11,7 +11,7 @@ import { QuorateError } from '../schema/index.js';
  * @throws QuorateError `QRT-IMAGE-DAMAGED`
  */
 export async function bootable(images: string, digest: string): Promise<Pick<MachineSpec, 'imagePath' | 'driver'>> {
-  const imagePath = imageFolder(images, digest);
+  const imagePath = imageDir(images, digest);
   if (!existsSync(join(imagePath, ROOT_FILE))) return { imagePath, driver: 'process' };
   const found = await inspectImage(imagePath);
   if (found.condition === 'intact') return { imagePath, driver: 'nspawn' };

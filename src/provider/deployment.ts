@@ -115,7 +115,7 @@ export class Deployment {
         if (refusal === null) endRefusal(paths, what);
         else noteRefusal(paths, what, refusal);
       } catch {
-        // Ignore a folder that cannot be written: other calls fail because of it and say so.
+        // Ignore a directory that cannot be written: other calls fail because of it and say so.
       }
     }
   }

@@ -201,7 +201,7 @@ async function openLocally(
   try {
     const given = await sealAccess(environment, seal, manifest, paths.keys);
     const settings: CopyPlace['settings'] = ({ plugins }, state) => settingsOf(seal, given, plugins, state);
-    for (const path of [paths.folder, paths.sockets]) await mkdir(path, { recursive: true, mode: 0o700 });
+    for (const path of [paths.dir, paths.sockets]) await mkdir(path, { recursive: true, mode: 0o700 });
     const enclosure = await Isolation.open(paths, [...sealEndpoints(seal), ...(given.servers ?? [])], settings(engine));
     return { enclosure, settings, denied: (cause) => deniedToOperator(seal, cause) };
   } catch (error) {
@@ -212,12 +212,12 @@ async function openLocally(
 
 /** The directories of an environment's sandbox, cleared of what a killed run or a power loss has left. */
 async function emptyPaths(environment: Environment): Promise<SandboxPaths & { readonly keys: string }> {
-  const [folder, sockets] = [join(environment.paths.home, 'drill'), await drillSockets(environment)];
+  const [dir, sockets] = [join(environment.paths.home, 'drill'), await drillSockets(environment)];
   const keys = join(SHARED_MEMORY, `quorate-${basename(sockets)}`);
-  const leftovers = [folder, environment.snapshots.escrowDraft, sockets, keys];
+  const leftovers = [dir, environment.snapshots.escrowDraft, sockets, keys];
   await stopLeftoverNetwork(sockets);
   await removeAll(leftovers);
-  return { folder, sockets, keys, leftovers };
+  return { dir, sockets, keys, leftovers };
 }
 
 /** Directory for the sockets of an environment's sandbox. With a hash: two projects may use the same name. */

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { chmod, lstat, mkdir, mkdtemp, readdir, readFile, realpath, rm, statfs, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { assetsFolder } from '../image/index.js';
+import { assetsDir } from '../image/index.js';
 import { endOfOutput, LogReader, readLivePid, runtimeDirectory, waitUntil, writePidFile } from '../lib/index.js';
 import { DATA, ENDED, ENGINE, type Endpoint, type IsolationReport, KEYS } from '../protocol/sandbox/network.js';
 import { QuorateError } from '../schema/index.js';
@@ -41,7 +41,7 @@ HOME=/tmp exec chroot "$root" "/program/\${program##*/}" "$@"`;
 
 /** The private directories of a sandbox, which exist already. */
 export interface SandboxPaths {
-  readonly folder: string;
+  readonly dir: string;
   /** With a short path. */
   readonly sockets: string;
   /** These two and whatever else is deleted at the end, also if this process is killed. */
@@ -58,17 +58,17 @@ export class Isolation implements Enclosure {
     private readonly fence: IsolatedNetwork,
   ) {
     this.#proof = fence.proof;
-    this.#log = new LogReader(join(paths.folder, 'engine.log'));
+    this.#log = new LogReader(join(paths.dir, 'engine.log'));
   }
 
   /** Creates the namespaces and tests them. @throws QuorateError `QRT-FENCE` when the local host cannot have them */
   static async open(paths: SandboxPaths, seal: readonly Opening[], shared: Shared): Promise<Isolation> {
-    const { folder, sockets, leftovers } = paths;
+    const { dir, sockets, leftovers } = paths;
     let fence: IsolatedNetwork | undefined;
     try {
-      const command = jailed(folder, await realpath('/bin/sh'), shared, ['-c', ':']);
-      const program = join(assetsFolder(), 'fence.mjs');
-      const files = { program, sockets, leftovers: [...leftovers], home: folder, log: join(folder, 'engine.log') };
+      const command = jailed(dir, await realpath('/bin/sh'), shared, ['-c', ':']);
+      const program = join(assetsDir(), 'fence.mjs');
+      const files = { program, sockets, leftovers: [...leftovers], home: dir, log: join(dir, 'engine.log') };
       fence = await openNetwork({ ...files, command, seal, engine: ENGINE, forbidden: [] });
       const isolation = new Isolation(paths, fence);
       let output = '';
@@ -88,7 +88,7 @@ export class Isolation implements Enclosure {
 
   /** The root directory of binaries, as this process sees it. */
   get root(): string {
-    return join(this.paths.folder, 'root');
+    return join(this.paths.dir, 'root');
   }
 
   get proof(): IsolationReport {
@@ -106,7 +106,7 @@ export class Isolation implements Enclosure {
 
   /** @throws QuorateError `QRT-DISK-FULL` unless this many bytes are free */
   async assertFree(bytes: number): Promise<void> {
-    const { bavail, bsize } = await statfs(this.paths.folder);
+    const { bavail, bsize } = await statfs(this.paths.dir);
     if (bavail * bsize >= bytes) return;
     throw new QuorateError(
       'QRT-DISK-FULL',
@@ -129,14 +129,14 @@ export class Isolation implements Enclosure {
   }
 
   async start(program: string, shared: Shared, args: readonly string[]): Promise<void> {
-    const { folder } = this.paths;
+    const { dir } = this.paths;
     // The engine trusts the same CAs as other Go programs of this user.
     const cas = await readFile(process.env['SSL_CERT_FILE'] ?? '').catch(() => null);
     if (cas) await this.write('/copy/cas.pem', cas);
     const variables = { ...shared.variables, ...(cas && { SSL_CERT_FILE: '/copy/cas.pem' }) };
     await this.#log.skip();
-    await rm(join(folder, 'engine.pid'), { force: true });
-    const command = jailed(folder, program, { ...shared, variables }, args);
+    await rm(join(dir, 'engine.pid'), { force: true });
+    const command = jailed(dir, program, { ...shared, variables }, args);
     await this.fence.run({ command, graceMs: 0, forbidden: [] });
   }
 
@@ -147,7 +147,7 @@ export class Isolation implements Enclosure {
   /** Bytes of memory that the current binary uses, without mapped files such as its data; 0 when it has exited. */
   memory(): number {
     try {
-      const pid = Number(readFileSync(join(this.paths.folder, 'engine.pid'), 'utf8'));
+      const pid = Number(readFileSync(join(this.paths.dir, 'engine.pid'), 'utf8'));
       return Number(/^RssAnon:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024;
     } catch {
       return 0;
@@ -160,9 +160,9 @@ export class Isolation implements Enclosure {
   }
 }
 
-function jailed(folder: string, program: string, { plugins, keys, variables }: Shared, args: readonly string[]) {
+function jailed(dir: string, program: string, { plugins, keys, variables }: Shared, args: readonly string[]) {
   const set = Object.entries(variables ?? {}).map(([name, value]) => `${name}=${value}`);
-  const paths = [join(folder, 'root'), program, plugins ?? '', keys ?? ''];
+  const paths = [join(dir, 'root'), program, plugins ?? '', keys ?? ''];
   return ['env', ...set, 'unshare', '--mount', 'sh', '-c', JAIL, 'jail', ...paths, ...args];
 }
 
@@ -209,11 +209,11 @@ export async function temporaryPaths(): Promise<SandboxPaths> {
   assertLinux();
   const runtime = await runtimeDirectory();
   await Promise.all([tmpdir(), runtime].map(removeAbandoned));
-  const folder = await mkdtemp(join(tmpdir(), PREFIX));
-  const sockets = join(runtime, basename(folder));
+  const dir = await mkdtemp(join(tmpdir(), PREFIX));
+  const sockets = join(runtime, basename(dir));
   await mkdir(sockets, { mode: 0o700 });
-  for (const path of [folder, sockets]) await writePidFile(join(path, 'owner.pid'));
-  return { folder, sockets, leftovers: [folder, sockets] };
+  for (const path of [dir, sockets]) await writePidFile(join(path, 'owner.pid'));
+  return { dir, sockets, leftovers: [dir, sockets] };
 }
 
 /** Deletes what earlier runs could not, for example after a power loss. */

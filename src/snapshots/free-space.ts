@@ -1,5 +1,5 @@
 import type { Retention } from '../protocol/index.js';
-import type { SnapshotFolder } from './folder.js';
+import type { SnapshotDir } from './directory.js';
 import { isOrdinary, superfluous } from './retention.js';
 
 /**
@@ -12,23 +12,23 @@ import { isOrdinary, superfluous } from './retention.js';
  * @returns ids of the deleted ones
  */
 export async function freeSpace(
-  folder: SnapshotFolder,
+  dir: SnapshotDir,
   retention: Retention,
   now: number,
   lacksRoom: () => Promise<boolean>,
   isSpared: (id: string) => boolean = () => false,
 ): Promise<readonly string[]> {
   if (!(await lacksRoom())) return [];
-  const all = await folder.list();
+  const all = await dir.list();
   const expired = new Set(superfluous(all, retention, now));
   const [, ...older] = all.filter(isOrdinary);
   const ranked = await Promise.all(
-    older.map(async (one) => ({ id: one.id, rank: (await folder.hasCopy(one.id)) ? 0 : expired.has(one) ? 1 : 2 })),
+    older.map(async (one) => ({ id: one.id, rank: (await dir.hasCopy(one.id)) ? 0 : expired.has(one) ? 1 : 2 })),
   );
   const deleted: string[] = [];
   for (const { id } of ranked.sort((a, b) => a.rank - b.rank || (a.id < b.id ? -1 : 1))) {
-    if (isSpared(id) || (await folder.isHeld(id, now))) continue;
-    await folder.remove(id);
+    if (isSpared(id) || (await dir.isHeld(id, now))) continue;
+    await dir.remove(id);
     deleted.push(id);
     if (!(await lacksRoom())) break;
   }

@@ -2,7 +2,7 @@ export { copyAll, thinOut, thinOutCopies, uncopied } from './copies/copy-all.js'
 export { ObjectCopies } from './copies/object-copies.js';
 export { allCopies, fetchCopy, newestCopy } from './copies/read-copies.js';
 export type { SnapshotCopies, StoredCopy } from './copies/snapshot-copies.js';
-export { SnapshotFolder } from './folder.js';
+export { SnapshotDir } from './directory.js';
 export { freeSpace } from './free-space.js';
 export { peerFingerprintIn } from './peer-fingerprint.js';
 export { generationsIn, peerKeysIn } from './peer-generations.js';

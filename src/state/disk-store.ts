@@ -49,11 +49,11 @@ export class DiskStore implements EnvironmentStore {
   }
 
   async put(key: string, body: Uint8Array, condition?: PutCondition): Promise<string> {
-    const { path, folder, guard, temporary } = this.place(key);
+    const { path, dir, guard, temporary } = this.place(key);
     try {
-      await ensurePrivateFolder(this.location);
+      await ensurePrivateDir(this.location);
       ignoreDotQuorate(this.location);
-      await ensurePrivateFolder(folder);
+      await ensurePrivateDir(dir);
       await withGuard(guard, async () => {
         if (condition !== undefined) {
           const present = (await this.get(key))?.etag;
@@ -61,7 +61,7 @@ export class DiskStore implements EnvironmentStore {
           if (!holds) throw new StoreConflict(this.location, key, condition);
         }
         await writeFileAtomically(path, body, { draft: temporary });
-        await syncDirectory(folder);
+        await syncDirectory(dir);
       });
     } catch (error) {
       throw storeError(error, 'write', path);
@@ -70,13 +70,13 @@ export class DiskStore implements EnvironmentStore {
   }
 
   async delete(key: string): Promise<void> {
-    const { path, folder, guard, temporary } = this.place(key);
+    const { path, dir, guard, temporary } = this.place(key);
     try {
-      await stat(folder);
+      await stat(dir);
       await withGuard(guard, async () => {
         await rm(temporary, { force: true });
         await rm(path, { force: true });
-        await syncDirectory(folder);
+        await syncDirectory(dir);
       });
     } catch (error) {
       if (hasCode(error, 'ENOENT', 'ENOTDIR')) return;
@@ -126,16 +126,16 @@ export class DiskStore implements EnvironmentStore {
   private place(key: string) {
     assertStoreKey(key);
     const path = join(this.location, key);
-    const folder = dirname(path);
-    const hidden = join(folder, `.${basename(path)}`);
-    return { path, folder, guard: `${hidden}.guard`, temporary: `${hidden}.tmp` };
+    const dir = dirname(path);
+    const hidden = join(dir, `.${basename(path)}`);
+    return { path, dir, guard: `${hidden}.guard`, temporary: `${hidden}.tmp` };
   }
 }
 
 /**
  * Creates a private directory (0700) and its parents, durably. An existing directory that others may enter is made private.
  */
-async function ensurePrivateFolder(path: string): Promise<void> {
+async function ensurePrivateDir(path: string): Promise<void> {
   const first = await mkdir(path, { recursive: true, mode: 0o700 });
   if (first !== undefined) {
     for (let at = path; at !== dirname(first); at = dirname(at)) await syncDirectory(dirname(at));

@@ -3,7 +3,7 @@ import { onCode } from '../schema/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from './environment-store.js';
 import { type JournalEntry, journalEntry, listOperations, readEntries } from './journal.js';
 
-const FOLDER = 'history/operations/';
+const DIR = 'history/operations/';
 /** Documents that are read at the same time. */
 const AT_ONCE = 12;
 
@@ -19,7 +19,7 @@ export async function pruneJournal(store: EnvironmentStore, keep = 50): Promise<
     const document: z.infer<typeof past> = { schema: 1, entries: await legible(store, keys) };
     const [, token = ''] = keys[0]?.split('/') ?? [];
     try {
-      await store.put(`${FOLDER}${token}`, encodeJson(document), { absent: true });
+      await store.put(`${DIR}${token}`, encodeJson(document), { absent: true });
     } catch (error) {
       // An interrupted run has kept the whole operation, and deleted some of its entries since.
       if (!(error instanceof StoreConflict)) throw error;
@@ -39,7 +39,7 @@ export async function readHistory(
   store: EnvironmentStore,
   last = Number.POSITIVE_INFINITY,
 ): Promise<readonly (readonly JournalEntry[])[]> {
-  const kept = (await store.list(FOLDER)).map((key) => async () => {
+  const kept = (await store.list(DIR)).map((key) => async () => {
     const value = await store.get(key);
     return value ? decodeJson(past, value.body, key).entries : [];
   });

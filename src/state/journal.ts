@@ -51,7 +51,7 @@ export class Journal {
   private async append(entry: JournalEntry): Promise<JournalEntry> {
     const body = encodeJson(entry);
     for (;;) {
-      const key = `${folderOf(entry.token)}${String(this.next).padStart(6, '0')}`;
+      const key = `${dirOf(entry.token)}${String(this.next).padStart(6, '0')}`;
       this.next += 1;
       try {
         await this.store.put(key, body, { absent: true });
@@ -83,8 +83,8 @@ export async function readEntries(store: EnvironmentStore, keys: readonly string
 /** Keys of all entries by operation: the newest operation first, and in each the oldest entry first. */
 export async function listOperations(store: EnvironmentStore): Promise<string[][]> {
   const keys = await store.list(JOURNAL);
-  const folders = [...new Set(keys.map((key) => key.slice(0, key.lastIndexOf('/') + 1)))];
-  return folders.toReversed().map((folder) => keys.filter((key) => key.startsWith(folder)));
+  const dirs = [...new Set(keys.map((key) => key.slice(0, key.lastIndexOf('/') + 1)))];
+  return dirs.toReversed().map((dir) => keys.filter((key) => key.startsWith(dir)));
 }
 
 /** Entries of the newest operation; empty when there was none. */
@@ -93,7 +93,7 @@ export async function readLatestOperation(store: EnvironmentStore): Promise<Plac
   return await readEntries(store, newest);
 }
 
-function folderOf(token: number): string {
+function dirOf(token: number): string {
   return `${JOURNAL}${String(token).padStart(8, '0')}/`;
 }
 

@@ -1,5 +1,5 @@
 /** Directories of what only deploys, reviews of plans, and share holders may read. */
-const SECRET_FOLDERS = ['custody/', 'working/', 'review/'];
+const SECRET_DIRS = ['custody/', 'working/', 'review/'];
 /** Directory of a bucket with the names of all secrets that are in Secrets Manager, each an empty object. */
 export const SECRET_NAMES = 'secrets/';
 
@@ -76,7 +76,7 @@ export const STORE_ROOTS: readonly string[] = [
 
 /** Whether a key or a directory belongs in the secrets store, if there is one. */
 export function isSecret(key: string): boolean {
-  return SECRET_FOLDERS.some((folder) => key.startsWith(folder));
+  return SECRET_DIRS.some((dir) => key.startsWith(dir));
 }
 
 const FORMS = DOCUMENTS.map(formOf);

@@ -104,14 +104,14 @@ export async function applyPlan(
   let forget = (): void => undefined;
   try {
     const args = ['apply', '-input=false', '-json', plan.file];
-    const { provider, folder } = plan;
+    const { provider, dir } = plan;
     const own = { [PROGRESS_FILE]: file, ...(approved !== undefined && { [APPROVED_BY]: approved }) };
     const env = { ...own, ...(await provider.variablesToApply()) };
     const onStart = (pid: number) => {
       provider.handOver(pid, own);
       if (plan.paths) forget = recordApply(plan.paths, pid);
     };
-    const run = await runTerraform(args, { folder, env, onStart, onLine, onInterrupt });
+    const run = await runTerraform(args, { dir, env, onStart, onLine, onInterrupt });
     const { succeeded, interrupted, stateError } = run;
     if (stateError) for (const list of [problems, errors]) list.push(`Error: ${stateError}`);
     // Interrupted work closes its journal and gives up the lock.

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { onExit } from 'signal-exit';
 
 /** A directory that only this user can open, for files with secrets. */
-export interface PrivateFolder {
+export interface PrivateDir {
   readonly path: string;
   readonly remove: () => void;
 }
@@ -13,7 +13,7 @@ export interface PrivateFolder {
  * Makes a temporary directory that only this user can open. It is also removed when a signal ends this process. While others
  * listen for the signal, such as a running Terraform that has to stop in order, they decide when the process ends.
  */
-export function privateFolder(name: string): PrivateFolder {
+export function privateDir(name: string): PrivateDir {
   const path = mkdtempSync(join(tmpdir(), `quorate-${name}-`));
   const erase = () => rmSync(path, { recursive: true, force: true });
   // execa and listr2 use this library too. It leaves a signal to any other listener, so a second mechanism that does

@@ -25,7 +25,7 @@ interface TerraformRun {
 
 interface TerraformOptions {
   /** Directory of the stack. */
-  readonly folder: string;
+  readonly dir: string;
   /** Variables beside those of this process. @default none */
   readonly env?: Readonly<Record<string, string>>;
   /** Receives the id of its process at once. @default none */
@@ -49,10 +49,10 @@ export async function runTerraform(args: readonly string[], options: TerraformOp
   const output = openSync(file, 'a', 0o600);
   let interrupted = false;
   try {
-    const wrapper = stateWrapper(options.folder);
+    const wrapper = stateWrapper(options.dir);
     const [program = '', ...words] = [...wrapper, terraformBinary(), ...args];
     const child = spawn(program, words, {
-      cwd: options.folder,
+      cwd: options.dir,
       env: { ...process.env, TF_IN_AUTOMATION: '1', ...options.env },
       stdio: ['ignore', output, output],
       detached: true,
@@ -95,17 +95,17 @@ function cannotStart(program: string, error: Error): QuorateError {
 /**
  * The JSON form of a plan file.
  *
- * @param folder - initialised directory of the stack, where the providers are
+ * @param dir - initialised directory of the stack, where the providers are
  * @throws QuorateError `QRT-REVIEW-PLAN` when Terraform cannot show it, `QRT-TERRAFORM` when it cannot be started
  */
 export async function showPlan(
   path: string,
-  folder: string,
+  dir: string,
   program = terraformBinary(),
   env: TerraformOptions['env'] = {},
 ): Promise<string> {
   const shown = await execa(program, ['show', '-json', '-no-color', path], {
-    cwd: folder,
+    cwd: dir,
     env,
     reject: false,
     stdin: 'ignore',

@@ -30,18 +30,18 @@ export class RunningProvider {
   #running: Running | undefined;
 
   /** Starts the provider that is in a stack's directory, unless it runs. Does nothing where there is none. */
-  start(folder: string): void {
-    const version = process.env[REATTACH] === undefined ? versionIn(folder) : null;
-    const script = version === null ? null : mirroredScript(folder, version);
-    const of = script !== null && existsSync(script) ? `${script} ${statSync(folder).ino}` : undefined;
+  start(dir: string): void {
+    const version = process.env[REATTACH] === undefined ? versionIn(dir) : null;
+    const script = version === null ? null : mirroredScript(dir, version);
+    const of = script !== null && existsSync(script) ? `${script} ${statSync(dir).ino}` : undefined;
     if (of === this.#running?.of) return;
     void this.end();
-    if (of !== undefined && script !== null) this.#running = { of, script, ...launch(script, folder) };
+    if (of !== undefined && script !== null) this.#running = { of, script, ...launch(script, dir) };
   }
 
   /** Variables with which Terraform uses it. Without any, Terraform starts the provider itself. */
-  async variables(folder: string): Promise<Readonly<Record<string, string>>> {
-    this.start(folder);
+  async variables(dir: string): Promise<Readonly<Record<string, string>>> {
+    this.start(dir);
     return await this.#reattach();
   }
 
@@ -81,24 +81,24 @@ export class RunningProvider {
 }
 
 /** Whether `terraform init` has run here, and for this version of the provider: a plan with a running one cannot tell. */
-export function wasInitialized(folder: string): boolean {
-  const data = resolve(folder, process.env['TF_DATA_DIR'] || '.terraform');
-  const version = versionIn(folder);
+export function wasInitialized(dir: string): boolean {
+  const data = resolve(dir, process.env['TF_DATA_DIR'] || '.terraform');
+  const version = versionIn(dir);
   return existsSync(version === null ? data : join(data, 'providers', PROVIDER.source, version));
 }
 
-function versionIn(folder: string): string | null {
+function versionIn(dir: string): string | null {
   try {
-    const configuration = withOneProvider.parse(JSON.parse(readFileSync(join(folder, 'cdk.tf.json'), 'utf8')));
+    const configuration = withOneProvider.parse(JSON.parse(readFileSync(join(dir, 'cdk.tf.json'), 'utf8')));
     return configuration.terraform.required_providers[PROVIDER.name].version;
   } catch {
     return null;
   }
 }
 
-function launch(script: string, folder: string): Omit<Running, 'of' | 'script'> {
+function launch(script: string, dir: string): Omit<Running, 'of' | 'script'> {
   const child = spawn(process.execPath, [script], {
-    cwd: folder,
+    cwd: dir,
     env: { ...process.env, [SERVES_PROCESS]: String(process.pid) },
     stdio: ['pipe', 'pipe', 'ignore'],
     // Ctrl-C reaches it through Terraform.

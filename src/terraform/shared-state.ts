@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { assetsFolder } from '../image/index.js';
+import { assetsDir } from '../image/index.js';
 
 const marked = z.object({ locals: z.object({ quorate_shared_state: z.string() }) });
 
@@ -9,15 +9,15 @@ const marked = z.object({ locals: z.object({ quorate_shared_state: z.string() })
  * The words to put before a Terraform command in a stack's directory: `quorate store exec` if the stack has a shared
  * state, else none. That process lasts as long as Terraform does, so the state is saved even if this one dies.
  */
-export function stateWrapper(folder: string): readonly string[] {
-  const name = sharedStateIn(folder);
+export function stateWrapper(dir: string): readonly string[] {
+  const name = sharedStateIn(dir);
   if (name === undefined) return [];
-  return [process.execPath, join(assetsFolder(), '..', 'quorate', 'main.mjs'), 'store', 'exec', name, '--'];
+  return [process.execPath, join(assetsDir(), '..', 'quorate', 'main.mjs'), 'store', 'exec', name, '--'];
 }
 
-function sharedStateIn(folder: string): string | undefined {
+function sharedStateIn(dir: string): string | undefined {
   try {
-    return marked.parse(JSON.parse(readFileSync(join(folder, 'cdk.tf.json'), 'utf8'))).locals.quorate_shared_state;
+    return marked.parse(JSON.parse(readFileSync(join(dir, 'cdk.tf.json'), 'utf8'))).locals.quorate_shared_state;
   } catch {
     return undefined;
   }

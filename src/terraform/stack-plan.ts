@@ -5,8 +5,8 @@ import {
   awaitOrphanedApply,
   type EnvironmentPaths,
   environmentPaths,
+  findProjectDir,
   originalName,
-  projectFolder,
 } from '../environment/index.js';
 import type { StoredObject } from '../platforms/index.js';
 import { isRefusal, type PlanError, parseJson, planMaskOf } from '../review/index.js';
@@ -14,10 +14,10 @@ import { environmentName, hasCode, plannedEnvironment } from '../schema/index.js
 import { chooseTerraform } from './choose-binary.js';
 import { ownErrors, ownWarnings, planErrors } from './diagnostics.js';
 import { toBeReviewed } from './large-plan.js';
-import { privateFolder } from './private-directory.js';
+import { privateDir } from './private-directory.js';
 import { assertTerraform, planningFailed, runTerraform, showPlan, terraformBinary, terraformVersion } from './run.js';
 import { RunningProvider, wasInitialized } from './running-provider.js';
-import { hasStacks, type SynthesisedStack, stackFolder, synthesise } from './synthesis.js';
+import { hasStacks, type SynthesisedStack, stackDir, synthesise } from './synthesis.js';
 import { keepWhole, taintedIn, wayOut } from './tainted.js';
 
 /** A plan that was just made from the project's stack. */
@@ -27,7 +27,7 @@ export interface StackPlan {
   /** The plan file. It holds the secrets of the stack, so that only this user can read it. */
   readonly file: string;
   /** Directory in which it can be applied. */
-  readonly folder: string;
+  readonly dir: string;
   /** The synthesized configuration. */
   readonly configurationFile: string;
   /** Whether Terraform refreshed the state; false when `TF_CLI_ARGS` or `TF_CLI_ARGS_plan` switched that off. */
@@ -76,7 +76,7 @@ export async function planStack(name: string, options: PlanOptions): Promise<Sta
   if (hasStacks(cwd)) await chooseTerraform(cwd, name);
   const environment = plannedEnvironment(name, process.env);
   const isKnown = hasStacks(cwd) && environmentName.safeParse(environment).success;
-  const paths = isKnown ? environmentPaths(projectFolder(cwd), originalName(cwd, environment)) : undefined;
+  const paths = isKnown ? environmentPaths(findProjectDir(cwd), originalName(cwd, environment)) : undefined;
   if (paths) await awaitOrphanedApply(paths, environment, options.note);
   const plan = await withProvider((provider) => {
     startEarly(provider, cwd, name);
@@ -91,7 +91,7 @@ export async function planStack(name: string, options: PlanOptions): Promise<Sta
  * @throws QuorateError `QRT-REVIEW-PLAN` when there is no plan afterwards
  */
 export function planIn(stack: SynthesisedStack, options: Partial<PlanOptions> = {}): Promise<StackPlan> {
-  return withProvider((provider) => planFolder(stack, options, provider));
+  return withProvider((provider) => planDir(stack, options, provider));
 }
 
 /** A plan whose `dispose` leaves the provider running. */
@@ -115,7 +115,7 @@ async function withProvider(plan: (provider: RunningProvider) => Promise<Planned
 /** The provider of the last synthesis is nearly always that of the next one. */
 function startEarly(provider: RunningProvider, cwd: string, name: string): void {
   try {
-    provider.start(stackFolder(projectFolder(cwd), environmentName.parse(name)));
+    provider.start(stackDir(findProjectDir(cwd), environmentName.parse(name)));
   } catch {
     // Synthesis says what is wrong with the name or the project.
   }
@@ -131,7 +131,7 @@ async function planProject(name: string, options: PlanOptions, provider: Running
   const version = await asked;
   assertTerraform(version, readFileSync(stack.configurationFile, 'utf8'));
   await options.beforePlan?.(stack);
-  const plan = await planFolder(stack, options, provider);
+  const plan = await planDir(stack, options, provider);
   const variables = await options.learn?.(plan.json).catch((error: unknown) => {
     plan.dispose();
     throw error;
@@ -141,30 +141,30 @@ async function planProject(name: string, options: PlanOptions, provider: Running
   // Every Terraform and provider that this command starts from now on inherits them.
   Object.assign(process.env, variables);
   await provider.end();
-  return await planFolder(stack, options, provider);
+  return await planDir(stack, options, provider);
 }
 
-async function planFolder(
+async function planDir(
   stack: SynthesisedStack,
   { destroy = false, replace = [], isWhole, note }: Partial<PlanOptions>,
   provider: RunningProvider,
 ): Promise<Planned> {
-  const { folder, configurationFile } = stack;
-  provider.start(folder);
-  const skipsInit = wasInitialized(folder) && !concernsInit(process.env);
+  const { dir, configurationFile } = stack;
+  provider.start(dir);
+  const skipsInit = wasInitialized(dir) && !concernsInit(process.env);
   if (!skipsInit) await initialize(stack);
-  const env = await provider.variables(folder);
-  const { path: own, remove: dispose } = privateFolder('plan');
+  const env = await provider.variables(dir);
+  const { path: own, remove: dispose } = privateDir('plan');
   try {
-    closePlan(join(folder, 'plan'));
+    closePlan(join(dir, 'plan'));
     const file = join(own, 'plan');
     const chosen = [...(destroy ? ['-destroy'] : []), ...replace.map((address) => `-replace=${address}`)];
     const args = ['plan', '-input=false', '-no-color', `-out=${file}`, ...chosen];
-    let planned = await runTerraform(args, { folder, env });
+    let planned = await runTerraform(args, { dir, env });
     // Terraform itself notices that providers, modules or the backend have changed.
     if (skipsInit && !planned.succeeded && !planned.interrupted && ASKS_FOR_INIT.test(planned.output)) {
       await initialize(stack);
-      planned = await runTerraform(args, { folder, env });
+      planned = await runTerraform(args, { dir, env });
     }
     if (planned.stateError) throw planningFailed(`planning ${stack.name} failed`, planned.stateError);
     // The signal may have come too late to stop Terraform. No apply may follow it.
@@ -174,7 +174,7 @@ async function planFolder(
       note?.(
         `kept, because they are complete although their creation failed: ${halfMade.map(({ address }) => address).join(', ')}`,
       );
-      planned = await runTerraform(args, { folder, env });
+      planned = await runTerraform(args, { dir, env });
     }
     const said =
       halfMade.length === 0 ? (ownErrors(planned.output) ?? planned.output) : `${planned.output}\n${wayOut(halfMade)}`;
@@ -186,13 +186,13 @@ async function planFolder(
     if (failure && (planned.interrupted || (isMissing && !(errors.length > 0 && errors.every(isRefusal)))))
       throw failure;
     closePlan(file);
-    const json = isMissing ? NO_PLAN : parseJson(toBeReviewed(await showPlan(file, folder, terraformBinary(), env)));
+    const json = isMissing ? NO_PLAN : parseJson(toBeReviewed(await showPlan(file, dir, terraformBinary(), env)));
     if (planned.succeeded && !destroy)
       for (const text of ownWarnings(planned.output)) note?.(planMaskOf(json).message(text));
     return {
       json,
       file,
-      folder,
+      dir,
       configurationFile,
       refreshed: !skipsRefresh(process.env),
       complaint: failure && planMaskOf(json).message(failure.message),
@@ -227,13 +227,13 @@ function concernsInit(env: NodeJS.ProcessEnv): boolean {
 }
 
 /** Initializes the stack; upgrades providers whose constraint excludes the locked version, like `cdktf deploy`. */
-async function initialize({ name, folder }: SynthesisedStack): Promise<void> {
+async function initialize({ name, dir }: SynthesisedStack): Promise<void> {
   const args = ['init', '-input=false', '-no-color'];
-  let run = await runTerraform(args, { folder });
+  let run = await runTerraform(args, { dir });
   if (!run.succeeded && !run.interrupted && /\binit -upgrade\b/.test(run.output)) {
-    run = await runTerraform([...args, '-upgrade'], { folder });
+    run = await runTerraform([...args, '-upgrade'], { dir });
   }
-  if (!run.succeeded) throw planningFailed(`initializing ${name} in ${folder} failed`, run.stateError ?? run.output);
+  if (!run.succeeded) throw planningFailed(`initializing ${name} in ${dir} failed`, run.stateError ?? run.output);
   if (run.interrupted) throw interrupted(name);
 }
 

@@ -3,17 +3,17 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import * as z from 'zod';
 import { RELEASES_FILE, reportedReleases, type StackReleases } from '../engine/index.js';
-import { originalName, projectFolder, stackName } from '../environment/index.js';
+import { findProjectDir, originalName, stackName } from '../environment/index.js';
 import { ownFrames } from '../lib/index.js';
 import { environmentName, maskShapes, QuorateError, reasonOf } from '../schema/index.js';
 import { chooseTerraform } from './choose-binary.js';
-import { privateFolder } from './private-directory.js';
+import { privateDir } from './private-directory.js';
 
 /** A stack as it was just synthesized. */
 export interface SynthesisedStack {
   readonly name: string;
   /** Directory that Terraform runs in. */
-  readonly folder: string;
+  readonly dir: string;
   /** `cdk.tf.json`, or `cdk.tf` with the option `hcl`. */
   readonly configurationFile: string;
   /** The releases that all stacks of the project specify. @default not known */
@@ -78,14 +78,14 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
       `"${name}" is not the name of an environment: expected 1 to 31 lower-case letters, digits and dashes`,
     );
   }
-  const root = projectFolder(cwd);
+  const root = findProjectDir(cwd);
   const { app, context, terraformModules, ...project } = readProject(root, cwd);
   if (app === undefined) throw wrongProject(root, 'it has no "app", the command that synthesizes the stacks');
   const output = options.output ?? project.output;
   const made = join(root, output, 'manifest.json');
   const before = changeOf(made);
   const relativeModules = terraformModules.filter((one) => /^\.\.?\//.test(typeof one === 'string' ? one : one.source));
-  const scratch = privateFolder('synthesis');
+  const scratch = privateDir('synthesis');
   const releasesFile = join(scratch.path, 'releases');
   const run = await execa(app, {
     shell: true,
@@ -136,7 +136,7 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
  * @throws QuorateError `QRT-PROJECT` when its `cdktf.json` cannot be read
  */
 export function hasStacks(cwd: string): boolean {
-  const root = projectFolder(cwd);
+  const root = findProjectDir(cwd);
   return existsSync(join(root, 'cdktf.json')) && readProject(root, cwd).app !== undefined;
 }
 
@@ -147,7 +147,7 @@ export async function configurationOf(cwd: string, name: string, options: Synthe
 }
 
 /** The directory that Terraform runs in for a stack, whether or not it was ever synthesized. */
-export function stackFolder(root: string, name: string): string {
+export function stackDir(root: string, name: string): string {
   const { output } = projectFile.parse(JSON.parse(readFileSync(join(root, 'cdktf.json'), 'utf8')));
   return join(root, output, 'stacks', stackName(root, name));
 }
@@ -203,7 +203,7 @@ function stackOf(
   }
   return {
     name,
-    folder: resolve(output, found.workingDirectory),
+    dir: resolve(output, found.workingDirectory),
     configurationFile: resolve(output, found.synthesizedStackPath),
   };
 }

@@ -50,9 +50,9 @@ export function forbiddenIn(output: string): readonly string[] {
 export async function taintedIn(stack: SynthesisedStack, output: string): Promise<readonly HalfMade[]> {
   const forbidden = forbiddenIn(output);
   if (forbidden.length === 0) return [];
-  const [program, ...words] = [...stateWrapper(stack.folder), terraformBinary(), 'state', 'pull'];
+  const [program, ...words] = [...stateWrapper(stack.dir), terraformBinary(), 'state', 'pull'];
   const pulled = await execa(program, words, {
-    cwd: stack.folder,
+    cwd: stack.dir,
     reject: false,
     stdin: 'ignore',
   });

@@ -19,7 +19,7 @@ export async function benchAws(runs: number): Promise<Figure[]> {
     const planned = await lab.run('sh', ['-c', 'terraform init && terraform plan -input=false -out=plan'], inStack);
     await stop();
     if (planned.exitCode !== 0) throw new Error(planned.text);
-    const plan = path.join(lab.folder, 'plan.json');
+    const plan = path.join(lab.dir, 'plan.json');
     await lab.run('sh', ['-c', 'terraform show -json plan > "$1"', 'sh', plan], { cwd: stack });
     const review = await seconds(runs, () => lab.quorate(['review', plan]));
     return [synthesis, { name: 'review of a plan of prod', unit: 's', target: 1, samples: review }];

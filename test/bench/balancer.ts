@@ -18,12 +18,12 @@ const MEASURE_MS = 2_000;
  * a process of its own as in an environment. Takes about six times {@link MEASURE_MS}.
  */
 export async function benchBalancer(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
-  const root = join(folder, '.quorate');
+  const dir = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
+  const root = join(dir, '.quorate');
   const address = randomMachineAddress();
   const target = await startTarget({ address, port: PORTS.api, probe: PORTS.probe, pair: await certificate() });
   try {
-    const program = await balancerProgram(folder);
+    const program = await balancerProgram(dir);
     const record = await startBalancer({ root, environment: 'bench', program, address: randomMachineAddress() });
     const client = new BalancerClient(record.socket);
     await client.attach('a-00000000', address);
@@ -41,7 +41,7 @@ export async function benchBalancer(): Promise<string> {
   } finally {
     await stopBalancer(root, 'bench');
     await target.terminate();
-    await rm(folder, { recursive: true });
+    await rm(dir, { recursive: true });
   }
 }
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { processesOf } from '../../src/drivers/nspawn/container.js';
 import { openEnvironment } from '../../src/environment/index.js';
-import { imageFolder, listImages, ROOT_FILE, removeImage } from '../../src/image/index.js';
+import { imageDir, listImages, ROOT_FILE, removeImage } from '../../src/image/index.js';
 import { debianBase } from '../../src/image/machine/base.js';
 import { HAS_MACHINES } from '../support/drivers/nspawn/has-machines.js';
 import { Lab } from '../support/labs/lab.js';
@@ -30,7 +30,7 @@ async function onMachines(measure: (lab: Lab) => Promise<Figure[]>): Promise<Fig
 }
 
 async function bakes(lab: Lab, runs: number): Promise<Figure[]> {
-  const images = path.join(lab.folder, '.quorate', 'images');
+  const images = path.join(lab.dir, '.quorate', 'images');
   const build = () => lab.quorate(['image', 'build', lab.environment]);
   const forget = async () => {
     for (const { digest } of await listImages(images)) await removeImage(images, digest);
@@ -41,7 +41,7 @@ async function bakes(lab: Lab, runs: number): Promise<Figure[]> {
   const fromBase = await seconds(runs, build, forget);
   const hit = await seconds(runs, build);
   const [image] = await listImages(images);
-  const size = image ? statSync(path.join(imageFolder(images, image.digest), ROOT_FILE)).size : Number.NaN;
+  const size = image ? statSync(path.join(imageDir(images, image.digest), ROOT_FILE)).size : Number.NaN;
   const against = { name: 'cdktf synth alone', samples: synthesis };
   return [
     { name: 'base from Debian’s packages, their download included', unit: 's', target: null, samples: base },
@@ -57,14 +57,14 @@ async function boots(lab: Lab, runs: number): Promise<Figure[]> {
   // Bake the image before: that is a figure of its own.
   await lab.quorate(['image', 'build', lab.environment]);
   const three = await seconds(runs, () => lab.cdktfDeploy(), down);
-  const { driver, paths } = openEnvironment(lab.folder, lab.environment);
+  const { driver, paths } = openEnvironment(lab.dir, lab.environment);
   const [like] = (await driver.list(lab.environment)).filter(({ role }) => role === 'member');
   if (!like) throw new Error('the lab has no machine');
   const { environment, role, image } = like;
   const spec = { environment, role, slot: 'z', zone: 'zone-1', image, driver: 'nspawn' as const, assets: '' };
   let id = '';
   const boot = async () => {
-    ({ id } = await driver.create({ ...spec, imagePath: imageFolder(paths.images, image) }));
+    ({ id } = await driver.create({ ...spec, imagePath: imageDir(paths.images, image) }));
   };
   const agent = await seconds(runs, boot, () => driver.destroy(id));
   await driver.destroy(id);

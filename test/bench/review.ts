@@ -41,16 +41,16 @@ function measured(
   runs: number,
   targets: { readonly seconds?: number; readonly megabytes?: number } = {},
 ): Figure[] {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-bench-review-'));
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-bench-review-'));
   try {
-    const plan = join(folder, 'plan.json');
+    const plan = join(dir, 'plan.json');
     writeFileSync(plan, json);
-    const installed = join(folder, 'node_modules/quorate');
+    const installed = join(dir, 'node_modules/quorate');
     for (const part of PACKAGE) cpSync(join(ROOT, part), join(installed, part), { recursive: true });
     const program = join(installed, 'bin/quorate.mjs');
     const options =
       reports === 'all reports'
-        ? FORMS.flatMap((form) => ['--out', join(folder, `report.${form}`)])
+        ? FORMS.flatMap((form) => ['--out', join(dir, `report.${form}`)])
         : ['--format', reports];
     run(program, plan, options);
     const samples = Array.from({ length: runs }, () => run(program, plan, options));
@@ -66,7 +66,7 @@ function measured(
       },
     ];
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(dir, { recursive: true });
   }
 }
 

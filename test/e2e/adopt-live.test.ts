@@ -15,7 +15,7 @@ test('a running cluster that Quorate did not make is joined and taken over, and 
   const [old] = await Promise.all([ForeignCluster.start({ name: 'openbao', version: '2.7.2' }), lab.deploy()]);
   onTestFinished(() => old.stop());
   await old.auditAnywhere();
-  writeFileSync(path.join(lab.folder, 'ca.pem'), old.authority.pem);
+  writeFileSync(path.join(lab.dir, 'ca.pem'), old.authority.pem);
   const { cluster_id } = await old.root.sealStatus();
   const adopt = async (...args: string[]) => {
     const given = { input: old.shares.join('\n'), variables: { VAULT_TOKEN: old.token } };

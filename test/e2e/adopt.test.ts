@@ -32,7 +32,7 @@ describe.each(EVERYTHING ? ['transit', 'shamir'] : ['transit'])(
       const made = await byHand(old);
       keys = made.keys;
       clusterId = (await old.client.sealStatus()).cluster_id;
-      file = path.join(lab.folder, 'old vault.snap');
+      file = path.join(lab.dir, 'old vault.snap');
       writeFileSync(file, await snapshotOf(made.root));
       await lab.deploy();
     });
@@ -46,7 +46,7 @@ describe.each(EVERYTHING ? ['transit', 'shamir'] : ['transit'])(
       lab.quorate(['adopt', lab.environment, '--snapshot', file, ...args], { input });
 
     test('can be inspected first, with only a token', async () => {
-      const ca = path.join(lab.folder, 'ca.pem');
+      const ca = path.join(lab.dir, 'ca.pem');
       writeFileSync(ca, authority.pem);
       const args = ['adopt', '--plan', '--from', `https://${HOST}:8200`, '--ca-file', ca];
       const seen = await lab.quorate(args, { variables: { VAULT_TOKEN: keys.rootToken } });

@@ -56,14 +56,14 @@ describe.runIf(HAS_PROVIDER)(`synthesised stacks and the real provider of AWS${W
   let variables: Record<string, string>;
 
   beforeAll(async () => {
-    variables = await providerVariables(path.join(lab.folder, '../providers'));
+    variables = await providerVariables(path.join(lab.dir, '../providers'));
     const synth = await lab.cdktf(['synth', 'prod', 'further']);
     expect(synth.exitCode, synth.text).toBe(0);
   });
   afterAll(() => lab.remove());
 
   test.each(['prod', 'further'])('it takes the stack %s', async (stack) => {
-    const inStack = { cwd: path.join(lab.folder, 'cdktf.out/stacks', stack), variables };
+    const inStack = { cwd: path.join(lab.dir, 'cdktf.out/stacks', stack), variables };
     const init = await lab.run('terraform', ['init', '-backend=false', '-no-color'], inStack);
     expect(init.exitCode, init.text).toBe(0);
     const valid = await lab.run('terraform', ['validate', '-no-color'], inStack);

@@ -27,25 +27,25 @@ test('a wrong value for a construct is reported in one line, without a stack tra
 
 // If the change is meant, raise `agent_revision`, say so in the changelog, and run with -u.
 test("the agent has not changed, which would replace every user's machines", () => {
-  const folder = path.join(lab.folder, 'dist/assets/agent');
+  const dir = path.join(lab.dir, 'dist/assets/agent');
   const hash = createHash('sha256');
-  for (const name of readdirSync(folder).toSorted()) hash.update(readFileSync(path.join(folder, name)));
+  for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
     `"revision 1: bd8450c80b450b86a5ab7ad1f9ca812a3cc29b2adeca5297d2146ba7a0f203cf"`,
   );
 });
 
 test("the agent's part with the clients of AWS has those of S3, STS and CloudWatch", () => {
-  const part = createRequire(import.meta.url)(path.join(lab.folder, 'dist/assets/agent/storage.cjs'));
+  const part = createRequire(import.meta.url)(path.join(lab.dir, 'dist/assets/agent/storage.cjs'));
   const used = ['S3Client', 'Upload', 'STSClient', 'AssumeRoleCommand', 'CloudWatchClient', 'PutMetricDataCommand'];
   for (const name of used) expect(part[name], name).toBeTypeOf('function');
 });
 
 test("edits to status, review, planner, CLI and schemas keep the image's digest, and one to the protocol changes it", async () => {
   const engine = { name: 'vault', version: '1.21.4', sha256: '0'.repeat(64) } as const;
-  const digest = () => imageDigestOf(readImageInputs(path.join(lab.folder, 'dist/assets'), 'stock', engine));
+  const digest = () => imageDigestOf(readImageInputs(path.join(lab.dir, 'dist/assets'), 'stock', engine));
   const edit = async (...dirs: string[]) => {
-    for (const dir of dirs.map((name) => path.join(lab.folder, 'src', name))) {
+    for (const dir of dirs.map((name) => path.join(lab.dir, 'src', name))) {
       const sources = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
       for (const name of sources) appendFileSync(path.join(dir, name), 'globalThis.wasEdited = true;\n');
     }
@@ -53,7 +53,7 @@ test("edits to status, review, planner, CLI and schemas keep the image's digest,
   };
   const before = digest();
   await edit('cluster', 'operations/status', 'review', 'cli', 'schema');
-  expect(readFileSync(path.join(lab.folder, 'dist/provider.cjs'), 'utf8').includes('wasEdited')).toBe(true);
+  expect(readFileSync(path.join(lab.dir, 'dist/provider.cjs'), 'utf8').includes('wasEdited')).toBe(true);
   expect(digest()).toBe(before);
   await edit('protocol');
   expect(digest()).not.toBe(before);
@@ -67,24 +67,24 @@ test('a bundled command finds everything that it loads, also CommonJS packages',
 });
 
 test('the provider, which every deploy starts seven times, is in the encoding that is read fastest', async () => {
-  expect(isAscii(readFileSync(path.join(lab.folder, 'dist/provider.cjs')))).toBe(true);
+  expect(isAscii(readFileSync(path.join(lab.dir, 'dist/provider.cjs')))).toBe(true);
 });
 
 test('no program that runs from kept code calls import(), which Node.js 20 cannot do there', () => {
-  const parts = readdirSync(path.join(lab.folder, 'dist/quorate')).filter((name) => name.endsWith('.cjs'));
+  const parts = readdirSync(path.join(lab.dir, 'dist/quorate')).filter((name) => name.endsWith('.cjs'));
   expect(parts.length).toBeGreaterThan(10);
   for (const name of ['provider.cjs', ...parts.map((part) => `quorate/${part}`)]) {
     expect(
-      readFileSync(path.join(lab.folder, 'dist', name), 'utf8').match(/(?<![.\w])import\("[^"]+"\)/g),
+      readFileSync(path.join(lab.dir, 'dist', name), 'utf8').match(/(?<![.\w])import\("[^"]+"\)/g),
       name,
     ).toBeNull();
   }
 });
 
 test('a changed template reaches the assets, and no program is built again', async () => {
-  const read = (file: string) => readFileSync(path.join(lab.folder, file), 'utf8');
+  const read = (file: string) => readFileSync(path.join(lab.dir, file), 'utf8');
   const template = 'templates/engine.hcl.hbs';
-  appendFileSync(path.join(lab.folder, 'dist/metadata.mjs'), '// kept\n');
+  appendFileSync(path.join(lab.dir, 'dist/metadata.mjs'), '// kept\n');
   changeImage(lab);
   expect((await synth()).exitCode).toBe(0);
   expect(read(`dist/assets/${template}`)).toBe(read(template));
@@ -93,7 +93,7 @@ test('a changed template reaches the assets, and no program is built again', asy
 });
 
 test('a syntax error in a stack is reported with its line and no stack trace, and commands still work', async () => {
-  const stack = path.join(lab.folder, 'stacks', 'main.ts');
+  const stack = path.join(lab.dir, 'stacks', 'main.ts');
   const good = readFileSync(stack, 'utf8');
   writeFileSync(stack, `${good}const = 1;\n`);
   const { exitCode, text } = await synth();
@@ -105,7 +105,7 @@ test('a syntax error in a stack is reported with its line and no stack trace, an
 });
 
 test('a syntax error in the sources is reported with its line, and the old bundles are kept', async () => {
-  const source = path.join(lab.folder, 'src/cli/main.ts');
+  const source = path.join(lab.dir, 'src/cli/main.ts');
   const good = readFileSync(source, 'utf8');
   writeFileSync(source, `${good}const = 1;\n`);
   const { exitCode, text } = await lab.quorate(['engine', 'list']);

@@ -29,7 +29,7 @@ test('"Getting started" does what it says, typed at a terminal', () =>
   }));
 
 test('the package has the pages that its README links to', () => {
-  const installed = path.join(reader.folder, 'node_modules/quorate');
+  const installed = path.join(reader.dir, 'node_modules/quorate');
   const links = [...readFileSync(path.join(installed, 'README.md'), 'utf8').matchAll(/\]\((?!https:)([^)#]+)/g)];
   expect(links.length).toBeGreaterThan(20);
   expect(links.map(([, link = '']) => link).filter((link) => !existsSync(path.join(installed, link)))).toEqual([]);

@@ -13,7 +13,7 @@ describe('a lab written in HCL', () => {
   beforeAll(async () => {
     lab = Lab.create({ label: 'hcl', variables: { QUORATE_LAB_ENGINE: 'openbao@2.7.2', QUORATE_LAB_SEAL: 'transit' } });
     // The example beside the project, with the name of this environment.
-    example = path.join(lab.folder, '..', 'example');
+    example = path.join(lab.dir, '..', 'example');
     cpSync(EXAMPLE, example, { recursive: true });
     const file = path.join(example, 'main.tf');
     const text = readFileSync(file, 'utf8').replace(/"lab"$/m, `"${lab.environment}"`);
@@ -31,18 +31,18 @@ describe('a lab written in HCL', () => {
     return done;
   };
 
-  /** The fingerprint of a plan of the folder. */
-  async function fingerprintOf(folder: string): Promise<string> {
-    await terraform(folder, 'init', '-input=false');
-    await terraform(folder, 'plan', '-input=false', '-out=plan');
-    const { stdout } = await lab.quorate(['review', path.join(folder, 'plan'), '--fingerprint']);
+  /** The fingerprint of a plan of the directory. */
+  async function fingerprintOf(dir: string): Promise<string> {
+    await terraform(dir, 'init', '-input=false');
+    await terraform(dir, 'plan', '-input=false', '-out=plan');
+    const { stdout } = await lab.quorate(['review', path.join(dir, 'plan'), '--fingerprint']);
     expect(stdout).toMatch(/^qrf\d:/);
     return stdout;
   }
 
   test('has the same plan as the construct, and as the HCL that the stack is exported to', async () => {
     const { stdout } = await lab.quorate(['review', '--stack', lab.environment, '--fingerprint']);
-    const module = path.join(lab.folder, 'modules/lab');
+    const module = path.join(lab.dir, 'modules/lab');
     const exported = await lab.quorate(['provider', 'export', lab.environment, 'modules/lab']);
     expect(exported.exitCode, exported.text).toBe(0);
     expect(await fingerprintOf(module)).toBe(stdout);

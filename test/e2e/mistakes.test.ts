@@ -98,7 +98,7 @@ describe('ordinary mistakes with a cluster on the local host', () => {
   test('when its directory is deleted, no second cluster is started beside it, and `down` ends it', async () => {
     const voters = await site.serving();
     // A running engine may add a file between the listing of its directory and the removal.
-    const running = processesBelow(site.lab.folder);
+    const running = processesBelow(site.lab.dir);
     for (const { pid } of running) signal(pid, 'SIGSTOP');
     try {
       rmSync(site.lab.store, { recursive: true });
@@ -107,6 +107,6 @@ describe('ordinary mistakes with a cluster on the local host', () => {
     }
     expectRefused(await site.deploy(), 'QRT-STORE-MISSING', voters.join(', '), `quorate down ${site.name}`);
     expect((await site.quorate('down', '--yes')).exitCode).toBe(0);
-    expect(processesBelow(site.lab.folder)).toEqual([]);
+    expect(processesBelow(site.lab.dir)).toEqual([]);
   });
 });

@@ -19,15 +19,15 @@ const programOf = async (version: string) =>
 describe('a project made from the archive, and a release that the package has never heard of', () => {
   const project = new Project();
   const { lab } = project;
-  const installed = path.join(project.folder, 'node_modules/quorate');
-  const lockFile = path.join(project.folder, 'quorate.lock.json');
-  const read = (name: string) => readFileSync(path.join(project.folder, name), 'utf8');
+  const installed = path.join(project.dir, 'node_modules/quorate');
+  const lockFile = path.join(project.dir, 'quorate.lock.json');
+  const read = (name: string) => readFileSync(path.join(project.dir, name), 'utf8');
   let mirror: Mirror;
   let variables: Record<string, string>;
   let shippedLock: Buffer;
 
   const quorate = (args: string, more: Record<string, string> = {}) =>
-    project.run(path.join(project.folder, 'node_modules/.bin/quorate'), args.split(' '), { ...variables, ...more });
+    project.run(path.join(project.dir, 'node_modules/.bin/quorate'), args.split(' '), { ...variables, ...more });
   async function succeeding(args: string): Promise<string> {
     const { exitCode, text } = await quorate(args);
     expect(exitCode, text).toBe(0);
@@ -37,7 +37,7 @@ describe('a project made from the archive, and a release that the package has ne
   /** Types a command into a terminal, and answers "yes" if it asks. */
   async function type(command: string): Promise<string> {
     const env = { ...variables, TF_CLI_CONFIG_FILE: '/dev/null', CHECKPOINT_DISABLE: '1', NO_COLOR: '1' };
-    const terminal = execa('script', ['-qec', command, '/dev/null'], { cwd: project.folder, env, reject: false });
+    const terminal = execa('script', ['-qec', command, '/dev/null'], { cwd: project.dir, env, reject: false });
     let seen = '';
     terminal.stdout.on('data', (chunk) => {
       const hadAsked = seen.includes('is accepted: ');
@@ -159,8 +159,8 @@ describe('a project made from the archive, and a release that the package has ne
 });
 
 /** Takes the release data in the command's bundle back to the day of the old release. */
-async function forgetNews(folder: string): Promise<void> {
-  const { stdout } = await execa('grep', ['-rl', 'security_fix:"', folder]);
+async function forgetNews(dir: string): Promise<void> {
+  const { stdout } = await execa('grep', ['-rl', 'security_fix:"', dir]);
   const news = `supported:[{newest:"${OLD}",security_fix:null,without_notes:null}]`;
   for (const file of stdout.split('\n')) {
     const text = readFileSync(file, 'utf8');

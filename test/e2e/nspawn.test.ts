@@ -35,8 +35,8 @@ describe.runIf(HAS_MACHINES)('a lab on real machines, whose image has a provisio
   let lab: Lab;
   let digest: string;
   const machines = () => {
-    const folder = path.join(lab.store, 'machines');
-    return existsSync(folder) ? readdirSync(folder) : [];
+    const dir = path.join(lab.store, 'machines');
+    return existsSync(dir) ? readdirSync(dir) : [];
   };
 
   beforeAll(() => {
@@ -45,7 +45,7 @@ describe.runIf(HAS_MACHINES)('a lab on real machines, whose image has a provisio
       privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
     });
     lab = Lab.create({ label: 'image', main: stack(publicKey) });
-    writeFileSync(path.join(lab.folder, 'signer.key'), privateKey, { mode: 0o600 });
+    writeFileSync(path.join(lab.dir, 'signer.key'), privateKey, { mode: 0o600 });
   });
   afterAll(() => lab.remove());
 

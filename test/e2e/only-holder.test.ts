@@ -35,8 +35,8 @@ function clusterOfOneHolder(seal: string, nodes: number) {
   beforeAll(async () => {
     const { file, publicKey } = await createPersonalKey(variables, 'operator');
     key.file = file;
-    mkdirSync(path.join(lab.folder, 'holders'));
-    writeFileSync(path.join(lab.folder, 'holders/a.asc'), publicKey);
+    mkdirSync(path.join(lab.dir, 'holders'));
+    writeFileSync(path.join(lab.dir, 'holders/a.asc'), publicKey);
     writeFileSync(path.join(home, 'npx'), '#!/bin/sh\nshift\nexec node bin/quorate.mjs "$@"\n', { mode: 0o755 });
     writeFileSync(path.join(home, 'gpg'), '#!/bin/sh\nexit 127\n', { mode: 0o755 });
   });
@@ -94,7 +94,7 @@ describe('the only holder of a cluster with the peer seal', () => {
   });
 
   test('unseals it with the share of the seal after a power cut of all nodes', async () => {
-    const { faults } = await openEnvironment(lab.folder, lab.environment).site();
+    const { faults } = await openEnvironment(lab.dir, lab.environment).site();
     const ids = (await lab.status()).nodes.map(({ id }) => id);
     for (const id of ids) await faults.cutPower(id);
     for (const id of ids) await faults.start(id);
@@ -109,7 +109,7 @@ describe('the only holder of a cluster with the peer seal', () => {
   test('decrypts exported shares with a backup of the key, and gets nothing without it', async () => {
     const { stdout: share } = await lab.quorate(['keys', 'decrypt', lab.environment]);
     expect(share).toMatch(/^[0-9a-f]{64,66}$/);
-    const backup = path.join(lab.folder, 'backup.asc');
+    const backup = path.join(lab.dir, 'backup.asc');
     renameSync(key.file, backup);
     const without = await lab.quorate(['keys', 'decrypt', lab.environment]);
     const both = await type('npx quorate keys decrypt --key backup.asc --file shares/*.pgp');
@@ -120,7 +120,7 @@ describe('the only holder of a cluster with the peer seal', () => {
 
   test('adds a second holder, and that deploy does not repeat the first steps', async () => {
     const bob = await person('Bob');
-    writeFileSync(path.join(lab.folder, 'holders/b.asc'), bob.armored);
+    writeFileSync(path.join(lab.dir, 'holders/b.asc'), bob.armored);
     const { text } = await lab.deploy();
     expect(text).toMatch(/ destroyed after /);
     expect(text).not.toMatch(/Next:|admin token|Back up/);
@@ -134,7 +134,7 @@ describe('the only holder of a cluster with the peer seal', () => {
   });
 
   test('rotates the root key with the second holder, and the old keys do not open a later snapshot', async () => {
-    const { environment, spec } = await deployed(lab.folder, lab.environment);
+    const { environment, spec } = await deployed(lab.dir, lab.environment);
     const { store, working, snapshots } = environment;
     const sealKey = async () => {
       const { fingerprint, generation } = await readPeerSeal(store);

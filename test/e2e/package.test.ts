@@ -22,10 +22,10 @@ describe('the package, installed into an empty project', () => {
   });
   afterAll(() => project.remove());
 
-  const stackFile = () => path.join(project.folder, 'cdktf.out/stacks/lab/cdk.tf.json');
+  const stackFile = () => path.join(project.dir, 'cdktf.out/stacks/lab/cdk.tf.json');
 
   test('is small, and installs no packages for AWS', () => {
-    const names = readdirSync(path.join(project.folder, 'node_modules')).filter((name) => !name.startsWith('.'));
+    const names = readdirSync(path.join(project.dir, 'node_modules')).filter((name) => !name.startsWith('.'));
     expect(names.toSorted()).toEqual(['cdktf', 'constructs', 'quorate']);
     expect(Object.values(asInstalled).reduce((sum, size) => sum + size, 0)).toBeLessThan(MOST_BYTES);
   });
@@ -33,7 +33,7 @@ describe('the package, installed into an empty project', () => {
   test('can be imported in every way, with its types', async () => {
     const found = await checkPackage(createPackageFromTarballData(readFileSync(archive)));
     expect(found).toMatchObject({ types: { kind: 'included' }, problems: [] });
-    const { messages } = await publint({ pkgDir: path.join(project.folder, 'node_modules/quorate'), pack: false });
+    const { messages } = await publint({ pkgDir: path.join(project.dir, 'node_modules/quorate'), pack: false });
     expect(messages).toEqual([]);
   });
 
@@ -92,7 +92,7 @@ describe('the package, installed into an empty project', () => {
     );
     const old = { NODE_OPTIONS: '--require ./old.cjs' };
     const words = expect.stringMatching(/^QRT-NODE: Quorate needs Node\.js 20 or newer, this is 18\.20\.8\n.*Install/s);
-    const command = path.join(project.folder, 'node_modules/quorate/bin/quorate.mjs');
+    const command = path.join(project.dir, 'node_modules/quorate/bin/quorate.mjs');
     expect(await project.run('node', [command, '--version'], old)).toEqual({ exitCode: 1, text: words });
     expect(await project.run('node', ['main.mjs'], old)).toEqual({ exitCode: 1, text: words });
   });
@@ -142,13 +142,13 @@ test('the files for images are the same wherever the package is built', async ()
   const project = new Project();
   try {
     // Where a package manager builds a dependency that it got from a repository.
-    const elsewhere = path.join(project.folder, 'node_modules/quorate');
+    const elsewhere = path.join(project.dir, 'node_modules/quorate');
     mkdirSync(elsewhere, { recursive: true });
     for (const name of ['bin', 'engines', 'package-lock.json', 'package.json', 'scripts', 'src', 'stacks', 'templates'])
       cpSync(path.join(CHECKOUT, name), path.join(elsewhere, name), { recursive: true });
     symlinkSync(path.join(CHECKOUT, 'node_modules'), path.join(elsewhere, 'node_modules'));
-    for (const folder of [CHECKOUT, elsewhere]) await execa('node', ['scripts/bundle.mjs'], { cwd: folder });
-    const assets = (folder: string) => JSON.parse(readFileSync(path.join(folder, 'dist/assets/assets.json'), 'utf8'));
+    for (const dir of [CHECKOUT, elsewhere]) await execa('node', ['scripts/bundle.mjs'], { cwd: dir });
+    const assets = (dir: string) => JSON.parse(readFileSync(path.join(dir, 'dist/assets/assets.json'), 'utf8'));
     expect(assets(elsewhere)).toEqual(assets(CHECKOUT));
   } finally {
     project.remove();

@@ -28,7 +28,7 @@ async function watched(name: string, run: Promise<Outcome>): Promise<Outcome> {
     ended = true;
   });
   while (!ended) {
-    for (const one of processesBelow(lab.folder)) seen.set(`${one.pid} ${one.commandLine}`, one);
+    for (const one of processesBelow(lab.dir)) seen.set(`${one.pid} ${one.commandLine}`, one);
     rootToken ??= await rootTokenOf(access);
     await Promise.race([running, new Promise((resolve) => setTimeout(resolve, 20))]);
   }
@@ -53,7 +53,7 @@ beforeAll(async () => {
   support = await quorate('support', lab.environment, '--out', 'support.tar.gz');
   await watched('quorate unseal', lab.quorate(['unseal', lab.environment], { input: `${WRONG_SHARE}\n` }));
   await watched('diff', lab.cdktf(['diff', lab.environment], { variables: { QUORATE_LAB_NODES: '5' } }));
-  const cwd = path.join(lab.folder, 'cdktf.out/stacks', lab.environment);
+  const cwd = path.join(lab.dir, 'cdktf.out/stacks', lab.environment);
   await watched('terraform show', lab.run('terraform', ['show', '-json', 'plan'], { cwd }));
   await watched('terraform show state', lab.run('terraform', ['show', '-json'], { cwd }));
   secrets = [
@@ -90,7 +90,7 @@ test('the root token is revoked, and the key that could decrypt it is deleted', 
 });
 
 test('no secret is in state, plan, synthesised files, logs, journal, reports or the environment store', async () => {
-  const places = await placesBelow(path.dirname(lab.folder));
+  const places = await placesBelow(path.dirname(lab.dir));
   const files = places.map(([file]) => file).join('\n');
   for (const expected of [
     /terraform\.tfstate$/m,
@@ -129,7 +129,7 @@ test('`quorate logs` shows agent and engine of every node, as the agents send th
 
 test('no secret and no audit entry is in the archive of `quorate support`', async () => {
   expect(support.exitCode, support.text).toBe(0);
-  const files = await filesInArchive(path.join(lab.folder, 'support.tar.gz'));
+  const files = await filesInArchive(path.join(lab.dir, 'support.tar.gz'));
   const machines: { id: string }[] = JSON.parse(files.get('machines.json') ?? '');
   expect(machines).toHaveLength(4);
   const logFiles = machines.flatMap(({ id }) => [`logs/${id}.log`, `logs/${id}.platform.log`]);

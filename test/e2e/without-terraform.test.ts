@@ -12,15 +12,14 @@ const HAS_MICROMAMBA = spawnSync('micromamba', ['--version']).status === 0;
 
 /** PATH, in which each directory with one of the tools is replaced by links to its other programs. */
 function withoutTools(scratch: string): string {
-  const folders = (process.env['PATH'] ?? '').split(':').map((folder, index) => {
-    if (!TOOLS.some((tool) => existsSync(join(folder, tool)))) return folder;
+  const dirs = (process.env['PATH'] ?? '').split(':').map((dir, index) => {
+    if (!TOOLS.some((tool) => existsSync(join(dir, tool)))) return dir;
     const links = join(scratch, `bin-${index}`);
     mkdirSync(links);
-    for (const name of readdirSync(folder))
-      if (!TOOLS.includes(name)) symlinkSync(join(folder, name), join(links, name));
+    for (const name of readdirSync(dir)) if (!TOOLS.includes(name)) symlinkSync(join(dir, name), join(links, name));
     return links;
   });
-  return folders.join(':');
+  return dirs.join(':');
 }
 
 describe.runIf(HAS_MICROMAMBA && process.arch === 'x64')('a computer without Terraform or OpenTofu', () => {

@@ -18,7 +18,7 @@ const LONG = [
   'e2e/mac',
   'e2e/seals',
   'e2e/mistakes',
-  'e2e/remote-folder',
+  'e2e/remote-directory',
   'e2e/package',
 ];
 

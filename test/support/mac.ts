@@ -64,16 +64,16 @@ const BOOTED = 1_790_000_000;
  */
 export class SimulatedMac {
   static async start(): Promise<SimulatedMac> {
-    const folder = mkdtempSync('/tmp/mac-');
+    const dir = mkdtempSync('/tmp/mac-');
     const node = realpathSync(process.execPath);
-    install(folder);
-    const args = ['--net', '--mount', '--propagation', 'slave', 'sh', '-ec', BOOT, 'mac', folder, node];
+    install(dir);
+    const args = ['--net', '--mount', '--propagation', 'slave', 'sh', '-ec', BOOT, 'mac', dir, node];
     const holder = spawn('unshare', args, { stdio: ['pipe', 'pipe', 'inherit'] });
     const [said] = await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')]);
     if (String(said) !== 'up\n') throw new Error(`the simulated Mac did not start: exit ${said}`);
     writeFileSync(`/proc/${holder.pid}/uid_map`, `${UID} 0 1`);
     writeFileSync(`/proc/${holder.pid}/gid_map`, `${GID} 0 1`);
-    return new SimulatedMac(folder, holder);
+    return new SimulatedMac(dir, holder);
   }
 
   /** Runs the command that follows it on this Mac, in the same working directory. */
@@ -82,10 +82,10 @@ export class SimulatedMac {
   readonly network: string;
 
   private constructor(
-    private readonly folder: string,
+    private readonly dir: string,
     private readonly holder: ChildProcess,
   ) {
-    const temporary = `${join(folder, 'var', 'T').padEnd(TMPDIR_LENGTH - 1, 'T')}/`;
+    const temporary = `${join(dir, 'var', 'T').padEnd(TMPDIR_LENGTH - 1, 'T')}/`;
     mkdirSync(temporary, { mode: 0o700 });
     this.network = `/proc/${holder.pid}/ns/net`;
     const enter = `unset XDG_RUNTIME_DIR; export TMPDIR=${temporary}
@@ -99,34 +99,34 @@ exec nsenter --target ${holder.pid} --net --mount --user --preserve-credentials 
       this.holder.stdin?.end();
       await once(this.holder, 'exit');
     }
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.dir, { recursive: true, force: true });
   }
 }
 
 /** Fills the directories that replace `/usr/bin` and `/usr/sbin`. */
-function install(folder: string): void {
-  for (const name of ['bin', 'sbin', 'linux', 'proc', 'private']) mkdirSync(join(folder, name));
-  symlinkSync('private', join(folder, 'var'));
-  writeFileSync(join(folder, 'node'), '');
+function install(dir: string): void {
+  for (const name of ['bin', 'sbin', 'linux', 'proc', 'private']) mkdirSync(join(dir, name));
+  symlinkSync('private', join(dir, 'var'));
+  writeFileSync(join(dir, 'node'), '');
   // ssh does not run for a user without an entry.
-  writeFileSync(join(folder, 'passwd'), `operator:x:${UID}:${GID}::/Users/operator:/bin/sh\n`);
+  writeFileSync(join(dir, 'passwd'), `operator:x:${UID}:${GID}::/Users/operator:/bin/sh\n`);
   const offer = (name: string, as = name) => {
     if (!existsSync(`/usr/bin/${name}`)) return;
     const real = realpathSync(`/usr/bin/${name}`);
-    symlinkSync(real.startsWith('/usr/bin/') ? join(folder, 'linux', basename(real)) : real, join(folder, 'bin', as));
+    symlinkSync(real.startsWith('/usr/bin/') ? join(dir, 'linux', basename(real)) : real, join(dir, 'bin', as));
   };
   for (const name of PROGRAMS) offer(name);
   offer('bash', 'sh');
 
   const system = readFileSync(join(PARTS, 'system.pl'), 'utf8')
-    .replace('@PROC@', join(folder, 'proc'))
+    .replace('@PROC@', join(dir, 'proc'))
     .replace('@BOOTED@', String(BOOTED));
-  for (const name of ['bin/ps', 'sbin/lsof', 'sbin/sysctl']) writeFileSync(join(folder, name), system, { mode: 0o755 });
+  for (const name of ['bin/ps', 'sbin/lsof', 'sbin/sysctl']) writeFileSync(join(dir, name), system, { mode: 0o755 });
 
   const esbuild = createRequire(import.meta.url).resolve(`@esbuild/linux-${process.arch}/bin/esbuild`);
   const node = `#!/bin/sh
 export MAC_NODE=/usr/bin/node ESBUILD_BINARY_PATH=${quotedWord(esbuild)}
-exec ${folder}/node --require ${quotedWord(join(PARTS, 'preload.cjs'))} "$@"
+exec ${dir}/node --require ${quotedWord(join(PARTS, 'preload.cjs'))} "$@"
 `;
-  writeFileSync(join(folder, 'bin', 'node'), node, { mode: 0o755 });
+  writeFileSync(join(dir, 'bin', 'node'), node, { mode: 0o755 });
 }

@@ -19,7 +19,7 @@ export interface AuditTarget {
 
 /** The target that this configuration names. */
 export function targetOf({ ship_to, ca_file }: AuditShipping, machineId: string): AuditTarget {
-  if (ship_to.startsWith('file:')) return folderTarget(fileURLToPath(ship_to), machineId);
+  if (ship_to.startsWith('file:')) return dirTarget(fileURLToPath(ship_to), machineId);
   return ship_to.startsWith('s3:') ? bucketTarget(new URL(ship_to), machineId) : streamTarget(ship_to, ca_file);
 }
 
@@ -56,11 +56,11 @@ function bucketTarget(address: URL, machineId: string): AuditTarget {
 }
 
 /** One file per machine, in a directory that is not on the node's own disk. The directory's owner rotates the files. */
-function folderTarget(folder: string, machineId: string): AuditTarget {
+function dirTarget(dir: string, machineId: string): AuditTarget {
   return {
     deliver: async (lines) => {
-      await mkdir(folder, { recursive: true, mode: 0o750 });
-      const file = await open(join(folder, `${machineId}.log`), 'a', 0o640);
+      await mkdir(dir, { recursive: true, mode: 0o750 });
+      const file = await open(join(dir, `${machineId}.log`), 'a', 0o640);
       try {
         await file.appendFile(lines);
         await file.datasync();

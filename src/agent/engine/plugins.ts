@@ -15,11 +15,11 @@ const catalogue = z.object({ data: z.object({ auth: z.array(z.string()), secret:
  * The plugins that are built into an engine's binary. Only a running server can list them, so this starts a dev server
  * in memory, on a loopback port, for the quarter of a second that the request takes.
  *
- * @param folder in which the server gets a temporary home directory
+ * @param dir in which the server gets a temporary home directory
  * @throws QuorateError `QRT-ENGINE-TIMEOUT` when the server does not answer in time
  */
-export async function builtInPlugins(binary: string, folder: string): Promise<PluginList> {
-  const home = await mkdtemp(join(folder, 'plugins-'));
+export async function builtInPlugins(binary: string, dir: string): Promise<PluginList> {
+  const home = await mkdtemp(join(dir, 'plugins-'));
   const port = await freePort();
   const address = `127.0.0.1:${port}`;
   const child = spawn(binary, ['server', '-dev', '-dev-no-store-token', `-dev-listen-address=${address}`], {

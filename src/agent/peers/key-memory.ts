@@ -24,8 +24,8 @@ const ENGINE_READS = 0o640;
 export class RamfsMemory implements KeyMemory {
   readonly #document: DurableDocument<PeerKeys>;
 
-  constructor(private readonly folder: string) {
-    this.#document = new DurableDocument(join(folder, 'keys.json'), peerKeys);
+  constructor(private readonly dir: string) {
+    this.#document = new DurableDocument(join(dir, 'keys.json'), peerKeys);
   }
 
   read(): PeerKeys | undefined {
@@ -33,18 +33,18 @@ export class RamfsMemory implements KeyMemory {
   }
 
   write(held: PeerKeys | null): void {
-    assertKind(this.folder, RAMFS, 'ramfs');
+    assertKind(this.dir, RAMFS, 'ramfs');
     const keys = held?.state.stanza === 'static' ? held.keys : [];
     for (const { id, key } of keys) writeDurably(this.fileOf(id), key, ENGINE_READS);
     if (held) this.#document.write(held);
     else this.#document.remove();
-    const files = readdirSync(this.folder).map((name) => join(this.folder, name));
+    const files = readdirSync(this.dir).map((name) => join(this.dir, name));
     const isOld = (file: string) => file.endsWith('.key') && !keys.some(({ id }) => this.fileOf(id) === file);
     for (const file of files.filter(isOld)) rmSync(file);
   }
 
   fileOf(id: string): string {
-    return join(this.folder, `${id}.key`);
+    return join(this.dir, `${id}.key`);
   }
 }
 
@@ -82,18 +82,18 @@ export class ProcessMemory implements KeyMemory {
   }
 }
 
-function assertKind(folder: string, kind: number, name: string): void {
-  if (kindOf(folder) === kind) return;
+function assertKind(dir: string, kind: number, name: string): void {
+  if (kindOf(dir) === kind) return;
   throw new QuorateError(
     'QRT-SEAL-MEMORY',
-    `${folder} is not a ${name} on this machine, so the key of the seal could reach a disk; it was rejected`,
+    `${dir} is not a ${name} on this machine, so the key of the seal could reach a disk; it was rejected`,
     `Let the machine mount a ${name} there, or choose another seal.`,
   );
 }
 
-function kindOf(folder: string): number | undefined {
+function kindOf(dir: string): number | undefined {
   try {
-    return statfsSync(folder).type;
+    return statfsSync(dir).type;
   } catch {
     return undefined;
   }

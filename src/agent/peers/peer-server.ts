@@ -74,7 +74,7 @@ function snapshotRoutes(node: Node, caller: Peer): Route[] {
     if (!isListed) throw refusal();
     // Each further read would block one of the few threads that the agent has for files.
     if (node.faults.has('disk')) throw new Error('its disk does not answer');
-    return { snapshots: await replicas.folder.list() };
+    return { snapshots: await replicas.dir.list() };
   };
   const archive: Route['answer'] = async (_, query) => {
     const id = snapshotId.parse(query.get('id'));

@@ -20,7 +20,7 @@ const HOST_KEY = '/etc/ssh/ssh_host_ed25519_key';
 const CONSOLE = '/dev/console';
 /** Every user on the machine may read its identity. */
 const PUBLIC = 0o644;
-const PUBLIC_FOLDER = 0o755;
+const PUBLIC_DIR = 0o755;
 
 /**
  * Prepares a machine, as root, before its services start: creates its SSH host key and its identity at the first boot,
@@ -51,7 +51,7 @@ export async function identityKeptIn(
   file: string,
   ask: () => Promise<IdentityDocument> = identityFromPlatform,
 ): Promise<IdentityDocument> {
-  mkdirSync(dirname(file), { recursive: true, mode: PUBLIC_FOLDER });
+  mkdirSync(dirname(file), { recursive: true, mode: PUBLIC_DIR });
   if (!existsSync(file)) writeDurably(file, JSON.stringify(await ask()), PUBLIC);
   return identityDocument.parse(JSON.parse(readFileSync(file, 'utf8')));
 }

@@ -2,7 +2,7 @@ import { uploadSnapshot } from '../../engine/upload-snapshot.js';
 import { QuorateError, type RestoreRequest, type SnapshotManifest, type SnapshotOrder } from '../../protocol/index.js';
 import { copyAll } from '../../snapshots/copies/copy-all.js';
 import { fetchCopy } from '../../snapshots/copies/read-copies.js';
-import { SnapshotFolder } from '../../snapshots/folder.js';
+import { SnapshotDir } from '../../snapshots/directory.js';
 import type { Node } from '../node.js';
 import { copiesIn } from './copies.js';
 import { takeSnapshot } from './take.js';
@@ -12,7 +12,7 @@ import { takeSnapshot } from './take.js';
  * is too slow for them.
  */
 export function exchangedSnapshots(node: Node) {
-  const folder = new SnapshotFolder(node.home.snapshots);
+  const dir = new SnapshotDir(node.home.snapshots);
   return {
     /**
      * Takes a snapshot, and returns once it is in the storage. Retention leaves it there and here until it is fetched.
@@ -21,15 +21,15 @@ export function exchangedSnapshots(node: Node) {
      */
     take: async (order: SnapshotOrder): Promise<SnapshotManifest> => {
       const { configuration, storage } = settingsOf(node);
-      const manifest = await takeSnapshot(node, configuration, folder, order);
-      await folder.hold(manifest);
+      const manifest = await takeSnapshot(node, configuration, dir, order);
+      await dir.hold(manifest);
       const copies = copiesIn(node, storage, manifest.cluster_id);
       try {
         await node.copying
-          .run(() => copyAll(folder, copies, manifest.cluster_id))
+          .run(() => copyAll(dir, copies, manifest.cluster_id))
           .catch(async (error: unknown) => {
             // It may be another snapshot that cannot be copied.
-            if (!(await folder.isCopied(manifest.id, copies.place))) throw error;
+            if (!(await dir.isCopied(manifest.id, copies.place))) throw error;
           });
       } finally {
         await copies.close();
@@ -46,7 +46,7 @@ export function exchangedSnapshots(node: Node) {
     fetch: async (manifest: SnapshotManifest): Promise<void> => {
       const copies = copiesIn(node, settingsOf(node).storage, manifest.cluster_id);
       try {
-        await fetchCopy(folder, copies, manifest);
+        await fetchCopy(dir, copies, manifest);
       } finally {
         await copies.close();
       }
@@ -59,10 +59,10 @@ export function exchangedSnapshots(node: Node) {
      * @throws QuorateError see `uploadSnapshot`
      */
     restore: async ({ id, force, token }: RestoreRequest, signal: AbortSignal): Promise<void> => {
-      await folder.hold({ id });
+      await dir.hold({ id });
       const engine = node.engine.asMember();
       try {
-        await uploadSnapshot(engine.withToken(token), { id, file: folder.archiveOf(id) }, { force, signal });
+        await uploadSnapshot(engine.withToken(token), { id, file: dir.archiveOf(id) }, { force, signal });
       } finally {
         await engine.close();
       }

@@ -1,6 +1,6 @@
 import { reasonOf } from '../../protocol/index.js';
 import { copyAll, thinOut, thinOutCopies, uncopied } from '../../snapshots/copies/copy-all.js';
-import { SnapshotFolder } from '../../snapshots/folder.js';
+import { SnapshotDir } from '../../snapshots/directory.js';
 import type { Node } from '../node.js';
 import { type Duty, dutyOf, note } from './schedule.js';
 
@@ -14,23 +14,23 @@ const RETRY_MS = 15_000;
  * expires; where the disk lacks room, the next one makes it.
  */
 export function keepCopying(node: Node, find: typeof dutyOf = dutyOf): void {
-  const folder = new SnapshotFolder(node.home.snapshots);
+  const dir = new SnapshotDir(node.home.snapshots);
   const look = async (): Promise<void> => {
     const duty = await find(node).catch(() => null);
-    const isDone = duty === null || (await copy(node, folder, duty).finally(() => duty.copies?.close()));
+    const isDone = duty === null || (await copy(node, dir, duty).finally(() => duty.copies?.close()));
     setTimeout(() => void look(), isDone ? LOOK_MS : RETRY_MS).unref();
   };
   void look();
 }
 
-async function copy(node: Node, folder: SnapshotFolder, { copies, cluster, schedule }: Duty): Promise<boolean> {
+async function copy(node: Node, dir: SnapshotDir, { copies, cluster, schedule }: Duty): Promise<boolean> {
   try {
-    const missing = copies === null ? null : (await uncopied(folder, copies, cluster)).length;
+    const missing = copies === null ? null : (await uncopied(dir, copies, cluster)).length;
     note(node, { uncopied: missing });
     if (copies !== null && missing !== 0) {
-      await node.copying.run(() => copyAll(folder, copies, cluster));
+      await node.copying.run(() => copyAll(dir, copies, cluster));
       note(node, { uncopied: 0, copy_failure: null });
-      if (schedule.storage?.thinned_by === 'agent') await thinOutCopies(folder, copies, schedule.keep, Date.now());
+      if (schedule.storage?.thinned_by === 'agent') await thinOutCopies(dir, copies, schedule.keep, Date.now());
     }
     return true;
   } catch (error) {
@@ -39,7 +39,7 @@ async function copy(node: Node, folder: SnapshotFolder, { copies, cluster, sched
     note(node, { copy_failure: { at: new Date().toISOString(), reason } });
     return false;
   } finally {
-    await thinOut(folder, copies, schedule.keep, Date.now()).catch((error: unknown) =>
+    await thinOut(dir, copies, schedule.keep, Date.now()).catch((error: unknown) =>
       node.log.warn({ reason: reasonOf(error) }, 'expired snapshots were not deleted'),
     );
   }

@@ -76,14 +76,14 @@ export class Replication {
     const failed = (peer: Peer) => (error: unknown) => void failures.push(`${peer.id}: ${reasonOf(error)}`);
     const lists = await Promise.all(peers.map((peer) => this.#list(peer).catch(failed(peer))));
     const remote = lists.flatMap((list) => list ?? []);
-    const local = await replicas.folder.list();
+    const local = await replicas.dir.list();
     const sourcesOf = (id: string) => remote.filter(({ manifest }) => manifest.id === id);
     const wanted = retained([...local, ...remote.map(({ manifest }) => manifest)], keep, now);
     for (const manifest of wanted) {
       if (replicas.wasDeleted(manifest.id) || local.some(({ id }) => id === manifest.id)) continue;
       const isShort = async () => (await replicas.spare()) < HEADROOM * manifest.size;
       if (manifest === wanted[0] && keep !== null) {
-        await freeSpace(replicas.folder, keep, now, isShort, (id) => sourcesOf(id).length === 0);
+        await freeSpace(replicas.dir, keep, now, isShort, (id) => sourcesOf(id).length === 0);
       }
       if (await isShort()) failures.push(`no disk space for ${manifest.id}`);
       else for (const source of sourcesOf(manifest.id)) await this.#fetch(source, now).catch(failed(source.from));
@@ -110,9 +110,9 @@ export class Replication {
 
   /** Only snapshots that are verified on this disk can make another one expire. */
   async #expire(keep: Retention, now: number): Promise<void> {
-    const { folder } = this.node.replicas;
-    for (const { id } of superfluous(await folder.list(), keep, now)) {
-      if (!(await isInUse(this.node, id, now))) await folder.remove(id);
+    const { dir } = this.node.replicas;
+    for (const { id } of superfluous(await dir.list(), keep, now)) {
+      if (!(await isInUse(this.node, id, now))) await dir.remove(id);
     }
   }
 

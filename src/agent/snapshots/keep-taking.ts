@@ -1,6 +1,6 @@
 import { reasonOf, type SnapshotManifest } from '../../protocol/index.js';
 import type { SnapshotCopies, StoredCopy } from '../../snapshots/copies/snapshot-copies.js';
-import { SnapshotFolder } from '../../snapshots/folder.js';
+import { SnapshotDir } from '../../snapshots/directory.js';
 import { freeSpace } from '../../snapshots/free-space.js';
 import { isOrdinary } from '../../snapshots/retention.js';
 import type { Node } from '../node.js';
@@ -26,9 +26,9 @@ interface Taking {
 
 /** Takes snapshots on schedule while this node is the leader. */
 export function keepTaking(node: Node, taking: Taking = { dutyOf, take: takeSnapshot, lacksRoom }): void {
-  const folder = new SnapshotFolder(node.home.snapshots);
+  const dir = new SnapshotDir(node.home.snapshots);
   const look = async (): Promise<void> => {
-    const wait = await takeWhenDue(node, folder, taking).catch((error: unknown) => {
+    const wait = await takeWhenDue(node, dir, taking).catch((error: unknown) => {
       const reason = reasonOf(error);
       node.log.warn({ reason }, 'no snapshot was taken');
       note(node, { failure: { at: new Date().toISOString(), reason } });
@@ -40,11 +40,11 @@ export function keepTaking(node: Node, taking: Taking = { dutyOf, take: takeSnap
 }
 
 /** @returns milliseconds until the next look */
-async function takeWhenDue(node: Node, folder: SnapshotFolder, taking: Taking): Promise<number> {
+async function takeWhenDue(node: Node, dir: SnapshotDir, taking: Taking): Promise<number> {
   const duty = await taking.dutyOf(node);
   if (duty === null) {
     if (node.snapshots !== null || !('keptSnapshot' in node)) {
-      const kept = (await folder.list()).find(isOrdinary);
+      const kept = (await dir.list()).find(isOrdinary);
       node.keptSnapshot = kept && { cluster_id: kept.cluster_id, taken: kept.taken, size: kept.size };
     }
     node.snapshots = null;
@@ -52,7 +52,7 @@ async function takeWhenDue(node: Node, folder: SnapshotFolder, taking: Taking): 
   }
   node.keptSnapshot = undefined;
   const { configuration, schedule, cluster, copies } = duty;
-  const all = (await folder.list()).filter((one) => one.cluster_id === cluster && isOrdinary(one));
+  const all = (await dir.list()).filter((one) => one.cluster_id === cluster && isOrdinary(one));
   // The newest snapshot may be one that another leader has taken and copied, and not be on this disk.
   const newest = [all[0]?.taken, node.snapshots?.newest]
     .filter((taken) => typeof taken === 'string')
@@ -61,12 +61,10 @@ async function takeWhenDue(node: Node, folder: SnapshotFolder, taking: Taking): 
   note(node, { newest: newest ?? null, size: all[0]?.size ?? null });
   try {
     if (await isWanted(all)) {
-      const removed = await freeSpace(folder, schedule.keep, Date.now(), () =>
-        taking.lacksRoom(node, all[0]?.size ?? 0),
-      );
+      const removed = await freeSpace(dir, schedule.keep, Date.now(), () => taking.lacksRoom(node, all[0]?.size ?? 0));
       if (removed.length > 0) node.log.warn({ snapshots: removed }, 'deleted, because disk space is low');
       const begun = performance.now();
-      const { id, taken, size, unreadable } = await taking.take(node, configuration, folder, {
+      const { id, taken, size, unreadable } = await taking.take(node, configuration, dir, {
         taken_by: node.identity.machine_id,
         kind: 'scheduled',
         reason: 'on schedule',

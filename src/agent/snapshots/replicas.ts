@@ -11,7 +11,7 @@ import {
   type SnapshotOffer,
   type UploadedPiece,
 } from '../../protocol/index.js';
-import { SnapshotFolder } from '../../snapshots/folder.js';
+import { SnapshotDir } from '../../snapshots/directory.js';
 import type { AgentHome } from '../home.js';
 
 /** Bytes that snapshots may still take on the node's disk; negative when the engine is short of space. */
@@ -22,7 +22,7 @@ export async function spareBytes(home: AgentHome): Promise<number> {
 
 /** Stores snapshots that were taken elsewhere, and remembers what operators have asked for. */
 export class Replicas {
-  readonly folder: SnapshotFolder;
+  readonly dir: SnapshotDir;
   readonly #offers = new Set<string>();
   readonly #deleted = new Set<string>();
   /** One at a time, so that two never count on the same free space. */
@@ -33,15 +33,15 @@ export class Replicas {
     home: AgentHome,
     readonly spare: () => Promise<number> = () => spareBytes(home),
   ) {
-    this.folder = new SnapshotFolder(home.snapshots);
+    this.dir = new SnapshotDir(home.snapshots);
   }
 
   /** Downloads a snapshot unless it is here. @throws QuorateError `QRT-SNAPSHOT-NO-SPACE`, or what is wrong with it */
   add(manifest: SnapshotManifest, download: () => Promise<Readable>): Promise<void> {
     return this.#writes.run(async () => {
-      if (await this.folder.has(manifest.id)) return;
+      if (await this.dir.has(manifest.id)) return;
       await this.#assertSpace(manifest);
-      await this.folder.addReplica(manifest, await download());
+      await this.dir.addReplica(manifest, await download());
     });
   }
 
@@ -49,14 +49,14 @@ export class Replicas {
   addPiece({ manifest, offset, data }: UploadedPiece): Promise<void> {
     return this.#writes.run(async () => {
       if (offset === 0) await this.#assertSpace(manifest);
-      await this.folder.addReplicaPiece(manifest, offset, Buffer.from(data, 'base64'));
+      await this.dir.addReplicaPiece(manifest, offset, Buffer.from(data, 'base64'));
     });
   }
 
   /** Deletes a snapshot. This agent does not fetch it again from nodes that have not deleted it yet. */
   delete(id: string): Promise<void> {
     this.#deleted.add(id);
-    return this.#writes.run(() => this.folder.remove(id));
+    return this.#writes.run(() => this.dir.remove(id));
   }
 
   wasDeleted(id: string): boolean {
@@ -74,7 +74,7 @@ export class Replicas {
 
   /** @throws QuorateError `QRT-SNAPSHOT-UNKNOWN` */
   async archive(id: string): Promise<Readable> {
-    return createReadStream(this.folder.archiveOf((await this.folder.find(id)).id));
+    return createReadStream(this.dir.archiveOf((await this.dir.find(id)).id));
   }
 
   async #assertSpace({ id, size }: SnapshotManifest): Promise<void> {

@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises';
 import type { SnapshotList } from '../../protocol/index.js';
 import { copyAll } from '../../snapshots/copies/copy-all.js';
-import { SnapshotFolder } from '../../snapshots/folder.js';
+import { SnapshotDir } from '../../snapshots/directory.js';
 import type { Node } from '../node.js';
 import { copiesIn } from './copies.js';
 
@@ -10,23 +10,23 @@ const PIECE_BYTES = 1024 * 1024;
 
 /** Answers requests for the snapshots on this node's disk, whichever node took them. */
 export function servedSnapshots(node: Node) {
-  const folder = new SnapshotFolder(node.home.snapshots);
+  const dir = new SnapshotDir(node.home.snapshots);
   return {
     list: async (): Promise<SnapshotList> => {
-      const snapshots = await folder.list();
+      const snapshots = await dir.list();
       const used = await Promise.all(snapshots.map(({ id }) => isInUse(node, id, Date.now())));
       return { snapshots: [...snapshots], in_use: snapshots.filter((_, index) => used[index]).map(({ id }) => id) };
     },
 
     /** Reads the whole archive and compares every checksum. @throws QuorateError whose code shows what is wrong */
-    verify: async (id: string) => folder.verify(await folder.find(id)),
+    verify: async (id: string) => dir.verify(await dir.find(id)),
 
     /** Keeps a snapshot from being deleted while a client reads it. @throws QuorateError `QRT-SNAPSHOT-MISSING` */
-    hold: (id: string) => folder.hold({ id }),
+    hold: (id: string) => dir.hold({ id }),
 
     /** The piece of an archive that begins at this offset in bytes. The client has to compare the checksums. */
     piece: async (id: string, offset: number) => {
-      const archive = await open(folder.archiveOf(id));
+      const archive = await open(dir.archiveOf(id));
       try {
         const { buffer, bytesRead } = await archive.read(Buffer.allocUnsafe(PIECE_BYTES), 0, PIECE_BYTES, offset);
         return { data: buffer.toString('base64', 0, bytesRead) };
@@ -38,10 +38,10 @@ export function servedSnapshots(node: Node) {
 }
 
 /** Whether somebody reads the snapshot, or this node took it and has not copied it to object storage yet. */
-export async function isInUse({ replicas: { folder }, memory }: Node, id: string, now: number): Promise<boolean> {
-  if (await folder.isHeld(id, now)) return true;
+export async function isInUse({ replicas: { dir }, memory }: Node, id: string, now: number): Promise<boolean> {
+  if (await dir.isHeld(id, now)) return true;
   if (!memory.get().configuration?.snapshots?.storage) return false;
-  return !(await folder.hasCopy(id)) && !(await folder.isReplica(id));
+  return !(await dir.hasCopy(id)) && !(await dir.isReplica(id));
 }
 
 /**
@@ -52,12 +52,12 @@ export async function isInUse({ replicas: { folder }, memory }: Node, id: string
 export async function drainSnapshots({ home, identity, memory }: Node): Promise<void> {
   const storage = memory.get().configuration?.snapshots?.storage ?? null;
   if (storage === null) return;
-  const folder = new SnapshotFolder(home.snapshots);
-  const clusters = new Set((await folder.list()).map(({ cluster_id }) => cluster_id));
+  const dir = new SnapshotDir(home.snapshots);
+  const clusters = new Set((await dir.list()).map(({ cluster_id }) => cluster_id));
   for (const cluster of clusters) {
     const copies = copiesIn({ home, identity }, storage, cluster);
     try {
-      await copyAll(folder, copies, cluster);
+      await copyAll(dir, copies, cluster);
     } finally {
       await copies.close();
     }

@@ -6,7 +6,7 @@ import {
   sealInUse,
   sealKeyOf,
 } from '../../protocol/index.js';
-import type { SnapshotFolder } from '../../snapshots/folder.js';
+import type { SnapshotDir } from '../../snapshots/directory.js';
 import type { Node } from '../node.js';
 
 /** Milliseconds; a snapshot of a large store takes long. */
@@ -20,7 +20,7 @@ const DEADLINE_MS = 30 * 60_000;
 export async function takeSnapshot(
   node: Pick<Node, 'engine'>,
   configuration: RuntimeConfiguration,
-  folder: SnapshotFolder,
+  dir: SnapshotDir,
   why: Pick<SnapshotOrigin, 'taken_by' | 'kind' | 'reason'>,
 ): Promise<SnapshotManifest> {
   const engine = node.engine.asMember();
@@ -28,7 +28,7 @@ export async function takeSnapshot(
     const { cluster_id: cluster = '', version, type } = await engine.sealStatus();
     const { client_token } = await engine.cert(CERTIFICATE_MOUNT).login('agent');
     const archive = await engine.withToken(client_token).raft.snapshot({ deadlineMs: DEADLINE_MS });
-    return await folder.keep(archive, {
+    return await dir.keep(archive, {
       cluster_id: cluster,
       engine: { name: configuration.engine.name, version },
       seal: sealKeyOf(sealInUse(configuration, type), cluster),

@@ -91,7 +91,7 @@ class Session {
       await this.#fail('isolation', error);
     }
     // The engine would create its audit log's directory with the file's mode, and could not enter it.
-    for (const folder of [TEMPORARY, join(HOME, dirname(AUDIT_DEVICE.file))]) await mkdir(folder);
+    for (const dir of [TEMPORARY, join(HOME, dirname(AUDIT_DEVICE.file))]) await mkdir(dir);
     await writeFile(LOG, '');
     if (transit)
       await once(transitServer(transit.token, () => transit.keys).listen(TRANSIT.port, TRANSIT.address), 'listening');

@@ -29,11 +29,11 @@ async function onSocket(node: Node, { method, path, body }: CeremonyRequest): Pr
   // The engine's user could have put a link here that leads elsewhere.
   if (!lstatSync(socket).isSocket()) throw new Error(`${CEREMONY_SOCKET} is not the engine's socket`);
   // The path of a socket is limited to 107 bytes; that of a machine's directory can be longer.
-  const folder = openSync(dirname(socket), constants.O_RDONLY | constants.O_DIRECTORY);
+  const dir = openSync(dirname(socket), constants.O_RDONLY | constants.O_DIRECTORY);
   try {
     const { status, text } = await httpText({
       // On macOS the agent is a process of a lab, and runs in the machine's directory.
-      socketPath: process.platform === 'linux' ? `/proc/self/fd/${folder}/${basename(socket)}` : CEREMONY_SOCKET,
+      socketPath: process.platform === 'linux' ? `/proc/self/fd/${dir}/${basename(socket)}` : CEREMONY_SOCKET,
       method,
       path: `/v1/${path}`,
       headers: { 'x-vault-request': 'true', 'content-type': 'application/json' },
@@ -42,6 +42,6 @@ async function onSocket(node: Node, { method, path, body }: CeremonyRequest): Pr
     });
     return { status, text };
   } finally {
-    closeSync(folder);
+    closeSync(dir);
   }
 }

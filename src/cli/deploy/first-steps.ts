@@ -18,7 +18,7 @@ const configuration = z.object({
 export async function firstSteps(
   { cwd, env }: Pick<Shell, 'cwd' | 'env'>,
   name: string,
-  plan: Pick<StackPlan, 'folder' | 'configurationFile'>,
+  plan: Pick<StackPlan, 'dir' | 'configurationFile'>,
   isLab: boolean,
 ): Promise<readonly string[]> {
   const { environment, spec } = await deployed(cwd, name);
@@ -69,9 +69,9 @@ function sharing(name: string, what: string): readonly string[] {
 }
 
 /** The file of a local state. */
-function stateFileOf({ folder, configurationFile }: Pick<StackPlan, 'folder' | 'configurationFile'>) {
+function stateFileOf({ dir, configurationFile }: Pick<StackPlan, 'dir' | 'configurationFile'>) {
   const text = configurationFile.endsWith('.json') ? readFileSync(configurationFile, 'utf8') : '{}';
   const backends = configuration.safeParse(JSON.parse(text)).data?.terraform.backend;
   const file = backends?.['local']?.path;
-  return file === undefined ? undefined : resolve(folder, file);
+  return file === undefined ? undefined : resolve(dir, file);
 }

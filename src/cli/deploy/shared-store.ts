@@ -1,4 +1,4 @@
-import { originalName, placesOf, projectFolder } from '../../environment/index.js';
+import { findProjectDir, originalName, placesOf } from '../../environment/index.js';
 import type { Shell } from '../../lib/index.js';
 import { localHost } from '../../operations/store/local-host.js';
 import { separationProblem } from '../../operations/store/separation.js';
@@ -14,7 +14,7 @@ import { checkLocalKeys } from './local-keys.js';
  * @throws QuorateError `QRT-STORE-EXPOSED`, `QRT-KEYS-BESIDE-STATE`
  */
 export async function checkSharedStore({ cwd, note }: Shell, stack: SynthesisedStack): Promise<void> {
-  const projectDir = projectFolder(cwd);
+  const projectDir = findProjectDir(cwd);
   const name = originalName(projectDir, stack.name);
   const { stores, states } = placesOf(projectDir);
   const [store, state] = [stores[name], states[name]];

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { FactsStore } from '../../cluster/index.js';
 import { lackedForMachines } from '../../drivers/index.js';
 import { type Environment, openEnvironment } from '../../environment/index.js';
-import { imageFolder } from '../../image/index.js';
+import { imageDir } from '../../image/index.js';
 import { probeSandbox } from '../../operations/drills/probe.js';
 import { imageForm, QuorateError } from '../../schema/index.js';
 import { type Finding, fail, ok, type Surroundings, warn } from './finding.js';
@@ -57,7 +57,7 @@ async function whyBaked(environment: Environment, digest: string, hosts: readonl
   if (machines.length === 0) return `${environment.name} has no machines yet`;
   const current = machines.filter(({ image }) => image === digest);
   if (current.length === 0) return 'the image has changed';
-  if (existsSync(imageFolder(environment.paths.images, digest))) return null;
+  if (existsSync(imageDir(environment.paths.images, digest))) return null;
   const { declaredLost } = await new FactsStore(environment.store).read();
   const states = await Promise.all(current.map(({ id, waits }) => (waits ? 'running' : site.state(id))));
   const staying = current.filter(({ id }, at) => states[at] !== 'gone' && !declaredLost.includes(id));

@@ -9,7 +9,7 @@ import {
   parsePlugin,
   parseRelease,
 } from '../../engine/index.js';
-import { projectFolder } from '../../environment/index.js';
+import { findProjectDir } from '../../environment/index.js';
 import { interruptible, placeName, type Shell } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { SynthesisFailure } from '../../terraform/synthesis.js';
@@ -43,7 +43,7 @@ export async function lockingReleases<T>(
   { cwd, env, note }: Pick<Shell, 'cwd' | 'env' | 'note'>,
   work: () => Promise<T>,
 ): Promise<T> {
-  const projectDir = projectFolder(cwd);
+  const projectDir = findProjectDir(cwd);
   for (;;) {
     try {
       return await work();

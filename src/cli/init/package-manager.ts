@@ -46,9 +46,9 @@ const NEWER_YARN: PackageManager = {
 };
 
 /** The package manager whose lock file is in this directory, or in the nearest one above it: workspaces share one. */
-export function packageManagerOf(folder: string): PackageManager {
-  const found = [PNPM, YARN, NPM].find(({ lockFile }) => existsSync(join(folder, lockFile)));
-  if (found === YARN && /^__metadata:/m.test(readFileSync(join(folder, YARN.lockFile), 'utf8'))) return NEWER_YARN;
+export function packageManagerOf(dir: string): PackageManager {
+  const found = [PNPM, YARN, NPM].find(({ lockFile }) => existsSync(join(dir, lockFile)));
+  if (found === YARN && /^__metadata:/m.test(readFileSync(join(dir, YARN.lockFile), 'utf8'))) return NEWER_YARN;
   if (found) return found;
-  return dirname(folder) === folder ? NPM : packageManagerOf(dirname(folder));
+  return dirname(dir) === dir ? NPM : packageManagerOf(dirname(dir));
 }

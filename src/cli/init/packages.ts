@@ -4,7 +4,7 @@ import { dirname, join, posix } from 'node:path';
 import { execa } from 'execa';
 import * as z from 'zod';
 import packageJson from '../../../package.json' with { type: 'json' };
-import { assetsFolder } from '../../image/index.js';
+import { assetsDir } from '../../image/index.js';
 import type { Shell } from '../../lib/index.js';
 import { maskShapes, QuorateError, reasonOf } from '../../schema/index.js';
 import type { PackageManager } from './package-manager.js';
@@ -56,13 +56,13 @@ export function missingPackages(known: PackageFile, more: Readonly<Record<string
 
 /** Directory of the running copy of Quorate. */
 export function ownPackage(): string {
-  return dirname(dirname(assetsFolder()));
+  return dirname(dirname(assetsDir()));
 }
 
 /** Whether the stacks in this directory can import Quorate, or will once its packages are installed. */
 export function hasQuorate(cwd: string, { dependencies, devDependencies }: PackageFile): boolean {
-  const isInstalled = (folder: string): boolean =>
-    existsSync(join(folder, 'node_modules', 'quorate')) || (dirname(folder) !== folder && isInstalled(dirname(folder)));
+  const isInstalled = (dir: string): boolean =>
+    existsSync(join(dir, 'node_modules', 'quorate')) || (dirname(dir) !== dir && isInstalled(dirname(dir)));
   return 'quorate' in dependencies || 'quorate' in devDependencies || isInstalled(cwd);
 }
 

@@ -1,4 +1,4 @@
-import { imageFolder } from '../../image/index.js';
+import { imageDir } from '../../image/index.js';
 import { rejoinJob } from '../../operations/members/rejoin.js';
 import { restoreJob } from '../../operations/restore/restore.js';
 import { takeSnapshotJob } from '../../operations/snapshots/take.js';
@@ -96,7 +96,7 @@ function failover(practice: Practice): Exercise {
         run: async () => {
           const { driver, paths } = practice.environment;
           const record = await driver.get(leader);
-          await driver.start(leader, imageFolder(paths.images, record?.image ?? ''));
+          await driver.start(leader, imageDir(paths.images, record?.image ?? ''));
           return summary(await practice.once('be healthy', ({ healthy }) => healthy));
         },
       },

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { environmentPaths, originalName, projectFolder, sharedStateOf, validName } from '../../environment/index.js';
+import { environmentPaths, findProjectDir, originalName, sharedStateOf, validName } from '../../environment/index.js';
 import type { Shell } from '../../lib/index.js';
 import { serveState } from '../../state/index.js';
 import { FAILED, NOT_RUN, run } from '../exec.js';
@@ -22,7 +22,7 @@ export function storeExecCommand(shell: Shell): Command {
 }
 
 async function exec(shell: Shell, given: string, [program = '', ...args]: readonly string[]): Promise<number> {
-  const projectDir = projectFolder(shell.cwd);
+  const projectDir = findProjectDir(shell.cwd);
   const name = originalName(projectDir, validName(given));
   const state = sharedStateOf(name, environmentPaths(projectDir, name), shell.note);
   if (!state) return await run(shell, program, args, shell.env);

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import type { AgentClient } from '../../channel/index.js';
 import { hasCode, type SnapshotManifest } from '../../schema/index.js';
-import type { SnapshotFolder } from '../../snapshots/index.js';
+import type { SnapshotDir } from '../../snapshots/index.js';
 import type { ClusterPlatform, MachineView } from '../access.js';
 
 /** Each read is at least one request to the agent. */
@@ -60,7 +60,7 @@ export class Transfers {
 
   constructor(
     private readonly disks: readonly SnapshotDisk[],
-    private readonly workstation: SnapshotFolder,
+    private readonly workstation: SnapshotDir,
     private readonly signal: AbortSignal | undefined,
   ) {}
 

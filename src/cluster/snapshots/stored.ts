@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import type { AgentClient } from '../../channel/index.js';
 import { hasCode, QuorateError, type SnapshotManifest } from '../../schema/index.js';
-import { isOrdinary, type SnapshotFolder } from '../../snapshots/index.js';
+import { isOrdinary, type SnapshotDir } from '../../snapshots/index.js';
 import type { ClusterAccess } from '../access.js';
 import { list } from '../plan/context.js';
 import { holdersAmong, manifestsOn, snapshotDisks } from './disks.js';
@@ -127,7 +127,7 @@ async function onAnyOf(
 export async function copyStored(
   { platform, snapshots }: Access,
   { manifest, machine, machines }: StoredSnapshot,
-  to: SnapshotFolder,
+  to: SnapshotDir,
 ): Promise<void> {
   if (machine === null) return await to.adopt(manifest, createReadStream(snapshots.archiveOf(manifest.id)));
   const copies = await platform.snapshotStorage(manifest.cluster_id);

@@ -68,8 +68,8 @@ export class QuorateProvider extends TerraformProvider {
   protected override synthesizeAttributes(): { [name: string]: unknown } {
     const app = App.of(this);
     const { workingDirectory } = app.manifest.forStack(TerraformStack.of(this));
-    const folder = path.resolve(app.outdir, workingDirectory);
-    return { project_dir: path.relative(folder, this.#projectDir) || '.' };
+    const dir = path.resolve(app.outdir, workingDirectory);
+    return { project_dir: path.relative(dir, this.#projectDir) || '.' };
   }
 
   protected override synthesizeHclAttributes(): { [name: string]: unknown } {
@@ -78,10 +78,10 @@ export class QuorateProvider extends TerraformProvider {
 
   #layBesideStack(session: ISynthesisSession): void {
     const { workingDirectory } = session.manifest.forStack(TerraformStack.of(this));
-    const folder = path.join(session.outdir, workingDirectory);
-    writeImpliedMirror(folder, this.#package);
+    const dir = path.join(session.outdir, workingDirectory);
+    writeImpliedMirror(dir, this.#package);
 
-    const lockFile = path.join(folder, LOCK_FILE);
+    const lockFile = path.join(dir, LOCK_FILE);
     const known = [this.#lockFile, lockFile]
       .filter((file) => existsSync(file))
       .map((file) => readFileSync(file, 'utf8'));

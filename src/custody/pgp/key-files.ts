@@ -7,10 +7,10 @@ import type { KeyFile } from './holders.js';
 const NO_KEYS = /^(\.|.*\.md$|README|Thumbs\.db$|desktop\.ini$)/i;
 
 /** The files in a directory of share holders' keys, in the order of their names; none if it does not exist. */
-export function keyFilesIn(folder: string): readonly KeyFile[] {
-  if (!existsSync(folder)) return [];
-  const names = readdirSync(folder).filter((name) => !NO_KEYS.test(name));
-  return names.sort().map((name) => ({ name: join(folder, name), content: contentOf(join(folder, name)) }));
+export function keyFilesIn(dir: string): readonly KeyFile[] {
+  if (!existsSync(dir)) return [];
+  const names = readdirSync(dir).filter((name) => !NO_KEYS.test(name));
+  return names.sort().map((name) => ({ name: join(dir, name), content: contentOf(join(dir, name)) }));
 }
 
 /** Reads a file. A directory counts as an empty file, so that the error names it. */

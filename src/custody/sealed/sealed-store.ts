@@ -8,7 +8,7 @@ import { transition } from './transition.js';
  * but must be sure that they are stored. So every write is read back and compared before the next step.
  */
 export class SealedStore {
-  private readonly folder: string;
+  private readonly dir: string;
   private readonly key: string;
 
   constructor(
@@ -16,8 +16,8 @@ export class SealedStore {
     /** Name of the cluster to which the keys belong. */
     readonly cluster: string,
   ) {
-    this.folder = `custody/sealed/${cluster}`;
-    this.key = `${this.folder}/entry`;
+    this.dir = `custody/sealed/${cluster}`;
+    this.key = `${this.dir}/entry`;
   }
 
   /** The cluster's entry; undefined before its first initialization. */
@@ -47,7 +47,7 @@ export class SealedStore {
   /** Entries of earlier clusters with this name. They are never deleted. */
   async archive(): Promise<EntryIn<'archived'>[]> {
     const entries: EntryIn<'archived'>[] = [];
-    for (const key of await this.store.list(`${this.folder}/archive/`)) {
+    for (const key of await this.store.list(`${this.dir}/archive/`)) {
       const entry = this.decode(await this.store.get(key));
       if (entry?.state === 'archived') entries.push(entry);
     }
@@ -55,7 +55,7 @@ export class SealedStore {
   }
 
   private async copy(entry: EntryIn<'archived'>): Promise<void> {
-    const key = `${this.folder}/archive/${entry.operation}`;
+    const key = `${this.dir}/archive/${entry.operation}`;
     await this.write(key, entry, await this.store.get(key));
   }
 

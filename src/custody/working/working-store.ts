@@ -3,8 +3,8 @@ import type * as z from 'zod';
 import { hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from '../../state/index.js';
 
-const FOLDER = 'working';
-const PROBE = `${FOLDER}/check-`;
+const DIR = 'working';
+const PROBE = `${DIR}/check-`;
 
 /**
  * Stores the secrets that deploys use without people: CA keys, operator identities, the bootstrap key. These secrets
@@ -119,5 +119,5 @@ export function isProbe(key: string): boolean {
 }
 
 function keyOf(name: string): string {
-  return `${FOLDER}/${name}`;
+  return `${DIR}/${name}`;
 }

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { readLivePid } from '../../lib/index.js';
 import type { MachineState } from '../driver.js';
 import { BalancerClient } from './client.js';
-import { type BalancerRecord, balancerFiles, balancerFolder, balancerFolders, readBalancerRecord } from './record.js';
+import { type BalancerRecord, balancerDir, balancerDirs, balancerFiles, readBalancerRecord } from './record.js';
 
 /** Time for a balancer to answer before its state counts as unknown. */
 const ANSWER_TIMEOUT_MS = 1_000;
@@ -18,12 +18,12 @@ export interface FoundBalancer {
 
 /** Looks for the balancer of an environment under the store's root; null when none was ever started. */
 export async function findBalancer(root: string, environment: string): Promise<FoundBalancer | null> {
-  const folder = balancerFolder(resolve(root), environment);
-  const record = await readBalancerRecord(folder);
+  const dir = balancerDir(resolve(root), environment);
+  const record = await readBalancerRecord(dir);
   if (record === null) return null;
   const client = new BalancerClient(record.socket);
-  const folders = await balancerFolders(record, folder);
-  const pids = await Promise.all(folders.map((one) => readLivePid(balancerFiles(one).pid)));
+  const dirs = await balancerDirs(record, dir);
+  const pids = await Promise.all(dirs.map((one) => readLivePid(balancerFiles(one).pid)));
   // One that runs and whose project was renamed or moved cannot keep its targets: it has to be started where they are.
   const hasMoved = !existsSync(balancerFiles(record.home).record);
   if (hasMoved || pids.every((pid) => pid === null)) return { record, client, state: 'stopped' };

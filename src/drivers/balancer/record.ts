@@ -18,7 +18,7 @@ export const balancerRecord = z.object({
 export type BalancerRecord = z.infer<typeof balancerRecord>;
 
 /** Directory of an environment's balancer. */
-export function balancerFolder(root: string, environment: string): string {
+export function balancerDir(root: string, environment: string): string {
   return join(root, environment, 'balancer');
 }
 
@@ -43,8 +43,8 @@ export function balancerFiles(home: string) {
  *
  * @throws QuorateError `QRT-BALANCER-RECORD` when it cannot be understood.
  */
-export async function readBalancerRecord(folder: string): Promise<BalancerRecord | null> {
-  return await readRecord(balancerFiles(folder).record, {
+export async function readBalancerRecord(dir: string): Promise<BalancerRecord | null> {
+  return await readRecord(balancerFiles(dir).record, {
     of: 'balancer',
     schema: balancerRecord,
     code: 'QRT-BALANCER-RECORD',
@@ -55,9 +55,9 @@ export async function readBalancerRecord(folder: string): Promise<BalancerRecord
  * The balancer's directories: the one where the record was found, and its home if that is another directory with a record of
  * the same socket.
  */
-export async function balancerFolders({ home, socket }: BalancerRecord, folder: string): Promise<string[]> {
-  const looksRight = basename(home) === basename(folder) && basename(dirname(home)) === basename(dirname(folder));
-  if (home === folder || !looksRight) return [folder];
+export async function balancerDirs({ home, socket }: BalancerRecord, dir: string): Promise<string[]> {
+  const looksRight = basename(home) === basename(dir) && basename(dirname(home)) === basename(dirname(dir));
+  if (home === dir || !looksRight) return [dir];
   const atHome = await readBalancerRecord(home).catch(() => null);
-  return atHome?.socket === socket ? [home, folder] : [folder];
+  return atHome?.socket === socket ? [home, dir] : [dir];
 }

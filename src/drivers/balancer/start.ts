@@ -19,7 +19,7 @@ import { balancerAddress } from '../loopback.js';
 import { BalancerClient } from './client.js';
 import { findBalancer } from './find.js';
 import { type BalancerOptions, balancerOptions } from './options.js';
-import { type BalancerRecord, balancerFiles, balancerFolder, balancerRecord, balancerSocket } from './record.js';
+import { type BalancerRecord, balancerDir, balancerFiles, balancerRecord, balancerSocket } from './record.js';
 import { haltBalancer, removeBalancer } from './stop.js';
 
 /** A balancer to be started. */
@@ -50,7 +50,7 @@ const START_DEADLINE_MS = 10_000;
  * leaves nothing behind.
  */
 export function startBalancer(spec: BalancerSpec, signal?: AbortSignal): Promise<BalancerRecord> {
-  const home = balancerFolder(resolve(spec.root), spec.environment);
+  const home = balancerDir(resolve(spec.root), spec.environment);
   return promptly(signal, () => inTurn(home, () => start(spec, signal)));
 }
 
@@ -86,7 +86,7 @@ export async function freeBalancerAddress({
 }
 
 async function recordOf({ root, environment, address, options }: BalancerSpec): Promise<BalancerRecord> {
-  const home = balancerFolder(resolve(root), environment);
+  const home = balancerDir(resolve(root), environment);
   return balancerRecord.parse({
     environment,
     address,

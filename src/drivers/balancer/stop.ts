@@ -2,33 +2,33 @@ import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { identityOf, inTurn, promptly, terminate, terminateProcess } from '../../lib/index.js';
 import { BalancerClient } from './client.js';
-import { balancerFiles, balancerFolder, balancerFolders, balancerSocket, readBalancerRecord } from './record.js';
+import { balancerDir, balancerDirs, balancerFiles, balancerSocket, readBalancerRecord } from './record.js';
 
 const GRACE_MS = 2_000;
 
 /** Stops the balancer's process and cuts its connections. Its files stay, so that it can start again. */
 export async function haltBalancer(root: string, environment: string, signal?: AbortSignal): Promise<void> {
-  for (const folder of await foldersOf(root, environment)) {
-    await terminate(balancerFiles(folder).pid, { graceMs: GRACE_MS, signal });
+  for (const dir of await dirsOf(root, environment)) {
+    await terminate(balancerFiles(dir).pid, { graceMs: GRACE_MS, signal });
   }
 }
 
 /** Ends the balancer of an environment and removes everything of it. Nothing happens when there is none. */
 export function stopBalancer(root: string, environment: string, signal?: AbortSignal): Promise<void> {
-  const home = balancerFolder(resolve(root), environment);
+  const home = balancerDir(resolve(root), environment);
   return promptly(signal, () => inTurn(home, () => removeBalancer(root, environment, signal)));
 }
 
 /** Like {@link stopBalancer}, for a caller that is already running `inTurn`. */
 export async function removeBalancer(root: string, environment: string, signal?: AbortSignal): Promise<void> {
-  const folder = balancerFolder(resolve(root), environment);
-  const record = await readBalancerRecord(folder).catch(() => null);
-  const folders = await foldersOf(root, environment);
+  const dir = balancerDir(resolve(root), environment);
+  const record = await readBalancerRecord(dir).catch(() => null);
+  const dirs = await dirsOf(root, environment);
   await haltBalancer(root, environment, signal);
   const socket = record?.socket ?? (await balancerSocket(root, environment));
   await haltHomeless(socket, signal);
   await rm(socket, { force: true });
-  for (const one of folders) await rm(one, { recursive: true, force: true });
+  for (const one of dirs) await rm(one, { recursive: true, force: true });
 }
 
 /** Stops a balancer whose directory was removed manually: the pid file is gone, but the balancer still reports its pid. */
@@ -38,9 +38,9 @@ async function haltHomeless(socket: string, signal?: AbortSignal): Promise<void>
   if (identity) await terminateProcess(identity, { graceMs: GRACE_MS, signal });
 }
 
-async function foldersOf(root: string, environment: string): Promise<string[]> {
-  const folder = balancerFolder(resolve(root), environment);
+async function dirsOf(root: string, environment: string): Promise<string[]> {
+  const dir = balancerDir(resolve(root), environment);
   // An invalid record must not keep the balancer running: the pid file is enough to stop it.
-  const record = await readBalancerRecord(folder).catch(() => null);
-  return record === null ? [folder] : balancerFolders(record, folder);
+  const record = await readBalancerRecord(dir).catch(() => null);
+  return record === null ? [dir] : balancerDirs(record, dir);
 }

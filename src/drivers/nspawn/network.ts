@@ -36,11 +36,11 @@ const METADATA_GRACE_MS = 2_000;
 
 /** The network of an environment's machines, with the metadata service that tells them their identity. */
 export class EnvironmentNetwork {
-  readonly #folder: string;
+  readonly #dir: string;
 
-  /** @param environmentFolder the environment's directory in the store */
-  constructor(environmentFolder: string) {
-    this.#folder = join(environmentFolder, 'network');
+  /** @param environmentDir the environment's directory in the store */
+  constructor(environmentDir: string) {
+    this.#dir = join(environmentDir, 'network');
   }
 
   /**
@@ -49,7 +49,7 @@ export class EnvironmentNetwork {
    * @param address the address that it had before; by default a free one
    */
   async plug(machine: string, zone: string, address?: string): Promise<string> {
-    return await inTurn(this.#folder, async () => {
+    return await inTurn(this.#dir, async () => {
       const network = await this.#network();
       const { index, zones } = network;
       if (!zones.includes(zone)) await this.#write({ ...network, zones: [...zones, zone] });
@@ -61,7 +61,7 @@ export class EnvironmentNetwork {
 
   /** Networks from which operators, members and load balancers may reach the machines. */
   async access(): Promise<Omit<NonNullable<IdentityDocument['access']>, 'operator_key'>> {
-    const { host, machines } = networksOf(await inTurn(this.#folder, () => this.#network()));
+    const { host, machines } = networksOf(await inTurn(this.#dir, () => this.#network()));
     return { operators: [host], members: [...machines], balancers: [host] };
   }
 
@@ -69,13 +69,13 @@ export class EnvironmentNetwork {
   async introduce(identity: IdentityDocument, program: string): Promise<void> {
     await mkdir(this.#identities, { recursive: true, mode: 0o700 });
     await writeFileAtomically(this.#identityOf(identity.address), JSON.stringify(identity));
-    await inTurn(this.#folder, async () => {
+    await inTurn(this.#dir, async () => {
       if ((await readLivePid(this.#pid)) !== null) return;
-      const log = join(this.#folder, 'metadata.log');
+      const log = join(this.#dir, 'metadata.log');
       await spawnDetached({
         command: 'ip',
         args: ['netns', 'exec', namespaceOf(await this.#network()), process.execPath, program, this.#identities],
-        cwd: this.#folder,
+        cwd: this.#dir,
         env: minimalEnvironment(),
         stdoutFile: log,
         stderrFile: log,
@@ -90,20 +90,20 @@ export class EnvironmentNetwork {
 
   /** @throws QuorateError `QRT-NO-ZONE` when no machine is in a zone of this name. */
   async cutOff(zone: string): Promise<void> {
-    await inTurn(this.#folder, async () => cutZone(...(await this.#zone(zone))));
+    await inTurn(this.#dir, async () => cutZone(...(await this.#zone(zone))));
   }
 
   async reconnect(zone: string): Promise<void> {
-    await inTurn(this.#folder, async () => healZone(...(await this.#zone(zone))));
+    await inTurn(this.#dir, async () => healZone(...(await this.#zone(zone))));
   }
 
   /** Removes the network and its service; the machines must be gone. */
   async remove(): Promise<void> {
-    await inTurn(this.#folder, async () => {
+    await inTurn(this.#dir, async () => {
       await terminate(this.#pid, { graceMs: METADATA_GRACE_MS });
       const known = await this.#read();
-      if (known && !(await isAnothers(known, known.owner ?? this.#folder))) await removeFabric(known);
-      await rm(this.#folder, { recursive: true, force: true });
+      if (known && !(await isAnothers(known, known.owner ?? this.#dir))) await removeFabric(known);
+      await rm(this.#dir, { recursive: true, force: true });
     });
   }
 
@@ -118,11 +118,11 @@ export class EnvironmentNetwork {
   }
 
   get #identities(): string {
-    return join(this.#folder, 'identities');
+    return join(this.#dir, 'identities');
   }
 
   get #pid(): string {
-    return join(this.#folder, 'metadata.pid');
+    return join(this.#dir, 'metadata.pid');
   }
 
   #identityOf(address: string): string {
@@ -133,12 +133,12 @@ export class EnvironmentNetwork {
   async #network(): Promise<z.infer<typeof record>> {
     const known = await this.#read();
     if (known) {
-      const owner = known.owner ?? this.#folder;
+      const owner = known.owner ?? this.#dir;
       if (await claimFabric(known, owner)) return known;
       if (await isAnothers(known, owner)) throw takenByAnother(known);
       return known;
     }
-    const owner = this.#folder;
+    const owner = this.#dir;
     const made: Fabric = await makeFabric(owner);
     const network = { index: made.index, zones: [], owner };
     await this.#write(network);
@@ -146,13 +146,13 @@ export class EnvironmentNetwork {
   }
 
   async #read(): Promise<z.infer<typeof record> | null> {
-    const text = await readFile(join(this.#folder, 'network.json'), 'utf8').catch(() => null);
+    const text = await readFile(join(this.#dir, 'network.json'), 'utf8').catch(() => null);
     return text === null ? null : record.parse(JSON.parse(text));
   }
 
   async #write(network: z.infer<typeof record>): Promise<void> {
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
-    await writeFileAtomically(join(this.#folder, 'network.json'), JSON.stringify(network));
+    await mkdir(this.#dir, { recursive: true, mode: 0o700 });
+    await writeFileAtomically(join(this.#dir, 'network.json'), JSON.stringify(network));
   }
 }
 

@@ -8,14 +8,7 @@ import { logTail } from '../log-tail.js';
 import { type MachineRecord, type MachineSpec, machineFiles, machineRecord, newMachineId } from '../machine-record.js';
 import { agentAnswersOn } from '../process/agent-probe.js';
 import { InFlight } from '../process/in-flight.js';
-import {
-  findMachine,
-  machinesFolder,
-  machinesOf,
-  readMachine,
-  subfolders,
-  writeMachine,
-} from '../process/record-files.js';
+import { findMachine, machinesDir, machinesOf, readMachine, subdirs, writeMachine } from '../process/record-files.js';
 import { boot, cutPower, isRunning, powerOff } from './container.js';
 import { unplug } from './fabric.js';
 import { agentJournal } from './journal.js';
@@ -136,15 +129,15 @@ export class NspawnDriver implements MachineDriver {
   }
 
   async sweep(environment: string, signal?: AbortSignal): Promise<void> {
-    const folder = machinesFolder(this.#root, environment);
+    const dir = machinesDir(this.#root, environment);
     const sweepOne = async (id: string): Promise<void> => {
-      const found = await readMachine(join(folder, id)).catch(() => null);
+      const found = await readMachine(join(dir, id)).catch(() => null);
       if (found?.record.driver === 'process') return;
       await this.#awaitCreate(id, signal);
       await this.#wipe(environment, id, found?.record.address);
     };
     await promptly(signal, async () => {
-      await Promise.all((await subfolders(folder)).filter((id) => machineId.safeParse(id).success).map(sweepOne));
+      await Promise.all((await subdirs(dir)).filter((id) => machineId.safeParse(id).success).map(sweepOne));
       await this.#network(environment).remove();
     });
   }
@@ -157,7 +150,7 @@ export class NspawnDriver implements MachineDriver {
     await rootFileOf(spec.imagePath);
     const id = newMachineId(spec);
     const { environment, role, slot, zone, image } = spec;
-    const home = join(machinesFolder(this.#root, environment), id);
+    const home = join(machinesDir(this.#root, environment), id);
     return await inFlight.during(id, signal, async () => {
       let address: string | undefined;
       try {
@@ -238,20 +231,20 @@ export class NspawnDriver implements MachineDriver {
 
   /** Removes everything of a machine, and with the last machine the environment's network. */
   async #wipe(environment: string, id: string, address?: string): Promise<void> {
-    const folder = machinesFolder(this.#root, environment);
-    const home = join(folder, id);
+    const dir = machinesDir(this.#root, environment);
+    const home = join(dir, id);
     await cutPower(id);
     await unmountRoot(home);
     await unplug(id);
     const network = this.#network(environment);
     if (address) await network.forget(address);
     await rm(home, { recursive: true, force: true, maxRetries: 3 });
-    if ((await subfolders(folder)).length === 0) await network.remove();
+    if ((await subdirs(dir)).length === 0) await network.remove();
   }
 }
 
 async function write(record: MachineRecord): Promise<void> {
-  await writeMachine({ record, folder: record.home });
+  await writeMachine({ record, dir: record.home });
 }
 
 /** The key that the machine made at its first boot, read from the root file system that this host owns. */

@@ -4,19 +4,17 @@ import { QuorateError } from '../../schema/index.js';
 // Debian's package of each program that bakes or runs nspawn machines.
 import programs from './programs.json' with { type: 'json' };
 
-const FOLDERS = ['/usr/bin', '/usr/sbin', '/bin', '/sbin'];
+const DIRS = ['/usr/bin', '/usr/sbin', '/bin', '/sbin'];
 
 /** What this host lacks to run nspawn machines, and how to fix that; null when nothing is missing. */
 export function lackedForMachines(
-  folders: readonly string[] = FOLDERS,
+  dirs: readonly string[] = DIRS,
   uid = process.getuid?.(),
 ): { readonly lacks: string; readonly cure: string } | null {
   if (process.platform !== 'linux') {
     return { lacks: 'nspawn machines need Linux', cure: 'Machines as processes, the default, also run on macOS.' };
   }
-  const missing = Object.entries(programs).filter(
-    ([name]) => !folders.some((folder) => existsSync(join(folder, name))),
-  );
+  const missing = Object.entries(programs).filter(([name]) => !dirs.some((dir) => existsSync(join(dir, name))));
   if (missing.length > 0) {
     return {
       lacks: `nspawn machines cannot be created here: ${missing.map(([name]) => name).join(', ')} not found`,

@@ -30,7 +30,7 @@ export function changesOf(home: string): string {
 export async function mountRoot({ lower, home }: RootFiles): Promise<string> {
   const { image, upper, work, root } = places(home);
   const mounted = await mountsBelow(home);
-  for (const folder of [upper, work, root]) await mkdir(folder, { recursive: true, mode: 0o755 });
+  for (const dir of [upper, work, root]) await mkdir(dir, { recursive: true, mode: 0o755 });
   const isFile = (await stat(lower)).isFile();
   if (isFile && !mounted.includes(image)) {
     await mkdir(image, { recursive: true });
@@ -63,10 +63,10 @@ async function unmount(target: string): Promise<void> {
 }
 
 /** Mount points below a directory in the order in which they were made. */
-export async function mountsBelow(folder: string): Promise<string[]> {
+export async function mountsBelow(dir: string): Promise<string[]> {
   const lines = (await readFile('/proc/self/mounts', 'utf8')).split('\n');
   const targets = lines.map((line) => decoded(line.split(' ')[1] ?? ''));
-  return targets.filter((target) => target.startsWith(`${folder}/`));
+  return targets.filter((target) => target.startsWith(`${dir}/`));
 }
 
 /** The kernel writes blanks and some other characters in octal. */

@@ -10,11 +10,11 @@ import { InFlight } from './in-flight.js';
 import {
   type FoundMachine,
   findMachine,
-  machinesFolder,
+  machinesDir,
   machinesOf,
-  ownFolders,
+  ownDirs,
   readMachine,
-  subfolders,
+  subdirs,
   writeMachine,
 } from './record-files.js';
 import { recordNewMachine } from './record-new.js';
@@ -53,7 +53,7 @@ export class ProcessDriver implements MachineDriver {
   async create(spec: MachineSpec, signal?: AbortSignal): Promise<MachineRecord> {
     return promptly(signal, async () => {
       const agent = await agentOf(spec.imagePath);
-      await removeLeftovers(machinesFolder(this.#root, spec.environment));
+      await removeLeftovers(machinesDir(this.#root, spec.environment));
       const candidates = (await machinesOf(this.#root, spec.environment)).filter(
         ({ record }) => record.driver === 'process',
       );
@@ -106,7 +106,7 @@ export class ProcessDriver implements MachineDriver {
     const agent = await agentOf(imagePath);
     await promptly(signal, async () => {
       if (found.hasMoved) {
-        await stopMachine(await ownFolders(found), this.#timings, signal);
+        await stopMachine(await ownDirs(found), this.#timings, signal);
         await writeMachine(found);
       }
       await startAgent({ record, agent, timings: this.#timings, signal });
@@ -118,13 +118,13 @@ export class ProcessDriver implements MachineDriver {
     if (found === null) return;
     await promptly(signal, async () => {
       await awaitCreator(found.record, inFlight, this.#timings, signal);
-      await stopMachine(await ownFolders(found), this.#timings, signal);
+      await stopMachine(await ownDirs(found), this.#timings, signal);
     });
   }
 
   async cutPower(id: string): Promise<void> {
     const found = await findMachine(this.#root, id);
-    if (found) await stopMachine(await ownFolders(found), { agentGraceMs: 0, engineGraceMs: 0 });
+    if (found) await stopMachine(await ownDirs(found), { agentGraceMs: 0, engineGraceMs: 0 });
   }
 
   async cutOff(environment: string, zone: string): Promise<void> {
@@ -145,35 +145,35 @@ export class ProcessDriver implements MachineDriver {
   }
 
   async sweep(environment: string, signal?: AbortSignal): Promise<void> {
-    const machines = machinesFolder(this.#root, environment);
+    const machines = machinesDir(this.#root, environment);
     const sweepOne = async (id: string): Promise<void> => {
-      const folder = join(machines, id);
-      const found = await readMachine(folder).catch(() => null);
+      const dir = join(machines, id);
+      const found = await readMachine(dir).catch(() => null);
       if (found !== null) return this.#remove(found, signal);
       // No record, or one of another version: the pid files still tell what may be running.
-      await stopMachine([folder], this.#timings, signal);
-      await wipe(folder);
+      await stopMachine([dir], this.#timings, signal);
+      await wipe(dir);
     };
     const sweepReservation = async ({ machine, release }: Reservation): Promise<void> => {
       await stopHomeless(join(machines, machine), this.#timings, signal);
       await release();
     };
     await promptly(signal, async () => {
-      await Promise.all((await subfolders(machines)).map(sweepOne));
+      await Promise.all((await subdirs(machines)).map(sweepOne));
       await Promise.all((await reservationsOf(machines)).map(sweepReservation));
     });
   }
 
   async #make(spec: MachineSpec, agent: string, signal?: AbortSignal): Promise<MachineRecord> {
     const record = await recordNewMachine(this.#root, spec, await this.#addresses());
-    const folder = record.home;
+    const dir = record.home;
     return inFlight.during(record.id, signal, async () => {
       try {
         signal?.throwIfAborted();
         await startAgent({ record, agent, timings: this.#timings, signal });
         return record;
       } catch (error) {
-        if (!signal?.aborted) await removeMachine({ record, folder }, this.#timings);
+        if (!signal?.aborted) await removeMachine({ record, dir }, this.#timings);
         throw error;
       }
     });
@@ -185,15 +185,15 @@ export class ProcessDriver implements MachineDriver {
   }
 
   async #addresses(): Promise<Set<string>> {
-    const environments = await subfolders(this.#root);
+    const environments = await subdirs(this.#root);
     const records = await Promise.all(environments.map((environment) => this.list(environment)));
     return new Set(records.flat().map(({ address }) => address));
   }
 }
 
 async function hasLiveAgent(machine: FoundMachine): Promise<boolean> {
-  const folders = await ownFolders(machine);
-  const agents = await Promise.all(folders.map((folder) => readLivePid(machineFiles(folder).agentPid)));
+  const dirs = await ownDirs(machine);
+  const agents = await Promise.all(dirs.map((dir) => readLivePid(machineFiles(dir).agentPid)));
   return agents.some((agent) => agent !== null);
 }
 
@@ -202,10 +202,10 @@ async function hasLiveAgent(machine: FoundMachine): Promise<boolean> {
  * is started before the record is written, so no process can be left.
  */
 export async function removeLeftovers(machines: string): Promise<void> {
-  const folders = await subfolders(machines);
+  const dirs = await subdirs(machines);
   // Read after the directories: a create reserves the address before it makes the directory.
   const reservations = await reservationsOf(machines);
-  for (const id of new Set([...folders, ...reservations.map(({ machine }) => machine)])) {
+  for (const id of new Set([...dirs, ...reservations.map(({ machine }) => machine)])) {
     const own = reservations.filter(({ machine }) => machine === id);
     if ((await Promise.all(own.map(({ creator }) => isAlive(creator)))).includes(true)) continue;
     if ((await readMachine(join(machines, id))) !== null) continue;

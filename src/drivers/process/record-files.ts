@@ -7,18 +7,18 @@ import { type MachineRecord, machineFiles, machineRecord, readRecord } from '../
 /** A machine found under the store's root: its record, and the directory with it, which is not its home in a copy. */
 export interface FoundMachine {
   readonly record: MachineRecord;
-  readonly folder: string;
+  readonly dir: string;
   /** Whether its project was renamed or moved since the machine was started last. */
   readonly hasMoved?: boolean;
 }
 
 /** Where an environment keeps the directories of its machines. */
-export function machinesFolder(root: string, environment: string): string {
+export function machinesDir(root: string, environment: string): string {
   return join(root, environment, 'machines');
 }
 
 /** Names of the directories in a directory that may be missing. */
-export async function subfolders(path: string): Promise<string[]> {
+export async function subdirs(path: string): Promise<string[]> {
   const entries = await readdir(path, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return [];
     throw error;
@@ -32,13 +32,13 @@ export async function subfolders(path: string): Promise<string[]> {
  *
  * @throws QuorateError `QRT-MACHINE-RECORD` when machine.json cannot be understood.
  */
-export async function readMachine(folder: string): Promise<FoundMachine | null> {
-  const record = await recordIn(folder);
+export async function readMachine(dir: string): Promise<FoundMachine | null> {
+  const record = await recordIn(dir);
   if (record === null) return null;
-  if (record.home !== folder && (await isGone(record.home))) {
-    return { record: { ...record, home: folder }, folder, hasMoved: true };
+  if (record.home !== dir && (await isGone(record.home))) {
+    return { record: { ...record, home: dir }, dir, hasMoved: true };
   }
-  return { record: (await readRecordAtHome(record, folder)) ?? record, folder };
+  return { record: (await readRecordAtHome(record, dir)) ?? record, dir };
 }
 
 /** An engine that runs in a directory that was moved may make parts of the old one again, but no record. */
@@ -51,9 +51,9 @@ async function isGone(home: string): Promise<boolean> {
 
 /** The machines of an environment, in the order of their ids. */
 export async function machinesOf(root: string, environment: string): Promise<FoundMachine[]> {
-  const folder = machinesFolder(root, environment);
-  const ids = (await subfolders(folder)).sort();
-  const found = await Promise.all(ids.map((id) => readMachine(join(folder, id))));
+  const dir = machinesDir(root, environment);
+  const ids = (await subdirs(dir)).sort();
+  const found = await Promise.all(ids.map((id) => readMachine(join(dir, id))));
   return found.filter((machine) => machine !== null);
 }
 
@@ -61,8 +61,8 @@ export async function machinesOf(root: string, environment: string): Promise<Fou
 export async function findMachine(root: string, id: string): Promise<FoundMachine | null> {
   // The id becomes part of a path that will be deleted some day: accept only a valid id.
   if (!machineId.safeParse(id).success) return null;
-  for (const environment of await subfolders(root)) {
-    const found = await readMachine(join(machinesFolder(root, environment), id));
+  for (const environment of await subdirs(root)) {
+    const found = await readMachine(join(machinesDir(root, environment), id));
     // A copy of the environment's directory under another name has records of the same machines.
     if (found?.record.environment === environment) return found;
   }
@@ -77,9 +77,9 @@ export async function markMachine(root: string, id: string, identity: string): P
 }
 
 /** Writes a record to the machine's home, and to the directory it was found in when that is a copy. */
-export async function writeMachine({ record, folder }: FoundMachine): Promise<void> {
+export async function writeMachine({ record, dir }: FoundMachine): Promise<void> {
   const content = `${JSON.stringify(record, null, 2)}\n`;
-  for (const path of await ownFolders({ record, folder })) {
+  for (const path of await ownDirs({ record, dir })) {
     await writeFileAtomically(machineFiles(path).record, content);
   }
 }
@@ -88,19 +88,19 @@ export async function writeMachine({ record, folder }: FoundMachine): Promise<vo
  * All directories of this machine: the one it was found in, and its home. The home only counts if it holds a record of the
  * same machine, because it will be deleted some day.
  */
-export async function ownFolders({ record, folder }: FoundMachine): Promise<string[]> {
-  const atHome = await readRecordAtHome(record, folder);
-  return atHome === null ? [folder] : [record.home, folder];
+export async function ownDirs({ record, dir }: FoundMachine): Promise<string[]> {
+  const atHome = await readRecordAtHome(record, dir);
+  return atHome === null ? [dir] : [record.home, dir];
 }
 
-async function readRecordAtHome(record: MachineRecord, folder: string): Promise<MachineRecord | null> {
-  if (record.home === folder || basename(record.home) !== record.id) return null;
+async function readRecordAtHome(record: MachineRecord, dir: string): Promise<MachineRecord | null> {
+  if (record.home === dir || basename(record.home) !== record.id) return null;
   const atHome = await recordIn(record.home).catch(() => null);
   return atHome?.id === record.id ? atHome : null;
 }
 
-async function recordIn(folder: string): Promise<MachineRecord | null> {
-  return await readRecord(machineFiles(folder).record, {
+async function recordIn(dir: string): Promise<MachineRecord | null> {
+  return await readRecord(machineFiles(dir).record, {
     of: 'machine',
     schema: machineRecord,
     code: 'QRT-MACHINE-RECORD',

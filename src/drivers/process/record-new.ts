@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { identityOf, socketPath, writeFileAtomically } from '../../lib/index.js';
 import { type IdentityDocument, identityDocument } from '../../schema/index.js';
 import { type MachineRecord, type MachineSpec, machineFiles, machineRecord, newMachineId } from '../machine-record.js';
-import { machinesFolder, writeMachine } from './record-files.js';
+import { machinesDir, writeMachine } from './record-files.js';
 import { releaseAddress, reserveAddress } from './reservation.js';
 
-const FOLDERS = ['data', 'tls', 'config', 'logs'];
+const DIRS = ['data', 'tls', 'config', 'logs'];
 
 /**
  * Gives a new machine its id, address, directory and record. From then on the machine exists, and is stopped. Nothing is
@@ -18,13 +18,13 @@ export async function recordNewMachine(
   taken: ReadonlySet<string>,
 ): Promise<MachineRecord> {
   const id = newMachineId(spec);
-  const home = join(machinesFolder(root, spec.environment), id);
+  const home = join(machinesDir(root, spec.environment), id);
   const socket = await socketPath(id);
   // First reserve the address: if this process is killed, the reservation still names the directory and its creator.
   const address = await reserveAddress({ machine: id, home, taken });
   try {
     await mkdir(home, { recursive: true, mode: 0o700 });
-    for (const folder of FOLDERS) await mkdir(join(home, folder), { mode: 0o700 });
+    for (const dir of DIRS) await mkdir(join(home, dir), { mode: 0o700 });
     await shareSnapshots(home);
     const { environment, role, slot, zone, image } = spec;
     const identity: IdentityDocument = { environment, machine_id: id, role, slot, zone, address, image };
@@ -47,7 +47,7 @@ export async function recordNewMachine(
       created_by: await identityOf(),
       claimed: false,
     });
-    await writeMachine({ record, folder: home });
+    await writeMachine({ record, dir: home });
     return record;
   } catch (error) {
     await rm(home, { recursive: true, force: true });

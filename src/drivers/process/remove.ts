@@ -3,17 +3,17 @@ import { join } from 'node:path';
 import { type ProcessIdentity, readLivePid, terminate, terminateEngine, terminateProcess } from '../../lib/index.js';
 import { machineFiles } from '../machine-record.js';
 import { agentRunningIn, childrenOf } from './processes.js';
-import { type FoundMachine, ownFolders } from './record-files.js';
+import { type FoundMachine, ownDirs } from './record-files.js';
 import { releaseAddress } from './reservation.js';
 import type { DriverTimings } from './timings.js';
 
 /** Stops agent and engine of a machine, the agent first: it would start the engine again. */
 export async function stopMachine(
-  folders: readonly string[],
+  dirs: readonly string[],
   timings: Pick<DriverTimings, 'agentGraceMs' | 'engineGraceMs'>,
   signal?: AbortSignal,
 ) {
-  const files = folders.map(machineFiles);
+  const files = dirs.map(machineFiles);
   const engines = await Promise.all(files.map(({ enginePid }) => readLivePid(enginePid)));
   await withPlugins(engines, signal, async () => {
     for (const { agentPid } of files) await terminate(agentPid, { graceMs: timings.agentGraceMs, signal });
@@ -43,19 +43,19 @@ export async function stopHomeless(home: string, timings: DriverTimings, signal?
 
 /** Stops a machine and deletes everything that belongs to it. */
 export async function removeMachine(machine: FoundMachine, timings: DriverTimings, signal?: AbortSignal) {
-  const folders = await ownFolders(machine);
-  await stopMachine(folders, { agentGraceMs: timings.wipeGraceMs, engineGraceMs: 0 }, signal);
+  const dirs = await ownDirs(machine);
+  await stopMachine(dirs, { agentGraceMs: timings.wipeGraceMs, engineGraceMs: 0 }, signal);
   await rm(machine.record.socket, { force: true });
   await releaseAddress(machine.record);
-  for (const folder of folders) await wipe(folder);
+  for (const dir of dirs) await wipe(dir);
 }
 
 /** Deletes a directory, the record last: after a crash in between, the machine is still known and is removed next time. */
-export async function wipe(folder: string): Promise<void> {
-  const { record } = machineFiles(folder);
-  const names = await readdir(folder).catch(() => []);
-  for (const path of names.map((name) => join(folder, name))) {
+export async function wipe(dir: string): Promise<void> {
+  const { record } = machineFiles(dir);
+  const names = await readdir(dir).catch(() => []);
+  for (const path of names.map((name) => join(dir, name))) {
     if (path !== record) await rm(path, { recursive: true, force: true, maxRetries: 3 });
   }
-  await rm(folder, { recursive: true, force: true, maxRetries: 3 });
+  await rm(dir, { recursive: true, force: true, maxRetries: 3 });
 }

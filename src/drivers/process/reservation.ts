@@ -15,12 +15,12 @@ import { ipOf, listenerOf, PORTS, type PortName, QuorateError } from '../../sche
 import { randomMachineAddress } from '../loopback.js';
 import { type MachineRecord, machineFiles } from '../machine-record.js';
 import { agentRunningIn } from './processes.js';
-import { machinesFolder } from './record-files.js';
+import { machinesDir } from './record-files.js';
 
 /** One file per reserved address, in the runtime directory: all checkouts of a user share the loopback network. */
 const reservation = z.object({ machine: z.string(), home: z.string(), creator: processIdentity });
 
-const FOLDER = 'addresses';
+const DIR = 'addresses';
 const ATTEMPTS = 50;
 
 /** A machine that needs an address. */
@@ -45,7 +45,7 @@ export async function reserveAddress(
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     address = draw();
     if (taken.has(address)) continue;
-    const file = join(await folder(), address);
+    const file = join(await dir(), address);
     if (!(await createFileExclusively(file, JSON.stringify({ machine, home, creator: await identityOf() })))) continue;
     if (await isBindable(ipOf(address), portsOf(address))) return address;
     await rm(file, { force: true });
@@ -64,7 +64,7 @@ function portsOf(address: string): number[] {
 
 /** Releases a machine's address. The reservation is beside its socket, even if the runtime directory has changed. */
 export async function releaseAddress({ address, id, socket }: Pick<MachineRecord, 'address' | 'id' | 'socket'>) {
-  const file = join(dirname(socket), FOLDER, address);
+  const file = join(dirname(socket), DIR, address);
   if ((await read(file))?.machine === id) await rm(file, { force: true });
 }
 
@@ -78,7 +78,7 @@ export interface Reservation {
 
 /** The addresses reserved for machines whose homes are, or once were, in the directory. */
 export async function reservationsOf(machines: string): Promise<Reservation[]> {
-  const reserved = await folder();
+  const reserved = await dir();
   const all = await Promise.all(
     (await readdir(reserved)).map(async (name) => ({
       file: join(reserved, name),
@@ -94,7 +94,7 @@ export async function reservationsOf(machines: string): Promise<Reservation[]> {
 
 /** Machines of an environment that still run, although their directories were removed or replaced by a backup. */
 export async function unrecordedMachines(root: string, environment: string): Promise<readonly string[]> {
-  const machines = machinesFolder(resolve(root), environment);
+  const machines = machinesDir(resolve(root), environment);
   const isUnrecorded = async (home: string) =>
     !existsSync(machineFiles(home).record) && (await agentRunningIn(home)) !== undefined;
   const ids = (await reservationsOf(machines)).map(({ machine }) => machine);
@@ -110,8 +110,8 @@ async function read(file: string) {
   }
 }
 
-async function folder(): Promise<string> {
-  const path = join(await runtimeDirectory(), FOLDER);
+async function dir(): Promise<string> {
+  const path = join(await runtimeDirectory(), DIR);
   await mkdir(path, { mode: 0o700, recursive: true });
   return path;
 }

@@ -34,14 +34,11 @@ export function checksumMismatch(what: string, expected: string, received: strin
 }
 
 /** Replaces an error that says that the disk is full by `QRT-DISK-FULL`. Returns any other error unchanged. */
-export function orDiskFull(error: unknown, folder: string): unknown {
+export function orDiskFull(error: unknown, dir: string): unknown {
   if (!isDiskFull(error)) return error;
-  return new QuorateError(
-    'QRT-DISK-FULL',
-    `no space is left for an engine in ${folder}: ${reasonOf(error)}`,
-    MAKE_ROOM,
-    { cause: error },
-  );
+  return new QuorateError('QRT-DISK-FULL', `no space is left for an engine in ${dir}: ${reasonOf(error)}`, MAKE_ROOM, {
+    cause: error,
+  });
 }
 
 export const MAKE_ROOM =

@@ -47,19 +47,19 @@ type Source = (release: OpenTofuRelease, target: string, options: Options) => Pr
  * @throws QuorateError `QRT-TERRAFORM` when no source has it, `QRT-ENGINE-CHECKSUM` or `QRT-DISK-FULL`. Nothing is kept.
  */
 export async function acquireOpenTofu(options: Options = {}, release = OPENTOFU): Promise<string> {
-  const folder = join(dirname(engineCacheDir(options.env)), 'opentofu', `${release.version}-${enginePlatform()}`);
-  const path = join(folder, PROGRAM);
+  const dir = join(dirname(engineCacheDir(options.env)), 'opentofu', `${release.version}-${enginePlatform()}`);
+  const path = join(dir, PROGRAM);
   if (existsSync(path)) return path;
   assertOpenTofuPinned(release);
-  await mkdir(folder, { recursive: true });
-  const draft = await mkdtemp(join(folder, '.draft-'));
+  await mkdir(dir, { recursive: true });
+  const draft = await mkdtemp(join(dir, '.draft-'));
   try {
     await fromAnySource(release, join(draft, PROGRAM), options);
     await flush(join(draft, PROGRAM));
     await rename(join(draft, PROGRAM), path);
     return path;
   } catch (error) {
-    throw orDiskFull(error, folder);
+    throw orDiskFull(error, dir);
   } finally {
     await rm(draft, { recursive: true, force: true });
   }

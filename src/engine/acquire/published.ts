@@ -77,12 +77,12 @@ export async function newestPublished(name: EngineName, options: Options = {}): 
 }
 
 /** Files of each changelog, and the version below which one is needed. At a release's tag, Vault's file lacks that release. */
-const CHANGELOGS: Readonly<Record<EngineName, { folder: string; files: readonly (readonly [string, string?])[] }>> = {
+const CHANGELOGS: Readonly<Record<EngineName, { dir: string; files: readonly (readonly [string, string?])[] }>> = {
   vault: {
-    folder: 'https://raw.githubusercontent.com/hashicorp/vault/main',
+    dir: 'https://raw.githubusercontent.com/hashicorp/vault/main',
     files: [['CHANGELOG.md'], ['CHANGELOG-v1.10-v1.15.md', '1.16.0'], ['CHANGELOG-pre-v1.10.md', '1.10.0']],
   },
-  openbao: { folder: 'https://raw.githubusercontent.com/openbao/openbao/main', files: [['CHANGELOG.md']] },
+  openbao: { dir: 'https://raw.githubusercontent.com/openbao/openbao/main', files: [['CHANGELOG.md']] },
 };
 
 /**
@@ -91,9 +91,9 @@ const CHANGELOGS: Readonly<Record<EngineName, { folder: string; files: readonly 
  * @throws QuorateError `QRT-ENGINE-OFFLINE` or `-NOT-FOUND` when it is not available
  */
 export async function publishedChangelog(name: EngineName, since: string, options: Options = {}): Promise<string> {
-  const { folder, files } = CHANGELOGS[name];
+  const { dir, files } = CHANGELOGS[name];
   const needed = files.filter(([, below]) => below === undefined || semver.lt(since, below));
-  const urls = needed.map(([file]) => mirrored(name, file, options) ?? `${folder}/${file}`);
+  const urls = needed.map(([file]) => mirrored(name, file, options) ?? `${dir}/${file}`);
   return (await Promise.all(urls.map((url) => reading(url, options, (text) => text)))).join('\n');
 }
 

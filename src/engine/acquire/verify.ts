@@ -27,7 +27,7 @@ export async function verifyEngines(options: CacheOptions = {}): Promise<readonl
       const stamp = await readStamp(place, artefact);
       if (stamp === null) continue;
       const intact = await isIntact(place, stamp, true);
-      if (!intact) await rm(place.folder, { recursive: true, force: true });
+      if (!intact) await rm(place.dir, { recursive: true, force: true });
       const { name, version } = entry;
       found.push({ name, version, source: artefact.source, path: place.program, sha256: stamp.sha256, intact });
     }

@@ -55,8 +55,8 @@ export class RawApi {
   constructor(private readonly transport: Transport) {}
 
   /** Names in a directory. An empty path is the root. */
-  list(folder: string, options?: CallOptions): Promise<readonly string[]> {
-    return listKeys(this.transport, `${rawPath(folder)}/`, options);
+  list(dir: string, options?: CallOptions): Promise<readonly string[]> {
+    return listKeys(this.transport, `${rawPath(dir)}/`, options);
   }
 
   /** An entry as text; null if there is none. */

@@ -10,7 +10,7 @@ import {
   QuorateError,
 } from '../../schema/index.js';
 import { architectureOf } from '../architecture.js';
-import { type AcquiredEngine, type BakeSources, imageFolder } from '../process/bake.js';
+import { type AcquiredEngine, type BakeSources, imageDir } from '../process/bake.js';
 import { draftOf, removeAbandonedDrafts } from '../process/drafts.js';
 import { inspectImage } from '../process/verify.js';
 import { type Base, debianBase, EPOCH, unpackedBase } from './base.js';
@@ -79,7 +79,7 @@ export interface MachineBake extends BakeSources {
 export async function bakeMachineImage(bake: MachineBake): Promise<{ digest: string; path: string; baked: boolean }> {
   const { images, builders, inputs, signal, progress } = bake;
   const digest = imageDigestOf(inputs);
-  const path = imageFolder(images, digest);
+  const path = imageDir(images, digest);
   if ((await inspectImage(path)).condition === 'intact') return { digest, path, baked: false };
   await removeAbandonedDrafts(images, (draft) => builders.remove(join(draft, BUILDER)));
   const draft = await draftOf(path);
@@ -164,7 +164,7 @@ class Bake {
   private async setUp(signal: AbortSignal): Promise<void> {
     const { assets, inputs } = this.bake;
     const sources = {
-      folder: this.draft,
+      dir: this.draft,
       assets,
       inputs,
       node: earlierResult(this.node),

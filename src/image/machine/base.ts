@@ -111,23 +111,23 @@ export async function takeInBase(cache: string, archive: string, kind: BaseKind,
 }
 
 async function kept(cache: string, name: string, make: (draft: string) => Promise<void>): Promise<Base> {
-  const folder = join(cache, name.slice(0, 16));
-  const known = await readBase(folder);
+  const dir = join(cache, name.slice(0, 16));
+  const known = await readBase(dir);
   if (known) return known;
-  const draft = `${folder}.draft-${randomUUID()}`;
+  const draft = `${dir}.draft-${randomUUID()}`;
   try {
     await mkdir(join(draft, 'root'), { recursive: true, mode: 0o755 });
     await make(draft);
-    await rename(draft, folder).catch(async (error: unknown) => {
+    await rename(draft, dir).catch(async (error: unknown) => {
       // Another bake may have made it meanwhile.
-      if ((await readBase(folder)) === null) throw error;
+      if ((await readBase(dir)) === null) throw error;
     });
   } finally {
     await rm(draft, { recursive: true, force: true });
   }
-  const made = await readBase(folder);
+  const made = await readBase(dir);
   if (made) return made;
-  throw new Error(`the base in ${folder} vanished while it was made`);
+  throw new Error(`the base in ${dir} vanished while it was made`);
 }
 
 async function debootstrap(
@@ -162,9 +162,9 @@ async function unpack(archive: string, draft: string, sha256: string, signal?: A
   await writeFile(join(draft, 'base.json'), `${JSON.stringify(record.parse({ sha256, packages }), null, 2)}\n`);
 }
 
-async function readBase(folder: string): Promise<Base | null> {
-  const root = join(folder, 'root');
-  const text = await readFile(join(folder, 'base.json'), 'utf8').catch(() => null);
+async function readBase(dir: string): Promise<Base | null> {
+  const root = join(dir, 'root');
+  const text = await readFile(join(dir, 'base.json'), 'utf8').catch(() => null);
   if (text === null || !(await stat(root).catch(() => null))) return null;
   return { root, ...record.parse(JSON.parse(text)) };
 }

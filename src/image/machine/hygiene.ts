@@ -87,8 +87,8 @@ const LOOKED_AT = ['etc', 'root', 'home', 'srv', 'opt', 'var', 'usr/local'];
 
 async function secretsBelow(root: string): Promise<string[]> {
   const found: string[] = [];
-  for (const folder of LOOKED_AT) {
-    const place = await pathWithin(root, folder);
+  for (const dir of LOOKED_AT) {
+    const place = await pathWithin(root, dir);
     const entries = await readdir(place, { recursive: true, withFileTypes: true }).catch(() => []);
     for (const entry of entries.filter((each) => each.isFile())) {
       const path = join(entry.parentPath, entry.name);
@@ -100,11 +100,11 @@ async function secretsBelow(root: string): Promise<string[]> {
 }
 
 async function matching(root: string, pattern: string): Promise<string[]> {
-  const folder = await pathWithin(root, dirname(pattern));
+  const dir = await pathWithin(root, dirname(pattern));
   const name = pattern.slice(pattern.lastIndexOf('/') + 1);
   const shape = new RegExp(`^${name.replaceAll('.', '\\.').replaceAll('*', '.*')}$`);
-  const entries = await readdir(folder).catch(() => []);
-  return entries.filter((entry) => shape.test(entry)).map((entry) => join(folder, entry));
+  const entries = await readdir(dir).catch(() => []);
+  return entries.filter((entry) => shape.test(entry)).map((entry) => join(dir, entry));
 }
 
 async function sizeOf(path: string): Promise<number> {
@@ -137,4 +137,4 @@ for pattern in ${patterns.map((pattern) => `'${pattern}'`).join(' ')}; do
   for path in $pattern; do case $path in */.|*/..) ;; *) [ ! -e "$path" ] || echo "$path" ;; esac; done
 done
 for file in ${EMPTIED.join(' ')}; do [ ! -s "/$file" ] || echo "/$file"; done
-find ${LOOKED_AT.map((folder) => `/${folder}`).join(' ')} -xdev -type f -size -256k -exec grep -lPz -- '${SECRET.source}' {} + 2>/dev/null || true`;
+find ${LOOKED_AT.map((dir) => `/${dir}`).join(' ')} -xdev -type f -size -256k -exec grep -lPz -- '${SECRET.source}' {} + 2>/dev/null || true`;

@@ -23,20 +23,20 @@ export function manifestOf(digest: string, inputs: ImageInputs, acquired: Acquir
   };
 }
 
-/** The programs of a machine, as files on this host. The manifest for the machine itself is written to `folder`. */
+/** The programs of a machine, as files on this host. The manifest for the machine itself is written to `dir`. */
 export async function programsOf(
   manifest: ImageManifest,
   sources: {
-    readonly folder: string;
+    readonly dir: string;
     readonly assets: string;
     readonly inputs: ImageInputs;
     readonly node: NodeProgram;
     readonly engine: AcquiredEngine;
   },
 ): Promise<ProgramFile[]> {
-  const { folder, assets, inputs, node, engine } = sources;
+  const { dir, assets, inputs, node, engine } = sources;
   const inner = { ...manifest, files: inputs.agent };
-  const own = join(folder, 'inner.json');
+  const own = join(dir, 'inner.json');
   await writeFile(own, `${JSON.stringify(inner, null, 2)}\n`);
   const template = 'templates/engine.hcl.hbs';
   return [
@@ -51,12 +51,12 @@ export async function programsOf(
 
 /** The programs of an image, as a server gets them. */
 export async function programsIn({
-  folder,
+  dir,
   manifest,
   architecture,
   signal,
 }: {
-  readonly folder: string;
+  readonly dir: string;
   readonly manifest: ImageManifest;
   readonly architecture: Architecture;
   readonly signal: AbortSignal;
@@ -67,7 +67,7 @@ export async function programsIn({
     { file: 'bin/node', from: node.path, sha256: node.sha256, mode: 0o755 },
     ...own.map(([file, sum]) => {
       const mode = /^(engine|plugins)\//.test(file) ? 0o755 : 0o644;
-      return { file, from: join(folder, file), sha256: sum, mode };
+      return { file, from: join(dir, file), sha256: sum, mode };
     }),
   ];
 }

@@ -24,7 +24,7 @@ useradd --system --uid ${id} --gid ${id} --home-dir ${MACHINE_HOME} --no-create-
   )
   .join('\n');
 
-const FOLDERS = `
+const DIRS = `
 install -d -m 0755 -o ${agent} -g ${agent} ${MACHINE_HOME}
 install -d -m 0700 -o ${agent} -g ${agent} ${MACHINE_HOME}/config
 install -d -m 2750 -o ${agent} -g ${engine} ${MACHINE_HOME}/engine
@@ -69,7 +69,7 @@ export async function provision(
   { assets, engineFile, programs, put = putOn, quiet = QUIET }: Provisioning,
   signal?: AbortSignal,
 ): Promise<Record<string, string>> {
-  await runOn(session, 'make the users', `${USERS}${FOLDERS}`, signal);
+  await runOn(session, 'make the users', `${USERS}${DIRS}`, signal);
   const rendered = (await installedFiles(assets, engineFile)).map((file) => ({
     ...file,
     sha256: hexSha256(file.content),

@@ -73,11 +73,11 @@ export interface UnpackedArchive {
  *
  * @throws QuorateError `QRT-ARCHIVE` that names the first file that is cut off, changed or missing
  */
-export async function readArchive(file: string, folder: string, signal?: AbortSignal): Promise<UnpackedArchive> {
+export async function readArchive(file: string, dir: string, signal?: AbortSignal): Promise<UnpackedArchive> {
   const { extract } = await import('tar-stream');
   const entries = extract();
   const hash = createHash('sha256');
-  const reader = new Reader(file, folder);
+  const reader = new Reader(file, dir);
   const cancel = signal ? { signal } : {};
   const ends = await Promise.allSettled([
     reader.read(entries),
@@ -100,7 +100,7 @@ class Reader {
 
   constructor(
     private readonly archive: string,
-    private readonly folder: string,
+    private readonly dir: string,
   ) {}
 
   async read(entries: Extract): Promise<void> {
@@ -114,7 +114,7 @@ class Reader {
       const expected = this.#sums[name];
       if (expected === undefined || this.#files.has(name)) throw damaged(this.archive, `${name} is not on its list`);
       this.at = name;
-      const path = join(this.folder, String(this.#files.size));
+      const path = join(this.dir, String(this.#files.size));
       const hash = createHash('sha256');
       await pipeline(summed(entry, hash), createWriteStream(path));
       const found = hash.digest('hex');

@@ -71,8 +71,8 @@ export async function takeInMachineFile(cache: string, file: CarriedFile, signal
       'Work with the same version of Quorate on both hosts, or export again with this one.',
     );
   }
-  const [folder = ''] = name.split('/');
-  await mkdir(join(cache, folder), { recursive: true });
-  await chmod(path, folder === 'node' ? 0o755 : 0o644);
+  const [dir = ''] = name.split('/');
+  await mkdir(join(cache, dir), { recursive: true });
+  await chmod(path, dir === 'node' ? 0o755 : 0o644);
   await rename(path, join(cache, name));
 }

@@ -34,7 +34,7 @@ export interface BakeSources {
 }
 
 /** Where the image of this digest is, baked or not. */
-export function imageFolder(images: string, digest: string): string {
+export function imageDir(images: string, digest: string): string {
   return join(images, digest.replace('sha256:', ''));
 }
 
@@ -44,7 +44,7 @@ export function imageFolder(images: string, digest: string): string {
  */
 export async function bakeProcessImage(bake: BakeSources): Promise<{ digest: string; path: string; baked: boolean }> {
   const digest = imageDigestOf(bake.inputs);
-  const path = imageFolder(bake.images, digest);
+  const path = imageDir(bake.images, digest);
   const present = await inspectImage(path, { thorough: false });
   if (present.condition === 'intact') return { digest, path, baked: false };
   await removeAbandonedDrafts(bake.images);

@@ -28,37 +28,37 @@ export interface Inspection {
 }
 
 /** Compares every file of an image with its manifest, and the manifest's digest with the name of the directory. */
-export async function inspectImage(folder: string, { thorough = true }: Inspection = {}): Promise<ImageCondition> {
-  if (!existsSync(folder)) return { condition: 'absent' };
-  const manifest = readManifest(folder);
+export async function inspectImage(dir: string, { thorough = true }: Inspection = {}): Promise<ImageCondition> {
+  if (!existsSync(dir)) return { condition: 'absent' };
+  const manifest = readManifest(dir);
   if (manifest === null) return { condition: 'damaged', reason: 'its manifest is missing or invalid' };
-  const name = basename(resolve(folder));
+  const name = basename(resolve(dir));
   if (DIGEST_NAME.test(name) && manifest.digest !== `sha256:${name}`) {
     return { condition: 'damaged', reason: `it is another image, ${manifest.digest}` };
   }
-  const looks = await looksOf(folder, Object.keys(manifest.files));
-  if (!thorough && isDeepStrictEqual(readJson(join(folder, VERIFIED)), looks)) return { condition: 'intact', manifest };
-  const wrong = await wrongFiles(folder, manifest);
+  const looks = await looksOf(dir, Object.keys(manifest.files));
+  if (!thorough && isDeepStrictEqual(readJson(join(dir, VERIFIED)), looks)) return { condition: 'intact', manifest };
+  const wrong = await wrongFiles(dir, manifest);
   if (wrong.length > 0) return { condition: 'damaged', reason: `${wrong.join(', ')} does not match the manifest` };
   // If the image cannot be written to, it is hashed again the next time.
-  await writeFileAtomically(join(folder, VERIFIED), `${JSON.stringify(looks)}\n`).catch(() => undefined);
+  await writeFileAtomically(join(dir, VERIFIED), `${JSON.stringify(looks)}\n`).catch(() => undefined);
   return { condition: 'intact', manifest };
 }
 
 /** The manifest of an image, unverified; null when there is no valid one. */
-export function readManifest(folder: string): ImageManifest | null {
-  return imageManifest.safeParse(readJson(join(folder, MANIFEST))).data ?? null;
+export function readManifest(dir: string): ImageManifest | null {
+  return imageManifest.safeParse(readJson(join(dir, MANIFEST))).data ?? null;
 }
 
-async function wrongFiles(folder: string, { files }: ImageManifest): Promise<string[]> {
+async function wrongFiles(dir: string, { files }: ImageManifest): Promise<string[]> {
   const entries = Object.entries(files);
-  const found = await Promise.all(entries.map(([file]) => sha256Of(join(folder, file)).catch(() => 'missing')));
+  const found = await Promise.all(entries.map(([file]) => sha256Of(join(dir, file)).catch(() => 'missing')));
   return entries.flatMap(([file, expected], index) => (found[index] === expected ? [] : [file]));
 }
 
-async function looksOf(folder: string, files: readonly string[]): Promise<Record<string, string>> {
+async function looksOf(dir: string, files: readonly string[]): Promise<Record<string, string>> {
   const look = async (file: string): Promise<[string, string]> => {
-    const found = await stat(join(folder, file)).catch(() => null);
+    const found = await stat(join(dir, file)).catch(() => null);
     return [file, found === null ? 'missing' : `${found.size} ${found.mtimeMs} ${found.ino}`];
   };
   return Object.fromEntries(await Promise.all([MANIFEST, ...files].map(look)));

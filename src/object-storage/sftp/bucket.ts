@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { posix } from 'node:path';
 import { hexSha256 } from '../../lib/checksum.js';
-import type { RemoteFolder } from '../../protocol/index.js';
+import type { RemoteDir } from '../../protocol/index.js';
 import type { Bucket, Condition, Credentials, Refusal, UploadedFile } from '../bucket.js';
 import { SftpConnection, STATUS, statusOf } from './connection.js';
 import {
@@ -35,7 +35,7 @@ export class SftpBucket implements Bucket {
    * @param silenceMs after which a server that says nothing is given up. @default a minute
    */
   constructor(
-    private readonly place: RemoteFolder,
+    private readonly place: RemoteDir,
     private readonly privateKey: Credentials,
     private readonly silenceMs?: number,
   ) {
@@ -76,10 +76,10 @@ export class SftpBucket implements Bucket {
 
   async list(prefix: string, after = ''): Promise<string[]> {
     const connection = await this.#open();
-    const below = async (folder: string): Promise<string[]> => {
+    const below = async (dir: string): Promise<string[]> => {
       const keys: string[] = [];
-      for (const { filename, attrs } of await entriesOf(connection, this.#pathOf(folder))) {
-        const key = `${folder}${filename}`;
+      for (const { filename, attrs } of await entriesOf(connection, this.#pathOf(dir))) {
+        const key = `${dir}${filename}`;
         if (!key.startsWith(prefix) || isDraft(filename)) continue;
         keys.push(...(attrs.isDirectory() ? await below(`${key}/`) : [key]));
       }
@@ -108,11 +108,11 @@ export class SftpBucket implements Bucket {
     const [connection, path] = [await this.#open(), this.#pathOf(key)];
     const names = key.split('/').slice(0, -1);
     for (const [depth] of names.entries()) {
-      const folder = this.#pathOf(names.slice(0, depth + 1).join('/'));
+      const dir = this.#pathOf(names.slice(0, depth + 1).join('/'));
       await connection
-        .ask((sftp, done) => sftp.mkdir(folder, { mode: 0o700 }, done))
+        .ask((sftp, done) => sftp.mkdir(dir, { mode: 0o700 }, done))
         .catch(async (error: unknown) => {
-          if (!(await statOf(connection, folder))) throw error;
+          if (!(await statOf(connection, dir))) throw error;
         });
     }
     await writeFile(connection, path, content, condition === undefined).catch((error: unknown) => {

@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import type { SFTPWrapper } from 'ssh2';
 import { SshSession } from '../../channel/ssh/session.js';
-import { QuorateError, type RemoteFolder, reasonOf } from '../../protocol/index.js';
+import { QuorateError, type RemoteDir, reasonOf } from '../../protocol/index.js';
 
 /** How long a connection may go without a byte in either direction. */
 const SILENCE_MS = 60_000;
@@ -34,7 +34,7 @@ export class SftpConnection {
    *
    * @throws Error that says what to correct, or why the server cannot be reached
    */
-  static async open(place: RemoteFolder, privateKey: string, silenceMs = SILENCE_MS): Promise<SftpConnection> {
+  static async open(place: RemoteDir, privateKey: string, silenceMs = SILENCE_MS): Promise<SftpConnection> {
     const { host, port, user, host_key: hostKey } = place;
     let connection: SftpConnection | undefined;
     const dial = async () => {
@@ -86,7 +86,7 @@ export class SftpConnection {
 }
 
 /** The session's own errors speak of operators and machines. */
-function explained(error: unknown, { user, host }: RemoteFolder): unknown {
+function explained(error: unknown, { user, host }: RemoteDir): unknown {
   const code = error instanceof QuorateError ? error.code : undefined;
   if (code === 'QRT-SSH-REFUSED') {
     return new Error(`${host} did not accept the key: add its public half to the authorized_keys of ${user}`);

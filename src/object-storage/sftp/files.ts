@@ -25,8 +25,8 @@ export async function statOf(connection: SftpConnection, path: string): Promise<
 }
 
 /** Empty when there is no such directory. */
-export async function entriesOf(connection: SftpConnection, folder: string): Promise<FileEntryWithStats[]> {
-  const entries = connection.ask<FileEntryWithStats[]>((sftp, done) => sftp.readdir(folder, done));
+export async function entriesOf(connection: SftpConnection, dir: string): Promise<FileEntryWithStats[]> {
+  const entries = connection.ask<FileEntryWithStats[]>((sftp, done) => sftp.readdir(dir, done));
   return (await entries.catch(unlessMissing)) ?? [];
 }
 
@@ -78,9 +78,9 @@ export async function writeFile(connection: SftpConnection, path: string, conten
     if (!replaces && (await statOf(connection, path))) throw new FileExists(`${path} exists`);
   };
   await refuseIfThere();
-  const folder = posix.dirname(path);
-  await removeAbandoned(connection, folder);
-  const draft = posix.join(folder, `.${randomBytes(8).toString('hex')}.part`);
+  const dir = posix.dirname(path);
+  await removeAbandoned(connection, dir);
+  const draft = posix.join(dir, `.${randomBytes(8).toString('hex')}.part`);
   try {
     await send(connection, draft, content);
     const hash = createHash('sha256');
@@ -119,11 +119,11 @@ async function send(connection: SftpConnection, path: string, { open }: Content)
 /** Bytes of a file that are sent at a time. */
 export const PART_BYTES = PIECE_BYTES * PIECES_AT_ONCE;
 
-async function removeAbandoned(connection: SftpConnection, folder: string): Promise<void> {
-  for (const { filename, attrs } of await entriesOf(connection, folder)) {
+async function removeAbandoned(connection: SftpConnection, dir: string): Promise<void> {
+  for (const { filename, attrs } of await entriesOf(connection, dir)) {
     if (!isDraft(filename) || Date.now() / 1_000 - attrs.mtime < ABANDONED_S) continue;
     // A user who may not delete can still write.
-    await removeFile(connection, posix.join(folder, filename)).catch(() => undefined);
+    await removeFile(connection, posix.join(dir, filename)).catch(() => undefined);
   }
 }
 

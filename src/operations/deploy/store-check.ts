@@ -27,8 +27,8 @@ export interface StateBackend {
 }
 
 /** The backend that the directory in which Terraform runs was initialised with. */
-export function stateBackend(folder = process.cwd(), env: NodeJS.ProcessEnv = process.env): StateBackend {
-  const file = join(resolve(folder, env['TF_DATA_DIR'] || '.terraform'), 'terraform.tfstate');
+export function stateBackend(dir = process.cwd(), env: NodeJS.ProcessEnv = process.env): StateBackend {
+  const file = join(resolve(dir, env['TF_DATA_DIR'] || '.terraform'), 'terraform.tfstate');
   const found = existsSync(file) ? initialised.safeParse(JSON.parse(readFileSync(file, 'utf8'))).data?.backend : null;
   return { type: found?.type ?? 'local', bucket: found?.config?.bucket ?? found?.config?.container_name ?? null };
 }

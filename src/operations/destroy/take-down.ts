@@ -73,8 +73,7 @@ async function remove(environment: Environment): Promise<void> {
   await sharedStateOf(name, paths)?.remove();
   // A store on disk is deleted with the directory below.
   if (!(store instanceof DiskStore)) await store.erase('');
-  for (const folder of [await drillSockets(environment), paths.home])
-    await rm(folder, { recursive: true, force: true });
+  for (const dir of [await drillSockets(environment), paths.home]) await rm(dir, { recursive: true, force: true });
   forgetRefusal(paths);
 }
 

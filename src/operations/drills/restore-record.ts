@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { type EnvironmentStore, encodeJson, readDocument, readDocuments } from '../../state/index.js';
 
-const FOLDER = 'drills/restore';
+const DIR = 'drills/restore';
 
 /** What a restore drill found. Only drills that found everything are kept. */
 export const restoreDrill = z.object({
@@ -24,16 +24,16 @@ export type RestoreDrill = z.infer<typeof restoreDrill>;
 
 /** Keeps the result of a drill permanently. */
 export async function keepDrill(store: EnvironmentStore, drill: RestoreDrill): Promise<void> {
-  await store.put(`${FOLDER}/${drill.when.replace(/[:.]/g, '-')}`, encodeJson(drill), { absent: true });
+  await store.put(`${DIR}/${drill.when.replace(/[:.]/g, '-')}`, encodeJson(drill), { absent: true });
 }
 
 /** All drills that found everything, oldest first. */
 export async function allDrills(store: EnvironmentStore): Promise<readonly RestoreDrill[]> {
-  return await readDocuments(store, `${FOLDER}/`, restoreDrill);
+  return await readDocuments(store, `${DIR}/`, restoreDrill);
 }
 
 /** The last drill that found everything, or null. */
 export async function lastDrill(store: EnvironmentStore): Promise<RestoreDrill | null> {
-  const newest = (await store.list(`${FOLDER}/`)).toSorted().at(-1);
+  const newest = (await store.list(`${DIR}/`)).toSorted().at(-1);
   return (newest && (await readDocument(store, newest, restoreDrill))) || null;
 }

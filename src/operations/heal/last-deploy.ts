@@ -30,12 +30,12 @@ export interface LastDeploy {
  * Keeps the configuration that Terraform has just applied, so that lost machines can be replaced later without the
  * project. It is kept with the keys, because a configuration of the user's may hold a secret.
  *
- * @param folder that Terraform ran in
+ * @param dir that Terraform ran in
  * @returns false for a configuration that is too large to keep; an earlier one is deleted then
  */
-export async function keepLastDeploy({ working }: Environment, folder: string): Promise<boolean> {
-  const names = readdirSync(folder).filter((name) => name === LOCK_FILE || /\.tf(\.json)?$/.test(name));
-  const texts = Object.fromEntries(names.map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
+export async function keepLastDeploy({ working }: Environment, dir: string): Promise<boolean> {
+  const names = readdirSync(dir).filter((name) => name === LOCK_FILE || /\.tf(\.json)?$/.test(name));
+  const texts = Object.fromEntries(names.map((name) => [name, readFileSync(join(dir, name), 'utf8')]));
   const packed = gzipSync(JSON.stringify(texts)).toString('base64');
   if (packed.length > MOST_BYTES) {
     await working.delete(DOCUMENT);
@@ -61,7 +61,7 @@ export async function readLastDeploy({ working, name }: Environment): Promise<La
 }
 
 /** Writes the configuration into a directory for Terraform to run in. */
-export function layOut({ files: texts }: LastDeploy, folder: string): void {
-  if (!existsSync(folder)) mkdirSync(folder, { recursive: true, mode: 0o700 });
-  for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text, { mode: 0o600 });
+export function layOut({ files: texts }: LastDeploy, dir: string): void {
+  if (!existsSync(dir)) mkdirSync(dir, { recursive: true, mode: 0o700 });
+  for (const [name, text] of Object.entries(texts)) writeFileSync(join(dir, name), text, { mode: 0o600 });
 }

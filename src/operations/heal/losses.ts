@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { type ClusterSpec, type Look, lostSlots, quorumOf, votingOf } from '../../cluster/index.js';
 import { type EnvironmentStore, encodeJson, readDocument, readDocuments } from '../../state/index.js';
 
-const FOLDER = 'history/losses/';
+const DIR = 'history/losses/';
 
 /** A machine that was lost and is made up for. Both times are those of a look, which is taken every 30 s. */
 const pastLoss = z.object({
@@ -133,11 +133,11 @@ export function endedSince(before: { readonly lost: Lost }, now: { readonly lost
 export async function keepLosses(store: EnvironmentStore, ended: Lost, whole: string): Promise<void> {
   for (const [machine, lost] of Object.entries(ended)) {
     const loss: PastLoss = { schema: 1, machine, lost, whole };
-    await store.put(`${FOLDER}${lost.replace(/[:.]/g, '-')}-${machine}`, encodeJson(loss));
+    await store.put(`${DIR}${lost.replace(/[:.]/g, '-')}-${machine}`, encodeJson(loss));
   }
 }
 
 /** All losses that have ended, oldest first. */
 export async function readPastLosses(store: EnvironmentStore): Promise<readonly PastLoss[]> {
-  return await readDocuments(store, FOLDER, pastLoss);
+  return await readDocuments(store, DIR, pastLoss);
 }

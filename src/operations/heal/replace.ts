@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import { readPause } from '../../cluster/index.js';
 import { providerPackage, writeImpliedMirror } from '../../distribution/index.js';
-import { type Environment, projectFolder, terraformLockHolder } from '../../environment/index.js';
-import { assetsFolder } from '../../image/index.js';
+import { type Environment, findProjectDir, terraformLockHolder } from '../../environment/index.js';
+import { assetsDir } from '../../image/index.js';
 import type { Shell } from '../../lib/index.js';
 import { currentHolder } from '../../state/index.js';
 import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { chooseTerraform } from '../../terraform/choose-binary.js';
 import { planIn, type StackPlan } from '../../terraform/stack-plan.js';
-import { type SynthesisedStack, stackFolder } from '../../terraform/synthesis.js';
+import { type SynthesisedStack, stackDir } from '../../terraform/synthesis.js';
 import { layOut, readLastDeploy } from './last-deploy.js';
 import { machineAddress, otherChanges } from './only-replaces.js';
 
@@ -24,10 +24,10 @@ export async function lastStack({ cwd }: Pick<Shell, 'cwd'>, environment: Enviro
   const last = await readLastDeploy(environment);
   await chooseTerraform(cwd, name);
   // As deep as the stack's own directory, because configurations contain relative paths.
-  const folder = join(stackFolder(projectFolder(cwd), name), '..', '..', 'heal', name);
-  layOut(last, folder);
-  writeImpliedMirror(folder, providerPackage(assetsFolder()));
-  return { when: last.when, stack: { name, folder, configurationFile: join(folder, 'cdk.tf.json') } };
+  const dir = join(stackDir(findProjectDir(cwd), name), '..', '..', 'heal', name);
+  layOut(last, dir);
+  writeImpliedMirror(dir, providerPackage(assetsDir()));
+  return { when: last.when, stack: { name, dir, configurationFile: join(dir, 'cdk.tf.json') } };
 }
 
 /** Why nobody may change the environment now; null when nothing speaks against it. */

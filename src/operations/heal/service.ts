@@ -6,7 +6,7 @@ import type { Shell } from '../../lib/index.js';
 export interface ServiceOrder {
   readonly environment: string;
   /** The project, which names the environment's store. */
-  readonly folder: string;
+  readonly dir: string;
   /** Program and arguments. */
   readonly command: readonly string[];
   readonly env: Shell['env'];
@@ -22,7 +22,7 @@ export interface Service {
 }
 
 /** The systemd service that runs this command from now on, also after the computer was started again. */
-export function serviceOf({ environment, folder, command, env, isRoot }: ServiceOrder): Service {
+export function serviceOf({ environment, dir, command, env, isRoot }: ServiceOrder): Service {
   const unit = `quorate-heal-${environment}.service`;
   const units = isRoot
     ? '/etc/systemd/system'
@@ -33,7 +33,7 @@ export function serviceOf({ environment, folder, command, env, isRoot }: Service
     ...(isRoot ? ['Wants=network-online.target', 'After=network-online.target'] : []),
     '',
     '[Service]',
-    `WorkingDirectory=${plain(folder)}`,
+    `WorkingDirectory=${plain(dir)}`,
     // Terraform has to be found as it is now.
     `Environment=${quoted(`PATH=${env['PATH'] ?? ''}`)}`,
     `ExecStart=${command.map((word) => quoted(word.replaceAll('$', '$$$$'))).join(' ')}`,

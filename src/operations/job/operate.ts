@@ -101,13 +101,13 @@ function resultOf(error: unknown): string {
  */
 async function copiedFrom({ driver, name, paths }: Environment): Promise<EnvironmentStore[]> {
   const machines = await driver.list(name);
-  const folders = await Promise.all([...new Set(machines.map(({ home }) => dirname(dirname(home))))].map(whereItIs));
+  const dirs = await Promise.all([...new Set(machines.map(({ home }) => dirname(dirname(home))))].map(whereItIs));
   const own = await whereItIs(paths.home);
-  const others = new Set(folders.flatMap((folder) => (folder === null || folder === own ? [] : folder)));
-  return [...others].map((folder) => new DiskStore(folder));
+  const others = new Set(dirs.flatMap((dir) => (dir === null || dir === own ? [] : dir)));
+  return [...others].map((dir) => new DiskStore(dir));
 }
 
 /** Resolves links, because a directory that is reached through a link is not a copy. Null when it does not exist. */
-async function whereItIs(folder: string): Promise<string | null> {
-  return await realpath(folder).catch(() => null);
+async function whereItIs(dir: string): Promise<string | null> {
+  return await realpath(dir).catch(() => null);
 }

@@ -79,10 +79,9 @@ export async function checkBackup(order: BackupOrder): Promise<BackupReport> {
   const isolation = await (async () => Isolation.open(await temporaryPaths(), settings.endpoints, settings))().catch(
     (error: unknown) => (hasCode(error, 'QRT-FENCE') ? error : Promise.reject(error)),
   );
-  const folder =
-    isolation instanceof Isolation ? isolation.paths.folder : await mkdtemp(join(tmpdir(), 'quorate-backup-'));
+  const dir = isolation instanceof Isolation ? isolation.paths.dir : await mkdtemp(join(tmpdir(), 'quorate-backup-'));
   try {
-    const { file, name } = await newestSnapshot(place, folder, order);
+    const { file, name } = await newestSnapshot(place, dir, order);
     report.source = name;
     order.progress(`reading ${name}`);
     const snapshot = await inspectSnapshot(file, signal);
@@ -93,7 +92,7 @@ export async function checkBackup(order: BackupOrder): Promise<BackupReport> {
     if (!hasCode(error, 'QRT-SNAPSHOT-BROKEN', 'QRT-SNAPSHOT-UNKNOWN')) throw error;
     report.problems = [...report.problems, { reason: reasonOf(error), cure: error.cure }];
   } finally {
-    await (isolation instanceof Isolation ? isolation.close() : rm(folder, { recursive: true, force: true }));
+    await (isolation instanceof Isolation ? isolation.close() : rm(dir, { recursive: true, force: true }));
   }
   return { ...report, verdict: report.problems.length > 0 ? 'fails' : 'passes' };
 }

@@ -86,9 +86,9 @@ export async function rehearse(order: RehearsalOrder): Promise<RehearsalReport> 
   }
 }
 
-async function snapshotOf(order: RehearsalOrder, { paths: { folder } }: Isolation): Promise<ForeignSnapshot> {
+async function snapshotOf(order: RehearsalOrder, { paths: { dir } }: Isolation): Promise<ForeignSnapshot> {
   const { source, settings, progress, signal } = order;
-  const file = 'file' in source ? (await newestSnapshot(source.file, folder, order)).file : join(folder, 'taken.snap');
+  const file = 'file' in source ? (await newestSnapshot(source.file, dir, order)).file : join(dir, 'taken.snap');
   let running: string | undefined;
   if ('from' in source) {
     progress(`taking a snapshot of ${source.from}`);

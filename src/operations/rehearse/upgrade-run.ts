@@ -52,7 +52,7 @@ export class UpgradeRun {
     private readonly order: RunOrder,
     private readonly copy: ForeignCopy,
   ) {
-    this.#log = new LoggedErrors(join(copy.sandbox.isolation.paths.folder, 'engine.log'));
+    this.#log = new LoggedErrors(join(copy.sandbox.isolation.paths.dir, 'engine.log'));
   }
 
   async along([present, ...later]: readonly Program[]): Promise<Control> {

@@ -200,11 +200,11 @@ async function compared(
   );
 }
 
-function unknown(asked: string, isFolder: boolean): QuorateError {
+function unknown(asked: string, isDir: boolean): QuorateError {
   return new QuorateError(
     'QRT-SECRET-UNKNOWN',
-    isFolder ? `${asked} is a directory` : `there is nothing at ${asked}, neither in the snapshot nor in the cluster`,
-    isFolder ? `Write ${asked}/ for everything below it.` : 'Choose an older snapshot, or check the path.',
+    isDir ? `${asked} is a directory` : `there is nothing at ${asked}, neither in the snapshot nor in the cluster`,
+    isDir ? `Write ${asked}/ for everything below it.` : 'Choose an older snapshot, or check the path.',
   );
 }
 

@@ -27,7 +27,7 @@ export async function withForeignSnapshot<R>(order: ForeignOrder, use: (sides: S
   const isolation = await Isolation.open(await temporaryPaths(), settings.endpoints, settings);
   let copy: ForeignCopy | undefined;
   try {
-    const { file, name } = await newestSnapshot(place, isolation.paths.folder, order);
+    const { file, name } = await newestSnapshot(place, isolation.paths.dir, order);
     progress(`reading ${name}`);
     const snapshot = await inspectSnapshot(file, signal);
     assertSameSeal(snapshot, settings);

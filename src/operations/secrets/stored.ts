@@ -31,10 +31,10 @@ export async function pathsAt(engine: EngineClient, place: Place): Promise<reado
   if (!isTree(place)) return [place.inside];
   const { kind, mount } = place;
   const found: string[] = [];
-  const folders = [place.inside];
-  for (let folder = folders.pop(); folder !== undefined; folder = folders.pop()) {
-    const names = await (kind === 'kv2' ? engine.kv2(mount).list(folder) : engine.list(`${mount}${folder}`));
-    for (const name of names) (name.endsWith('/') ? folders : found).push(`${folder}${name}`);
+  const dirs = [place.inside];
+  for (let dir = dirs.pop(); dir !== undefined; dir = dirs.pop()) {
+    const names = await (kind === 'kv2' ? engine.kv2(mount).list(dir) : engine.list(`${mount}${dir}`));
+    for (const name of names) (name.endsWith('/') ? dirs : found).push(`${dir}${name}`);
   }
   return found.toSorted();
 }

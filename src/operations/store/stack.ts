@@ -47,20 +47,20 @@ export interface Stack {
   readonly state: { readonly file: string } | 'shared' | 'remote';
 }
 
-export function readStack({ folder, configurationFile }: SynthesisedStack): Stack {
+export function readStack({ dir, configurationFile }: SynthesisedStack): Stack {
   const configuration: unknown = JSON.parse(readFileSync(configurationFile, 'utf8'));
   const listed = hosts.safeParse(configuration).data?.locals.quorate_hosts ?? [];
   const uses = {
     hosts: listed.map(({ address, login }) => ({ address, port: login?.port, hostKey: login?.host_key })),
     copies: copies.safeParse(configuration).data?.resource.quorate_cluster.cluster.snapshots.storage,
   };
-  return { configuration, uses, state: stateOf(configuration, folder) };
+  return { configuration, uses, state: stateOf(configuration, dir) };
 }
 
-function stateOf(configuration: unknown, folder: string): Stack['state'] {
+function stateOf(configuration: unknown, dir: string): Stack['state'] {
   const { terraform, locals } = backends.safeParse(configuration).data ?? {};
   if (locals?.quorate_shared_state !== undefined) return 'shared';
   const { local, ...others } = terraform?.backend ?? {};
   if (terraform?.cloud !== undefined || Object.keys(others).length > 0) return 'remote';
-  return { file: resolve(folder, local?.path ?? 'terraform.tfstate') };
+  return { file: resolve(dir, local?.path ?? 'terraform.tfstate') };
 }

@@ -44,13 +44,13 @@ export async function prepareServices(
   order: HostedOrder,
 ): Promise<Prepared> {
   const { environment, machine_id: id } = identity;
-  const { imagePath: folder, architecture, signal, progress } = order;
+  const { imagePath: dir, architecture, signal, progress } = order;
   // Root runs some of its files.
-  const found = await inspectImage(folder);
+  const found = await inspectImage(dir);
   if (found.condition !== 'intact') {
     throw new QuorateError(
       'QRT-IMAGE-DAMAGED',
-      `the image in ${folder} is not sent: ${found.condition === 'damaged' ? found.reason : 'it is gone'}`,
+      `the image in ${dir} is not sent: ${found.condition === 'damaged' ? found.reason : 'it is gone'}`,
       'Somebody changed it after it was built. Find out who; then delete it and deploy again.',
     );
   }
@@ -58,10 +58,10 @@ export async function prepareServices(
   const node = new ServicesNode(shell, { environment, id });
   const users = await node.prepare(identity);
   const send = async () => {
-    const programs = await programsIn({ folder, manifest, architecture, signal });
+    const programs = await programsIn({ dir, manifest, architecture, signal });
     const files = programs.map(({ from, ...file }) => ({
       ...file,
-      compressed: () => compressed(from, join(folder, 'compressed'), file.sha256),
+      compressed: () => compressed(from, join(dir, 'compressed'), file.sha256),
     }));
     const sums = Object.fromEntries(files.map(({ file, sha256 }) => [file, sha256]));
     await node.receive(files, { ...manifest, files: sums }, (file) => {
@@ -74,7 +74,7 @@ export async function prepareServices(
       // Both end before a failure is reported, so that nothing is written after the node is wiped.
       const ended = await Promise.allSettled([node.provideNft(), send()]);
       for (const one of ended) if (one.status === 'rejected') throw one.reason;
-      await node.install(await serviceFiles(folder, { identity, users, engineFile: manifest.engine.file }));
+      await node.install(await serviceFiles(dir, { identity, users, engineFile: manifest.engine.file }));
     },
   };
 }

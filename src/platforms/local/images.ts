@@ -6,7 +6,7 @@ import {
   assertSigned,
   bakeMachineImage,
   bakeProcessImage,
-  imageFolder,
+  imageDir,
   inspectImage,
 } from '../../image/index.js';
 import { cacheDirectory } from '../../lib/index.js';
@@ -35,15 +35,15 @@ export const localImages: Images = {
       builders: nspawnBuilders,
     });
   },
-  find: async (image, folder) => {
-    const { condition } = await inspectImage(imageFolder(folder, image.digest), { thorough: false });
+  find: async (image, dir) => {
+    const { condition } = await inspectImage(imageDir(dir, image.digest), { thorough: false });
     if (condition !== 'intact') return { condition, id: null };
-    return await localImages.assertSigned(image, folder).then(
+    return await localImages.assertSigned(image, dir).then(
       () => ({ condition, id: null }),
       () => ({ condition: 'unsigned', id: null }),
     );
   },
-  assertSigned: ({ digest, signers }, folder) => assertSigned(imageFolder(folder, digest), digest, signers),
+  assertSigned: ({ digest, signers }, dir) => assertSigned(imageDir(dir, digest), digest, signers),
   assertBootable: async (form, environment) => {
     if (environment !== null) await assertSameKind(environment, form);
     if (form === 'machine') assertMachinesPossible();

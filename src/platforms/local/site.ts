@@ -6,7 +6,7 @@ import {
   markMachine,
   unrecordedMachines,
 } from '../../drivers/index.js';
-import { imageFolder } from '../../image/index.js';
+import { imageDir } from '../../image/index.js';
 import type { StatusReport } from '../../schema/index.js';
 import type { SiteOwner } from '../platform.js';
 import { noMachine, type Site } from '../site.js';
@@ -15,7 +15,7 @@ import { noMachine, type Site } from '../site.js';
 export function localSite({ name, driver, paths }: SiteOwner): Site {
   const start = async (id: string): Promise<void> => {
     const record = await driver.get(id);
-    if (record) await driver.start(id, imageFolder(paths.images, record.image));
+    if (record) await driver.start(id, imageDir(paths.images, record.image));
   };
   const balancer = () => findBalancer(paths.root, name);
   return {

@@ -3,7 +3,7 @@ import {
   architectureOf,
   assertSigned,
   bakeProcessImage,
-  imageFolder,
+  imageDir,
   inspectImage,
   nodeProgram,
 } from '../../image/index.js';
@@ -20,14 +20,14 @@ export const stockImages: Images = {
     await nodeProgram(join(cacheDirectory(), 'node'), work.signal, architectureOf(work.inputs));
     return await bakeProcessImage(work);
   },
-  find: async (image, folder) => {
-    const { condition } = await inspectImage(imageFolder(folder, image.digest), { thorough: false });
+  find: async (image, dir) => {
+    const { condition } = await inspectImage(imageDir(dir, image.digest), { thorough: false });
     if (condition !== 'intact') return { condition, id: null };
-    return await stockImages.assertSigned(image, folder).then(
+    return await stockImages.assertSigned(image, dir).then(
       () => ({ condition, id: null }),
       () => ({ condition: 'unsigned', id: null }),
     );
   },
-  assertSigned: ({ digest, signers }, folder) => assertSigned(imageFolder(folder, digest), digest, signers),
+  assertSigned: ({ digest, signers }, dir) => assertSigned(imageDir(dir, digest), digest, signers),
   assertBootable: async () => undefined,
 };

@@ -1,6 +1,6 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { SshSession } from '../../channel/index.js';
-import { imageFolder, inspectImage, runOn } from '../../image/index.js';
+import { imageDir, inspectImage, runOn } from '../../image/index.js';
 import {
   type Architecture,
   type IdentityDocument,
@@ -102,8 +102,8 @@ export async function takeOn(owner: Owner, declared: DeclaredMachine, work: Work
   const identity = identityOf(declared, await owner.operatorKey());
   const { members = [], operators = [] } = identity.access ?? {};
   assertAddress(name, address, members);
-  const folder = imageFolder(owner.paths.images, generation.image);
-  const image = await inspectImage(folder, { thorough: false });
+  const dir = imageDir(owner.paths.images, generation.image);
+  const image = await inspectImage(dir, { thorough: false });
   if (image.condition !== 'intact') throw new Error(`the image ${generation.image} is ${image.condition}`);
 
   progress(`wait for it on ${address}`);
@@ -122,7 +122,7 @@ export async function takeOn(owner: Owner, declared: DeclaredMachine, work: Work
     const carried = isClosed && found.system === 'debian 12' ? architecture : undefined;
     await installMissing(root, declared.packages, { signal, progress, carried });
     await records.change(id, { set_up: 'begun' });
-    const order = { folder, manifest: image.manifest, architecture, steps: declared.provision, identity };
+    const order = { dir, manifest: image.manifest, architecture, steps: declared.provision, identity };
     await setUp(root, { ...order, caller: found.caller, signal, progress });
     await records.change(id, { set_up: 'done' });
   } finally {

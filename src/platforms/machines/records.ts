@@ -3,7 +3,7 @@ import { imageDigest, machineId } from '../../schema/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
 import { DELETED_SERVERS } from '../variables.js';
 
-const FOLDER = 'machines/';
+const DIR = 'machines/';
 
 /** What the store records of one generation of a slot, from before its server exists until after it is destroyed. */
 const record = z.object({
@@ -41,28 +41,28 @@ export class Generations {
 
   /** The machines: those that were set up and are not released. Nothing of Quorate has ever run on the others. */
   async machines(): Promise<readonly SetUp[]> {
-    const keys = await this.store.list(FOLDER);
-    const all = await Promise.all(keys.map((key) => this.get(key.slice(FOLDER.length))));
+    const keys = await this.store.list(DIR);
+    const all = await Promise.all(keys.map((key) => this.get(key.slice(DIR.length))));
     return all.filter((one): one is SetUp => one?.set_up === 'done' && !one.released);
   }
 
   async get(id: string): Promise<Generation | undefined> {
-    const value = await this.store.get(`${FOLDER}${id}`);
-    const known = value && decodeJson(record, value.body, `${FOLDER}${id}`);
+    const value = await this.store.get(`${DIR}${id}`);
+    const known = value && decodeJson(record, value.body, `${DIR}${id}`);
     const isAssumedDeleted = process.env[DELETED_SERVERS]?.split(',').includes(id);
     return known && isAssumedDeleted ? { ...known, deleted: true } : known;
   }
 
   async add(made: Generation): Promise<void> {
-    await this.store.put(`${FOLDER}${made.id}`, encodeJson(made), { absent: true });
+    await this.store.put(`${DIR}${made.id}`, encodeJson(made), { absent: true });
   }
 
   async change(id: string, change: Partial<Generation>): Promise<void> {
     const known = await this.get(id);
-    if (known) await this.store.put(`${FOLDER}${id}`, encodeJson({ ...known, ...change }));
+    if (known) await this.store.put(`${DIR}${id}`, encodeJson({ ...known, ...change }));
   }
 
   async remove(id: string): Promise<void> {
-    await this.store.delete(`${FOLDER}${id}`);
+    await this.store.delete(`${DIR}${id}`);
   }
 }

@@ -82,7 +82,7 @@ interface Work {
 /** What a server is set up from. */
 interface Order extends Work {
   /** Directory of the image, and its checked manifest. */
-  readonly folder: string;
+  readonly dir: string;
   readonly manifest: ImageManifest;
   readonly architecture: Architecture;
   readonly steps: readonly ProvisioningStep[];
@@ -99,12 +99,12 @@ interface Order extends Work {
  *   configuration overrides Quorate's
  */
 export async function setUp(root: Runner, order: Order): Promise<void> {
-  const { folder, manifest, steps, identity, signal, progress } = order;
+  const { dir, manifest, steps, identity, signal, progress } = order;
   const programs = await programsIn(order);
   const lacking = await lackingOf(root, programs, signal);
   progress(lacking.length === 0 ? 'its disk has engine and agent' : 'copy engine and agent');
   const engineFile = manifest.engine.file;
-  await provision(root, { assets: folder, engineFile, programs: lacking, quiet: QUIET }, signal);
+  await provision(root, { assets: dir, engineFile, programs: lacking, quiet: QUIET }, signal);
   const { files: _, ...about } = manifest;
   await putJson(root, join(MACHINE_PROGRAM, 'manifest.json'), { ...about, files: filesOf(programs) }, signal);
   await putJson(root, MACHINE_IDENTITY, identity, signal);

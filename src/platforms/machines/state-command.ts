@@ -27,32 +27,29 @@ export interface ServerProvider {
 }
 
 /** A provider that is asked by the commands of the stack. */
-export function askedBy(
-  { state_command, console_command }: Omit<ProviderSite, 'type'>,
-  folder: string,
-): ServerProvider {
+export function askedBy({ state_command, console_command }: Omit<ProviderSite, 'type'>, dir: string): ServerProvider {
   const failing = <T extends { readonly failure?: string }>(words: string, answer: T): T =>
     answer.failure === undefined ? answer : { ...answer, failure: `${words}: ${answer.failure}` };
   return {
     ...(state_command !== undefined && {
       state: async (one) =>
-        failing("The stack's stateCommand could not tell", stateIn(await askProvider(state_command, folder, one))),
+        failing("The stack's stateCommand could not tell", stateIn(await askProvider(state_command, dir, one))),
     }),
     ...(console_command !== undefined && {
-      console: async (one) => failing('consoleCommand failed', await askProvider(console_command, folder, one)),
+      console: async (one) => failing('consoleCommand failed', await askProvider(console_command, dir, one)),
     }),
   };
 }
 
 /** Runs a command of the stack about one server, in the project's directory, with the credentials of the caller. */
-async function askProvider(command: string, folder: string, { name, zone, server }: Generation): Promise<Answer> {
+async function askProvider(command: string, dir: string, { name, zone, server }: Generation): Promise<Answer> {
   const env = {
     QUORATE_MACHINE_NAME: name,
     QUORATE_MACHINE_ZONE: zone,
     QUORATE_MACHINE_ID: server?.id ?? '',
     QUORATE_MACHINE_ADDRESS: server?.address ?? '',
   };
-  const options = { shell: true, cwd: folder, env, stdin: 'ignore', timeout: COMMAND_MS, reject: false } as const;
+  const options = { shell: true, cwd: dir, env, stdin: 'ignore', timeout: COMMAND_MS, reject: false } as const;
   const { failed, timedOut, exitCode, stdout, stderr } = await inTime(execa(command, options), COMMAND_MS);
   if (!failed) return { printed: stdout };
   if (timedOut) return { failure: `it did not finish within ${COMMAND_MS / 1000} s` };

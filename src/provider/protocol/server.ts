@@ -67,11 +67,11 @@ async function serve(
   credentials: ServerCredentials,
   isNeeded: () => Promise<boolean>,
 ): Promise<string> {
-  const folder = mkdtempSync(path.join(process.env['PLUGIN_UNIX_SOCKET_DIR'] ?? tmpdir(), 'tfp-'));
+  const dir = mkdtempSync(path.join(process.env['PLUGIN_UNIX_SOCKET_DIR'] ?? tmpdir(), 'tfp-'));
   const inFlight = new InFlight();
   const terminal = new Terminal(() => process.env[PROGRESS_FILE]);
   const exit = () => {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
     process.exit(0);
   };
   followParent(isNeeded, inFlight, exit);
@@ -87,7 +87,7 @@ async function serve(
     setTimeout(() => server.tryShutdown(end), Math.max(0, readable));
     setTimeout(end, SHUTDOWN_MS);
   });
-  const socket = path.join(folder, 'provider.sock');
+  const socket = path.join(dir, 'provider.sock');
   await new Promise<void>((resolve, reject) => {
     server.bindAsync(`unix:${socket}`, credentials, (error) => (error ? reject(error) : resolve()));
   });

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import * as z from 'zod';
 import { FactsStore, readSpec } from '../../cluster/index.js';
 import { drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
-import { imageFolder } from '../../image/index.js';
+import { imageDir } from '../../image/index.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import type { Hosting } from '../../platforms/index.js';
 import { hasCode, hasPortBlock, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
@@ -76,7 +76,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     const { provider, config, signal, progress } = work;
     const environment = await provider.usable(config.environment);
     const hosting = await hostingOf(environment);
-    if (config.bake !== null && !existsSync(imageFolder(environment.paths.images, config.image))) {
+    if (config.bake !== null && !existsSync(imageDir(environment.paths.images, config.image))) {
       await bakeOnDemand(work, config.bake);
     }
     const { imagePath } = await bootable(environment.paths.images, config.image);

@@ -1,6 +1,6 @@
 import type { MachineSpec } from '../../drivers/index.js';
 import { type Environment, findSealServer, prepareSealServer } from '../../environment/index.js';
-import { imageFolder, readManifest } from '../../image/index.js';
+import { imageDir, readManifest } from '../../image/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { type ConfigOf, quorateSeal } from '../../schema/resources/index.js';
 import { bootable } from '../bootable.js';
@@ -58,7 +58,7 @@ async function takenUpOrMade(
 ): Promise<{ readonly id: string }> {
   const known = await findSealServer(environment);
   if (known === undefined) return await environment.driver.create(spec, signal);
-  await environment.driver.start(known.id, imageFolder(environment.paths.images, known.image), signal);
+  await environment.driver.start(known.id, imageDir(environment.paths.images, known.image), signal);
   return known;
 }
 
@@ -66,7 +66,7 @@ async function prepare({ provider }: Work<Deployment>, config: SealConfig, machi
   const environment = provider.environment(config.environment);
   const machine = await environment.driver.get(machineId);
   // The machine's own image, which may have another engine than the stack has now.
-  const manifest = readManifest(imageFolder(environment.paths.images, machine?.image ?? config.image));
+  const manifest = readManifest(imageDir(environment.paths.images, machine?.image ?? config.image));
   if (!machine || !manifest) throw missing(machineId);
   return await prepareSealServer(environment, machine, manifest.engine);
 }

@@ -38,9 +38,9 @@ export const REVIEW_FILE = 'review.json';
  * That job renders the JSON again. It never posts the Markdown of the artifact, because the author of the pull request
  * could have written it.
  */
-export async function writeArtifact(review: Review, folder: string): Promise<string[]> {
-  mkdirSync(folder, { recursive: true });
+export async function writeArtifact(review: Review, dir: string): Promise<string[]> {
+  mkdirSync(dir, { recursive: true });
   const files = { [REVIEW_FILE]: 'json', 'review.html': 'html', 'comment.md': 'markdown' } as const;
-  for (const [name, format] of Object.entries(files)) await writeReport(review, format, join(folder, name));
-  return Object.keys(files).map((name) => join(folder, name));
+  for (const [name, format] of Object.entries(files)) await writeReport(review, format, join(dir, name));
+  return Object.keys(files).map((name) => join(dir, name));
 }

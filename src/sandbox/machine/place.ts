@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { membersOf, runtimeConfigurationOf, type StepContext } from '../../cluster/index.js';
 import { acquireEngine } from '../../engine/index.js';
 import type { EngineBinary, Environment } from '../../environment/index.js';
-import { imageFolder, readManifest } from '../../image/index.js';
+import { imageDir, readManifest } from '../../image/index.js';
 import { type Opened, RESERVE_BYTES, TRANSIT } from '../../protocol/sandbox/commands.js';
 import {
   type Architecture,
@@ -120,11 +120,11 @@ async function binaryFor(
   { digest, release }: CurrentImage,
   architecture: Architecture,
 ): Promise<EngineBinary | null> {
-  const folder = imageFolder(paths.images, digest);
-  const manifest = readManifest(folder);
+  const dir = imageDir(paths.images, digest);
+  const manifest = readManifest(dir);
   if (manifest?.form === 'stock' && isSame(manifest.engine, release)) {
-    const plugins = (manifest.plugins ?? []).map((plugin) => ({ ...plugin, file: join(folder, plugin.file) }));
-    return { release, path: join(folder, manifest.engine.file), plugins, isFromImage: true };
+    const plugins = (manifest.plugins ?? []).map((plugin) => ({ ...plugin, file: join(dir, plugin.file) }));
+    return { release, path: join(dir, manifest.engine.file), plugins, isFromImage: true };
   }
   if (needsSealPlugin(release, spec.seal.type)) return null;
   const policy = spec.custody.type === 'lab' ? 'lab' : 'vendor';

@@ -1,5 +1,5 @@
 import type { Retention } from '../../protocol/index.js';
-import type { SnapshotFolder } from '../folder.js';
+import type { SnapshotDir } from '../directory.js';
 import { isOrdinary, superfluous } from '../retention.js';
 import type { SnapshotCopies, StoredCopy } from './snapshot-copies.js';
 
@@ -8,59 +8,59 @@ import type { SnapshotCopies, StoredCopy } from './snapshot-copies.js';
  *
  * @throws QuorateError `QRT-SNAPSHOT-STORAGE`; or, after all other snapshots are copied, what is wrong with an archive.
  */
-export async function copyAll(folder: SnapshotFolder, copies: SnapshotCopies, cluster: string): Promise<void> {
-  const missing = await uncopied(folder, copies, cluster);
+export async function copyAll(dir: SnapshotDir, copies: SnapshotCopies, cluster: string): Promise<void> {
+  const missing = await uncopied(dir, copies, cluster);
   let broken: unknown;
   let stored: readonly StoredCopy[] | undefined;
   for (const manifest of missing) {
     // The node that took it has usually copied it.
-    if (await folder.isReplica(manifest.id)) stored ??= await copies.list().catch(() => []);
+    if (await dir.isReplica(manifest.id)) stored ??= await copies.list().catch(() => []);
     if (stored?.some(({ id }) => id === manifest.id)) {
-      await folder.markCopied(manifest.id, copies.place);
+      await dir.markCopied(manifest.id, copies.place);
       continue;
     }
     try {
       // A copy of a broken archive would be taken for a good one.
-      await folder.verify(manifest);
+      await dir.verify(manifest);
     } catch (error) {
       broken ??= error;
       continue;
     }
-    await copies.put(manifest, folder.archiveOf(manifest.id));
-    await folder.markCopied(manifest.id, copies.place);
+    await copies.put(manifest, dir.archiveOf(manifest.id));
+    await dir.markCopied(manifest.id, copies.place);
   }
   if (broken !== undefined) throw broken;
 }
 
 /** Snapshots of this cluster without a copy; those in escrow are to have none. */
-export async function uncopied(folder: SnapshotFolder, { place }: Pick<SnapshotCopies, 'place'>, cluster: string) {
-  const own = (await folder.list()).filter((one) => one.cluster_id === cluster && isOrdinary(one));
-  const marked = await Promise.all(own.map(({ id }) => folder.isCopied(id, place)));
+export async function uncopied(dir: SnapshotDir, { place }: Pick<SnapshotCopies, 'place'>, cluster: string) {
+  const own = (await dir.list()).filter((one) => one.cluster_id === cluster && isOrdinary(one));
+  const marked = await Promise.all(own.map(({ id }) => dir.isCopied(id, place)));
   return own.filter((_, index) => !marked[index]);
 }
 
 /** Deletes expired snapshots in the directory, except those that somebody reads and those whose copy is still missing. */
 export async function thinOut(
-  folder: SnapshotFolder,
+  dir: SnapshotDir,
   copies: Pick<SnapshotCopies, 'place'> | null,
   retention: Retention,
   now: number,
 ): Promise<void> {
-  for (const one of superfluous(await folder.list(), retention, now)) {
+  for (const one of superfluous(await dir.list(), retention, now)) {
     const { id } = one;
-    if (await folder.isHeld(id, now)) continue;
-    if (copies === null || !isOrdinary(one) || (await folder.isCopied(id, copies.place))) await folder.remove(id);
+    if (await dir.isHeld(id, now)) continue;
+    if (copies === null || !isOrdinary(one) || (await dir.isCopied(id, copies.place))) await dir.remove(id);
   }
 }
 
 /** Deletes expired copies, except those of snapshots that somebody reads. */
 export async function thinOutCopies(
-  folder: SnapshotFolder,
+  dir: SnapshotDir,
   copies: SnapshotCopies,
   retention: Retention,
   now: number,
 ): Promise<void> {
   for (const copy of superfluous(await copies.list(), retention, now)) {
-    if (!(await folder.isHeld(copy.id, now))) await copies.remove(copy);
+    if (!(await dir.isHeld(copy.id, now))) await copies.remove(copy);
   }
 }

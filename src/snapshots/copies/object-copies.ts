@@ -137,8 +137,8 @@ export function manifestKeyOf(root: string, { kind, id }: Keyed): string {
 /** The snapshot whose manifest has this key, null for any other object. */
 export function idIn(root: string, key: string): Keyed | null {
   if (!key.startsWith(root) || !key.endsWith('.json')) return null;
-  const [folder, name = ''] = key.slice(root.length, -'.json'.length).split('/');
-  const kind = snapshotKind.safeParse(folder);
+  const [dir, name = ''] = key.slice(root.length, -'.json'.length).split('/');
+  const kind = snapshotKind.safeParse(dir);
   return kind.success && ID.test(name) ? { kind: kind.data, id: name } : null;
 }
 

@@ -1,5 +1,5 @@
 import { QuorateError, type SnapshotManifest } from '../../protocol/index.js';
-import type { SnapshotFolder } from '../folder.js';
+import type { SnapshotDir } from '../directory.js';
 import type { SnapshotCopies } from './snapshot-copies.js';
 
 /** The newest copy is deleted only after a newer one has come. That does not happen so many times in a row. */
@@ -33,14 +33,14 @@ export async function newestCopy(copies: SnapshotCopies): Promise<SnapshotManife
  * @throws QuorateError `QRT-SNAPSHOT-STORAGE`, or what is wrong with the archive
  */
 export async function fetchCopy(
-  folder: SnapshotFolder,
+  dir: SnapshotDir,
   copies: Pick<SnapshotCopies, 'archive' | 'place'>,
   manifest: SnapshotManifest,
 ): Promise<void> {
-  if ((await folder.list()).some(({ id }) => id === manifest.id)) {
-    await folder.hold(manifest);
-    return await folder.verify(manifest);
+  if ((await dir.list()).some(({ id }) => id === manifest.id)) {
+    await dir.hold(manifest);
+    return await dir.verify(manifest);
   }
-  await folder.adopt(manifest, await copies.archive(manifest), { hold: true });
-  await folder.markCopied(manifest.id, copies.place);
+  await dir.adopt(manifest, await copies.archive(manifest), { hold: true });
+  await dir.markCopied(manifest.id, copies.place);
 }

@@ -64,9 +64,9 @@ export function keysAndCertificates({ lab, access, balancer, admin, put, succeed
     });
 
     test('a rekey replaces the shares; the new ones are verified and exported, and generate a root token', async () => {
-      const exported = async (folder: string) => {
-        const files = JSON.parse(await succeeds('keys export', '--to', folder, '--json')) as { file: string }[];
-        return files.map(({ file }) => readFileSync(path.resolve(lab.folder, file), 'base64'));
+      const exported = async (dir: string) => {
+        const files = JSON.parse(await succeeds('keys export', '--to', dir, '--json')) as { file: string }[];
+        return files.map(({ file }) => readFileSync(path.resolve(lab.dir, file), 'base64'));
       };
       const before = await exported('before');
       await succeeds('keys rekey');

@@ -9,7 +9,7 @@ import { until } from '../../support/until.js';
 
 /** The commands of every day, each once. Unit and long tests try their cases. */
 export function routine({ lab, access, balancer, admin, put, get, succeeds, json }: SharedLab): void {
-  const read = (file: string) => readFileSync(path.resolve(lab.folder, file), 'utf8');
+  const read = (file: string) => readFileSync(path.resolve(lab.dir, file), 'utf8');
   const ids = async () => (await lab.status()).nodes.map(({ id }) => id);
 
   describe('commands that only look', () => {
@@ -63,7 +63,7 @@ export function routine({ lab, access, balancer, admin, put, get, succeeds, json
 
     test('evidence is signed, and its signature is verified', async () => {
       await succeeds('evidence', '--year', `${new Date().getUTCFullYear()}`, '--out', 'audit');
-      const [file = ''] = readdirSync(path.join(lab.folder, 'audit')).filter((name) => name.endsWith('.json'));
+      const [file = ''] = readdirSync(path.join(lab.dir, 'audit')).filter((name) => name.endsWith('.json'));
       const verified = await lab.quorate(['evidence', 'verify', path.join('audit', file), '--json']);
       expect(verified.exitCode, verified.text).toBe(0);
       expect(JSON.parse(verified.stdout)).toMatchObject({ environment: lab.environment, proven: true });

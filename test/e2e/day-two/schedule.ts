@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
-import { SnapshotFolder } from '../../../src/snapshots/index.js';
+import { SnapshotDir } from '../../../src/snapshots/index.js';
 import type { Outcome } from '../../support/labs/lab.js';
 import { metricsOf } from '../../support/labs/metrics.js';
 import { REAL } from '../../support/labs/platform.js';
@@ -18,7 +18,7 @@ export function schedule({ lab, access, put, get }: SharedLab): void {
     const listed = z.array(
       z.object({ id: z.string(), kind: z.string(), taken_by: z.string(), machine: z.string().nullable() }),
     );
-    /** Real machines keep their snapshots on their own disks; the others share the environment's folder. */
+    /** Real machines keep their snapshots on their own disks; the others share the environment's directory. */
     const scheduled = async (leader: string) => {
       const kept = listed.parse(json(await quorate('snapshot', 'list', lab.environment, '--json')));
       return kept.filter(({ kind, machine }) => kind === 'scheduled' && machine === (REAL ? leader : null));
@@ -45,10 +45,10 @@ export function schedule({ lab, access, put, get }: SharedLab): void {
     });
 
     test.runIf(REAL)('can be pulled from a machine’s own disk, and restored from there', async () => {
-      const folder = new SnapshotFolder(path.join(lab.folder, 'pulled'));
-      const pulled = await quorate('snapshot', 'pull', lab.environment, 'latest', '--to', `${lab.folder}/pulled`);
+      const dir = new SnapshotDir(path.join(lab.dir, 'pulled'));
+      const pulled = await quorate('snapshot', 'pull', lab.environment, 'latest', '--to', `${lab.dir}/pulled`);
       expect(pulled.exitCode, pulled.text).toBe(0);
-      const { id } = await folder.find('latest');
+      const { id } = await dir.find('latest');
       // A snapshot that was pulled stays on its machine for a day, whatever the schedule keeps.
       const leader = (await lab.status()).leader ?? '';
       expect((await scheduled(leader)).map((one) => one.id)).toContain(id);

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { temporaryFolder } from '../../support/lib/helpers.js';
+import { temporaryDir } from '../../support/lib/helpers.js';
 import { HAS_MAC, SimulatedMac } from '../../support/mac.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'quorate-test-'));
-const LIB = join(folder, 'lib.cjs');
+const dir = mkdtempSync(join(tmpdir(), 'quorate-test-'));
+const LIB = join(dir, 'lib.cjs');
 
 let mac: SimulatedMac;
 beforeAll(async () => {
@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await mac.stop();
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
 });
 
 async function run(...command: string[]): Promise<string> {
@@ -60,15 +60,15 @@ touch /dev/shm/x 2>/dev/null && echo written; command -v flock setsid unshare ip
 
 describe.skipIf(!HAS_MAC)('on macOS', () => {
   test('one of several callers starts a process, which is found and ended', async () => {
-    const folder = await temporaryFolder();
+    const dir = await temporaryDir();
     const found = await evaluate(`
-      const log = '${folder}/log', pidFile = '${folder}/pid';
-      const args = ['-c', 'sleep 30 & wait', '${folder}/a b'];
+      const log = '${dir}/log', pidFile = '${dir}/pid';
+      const args = ['-c', 'sleep 30 & wait', '${dir}/a b'];
       const spec = { command: 'sh', args, cwd: '/', env: lib.minimalEnvironment(), stdoutFile: log, stderrFile: log, pidFile };
       const started = await Promise.all([1, 2, 3, 4].map(() => lib.spawnDetached(spec)));
       const [{ pid }] = started;
       const child = await lib.waitUntil(async () => (await lib.os.childrenOf(pid))[0], { deadlineMs: 10000 });
-      const named = () => lib.os.processesEndingWith('${folder}/a b');
+      const named = () => lib.os.processesEndingWith('${dir}/a b');
       const once = await lib.waitUntil(async () => (await named()).join() === String(pid) || undefined, { deadlineMs: 10000 });
       const reused = await lib.isAlive({ ...started[0], startTime: started[0].startTime - 1 });
       const ended = await lib.terminate(pidFile, { graceMs: 5000 });
@@ -78,7 +78,7 @@ describe.skipIf(!HAS_MAC)('on macOS', () => {
   });
 
   test('a process that writes a file holds its lock, and one that reads it does not', async () => {
-    const file = join(await temporaryFolder(), 'state');
+    const file = join(await temporaryDir(), 'state');
     writeFileSync(file, '');
     for (const redirection of ['<>', '<']) {
       const [program = '', ...args] = [...mac.wrapper, 'sh', '-c', `exec 3${redirection}${file}; echo; read -r _`];

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { linux } from '../../../src/lib/os/linux.js';
 import { portable } from '../../../src/lib/os/portable.js';
-import { temporaryFolder } from '../../support/lib/helpers.js';
+import { temporaryDir } from '../../support/lib/helpers.js';
 
 /** Runs a script until the test ends, and returns once it has printed a line. */
 async function started(script: string, ...args: string[]) {
@@ -37,7 +37,7 @@ describe.each(SYSTEMS)('%s', (_, os) => {
   });
 
   test('a process is found by the end of a long command line with spaces', async () => {
-    const last = join(await temporaryFolder(), 'my project', 'x'.repeat(200));
+    const last = join(await temporaryDir(), 'my project', 'x'.repeat(200));
     const { pid } = await started('echo; read -r _', 'agent', last);
     expect(await os.processesEndingWith(`agent ${last}`)).toEqual([pid]);
     expect(await os.processesEndingWith(`agent ${last.slice(0, -1)}`)).toEqual([]);
@@ -51,7 +51,7 @@ describe.each(SYSTEMS)('%s', (_, os) => {
   });
 
   test('a process that locks a file holds it, and one that reads it does not', async () => {
-    const file = join(await realpath(await temporaryFolder()), 'state');
+    const file = join(await realpath(await temporaryDir()), 'state');
     await writeFile(file, '');
     await started('exec 3<"$0"; echo; read -r _', file);
     expect(await os.lockHolderOf(file)).toBeNull();

@@ -38,7 +38,7 @@ export function firstDeploy(scenario: Scenario): void {
   });
 
   test('the next deploy has nothing to do, even without the image', async () => {
-    const images = join(scenario.team.lab.folder, '.quorate', 'images');
+    const images = join(scenario.team.lab.dir, '.quorate', 'images');
     rmSync(images, { recursive: true });
     expect(await deployResult(scenario.team)).toBe('nothing');
     expect(existsSync(images)).toBe(false);

@@ -40,7 +40,7 @@ export function lostServer(scenario: Scenario): void {
       expect(left).toEqual(expect.arrayContaining(retained(snapshots, left)));
 
       expect((await team.quorate('remove', lost, '--lost')).exitCode).toBe(0);
-      rmSync(join(team.lab.folder, '.quorate', 'images'), { recursive: true, force: true });
+      rmSync(join(team.lab.dir, '.quorate', 'images'), { recursive: true, force: true });
       await team.replace(formerLeader, spare);
       expect(await team.deploy()).toContain(`its data is still on ${formerLeader.address}`);
     };

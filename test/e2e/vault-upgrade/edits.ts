@@ -19,7 +19,7 @@ export function edits({ lab, admin }: SharedLab): void {
       snapshots: "Snapshots.every('1h')",
       ...edit,
     });
-    writeFileSync(path.join(lab.folder, 'stacks/main.ts'), main.replace('{ Custody,', '{ Audit, Custody,'));
+    writeFileSync(path.join(lab.dir, 'stacks/main.ts'), main.replace('{ Custody,', '{ Audit, Custody,'));
   };
   const review = async (exitCode: number, edit: Readonly<Record<string, string>>): Promise<Review> => {
     declare(edit);

@@ -26,7 +26,7 @@ export function reviews({ lab }: SharedLab): void {
     expect(outcome.stdout).toContain('3 machines replaced, quorum kept: lowest tolerance 1');
     expect(outcome.stdout).toContain('vault 1.19.0 → 1.21.4, blue/green');
     expect(outcome.stdout.split('\n').length, outcome.stdout).toBeLessThanOrEqual(30);
-    expect(readFileSync(path.join(lab.folder, 'report.html'), 'utf8')).toMatch(/class="node k(-|&#45;)machine create"/);
+    expect(readFileSync(path.join(lab.dir, 'report.html'), 'utf8')).toMatch(/class="node k(-|&#45;)machine create"/);
   });
 
   test('plans and reviews in one step', async () => {
@@ -78,6 +78,6 @@ export function reviews({ lab }: SharedLab): void {
     const outcome = await review(['--stack', 'no-such'], {});
     expect(outcome.exitCode).toBe(1);
     expect(outcome.stderr).toContain('QRT-REVIEW-PLAN');
-    expect(existsSync(path.join(lab.folder, 'cdktf.out/stacks/no-such/plan'))).toBe(false);
+    expect(existsSync(path.join(lab.dir, 'cdktf.out/stacks/no-such/plan'))).toBe(false);
   });
 }

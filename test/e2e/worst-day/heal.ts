@@ -7,17 +7,17 @@ import type { SharedLab } from '../../support/labs/shared-lab.js';
 
 /** `quorate heal` replaces lost machines. */
 export function healing({ lab, access }: SharedLab): void {
-  /** A folder that has the environment's store and nothing of the project. */
+  /** A directory that has the environment's store and nothing of the project. */
   let elsewhere: string;
   const heal = (...args: readonly string[]) =>
-    lab.run(process.execPath, [path.join(lab.folder, 'bin/quorate.mjs'), 'heal', lab.environment, ...args], {
+    lab.run(process.execPath, [path.join(lab.dir, 'bin/quorate.mjs'), 'heal', lab.environment, ...args], {
       cwd: elsewhere,
     });
 
   beforeAll(() => {
     elsewhere = mkdtempSync(path.join(tmpdir(), 'heal-'));
     writeFileSync(path.join(elsewhere, 'cdktf.json'), '{}');
-    symlinkSync(path.join(lab.folder, '.quorate'), path.join(elsewhere, '.quorate'));
+    symlinkSync(path.join(lab.dir, '.quorate'), path.join(elsewhere, '.quorate'));
   });
   afterAll(() => rmSync(elsewhere, { recursive: true, force: true }));
 

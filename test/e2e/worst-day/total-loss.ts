@@ -34,7 +34,7 @@ export function totalLoss({ lab, access, admin }: SharedLab): void {
 
   test('a restore that is killed midway loses nothing: the next one starts again', async () => {
     const founder = (await access.environment.driver.list(lab.environment)).find(({ slot }) => slot === 'a')?.id ?? '';
-    const program = path.join(lab.folder, 'bin/quorate.mjs');
+    const program = path.join(lab.dir, 'bin/quorate.mjs');
     const killed = lab.start(process.execPath, [program, 'restore', lab.environment, '--snapshot', snapshot]);
     await until('the node was initialized for it', async () => {
       const { state } = await (await access.environment.agent(founder)).initialization();

@@ -16,9 +16,9 @@ const PIECES = 100;
 
 /** Uploads an archive in the same way as a restore, over a connection that takes this long for it. */
 async function uploadOver(seconds: number, archive: Buffer, { root }: Founded): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'slow-upload-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const pipe = join(folder, 'archive');
+  const dir = mkdtempSync(join(tmpdir(), 'slow-upload-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const pipe = join(dir, 'archive');
   execFileSync('mkfifo', [pipe]);
   const feed = async () => {
     const end = await open(pipe, 'w');

@@ -13,25 +13,25 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { AgentUnreachable, Tunnel, tunnelChannel } from '../../../src/channel/index.js';
 import { selfSigned } from '../../../src/custody/index.js';
 import { EngineClient } from '../../../src/engine/index.js';
-import { assetsFolder } from '../../../src/image/index.js';
+import { assetsDir } from '../../../src/image/index.js';
 import { TUNNEL_PROGRAM } from '../../../src/schema/index.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'tunnel-'));
-const socket = join(folder, 'agent.sock');
+const dir = mkdtempSync(join(tmpdir(), 'tunnel-'));
+const socket = join(dir, 'agent.sock');
 const agent = createServer(async (request, response) => response.end(await text(request)));
 const echo = createTcpServer((client) => client.on('error', () => undefined).pipe(client));
 const SOON = () => AbortSignal.timeout(10_000);
 
 /** The bundled program, after what a login prints. */
 const start = (before = 'echo Welcome') =>
-  spawn('sh', ['-c', `${before}; exec "$0" "$1"`, process.execPath, join(assetsFolder(), TUNNEL_PROGRAM)]);
+  spawn('sh', ['-c', `${before}; exec "$0" "$1"`, process.execPath, join(assetsDir(), TUNNEL_PROGRAM)]);
 const echoAt = () => ({ host: '127.0.0.1', port: (echo.address() as AddressInfo).port });
 
 beforeAll(() => Promise.all([once(agent.listen(socket), 'listening'), once(echo.listen(0, '127.0.0.1'), 'listening')]));
 afterAll(() => {
   agent.close();
   echo.close();
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
 });
 
 test('requests with a body reach the agent, many at once', async () => {
@@ -80,7 +80,7 @@ test.each([20_000, 40_000, 60_000, 80_000, 100_000])(
 
 test('a socket that does not exist is an agent that does not answer, and the tunnel stays open', async () => {
   const tunnel = await Tunnel.over(start());
-  const asked = tunnelChannel(async () => tunnel, join(folder, 'none')).request({ method: 'GET', path: '/' });
+  const asked = tunnelChannel(async () => tunnel, join(dir, 'none')).request({ method: 'GET', path: '/' });
   await expect(asked).rejects.toThrow(AgentUnreachable);
   await expect(asked).rejects.toThrow('nothing accepts connections');
   expect(tunnel.isOpen).toBe(true);

@@ -7,13 +7,13 @@ import { emptyProject } from '../../support/cli/project.js';
 import { testEngine } from '../../support/engine/test-engine.js';
 
 test('a server without TLS is inspected on loopback, and under another name only if that name is allowed', async () => {
-  const [folder, port, VAULT_TOKEN] = [await emptyProject(), await freePort(), 'of-this-test'];
+  const [dir, port, VAULT_TOKEN] = [await emptyProject(), await freePort(), 'of-this-test'];
   const args = ['server', '-dev', '-dev-no-store-token', `-dev-listen-address=127.0.0.1:${port}`];
   const env = { BAO_DEV_ROOT_TOKEN_ID: VAULT_TOKEN };
-  const server = execa(await testEngine('2.7.2', 'openbao'), args, { cwd: folder, env, reject: false });
+  const server = execa(await testEngine('2.7.2', 'openbao'), args, { cwd: dir, env, reject: false });
   onTestFinished(async () => void (server.kill() && (await server)));
   const look = (host: string, ...more: string[]) =>
-    call(adoptCommand, folder, ['--plan', '--json', '--from', `http://${host}:${port}`, ...more], { VAULT_TOKEN });
+    call(adoptCommand, dir, ['--plan', '--json', '--from', `http://${host}:${port}`, ...more], { VAULT_TOKEN });
   const seen = { exitCode: 0, stdout: expect.stringContaining('secret/ (kv)') };
   await expect.poll(() => look('127.0.0.1'), { interval: 500 }).toMatchObject(seen);
   // Linux connects this address to the same server.

@@ -9,7 +9,7 @@ beforeAll(() => {
 });
 afterAll(() => project.remove());
 
-const stateOf = ({ folder }: SmallProject) => JSON.parse(readFileSync(path.join(folder, 'state.json'), 'utf8'));
+const stateOf = ({ dir }: SmallProject) => JSON.parse(readFileSync(path.join(dir, 'state.json'), 'utf8'));
 
 describe('quorate deploy', () => {
   test('without a terminal says how to confirm, before it plans anything', async () => {
@@ -17,7 +17,7 @@ describe('quorate deploy', () => {
     expect(exitCode).toBe(1);
     expect(stderr).toContain('QRT-CONFIRM');
     expect(stderr).toContain('--auto-approve');
-    expect(existsSync(path.join(project.folder, 'cdktf.out'))).toBe(false);
+    expect(existsSync(path.join(project.dir, 'cdktf.out'))).toBe(false);
   });
 
   test('applies the stack, reports what it created, and finds nothing to do the second time', async () => {
@@ -34,7 +34,7 @@ describe('quorate deploy', () => {
   });
 
   test('--approved applies what was approved and refuses anything else', async () => {
-    const out = path.join(project.folder, 'approved.json');
+    const out = path.join(project.dir, 'approved.json');
     const reviewed = await project.quorate(['review', '--stack', 'small', '--out', out], { SMALL_SIZE: 'two' });
     expect(reviewed.exitCode, reviewed.all).toBe(2);
     const other = await project.quorate(['deploy', 'small', '--approved', out], { SMALL_SIZE: 'three' });
@@ -52,8 +52,8 @@ describe('quorate deploy', () => {
   });
 
   test('tells the provider who approved the deploy: what the caller says, and the review that was approved', async () => {
-    const out = path.join(project.folder, 'approved.json');
-    const told = path.join(project.folder, 'told');
+    const out = path.join(project.dir, 'approved.json');
+    const told = path.join(project.dir, 'told');
     const variables = {
       SMALL_COMMAND: `printf %s "$QUORATE_APPROVED_BY" > '${told}'`,
       QUORATE_APPROVED_BY: 'Ann, #47',
@@ -66,7 +66,7 @@ describe('quorate deploy', () => {
   });
 
   test('Ctrl-C lets Terraform stop in order and save the state, and the output says so', async () => {
-    rmSync(path.join(project.folder, 'state.json'));
+    rmSync(path.join(project.dir, 'state.json'));
     const deploying = project.quorate(['deploy', 'small', '--auto-approve'], { SMALL_SECONDS: '60' });
     await new Promise<void>((resolve) => {
       deploying.stderr.on('data', (text) => String(text).includes('create terraform_data.data …') && resolve());
@@ -77,24 +77,24 @@ describe('quorate deploy', () => {
     expect(stderr).toContain('Terraform was asked to stop');
     expect(stdout).toMatch(/small: interrupted after/);
     expect(stateOf(project).resources[0].instances[0].status).toBe('tainted');
-    expect(existsSync(path.join(project.folder, '.state.json.lock.info'))).toBe(false);
+    expect(existsSync(path.join(project.dir, '.state.json.lock.info'))).toBe(false);
   });
 });
 
 describe('an error names what is missing and what to do', () => {
   test('no project', async () => {
-    const { folder } = project;
-    rmSync(path.join(folder, 'cdktf.json'));
+    const { dir } = project;
+    rmSync(path.join(dir, 'cdktf.json'));
     const missing = await project.quorate(['diff', 'small']);
-    writeFileSync(path.join(folder, 'cdktf.json'), '{"app": "node main.cjs"}');
+    writeFileSync(path.join(dir, 'cdktf.json'), '{"app": "node main.cjs"}');
     expect(missing).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/QRT-PROJECT.*\n.*quorate init/) });
   });
 
   test('no such stack, or the program of the project fails', async () => {
     expect((await project.quorate(['diff', 'large'])).stderr).toContain('the project has no stack large: it has small');
-    writeFileSync(path.join(project.folder, 'cdktf.json'), '{"app": "echo no such module >&2; exit 3"}');
+    writeFileSync(path.join(project.dir, 'cdktf.json'), '{"app": "echo no such module >&2; exit 3"}');
     const failing = await project.quorate(['diff', 'small']);
-    writeFileSync(path.join(project.folder, 'cdktf.json'), '{"app": "node main.cjs"}');
+    writeFileSync(path.join(project.dir, 'cdktf.json'), '{"app": "node main.cjs"}');
     expect(failing.stderr).toMatch(/QRT-SYNTH.*exit 3\):\nno such module/);
   });
 

@@ -17,9 +17,9 @@ test.each([
       `new cdktf.${backend}(stack, { hostname: 'localhost', organization: 'acme', workspaces: new cdktf.${named}('small') });`,
     );
     onTestFinished(() => project.remove());
-    writeFileSync(path.join(project.folder, 'terraformrc'), workspace.configuration);
-    const variables = { TF_CLI_CONFIG_FILE: path.join(project.folder, 'terraformrc'), TF_TOKEN_localhost: 'token' };
-    const out = path.join(project.folder, 'approved.json');
+    writeFileSync(path.join(project.dir, 'terraformrc'), workspace.configuration);
+    const variables = { TF_CLI_CONFIG_FILE: path.join(project.dir, 'terraformrc'), TF_TOKEN_localhost: 'token' };
+    const out = path.join(project.dir, 'approved.json');
     const reviewed = await project.quorate(['review', '--stack', 'small', '--out', out], variables);
     expect(reviewed.exitCode, `${reviewed.all}\n${workspace.requests.join('\n')}`).toBe(2);
     const deployed = await project.quorate(['deploy', 'small', '--approved', out], variables);

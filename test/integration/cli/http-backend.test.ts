@@ -18,7 +18,7 @@ afterAll(() => {
 });
 
 test('a stack with its state on a server is planned, reviewed, approved and deployed like any other', async () => {
-  const out = path.join(project.folder, 'approved.json');
+  const out = path.join(project.dir, 'approved.json');
   const reviewed = await project.quorate(['review', '--stack', 'small', '--out', out]);
   expect(reviewed.exitCode, reviewed.all).toBe(2);
   expect(states.state()).toBeNull();

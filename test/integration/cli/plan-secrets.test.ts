@@ -28,9 +28,9 @@ describe('the secrets of a plan', () => {
   beforeAll(async () => {
     project = smallProject();
     github = await GitHubStandIn.start();
-    writeFileSync(path.join(project.folder, 'main.cjs'), STACK);
+    writeFileSync(path.join(project.dir, 'main.cjs'), STACK);
     const event = { pull_request: { number: 7, head: { sha: HEAD } } };
-    writeFileSync(path.join(project.folder, 'event.json'), JSON.stringify(event));
+    writeFileSync(path.join(project.dir, 'event.json'), JSON.stringify(event));
   });
   afterAll(async () => {
     await github.stop();
@@ -42,8 +42,8 @@ describe('the secrets of a plan', () => {
       GITHUB_TOKEN: 'a-token',
       GITHUB_API_URL: github.url,
       GITHUB_REPOSITORY: 'owner/name',
-      GITHUB_EVENT_PATH: path.join(project.folder, 'event.json'),
-      GITHUB_STEP_SUMMARY: path.join(project.folder, 'summary'),
+      GITHUB_EVENT_PATH: path.join(project.dir, 'event.json'),
+      GITHUB_STEP_SUMMARY: path.join(project.dir, 'summary'),
     };
     const options = ['small', '--auto-approve', '--post', 'github'];
     const failed = await project.quorate(['deploy', ...options, '--json'], { ...variables, SMALL_EXIT: '3' });
@@ -59,13 +59,13 @@ describe('the secrets of a plan', () => {
     expect(done.stdout).toMatch(/address = .*\(masked\)\n\s+size = 3/);
     const again = await project.quorate(['deploy', ...options, '--json'], { SMALL_EXIT: '0' });
     expect(JSON.parse(again.stdout).outputs).toEqual({ address: 'db.example/?p=(masked)', size: 3 });
-    const summary = readFileSync(path.join(project.folder, 'summary'), 'utf8');
+    const summary = readFileSync(path.join(project.dir, 'summary'), 'utf8');
     for (const text of [failed.all, comment?.body, done.all, again.all, summary]) expect(text).not.toContain(SECRET);
   });
 
   test('do not stay on the disk with the plan, and the plan of `cdktf diff` is closed to other users', async () => {
-    const stack = path.join(project.folder, 'cdktf.out/stacks/small');
-    const TMPDIR = path.join(project.folder, 'temporary');
+    const stack = path.join(project.dir, 'cdktf.out/stacks/small');
+    const TMPDIR = path.join(project.dir, 'temporary');
     mkdirSync(TMPDIR);
     expect(existsSync(path.join(stack, 'plan'))).toBe(false);
     writeFileSync(path.join(stack, 'plan'), 'of cdktf diff');
@@ -85,13 +85,13 @@ describe('the secrets of a plan', () => {
   test('do not stay on the disk when the command is ended by a signal', async () => {
     const source = new URL('../../../src/terraform/private-directory.ts', import.meta.url).href;
     const program = `
-      const { privateFolder } = await import('${source}');
-      console.log(privateFolder('plan').path, privateFolder('plan').path);
+      const { privateDir } = await import('${source}');
+      console.log(privateDir('plan').path, privateDir('plan').path);
       process.kill(process.pid, 'SIGTERM');
       setTimeout(() => {}, 60_000);`;
     const args = ['--import', 'tsx', '--input-type=module', '--eval', program];
     const { signal, stdout } = await execa(process.execPath, args, { reject: false });
     expect(signal).toBe('SIGTERM');
-    expect(stdout.split(' ').map((folder) => existsSync(folder))).toEqual([false, false]);
+    expect(stdout.split(' ').map((dir) => existsSync(dir))).toEqual([false, false]);
   });
 });

@@ -14,15 +14,15 @@ const TOFU = process.env['QUORATE_TOFU'] || 'tofu';
 const PLAN = JSON.stringify(JSON.parse(realPlanText('update')));
 const CUT = PLAN.slice(0, 500);
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'review-forms-'));
+  dir = mkdtempSync(join(tmpdir(), 'review-forms-'));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 async function projectsIn(content: string | Buffer): Promise<readonly (string | null)[]> {
-  writeFileSync(join(folder, 'input'), content);
-  return (await readInput(join(folder, 'input'), { programs: false, plans: true })).map(({ project }) => project);
+  writeFileSync(join(dir, 'input'), content);
+  return (await readInput(join(dir, 'input'), { programs: false, plans: true })).map(({ project }) => project);
 }
 
 describe('several plans in one file', () => {
@@ -61,10 +61,10 @@ for (const [tool, program] of [
     { timeout: 600_000 },
     async () => {
       const env = { PATH: `${process.env['PATH']}${delimiter}${dirname(program)}`, CHECKPOINT_DISABLE: '1' };
-      const run = execa({ cwd: folder, env, stdin: 'ignore' });
-      writeFileSync(join(folder, 'main.tf'), 'resource "terraform_data" "one" {}\n');
+      const run = execa({ cwd: dir, env, stdin: 'ignore' });
+      writeFileSync(join(dir, 'main.tf'), 'resource "terraform_data" "one" {}\n');
       await run(program, ['plan', '-out=tfplan']);
-      const tfplan = readFileSync(join(folder, 'tfplan'));
+      const tfplan = readFileSync(join(dir, 'tfplan'));
       const { stdout: json } = await run(program, ['show', '-json', 'tfplan']);
       const forms = [
         ['tfplan', tfplan, 1],
@@ -75,7 +75,7 @@ for (const [tool, program] of [
         ['run-all.json', `${json}\n${json}\n`, 2],
       ] as const;
       for (const [name, content, created] of forms) {
-        writeFileSync(join(folder, name), content);
+        writeFileSync(join(dir, name), content);
         const { exitCode, stdout, stderr } = await run(process.execPath, [PROGRAM, 'review', name], { reject: false });
         expect(exitCode, `${name}: ${stderr}`).toBe(2);
         expect(stdout.match(/^CHANGES .*?(\d+) to create$/m)?.[1], name).toBe(String(created));

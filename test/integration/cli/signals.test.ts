@@ -18,8 +18,8 @@ async function signalled(program: string, signal: NodeJS.Signals, to: 'process' 
 describe.for(['SIGINT', 'SIGTERM'] as const)('%s', (signal) => {
   test('ends a command that has a private directory while a library listens for signals', async () => {
     const program = `
-      const [{ privateFolder }, { execa }] = [${source('terraform/private-directory')}, await import('execa')];
-      const { path } = privateFolder('plan');
+      const [{ privateDir }, { execa }] = [${source('terraform/private-directory')}, await import('execa')];
+      const { path } = privateDir('plan');
       execa('sleep', ['30']);
       console.log(path);`;
     const ended = await signalled(program, signal);

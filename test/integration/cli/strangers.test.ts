@@ -11,30 +11,30 @@ import { realPlanText } from '../../support/review/plans.js';
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/quorate.mjs', import.meta.url));
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'review-strangers-'));
-  mkdirSync(join(folder, 'from-fork/.terraform'), { recursive: true });
-  mkdirSync(join(folder, 'bin'));
+  dir = mkdtempSync(join(tmpdir(), 'review-strangers-'));
+  mkdirSync(join(dir, 'from-fork/.terraform'), { recursive: true });
+  mkdirSync(join(dir, 'bin'));
   for (const name of ['terraform', 'tofu']) {
-    writeFileSync(join(folder, 'bin', name), `#!/bin/sh\ntouch '${join(folder, 'started')}'\nexit 1\n`);
-    chmodSync(join(folder, 'bin', name), 0o755);
+    writeFileSync(join(dir, 'bin', name), `#!/bin/sh\ntouch '${join(dir, 'started')}'\nexit 1\n`);
+    chmodSync(join(dir, 'bin', name), 0o755);
   }
   write('event.json', JSON.stringify({ workflow_run: { event: 'pull_request', head_branch: 'topic' } }));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
-const write = (name: string, content: string | Buffer) => writeFileSync(join(folder, name), content);
-const started = () => existsSync(join(folder, 'started'));
+const write = (name: string, content: string | Buffer) => writeFileSync(join(dir, name), content);
+const started = () => existsSync(join(dir, 'started'));
 
 /** Reviews a file of an artifact as the job that posts it does, in a workflow that follows a pull request. */
 function review(name: string, env: Readonly<Record<string, string>> = {}, options: readonly string[] = []) {
-  const path = `${join(folder, 'bin')}${delimiter}${process.env['PATH']}`;
+  const path = `${join(dir, 'bin')}${delimiter}${process.env['PATH']}`;
   return execa(process.execPath, [PROGRAM, 'review', name, ...options], {
-    cwd: folder,
+    cwd: dir,
     reject: false,
     stdin: 'ignore',
-    env: { PATH: path, TERRAFORM_BINARY_NAME: '', GITHUB_EVENT_PATH: join(folder, 'event.json'), ...env },
+    env: { PATH: path, TERRAFORM_BINARY_NAME: '', GITHUB_EVENT_PATH: join(dir, 'event.json'), ...env },
   });
 }
 
@@ -72,7 +72,7 @@ describe('a file from the artifact of a pull request', () => {
     await review('plan.json', env, ['--out', 'from-fork/review.json']);
     write(
       'artifact.zip',
-      zipOf({ 'review.json': readFileSync(join(folder, 'from-fork/review.json')), 'comment.md': 'x' }),
+      zipOf({ 'review.json': readFileSync(join(dir, 'from-fork/review.json')), 'comment.md': 'x' }),
     );
     const [file, archive] = [await review('from-fork/review.json'), await review('artifact.zip')];
     expect(file, file.stderr).toMatchObject({ exitCode: 2, stdout: expect.stringContaining('1 to update') });

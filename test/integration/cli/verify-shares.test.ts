@@ -9,7 +9,7 @@ import { MasterKey } from '../../../src/custody/index.js';
 import { call } from '../../support/cli/called.js';
 import { HAS_VAULT } from '../../support/engine/test-engine.js';
 import { sealedSnapshot } from '../../support/snapshots/sealed.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const host = '127.64.243.11';
 const OPENBAO = { name: 'openbao', version: '2.7.2' } as const;
@@ -25,14 +25,14 @@ const refused = (why: string) => ({
 
 /** Runs the command in a directory that has only the snapshot. It must write nothing there, and print no share. */
 async function verify(archive: Buffer, shares: readonly string[], ...args: string[]) {
-  const folder = await temporaryFolder();
-  writeFileSync(join(folder, 'a.snap'), archive);
+  const dir = await temporaryDir();
+  writeFileSync(join(dir, 'a.snap'), archive);
   const input = {
     stdin: Readable.from([Buffer.from(`\uFEFF${shares.join('\r\n')}`, 'utf16le')]),
     ask: () => undefined,
   };
-  const called = await call((shell) => keysCommand(shell, input), folder, ['verify', '--snapshot', 'a.snap', ...args]);
-  expect(readdirSync(folder)).toEqual(['a.snap']);
+  const called = await call((shell) => keysCommand(shell, input), dir, ['verify', '--snapshot', 'a.snap', ...args]);
+  expect(readdirSync(dir)).toEqual(['a.snap']);
   for (const share of shares) expect(called.stdout + called.stderr).not.toContain(share);
   return called;
 }
@@ -75,17 +75,13 @@ describe.each(ENGINES)('$name $version', (engine) => {
     });
 
     test('a terminal asks for one kind after the other', async () => {
-      const folder = await temporaryFolder();
-      writeFileSync(join(folder, 'a.snap'), archive);
+      const dir = await temporaryDir();
+      writeFileSync(join(dir, 'a.snap'), archive);
       const stdin = Object.assign(new PassThrough(), { isTTY: true });
       const left = [...seal.slice(1), ...shares.slice(1)];
       const ask = (question: string) =>
         question.includes('not shown') && setImmediate(() => stdin.write(`${left.shift()}\n`));
-      const called = await call((shell) => keysCommand(shell, { stdin, ask }), folder, [
-        'verify',
-        '--snapshot',
-        'a.snap',
-      ]);
+      const called = await call((shell) => keysCommand(shell, { stdin, ask }), dir, ['verify', '--snapshot', 'a.snap']);
       expect(called.stdout).toContain('verified: the seal shares (2) and recovery shares (2) open a.snap');
     });
   });
@@ -107,7 +103,7 @@ test('a single holder needs both shares', async () => {
 const newKey = () => ({ id: '1', key: randomBytes(32).toString('base64') });
 
 test('a static seal needs its key file', async () => {
-  const [key, file] = [newKey(), join(await temporaryFolder(), 'seal')];
+  const [key, file] = [newKey(), join(await temporaryDir(), 'seal')];
   const { archive, shares } = await sealedSnapshot({ engine: OPENBAO, host, key, shares: 3 });
   expect(await verify(archive, shares)).toEqual(refused('--seal-key'));
   writeFileSync(file, JSON.stringify({ keys: [newKey()] }));

@@ -85,7 +85,7 @@ export function repair({ lab, access, balancer, admin, put }: SharedLab): void {
       expect(after.nodes.map(({ id }) => id)).not.toContain(lost.id);
     });
 
-    test('the dead peer has no vote, no folder, no target and no process any more', async () => {
+    test('the dead peer has no vote, no directory, no target and no process any more', async () => {
       const servers = await (await admin()).raft.configuration();
       expect(servers.map(({ node_id }) => node_id).toSorted()).toEqual(after.nodes.map(({ id }) => id));
       expect(after.load_balancer?.targets.map(({ id }) => id)).not.toContain(lost.id);

@@ -14,19 +14,19 @@ import { PLATFORM_EDITS } from '../../support/review/platform-edits.js';
 import { planBetween, type Resources, resourcesOf } from '../../support/review/stack-plans.js';
 import { assets, removeAssets } from '../../support/stacks/synth.js';
 
-const folder = Object.assign(replaceAssets(), {
+const dir = Object.assign(replaceAssets(), {
   assets: assetsInto(assets(), {
     'provider.mjs': 'the provider',
     'engines/lock.json': readFileSync('engines/lock.json', 'utf8'),
   }),
 });
-afterAll(() => removeAssets(folder.assets));
+afterAll(() => removeAssets(dir.assets));
 
 const stacks = new Map<object, Resources>();
 
 /** Many cases start from the same stack. */
 function synthesized(props: object): Resources {
-  const resources = stacks.get(props) ?? resourcesOf(folder.assets, props);
+  const resources = stacks.get(props) ?? resourcesOf(dir.assets, props);
   stacks.set(props, resources);
   return resources;
 }
@@ -54,8 +54,8 @@ test.each([...CLUSTER_EDITS, ...PLATFORM_EDITS])(
 );
 
 test('another id of the construct breaks clients', () => {
-  const first = resourcesOf(folder.assets, {});
-  const second = resourcesOf(folder.assets, {}, 'secrets');
+  const first = resourcesOf(dir.assets, {});
+  const second = resourcesOf(dir.assets, {}, 'secrets');
   expect([judged('name', first, second), judged('name', second, first)]).toEqual(['CLIENTS-BREAK', 'CLIENTS-BREAK']);
 });
 
@@ -92,6 +92,6 @@ test('writing a default, another order or another format is no edit', () => {
       proxyProtocol: { from: ['10.0.1.0/24', '10.0.0.0/24'] },
     }),
   };
-  const plan = planBetween(resourcesOf(folder.assets, first), resourcesOf(folder.assets, second));
+  const plan = planBetween(resourcesOf(dir.assets, first), resourcesOf(dir.assets, second));
   expect(reviewPlan(plan).quorum[0]?.stack_changes).toEqual([]);
 });

@@ -11,7 +11,7 @@ import {
 import { Child } from '../../support/state/child.js';
 import { FaultyStore } from '../../support/state/faulty-store.js';
 import { MemoryStore } from '../../support/state/memory-store.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const operation = 'deploy-1';
 const TTL = 30_000;
@@ -60,7 +60,7 @@ describe('the operation lock', () => {
   });
 
   test('is held by exactly one of many callers at once', async () => {
-    const store = new DiskStore(await temporaryFolder());
+    const store = new DiskStore(await temporaryDir());
     const results = await Promise.allSettled(
       Array.from({ length: 8 }, () => OperationLock.acquire(store, { operation: newOperationId('deploy') })),
     );
@@ -268,7 +268,7 @@ describe('between processes, the operation lock', () => {
   const acquire = (store: EnvironmentStore, wait = 0) => OperationLock.acquire(store, { operation: 'deploy-2', wait });
 
   test('is taken over at once from a holder that was killed with SIGKILL, with the next token', async () => {
-    const root = await temporaryFolder();
+    const root = await temporaryDir();
     const child = new Child('hold-lock.ts', root, operation);
     expect(await child.line('held')).toBe('held 1');
     const store = new DiskStore(root);
@@ -284,7 +284,7 @@ describe('between processes, the operation lock', () => {
   });
 
   test('is taken over from a holder that slept past its lease, which stops when it wakes up', async () => {
-    const root = await temporaryFolder();
+    const root = await temporaryDir();
     const child = new Child('hold-lock.ts', root, operation, '300');
     await child.line('held');
     child.kill('SIGSTOP');

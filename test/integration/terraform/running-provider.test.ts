@@ -8,12 +8,12 @@ import { smallProject } from '../../support/cli/small-project.js';
 import { Lab } from '../../support/labs/lab.js';
 
 const lab = Lab.create({ label: 'planning' });
-const stack = path.join(lab.folder, 'cdktf.out/stacks', lab.environment);
+const stack = path.join(lab.dir, 'cdktf.out/stacks', lab.environment);
 afterAll(() => lab.remove());
 
 /** Variables with which a command notes each start of Terraform, and of Node.js by name, and what reads the notes. */
-function watched(folder: string) {
-  const [bin, notes] = [path.join(folder, 'watched'), path.join(folder, 'watched.log')];
+function watched(dir: string) {
+  const [bin, notes] = [path.join(dir, 'watched'), path.join(dir, 'watched.log')];
   mkdirSync(bin, { recursive: true });
   for (const name of ['terraform', 'node']) {
     const real = execaSync('which', [name]).stdout;
@@ -34,7 +34,7 @@ const socketOf = (variables: Readonly<Record<string, string>>): string =>
   '';
 
 test('Terraform starts no provider of Quorate for a plan, and the second plan needs no initialization', async () => {
-  const { variables, started } = watched(lab.folder);
+  const { variables, started } = watched(lab.dir);
   const first = await lab.quorate(['diff', lab.environment], { variables });
   expect(first.text).toMatch(/\+ create .*quorate_cluster/);
   expect(started()).toEqual(['init', 'plan']);
@@ -42,7 +42,7 @@ test('Terraform starts no provider of Quorate for a plan, and the second plan ne
   expect(started()).toEqual(['plan']);
 });
 
-test('the socket is in a folder that only this user can open, and goes with the provider', async () => {
+test('the socket is in a directory that only this user can open, and goes with the provider', async () => {
   const provider = new RunningProvider();
   const socket = socketOf(await provider.variables(stack));
   expect(statSync(socket).isSocket()).toBe(true);
@@ -70,7 +70,7 @@ test('a stack is initialized again when it gets a module, and always when init h
   const project = smallProject(`new cdktf.LocalBackend(stack, { path: '../../../state.json' });
     if (process.env.MODULE) stack.addOverride('module.more.source', '../../../more');`);
   onTestFinished(project.remove);
-  const { variables, started } = watched(project.folder);
+  const { variables, started } = watched(project.dir);
   const deploy = async (more = {}) => {
     const { exitCode, all } = await project.quorate(['deploy', 'small', '--auto-approve'], { ...variables, ...more });
     expect(exitCode, all).toBe(0);
@@ -78,8 +78,8 @@ test('a stack is initialized again when it gets a module, and always when init h
   };
   await deploy();
   expect(await deploy({ TF_CLI_ARGS_init: '-reconfigure' })).toEqual(['init', 'plan']);
-  mkdirSync(path.join(project.folder, 'more'));
-  writeFileSync(path.join(project.folder, 'more/main.tf'), 'resource "terraform_data" "more" {}');
+  mkdirSync(path.join(project.dir, 'more'));
+  writeFileSync(path.join(project.dir, 'more/main.tf'), 'resource "terraform_data" "more" {}');
   expect(await deploy({ MODULE: '1' })).toEqual(['plan', 'init', 'plan']);
-  expect(readFileSync(path.join(project.folder, 'state.json'), 'utf8')).toContain('module.more');
+  expect(readFileSync(path.join(project.dir, 'state.json'), 'utf8')).toContain('module.more');
 });

@@ -7,9 +7,9 @@ import { terraformBinary } from '../../../src/terraform/run.js';
 import { planIn } from '../../../src/terraform/stack-plan.js';
 
 const ADDRESS = 'terraform_data.data["a"]';
-const folder = mkdtempSync(path.join(tmpdir(), 'half-made-'));
-const stack = { name: 'small', folder, configurationFile: path.join(folder, 'cdk.tf.json') };
-const terraform = (...args: readonly string[]) => execFileSync(terraformBinary(), args, { cwd: folder, stdio: 'pipe' });
+const dir = mkdtempSync(path.join(tmpdir(), 'half-made-'));
+const stack = { name: 'small', dir, configurationFile: path.join(dir, 'cdk.tf.json') };
+const terraform = (...args: readonly string[]) => execFileSync(terraformBinary(), args, { cwd: dir, stdio: 'pipe' });
 
 /** A protected object whose creation failed half way. */
 beforeAll(() => {
@@ -19,7 +19,7 @@ beforeAll(() => {
   terraform('apply', '-auto-approve');
   terraform('taint', ADDRESS);
 }, 120_000);
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 test('a plan that only looks says how to keep a protected object that counts as half made', async () => {
   const plan = await planIn(stack);

@@ -64,7 +64,7 @@ seal "transit" {
     await lab.remove();
   });
 
-  /** The code below a heading of the guide, with the folder and the address of this server. */
+  /** The code below a heading of the guide, with the directory and the address of this server. */
   const guide = (heading: string): readonly string[] => {
     const text = readFileSync(path.join(import.meta.dirname, '../../../docs/guides/adopt.md'), 'utf8');
     const [, section = ''] = text.split(`# ${heading}\n`);
@@ -73,7 +73,7 @@ seal "transit" {
       code.replaceAll('/var/lib/vault', path.join(old.home, 'vault')).replaceAll('vault.example.com', HOST),
     );
   };
-  /** Runs commands of the guide in the folder of the server, as its administrator. */
+  /** Runs commands of the guide in the directory of the server, as its administrator. */
   const run = async (commands = '', ...more: string[]) => {
     const script = `vault() { "${old.binary}" "$@"; }\n${[commands.trimEnd(), ...more].join(' ')}`;
     const env = { VAULT_ADDR: old.address, VAULT_CACERT: 'ca.pem', VAULT_TOKEN: keys.rootToken, HOME: old.home };
@@ -86,7 +86,7 @@ seal "transit" {
   /** Also tells how much memory the command held at most, in MB. */
   const adopt = async () => {
     const file = path.join(old.home, 'vault.snap');
-    const args = [path.join(lab.folder, 'bin/quorate.mjs'), 'adopt', lab.environment, '--snapshot', file];
+    const args = [path.join(lab.dir, 'bin/quorate.mjs'), 'adopt', lab.environment, '--snapshot', file];
     const { pid, ended } = lab.start(process.execPath, args, { input: keys.shares.slice(1, 4).join('\n') });
     let memory = 0;
     const look = setInterval(() => {

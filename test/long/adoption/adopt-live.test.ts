@@ -30,8 +30,8 @@ describe.each(CASES)('a running cluster of $name $version that Quorate did not m
     lab = Lab.create({ label: 'live', variables });
     access = new LabAccess(lab);
     [old] = await Promise.all([ForeignCluster.start(engine), lab.deploy()]);
-    writeFileSync(path.join(lab.folder, 'ca.pem'), old.authority.pem);
-    writeFileSync(path.join(lab.folder, 'other.pem'), (await Authority.create('another')).pem);
+    writeFileSync(path.join(lab.dir, 'ca.pem'), old.authority.pem);
+    writeFileSync(path.join(lab.dir, 'other.pem'), (await Authority.create('another')).pem);
     client = new MovingClient(old.root);
     before = await old.settings();
     clusterId = (await old.root.sealStatus()).cluster_id;

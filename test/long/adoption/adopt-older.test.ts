@@ -26,7 +26,7 @@ describe('a running Vault that is older than the stack wants', () => {
     lab = Lab.create({ label: 'older', variables });
     access = new LabAccess(lab);
     const authority = await Authority.create('by hand');
-    writeFileSync(path.join(lab.folder, 'ca.pem'), authority.pem);
+    writeFileSync(path.join(lab.dir, 'ca.pem'), authority.pem);
     old = await RunningEngine.start(authority, HOST, 'vault-1', { engine: OLDER });
     keys = (await byHand(old, OLDER)).keys;
     clusterId = (await old.client.sealStatus()).cluster_id;

@@ -46,8 +46,8 @@ seal "awskms" {
       const main = (environment: string) => mainOf([{ environment, standbyOf }], { engine: engineOf('vault'), seal });
       lab = Lab.create({ label: 'key', main });
       access = new LabAccess(lab);
-      writeFileSync(path.join(lab.folder, 'ca.pem'), authority.pem);
-      writeFileSync(path.join(lab.folder, 'vault.snap'), await snapshotOf(made.root));
+      writeFileSync(path.join(lab.dir, 'ca.pem'), authority.pem);
+      writeFileSync(path.join(lab.dir, 'vault.snap'), await snapshotOf(made.root));
     });
     afterAll(async () => {
       await old?.stop();

@@ -29,18 +29,15 @@ describe('a running cluster of OpenBao whose configuration declares a plugin', (
     entry = `{ type: 'secret', name: 'codes', version: 'v2.0.0', command: 'theirs', path: 'plugins/theirs', sha256: '${sha256}' }`;
     lab = Lab.create({ label: 'brought', main: main('') });
     access = new LabAccess(lab);
-    const folder = path.join(lab.folder, 'plugins');
-    mkdirSync(folder);
-    copyFileSync(file, path.join(folder, 'theirs'));
+    const dir = path.join(lab.dir, 'plugins');
+    mkdirSync(dir);
+    copyFileSync(file, path.join(dir, 'theirs'));
     const stanza = `plugin "secret" "codes" {\ncommand = "theirs"\nversion = "v2.0.0"\nsha256sum = "${sha256}"\n}`;
-    old = await ForeignCluster.start(
-      { name: 'openbao', version: '2.7.2' },
-      `plugin_directory = "${folder}"\n${stanza}\n`,
-    );
+    old = await ForeignCluster.start({ name: 'openbao', version: '2.7.2' }, `plugin_directory = "${dir}"\n${stanza}\n`);
     await old.auditAnywhere();
     await old.root.mounts.enable('codes', { type: 'codes' });
     await old.root.write('codes/keys/door', { generate: true, issuer: 'tests', account_name: 'door' });
-    writeFileSync(path.join(lab.folder, 'ca.pem'), old.authority.pem);
+    writeFileSync(path.join(lab.dir, 'ca.pem'), old.authority.pem);
     await lab.deploy();
   }, 1_200_000);
   afterAll(async () => {
@@ -57,7 +54,7 @@ describe('a running cluster of OpenBao whose configuration declares a plugin', (
   });
 
   test('is taken over with that, and its mount reads and writes', async () => {
-    writeFileSync(path.join(lab.folder, 'stacks', 'main.ts'), main(entry)(lab.environment));
+    writeFileSync(path.join(lab.dir, 'stacks', 'main.ts'), main(entry)(lab.environment));
     await lab.deploy();
     for (const step of [join, () => adopt(lab.environment, '--take-over')]) {
       const { exitCode, text } = await step();

@@ -11,7 +11,7 @@ import { BakeBucket, bakeBucketFor } from '../../../src/platforms/aws/image/bake
 import { type BakePlace, storePlace } from '../../../src/schema/index.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { sha256 } from '../../support/image/assets.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const STORE = storePlace.parse({ bucket: 'acme-quorate', prefix: 'prod/', region: 'eu-west-1' });
 const DAY_MS = 24 * 3_600_000;
@@ -51,7 +51,7 @@ describe('a file in that bucket', () => {
       const { Versions = [], DeleteMarkers = [] } = await client.send(new ListObjectVersionsCommand({ Bucket }));
       return [...Versions, ...DeleteMarkers].map(({ Key = '' }) => Key);
     };
-    const from = join(await temporaryFolder(), 'engine');
+    const from = join(await temporaryDir(), 'engine');
     writeFileSync(from, 'the engine');
     const file = { from, sha256: sha256('the engine') };
 
@@ -67,7 +67,7 @@ describe('a file in that bucket', () => {
     expect(url.searchParams.get('X-Amz-Expires')).toBe('900');
     const found = await fetch(`${server.url}/${Bucket}${url.pathname}${url.search}`);
     expect(await found.text()).toBe('the engine');
-    const other = join(await temporaryFolder(), 'node');
+    const other = join(await temporaryDir(), 'node');
     writeFileSync(other, 'Node');
     await bucket.upload({ from: other, sha256: sha256('Node') }, signal);
     expect(await versions()).toHaveLength(4);

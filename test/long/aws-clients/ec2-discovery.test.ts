@@ -8,7 +8,7 @@ import { aws } from '../../../src/platforms/aws/platform.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { LAUNCH } from '../../support/aws/launch-order.js';
 import { PROMTOOL } from '../../support/monitoring/prometheus.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const REGION = 'eu-west-1';
 
@@ -24,13 +24,13 @@ describe.runIf(PROMTOOL !== undefined)('Prometheus on an emulated EC2', () => {
     await launch({ ...node, 'quorate:environment': 'staging' });
     await ec2.terminate(ended);
 
-    const folder = await temporaryFolder();
+    const dir = await temporaryDir();
     const place = { type: 'ec2', region: REGION } as const;
-    const configuration = scrapeConfiguration({ environment: 'prod', folder, discovery: aws.discovery('prod', place) });
-    const file = join(folder, 'prometheus.yml');
+    const configuration = scrapeConfiguration({ environment: 'prod', dir, discovery: aws.discovery('prod', place) });
+    const file = join(dir, 'prometheus.yml');
     const here = `region: ${REGION}\n        endpoint: ${server.url}`;
     await writeFile(file, configuration.replace(`region: ${REGION}`, here));
-    for (const name of ['ca.pem', 'rules.yml']) await writeFile(join(folder, name), '');
+    for (const name of ['ca.pem', 'rules.yml']) await writeFile(join(dir, name), '');
     const args = ['check', 'service-discovery', '--timeout=5s', file, 'quorate-prod'];
     const { stdout } = await execa(PROMTOOL ?? '', args, {
       env: { AWS_EC2_METADATA_DISABLED: 'true' },

@@ -30,19 +30,19 @@ const said = z.object({
 });
 
 describe.runIf(HAS_MACHINES)('an instance with a real machine behind it', () => {
-  let folder: string;
+  let dir: string;
   let world: World;
   let told: z.infer<typeof said>;
 
   beforeAll(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'meeting-'));
-    const image = await bakeHere(process.cwd(), '1.21.4', folder);
+    dir = await mkdtemp(path.join(tmpdir(), 'meeting-'));
+    const image = await bakeHere(process.cwd(), '1.21.4', dir);
     world = await World.open({
       region: REGION,
       firstSubnet: '10.20.0',
       environment: 'prod',
     });
-    const key = path.join(folder, 'key');
+    const key = path.join(dir, 'key');
     const operator = await newSshKeyPair('operator');
     await writeFile(key, operator.privateKey, { mode: 0o600 });
     await run(image, operator.publicKey);
@@ -56,7 +56,7 @@ describe.runIf(HAS_MACHINES)('an instance with a real machine behind it', () => 
   }, LONG_MS);
   afterAll(async () => {
     await world?.close();
-    await rm(folder, { recursive: true, force: true });
+    await rm(dir, { recursive: true, force: true });
   }, LONG_MS);
 
   test('gets no request before a deploy has recorded its host key', () => {

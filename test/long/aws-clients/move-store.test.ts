@@ -15,7 +15,7 @@ import { storePlace } from '../../../src/schema/index.js';
 import { DiskStore, type EnvironmentStore, OperationLock, readLatestOperation } from '../../../src/state/index.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { refusal, Trouble } from '../../support/aws/trouble.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const REGION = 'eu-west-1';
 const NAME = 'prod';
@@ -54,7 +54,7 @@ describe('a store that is moved', () => {
   beforeEach(async () => {
     count += 1;
     left = Number.POSITIVE_INFINITY;
-    projectDir = await temporaryFolder();
+    projectDir = await temporaryDir();
     writeFileSync(path.join(projectDir, 'cdktf.json'), PROJECT);
   });
 
@@ -69,7 +69,7 @@ describe('a store that is moved', () => {
     });
   const move = (to?: ReturnType<typeof place>) =>
     moveStore({ projectDir, name: NAME, to, signal: new AbortController().signal, progress: () => undefined });
-  const folder = () => new DiskStore(path.join(projectDir, '.quorate', NAME));
+  const dir = () => new DiskStore(path.join(projectDir, '.quorate', NAME));
 
   /** Fills a store with a few documents of an environment, and returns the authorities of its clients. */
   async function fill(store: EnvironmentStore): Promise<readonly string[]> {
@@ -93,9 +93,9 @@ describe('a store that is moved', () => {
     );
 
   test('is complete where cdktf.json says, with keys in Secrets Manager and the count of its lock', async () => {
-    const signed = await fill(folder());
+    const signed = await fill(dir());
     // A machine on this computer is no part of the store.
-    await folder().put('machines/b-12345678/config/state', Buffer.from('stays'));
+    await dir().put('machines/b-12345678/config/state', Buffer.from('stays'));
     expect(await move(place())).toMatchObject({ changed: true, to: expect.stringContaining('s3://acme/') });
     expect(await authorities()).toEqual(signed);
     const { store } = openEnvironment(projectDir, NAME);
@@ -107,14 +107,14 @@ describe('a store that is moved', () => {
     const text = readFileSync(path.join(projectDir, 'cdktf.json'), 'utf8');
     expect(text).toMatch(/^{\r\n\t"app": "node app.js",\r\n/);
     expect(JSON.parse(text).context.other).toEqual([1]);
-    const rest = await folder().list('');
+    const rest = await dir().list('');
     expect(rest).toContain('machines/b-12345678/config/state');
     expect(rest.filter((key) => /custody|journal|cluster|site/.test(key))).toEqual([]);
     expect(await move()).toMatchObject({ changed: false });
   });
 
   test('can be interrupted at every request: nothing is lost, and there are never two valid stores', async () => {
-    const signed = await fill(folder());
+    const signed = await fill(dir());
     let ended = false;
     for (let requests = 1; !ended; requests += 1) {
       left = requests;
@@ -124,7 +124,7 @@ describe('a store that is moved', () => {
       );
       left = Number.POSITIVE_INFINITY;
       const isNamed = readFileSync(path.join(projectDir, 'cdktf.json'), 'utf8').includes('acme');
-      const old = new FileSigner(new WorkingStore(folder()), NAME);
+      const old = new FileSigner(new WorkingStore(dir()), NAME);
       const oldCounts = await old.authorities().then(
         () => true,
         () => false,
@@ -139,7 +139,7 @@ describe('a store that is moved', () => {
     const { store } = openEnvironment(projectDir, NAME);
     for (const key of ['custody/sealed/vault/entry', 'cluster/facts', 'journal/00000000/000001', 'site'])
       expect(Buffer.from((await store.get(key))?.body ?? []).toString()).toContain(key);
-    expect((await folder().list('')).filter((key) => !key.startsWith('working/'))).toEqual([]);
+    expect((await dir().list('')).filter((key) => !key.startsWith('working/'))).toEqual([]);
   }, 600_000);
 
   test('leaves no key in a bucket whose secrets go to Secrets Manager, not even in an old version', async () => {
@@ -147,7 +147,7 @@ describe('a store that is moved', () => {
     const stores = { [NAME]: plain };
     writeFileSync(path.join(projectDir, 'cdktf.json'), JSON.stringify({ context: { quorate: { stores } } }));
     const signed = await fill(openEnvironment(projectDir, NAME).store);
-    const checkout = await temporaryFolder();
+    const checkout = await temporaryDir();
     writeFileSync(path.join(checkout, 'cdktf.json'), readFileSync(path.join(projectDir, 'cdktf.json')));
     await move(place());
     expect(await authorities()).toEqual(signed);
@@ -161,7 +161,7 @@ describe('a store that is moved', () => {
   });
 
   test('is deleted with its environment, in Secrets Manager too, and in all versions', async () => {
-    await fill(folder());
+    await fill(dir());
     await move(place());
     const environment = openEnvironment(projectDir, NAME);
     await environment.store.delete('site');
@@ -172,13 +172,13 @@ describe('a store that is moved', () => {
   });
 
   test('is not moved over another store, nor while an operation runs', async () => {
-    await fill(folder());
-    const lock = await OperationLock.acquire(folder(), { operation: 'deploy-3' });
+    await fill(dir());
+    const lock = await OperationLock.acquire(dir(), { operation: 'deploy-3' });
     await expect(move(place())).rejects.toMatchObject({ code: 'QRT-LOCKED' });
     await lock.release();
     await move(place());
-    projectDir = await temporaryFolder();
-    await fill(folder());
+    projectDir = await temporaryDir();
+    await fill(dir());
     await expect(move(place())).rejects.toMatchObject({ code: 'QRT-STORE-TAKEN' });
     expect(existsSync(path.join(projectDir, 'cdktf.json'))).toBe(false);
     await expect(move()).rejects.toMatchObject({ code: 'QRT-STORE-PLACE' });

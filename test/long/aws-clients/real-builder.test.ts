@@ -19,7 +19,7 @@ const REGION = 'eu-west-1';
 const BASE = { owner: 'self', name: 'debian-12-amd64-played' };
 
 describe.runIf(HAS_MACHINES)('a builder that is a real machine', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-real-builder-'));
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-real-builder-'));
   const server = withAws();
   let region: EmulatedRegion;
   let ec2: Ec2;
@@ -28,8 +28,8 @@ describe.runIf(HAS_MACHINES)('a builder that is a real machine', () => {
 
   beforeAll(async () => {
     const { root } = await debianBase(join(CACHE, 'bases'));
-    mkdirSync(join(folder, 'machines'));
-    region = new EmulatedRegion(server.url, join(folder, 'machines'), root);
+    mkdirSync(join(dir, 'machines'));
+    region = new EmulatedRegion(server.url, join(dir, 'machines'), root);
     const endpoint = await region.listen();
     const emulator = new EC2Client({ region: REGION, endpoint });
     for (const image of [
@@ -41,12 +41,12 @@ describe.runIf(HAS_MACHINES)('a builder that is a real machine', () => {
     emulator.destroy();
     ec2 = await openEc2({ region: REGION, endpoint });
     there = await openEc2({ region: 'eu-central-1', endpoint });
-    writeFileSync(join(folder, 'engine'), ENGINE);
-    assets = assetsInto(join(folder, 'assets'), MACHINE_TEMPLATES);
+    writeFileSync(join(dir, 'engine'), ENGINE);
+    assets = assetsInto(join(dir, 'assets'), MACHINE_TEMPLATES);
   }, 300_000);
   afterAll(async () => {
     await region.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   }, 60_000);
 
   const bake = (change: Partial<Ec2Bake> = {}) =>
@@ -55,12 +55,12 @@ describe.runIf(HAS_MACHINES)('a builder that is a real machine', () => {
       copies: [],
       place: { subnetId: undefined, securityGroupIds: [], instanceType: 'm6i.large', publicAddress: false, tags: {} },
       base: BASE,
-      images: join(folder, 'images'),
+      images: join(dir, 'images'),
       cache: CACHE,
       assets,
       inputs: readImageInputs(assets, 'ami', { name: 'vault', version: '1.21.1', sha256: null }),
       provision: [],
-      acquire: async () => ({ path: join(folder, 'engine'), sha256: sha256(ENGINE), source: 'test' }),
+      acquire: async () => ({ path: join(dir, 'engine'), sha256: sha256(ENGINE), source: 'test' }),
       signal: new AbortController().signal,
       progress: () => undefined,
       ...change,
@@ -83,7 +83,7 @@ describe.runIf(HAS_MACHINES)('a builder that is a real machine', () => {
     const base = { id: (await ec2.imageNamed(BASE.name, BASE.owner))?.id ?? '' };
     await expect(bake({ base, signal: caller.signal, progress })).rejects.toThrow('the deploy was interrupted');
     expect(region.machines.size).toBe(0);
-    expect(readdirSync(join(folder, 'images'))).toEqual([]);
+    expect(readdirSync(join(dir, 'images'))).toEqual([]);
     expect(await ec2.imagesTagged({ 'quorate:image': '*' })).toEqual([]);
   });
 

@@ -53,11 +53,11 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER).each(RELEASES)(
       expect(await account.world.addPolicy('acme-boundary', { Version: '2012-10-17', Statement })).toBe(BOUNDARY);
       const old = await RunningEngine.start(await Authority.create('by hand'), HOST, 'vault-1', { engine: release });
       const { keys, root } = await byHand(old, release);
-      // The folder of its other device is not on the new machines.
+      // The directory of its other device is not on the new machines.
       if (isVault) await root.audit.enable('everywhere', { type: 'file', options: { file_path: 'stdout' } });
       shares = keys.shares;
       clusterId = (await old.client.sealStatus()).cluster_id;
-      file = path.join(account.lab.folder, 'vault.snap');
+      file = path.join(account.lab.dir, 'vault.snap');
       writeFileSync(file, await snapshotOf(root));
       await old.stop();
     });

@@ -40,14 +40,11 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)(
         environment: 'prod',
         variables: { CI: '' },
       });
-      project = path.join(lab.folder, '../acme-secrets');
+      project = path.join(lab.dir, '../acme-secrets');
       world = await World.open({ region: 'eu-west-1', firstSubnet: '10.20.0', environment: 'prod' });
       for (const person of PEOPLE) {
         const user = `${person}@example.com`;
-        await shell(
-          `gpg --batch --quiet --passphrase '' --quick-generate-key ${user} default default never`,
-          lab.folder,
-        );
+        await shell(`gpg --batch --quiet --passphrase '' --quick-generate-key ${user} default default never`, lab.dir);
       }
     });
     afterAll(async () => {

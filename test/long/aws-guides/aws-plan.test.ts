@@ -57,7 +57,7 @@ describe.runIf(HAS_PROVIDER)('a plan of the stack prod, with the real provider o
   });
 
   test('needs approval in its review, which says that there is no quorum to lose yet', async () => {
-    const report = path.join(lab.folder, 'report.json');
+    const report = path.join(lab.dir, 'report.json');
     const review = await lab.quorate(['review', path.join(stack, 'plan'), '--out', report]);
     expect(review.exitCode, review.text).toBe(3);
     expect(review.stdout).toContain('a new cluster of 5 voters: there is no quorum to lose yet');

@@ -29,17 +29,17 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the example workflow on emulated A
   let variables: Record<string, string>;
   /** Of the latest review: what a person copies to approve it. */
   let fingerprint = '';
-  const artifact = () => path.join(account.lab.folder, '../to-approve');
+  const artifact = () => path.join(account.lab.dir, '../to-approve');
   const git = (cwd: string, ...args: string[]) =>
     execFileSync('git', ['-c', 'user.name=tests', '-c', 'user.email=tests@example.org', ...args], { cwd }).toString();
 
   beforeAll(async () => {
     account = await prodAccount({ 'nodes: 5,': 'nodes: 3,' });
     const { lab, world } = account;
-    for (const file of ['.gitignore', 'action.yml']) cpSync(file, path.join(lab.folder, file));
-    git(lab.folder, 'init', '--quiet');
-    git(lab.folder, 'add', '--all', ':!node_modules');
-    git(lab.folder, 'commit', '--quiet', '--message', 'the project');
+    for (const file of ['.gitignore', 'action.yml']) cpSync(file, path.join(lab.dir, file));
+    git(lab.dir, 'init', '--quiet');
+    git(lab.dir, 'add', '--all', ':!node_modules');
+    git(lab.dir, 'commit', '--quiet', '--message', 'the project');
     const program = ['--import', 'tsx', '--input-type=module', '--eval', GITHUB];
     const github = execa('ip', ['netns', 'exec', world.network.operators, process.execPath, ...program], {
       reject: false,
@@ -67,12 +67,12 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the example workflow on emulated A
   const job = async (name: string, role: 'reviewer' | 'deployer', event: object) => {
     const { lab, world, permissions } = account;
     await world.actAs(role, permissions[role]);
-    const runner = path.join(lab.folder, `../runner-${name}`);
-    const [folder, temp] = [path.join(runner, 'work'), path.join(runner, 'temp')];
+    const runner = path.join(lab.dir, `../runner-${name}`);
+    const [dir, temp] = [path.join(runner, 'work'), path.join(runner, 'temp')];
     mkdirSync(temp, { recursive: true });
-    git(lab.folder, 'clone', '--quiet', lab.folder, folder);
-    symlinkSync(path.resolve('node_modules'), path.join(folder, 'node_modules'));
-    cpSync(path.join(lab.folder, 'dist'), path.join(folder, 'dist'), { recursive: true });
+    git(lab.dir, 'clone', '--quiet', lab.dir, dir);
+    symlinkSync(path.resolve('node_modules'), path.join(dir, 'node_modules'));
+    cpSync(path.join(lab.dir, 'dist'), path.join(dir, 'dist'), { recursive: true });
     writeFileSync(path.join(temp, 'event.json'), JSON.stringify(event));
     const files = {
       GITHUB_EVENT_PATH: path.join(temp, 'event.json'),
@@ -81,7 +81,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the example workflow on emulated A
     };
     const shell = async (script: string, env: Readonly<Record<string, string>>) => {
       const args = ['--noprofile', '--norc', '-eo', 'pipefail', '-c', script];
-      return await world.run(lab, 'bash', args, { cwd: folder, variables: { ...variables, ...files, ...env } });
+      return await world.run(lab, 'bash', args, { cwd: dir, variables: { ...variables, ...files, ...env } });
     };
     const filled = (text: string) =>
       text
@@ -98,7 +98,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the example workflow on emulated A
         for (const own of action.runs.steps.flatMap(({ run, id, env }) =>
           run ? [id ?? Object.keys(env)[0] ?? ''] : [],
         )) {
-          const { script, env } = scriptOf(own, { inputs, outputs, actionPath: folder, temp });
+          const { script, env } = scriptOf(own, { inputs, outputs, actionPath: dir, temp });
           const { exitCode, text } = await shell(script, env);
           expect(exitCode, text).toBe(0);
           said.push(text);
@@ -107,7 +107,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the example workflow on emulated A
         fingerprint = outputs['fingerprint'] ?? '';
         cpSync(path.join(temp, 'quorate-review'), artifact(), { recursive: true });
       } else if (step.uses?.startsWith('actions/download-artifact')) {
-        cpSync(artifact(), path.join(folder, String(step.with?.['path'])), { recursive: true });
+        cpSync(artifact(), path.join(dir, String(step.with?.['path'])), { recursive: true });
       } else if (step.run !== undefined && !step.run.startsWith('npm ci')) {
         const env = Object.entries(step.env).map(([key, value]) => [key, filled(value)]);
         const { exitCode, text } = await shell(filled(step.run), Object.fromEntries(env));
@@ -115,8 +115,8 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the example workflow on emulated A
         said.push(text);
       }
     }
-    expect(git(folder, 'status', '--porcelain', '--ignored')).toBe('');
-    expect(existsSync(path.join(folder, 'cdktf.out'))).toBe(false);
+    expect(git(dir, 'status', '--porcelain', '--ignored')).toBe('');
+    expect(existsSync(path.join(dir, 'cdktf.out'))).toBe(false);
     return { text: said.join('\n'), outputs };
   };
 

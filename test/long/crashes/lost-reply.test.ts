@@ -30,7 +30,7 @@ it('after a destroy, a new deploy succeeds', async () => {
   const { exitCode, text } = await lab.cdktf(['destroy', lab.environment, '--auto-approve']);
   expect(exitCode, text).toBe(0);
   expect(evidence.machines()).toEqual([]);
-  expect(processesIn(lab.folder)).toEqual([]);
+  expect(processesIn(lab.dir)).toEqual([]);
   await lab.deploy();
   await expectVerified(lab, { archived: evidence.archived() });
   expect(evidence.archived()).toHaveLength(1);
@@ -38,7 +38,7 @@ it('after a destroy, a new deploy succeeds', async () => {
 
 /** Members whose engine is initialized. */
 async function initialized(): Promise<string[]> {
-  const environment = openEnvironment(lab.folder, lab.environment);
+  const environment = openEnvironment(lab.dir, lab.environment);
   const members = (await environment.driver.list(lab.environment)).filter(({ role }) => role === 'member');
   expect(members).toHaveLength(3);
   const answers = await Promise.all(

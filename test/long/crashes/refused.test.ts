@@ -29,7 +29,7 @@ async function expectRefused(code: string, variables = heldBy(...people)): Promi
   expect(exitCode).toBe(1);
   expect(text).toContain(code);
   expect(evidence.machines()).toEqual([]);
-  expect(processesIn(lab.folder)).toEqual([]);
+  expect(processesIn(lab.dir)).toEqual([]);
   return text.replace(/\s+/g, ' ');
 }
 

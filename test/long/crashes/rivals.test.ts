@@ -30,10 +30,10 @@ test('a saved plan can be applied in another checkout of the same commit, which 
   expect(planned.exitCode, planned.text).toBe(0);
   const prepared = await original.cdktf(['diff', original.environment]);
   expect(prepared.exitCode, prepared.text).toBe(0);
-  cpSync(path.join(copy.folder, stack, 'plan'), path.join(original.folder, 'saved.plan'));
-  rmSync(path.join(copy.folder, 'cdktf.out'), { recursive: true });
-  const cwd = path.join(original.folder, stack);
-  const applied = await original.run('terraform', ['apply', path.join(original.folder, 'saved.plan')], { cwd });
+  cpSync(path.join(copy.dir, stack, 'plan'), path.join(original.dir, 'saved.plan'));
+  rmSync(path.join(copy.dir, 'cdktf.out'), { recursive: true });
+  const cwd = path.join(original.dir, stack);
+  const applied = await original.run('terraform', ['apply', path.join(original.dir, 'saved.plan')], { cwd });
   expect(applied.exitCode, applied.text).toBe(0);
   await expectVerified(original);
   expect(new Evidence(copy).machines()).toEqual([]);
@@ -114,8 +114,8 @@ describe('an environment that was copied to another checkout', () => {
     const { exitCode, text } = await copy.quorate(['down', copy.environment]);
     expect(exitCode, text).toBe(0);
     for (const lab of [copy, original]) {
-      expect(processesBelow(lab.folder)).toEqual([]);
-      expect(processesIn(lab.folder)).toEqual([]);
+      expect(processesBelow(lab.dir)).toEqual([]);
+      expect(processesIn(lab.dir)).toEqual([]);
       expect(new Evidence(lab).machines()).toEqual([]);
     }
   });

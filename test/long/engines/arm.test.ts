@@ -17,8 +17,8 @@ const isRegistered = existsSync('/proc/sys/fs/binfmt_misc/qemu-aarch64');
  * Arguments of `unshare` with which a command can run programs of arm64. Since Linux 6.7 a user namespace has rules of its
  * own, so this computer stays as it is.
  */
-function emulating(folder: string): string[] {
-  const [emulator, rule] = [path.join(folder, 'emulator'), path.join(folder, 'rule')];
+function emulating(dir: string): string[] {
+  const [emulator, rule] = [path.join(dir, 'emulator'), path.join(dir, 'rule')];
   writeFileSync(emulator, EMULATOR, { mode: 0o755 });
   writeFileSync(rule, [...readFileSync(RULE, 'utf8').split(':').slice(0, 6), emulator, ''].join(':'));
   const rules = '/proc/sys/fs/binfmt_misc';
@@ -37,9 +37,8 @@ const ARM = { ARCHITECTURE: 'arm64' };
 describe.runIf(isWanted)('a cluster that moves from amd64 to arm64, under an emulator', { timeout: 1_200_000 }, () => {
   let lab: Lab;
   let access: LabAccess;
-  const deploy = () => [path.join(lab.folder, 'bin/quorate.mjs'), 'deploy', lab.environment, '--auto-approve'];
-  const emulated = () =>
-    lab.run('unshare', [...emulating(lab.folder), process.execPath, ...deploy()], { variables: ARM });
+  const deploy = () => [path.join(lab.dir, 'bin/quorate.mjs'), 'deploy', lab.environment, '--auto-approve'];
+  const emulated = () => lab.run('unshare', [...emulating(lab.dir), process.execPath, ...deploy()], { variables: ARM });
 
   beforeAll(async () => {
     lab = Lab.create({ label: 'arm', main: stack });

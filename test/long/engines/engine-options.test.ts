@@ -71,7 +71,7 @@ describe.each(['openbao@2.7.2', 'vault@1.21.4'])(
       const { text } = await lab.cdktfDeploy(having(FIRST));
       const files = [
         path.join(lab.store, 'terraform.tfstate'),
-        path.join(lab.folder, 'cdktf.out/stacks', lab.environment, 'cdk.tf.json'),
+        path.join(lab.dir, 'cdktf.out/stacks', lab.environment, 'cdk.tf.json'),
       ];
       for (const kept of [text, ...files.map((file) => readFileSync(file, 'utf8'))]) expect(kept).not.toContain(token);
       expect((await lab.status()).healthy).toBe(true);

@@ -15,7 +15,7 @@ describe('a move from Vault to OpenBao of a cluster whose shares are with people
   const change = (allowed: boolean) => {
     const stack = stackFor(lab.environment, people, binary, 'Seal.shamir()', 'openbao');
     const props = `deletionProtection: false, allowUnknownVersionPair: ${allowed},`;
-    writeFileSync(path.join(lab.folder, 'stacks', 'main.ts'), stack.replace('deletionProtection: false,', props));
+    writeFileSync(path.join(lab.dir, 'stacks', 'main.ts'), stack.replace('deletionProtection: false,', props));
   };
 
   beforeAll(async () => {

@@ -92,7 +92,7 @@ describe.each(CASES)('a snapshot in escrow, $engine sealed by $auto', ({ engine,
       (file: string) => /^listener(?![\s\S]*^seal )/m.test(readFileSync(file, 'utf8')),
     ],
   ])('leaves nothing behind when it is killed: %s', async (_, isThen) => {
-    const program = path.join(lab.folder, 'bin/quorate.mjs');
+    const program = path.join(lab.dir, 'bin/quorate.mjs');
     const killed = lab.start(process.execPath, [program, 'snapshot', 'escrow', lab.environment]);
     const file = path.join(lab.store, 'drill/root/copy/copy.hcl');
     const isRunning = () => existsSync(file) && processesBelow(path.join(lab.store, 'drill')).length > 0;

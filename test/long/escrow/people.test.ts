@@ -54,7 +54,7 @@ describe.each(ENGINES)('a snapshot in escrow whose shares are with people, %s', 
 
   test('takes shares one a line, which are in no file, no argument and no environment', async () => {
     const shares = await holders.shares();
-    const program = path.join(lab.folder, 'bin/quorate.mjs');
+    const program = path.join(lab.dir, 'bin/quorate.mjs');
     const args = [program, 'snapshot', 'escrow', lab.environment, '--json'];
     const running = lab.start(process.execPath, args, { input: `${shares.join('\n')}\n` });
     let hasEnded = false;
@@ -65,7 +65,7 @@ describe.each(ENGINES)('a snapshot in escrow whose shares are with people, %s', 
     const planted = path.join(lab.home, 'planted');
     writeFileSync(planted, shares.join('\n'));
     while (!hasEnded) {
-      for (const { commandLine, environment } of processesBelow(lab.folder)) seen.add(`${commandLine} ${environment}`);
+      for (const { commandLine, environment } of processesBelow(lab.dir)) seen.add(`${commandLine} ${environment}`);
       for (const share of shares) {
         const found = await lab.run('grep', ['-rlF', '-f', '-', lab.store, planted], { input: `${share}\n` });
         expect(found.stdout).toBe(planted);
@@ -83,7 +83,7 @@ describe.each(ENGINES)('a snapshot in escrow whose shares are with people, %s', 
   test('is opened by the same people when everything else is gone', async () => {
     const { driver } = holders.access.environment;
     for (const { id } of await driver.list(lab.environment)) await driver.destroy(id);
-    writeFileSync(path.join(lab.folder, 'stacks', 'main.ts'), main(lab.environment, 'Seal.shamir()'));
+    writeFileSync(path.join(lab.dir, 'stacks', 'main.ts'), main(lab.environment, 'Seal.shamir()'));
     expect((await holders.deploy()).text).toContain('QRT-KEYS-WITHOUT-CLUSTER');
     holders.access.cluster.logins.forget();
     const began = performance.now();

@@ -76,7 +76,7 @@ describe.each(ENGINES)('a cluster of %s that another environment takes over', (e
     expect(plan.exitCode, plan.text).toBe(0);
     expect(plan.text).toContain(`copy the keys and the newest snapshot to ${other}`);
 
-    const program = path.join(lab.folder, 'bin/quorate.mjs');
+    const program = path.join(lab.dir, 'bin/quorate.mjs');
     const args = ['failover', lab.environment, '--to', other, '--yes'];
     const killed = lab.start(process.execPath, [program, ...args]);
     const founder = (await there.environment.driver.list(other)).find(({ slot }) => slot === 'a')?.id ?? '';

@@ -12,7 +12,7 @@ import { runOperation } from '../../../src/operations/job/run.js';
 import { restoreJob } from '../../../src/operations/restore/restore.js';
 import { takeSnapshotJob } from '../../../src/operations/snapshots/take.js';
 import { PORTS } from '../../../src/schema/index.js';
-import { SnapshotFolder } from '../../../src/snapshots/index.js';
+import { SnapshotDir } from '../../../src/snapshots/index.js';
 import { SLOW_DOWN, Trouble } from '../../support/aws/trouble.js';
 import { EmulatedAws } from '../../support/labs/emulated-aws.js';
 import { Lab } from '../../support/labs/lab.js';
@@ -129,7 +129,7 @@ describe('copies in object storage', () => {
         await once(tunnel, 'connect');
         return tunnel;
       };
-      const snapshots = new SnapshotFolder(path.join(lab.folder, 'afar'));
+      const snapshots = new SnapshotDir(path.join(lab.dir, 'afar'));
       afar = { ...access.environment, snapshots, site: async () => ({ ...site, dialEngine }) };
       await access.prepareMount(await access.balancer());
       for (let part = 0; part < PARTS; part += 1) {

@@ -31,16 +31,16 @@ describe('an environment whose store is a bucket', () => {
     expect(text).not.toContain('of-no-use-elsewhere');
   });
 
-  test('keeps custody, keys and journal in the bucket, and none of them in the folder', async () => {
+  test('keeps custody, keys and journal in the bucket, and none of them in the directory', async () => {
     await lab.deploy();
     expect(await lab.status()).toMatchObject({ healthy: true, voters: 1 });
     const stored = await keys();
-    for (const folder of ['custody/', 'working/', 'journal/', 'cluster/']) {
+    for (const dir of ['custody/', 'working/', 'journal/', 'cluster/']) {
       expect(
-        stored.some((key) => key.startsWith(folder)),
-        `${folder} of ${stored.join(' ')}`,
+        stored.some((key) => key.startsWith(dir)),
+        `${dir} of ${stored.join(' ')}`,
       ).toBe(true);
-      expect(existsSync(path.join(lab.store, folder))).toBe(false);
+      expect(existsSync(path.join(lab.store, dir))).toBe(false);
     }
   });
 

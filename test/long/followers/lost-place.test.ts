@@ -25,7 +25,7 @@ describe.runIf(HAS_RIG)('a first place that is lost with all that it had', { tim
   }, timeout);
   afterAll(async () => {
     bucket.trouble.mode = 'well';
-    rmSync(join(elsewhere.folder, '..'), { recursive: true });
+    rmSync(join(elsewhere.dir, '..'), { recursive: true });
     await own.end().finally(() => bucket.stop());
   }, timeout);
 
@@ -42,7 +42,7 @@ describe.runIf(HAS_RIG)('a first place that is lost with all that it had', { tim
 
     // The voters are all who could give the key of the seal.
     for (const { id } of voters) await own.rig.cutPower(own.nameOf(id));
-    const project = join(own.lab.folder, '.quorate');
+    const project = join(own.lab.dir, '.quorate');
     renameSync(project, `${project}-away`);
     try {
       bucket.trouble.mode = 'unreachable';
@@ -53,7 +53,7 @@ describe.runIf(HAS_RIG)('a first place that is lost with all that it had', { tim
       const { exitCode, text, stdout } = await failover();
       expect(exitCode, text).toBe(0);
       expect(JSON.parse(stdout)).toMatchObject({ cluster_id, leader: follower?.id, voters: [follower?.id] });
-      expect(existsSync(join(elsewhere.folder, '.quorate/images'))).toBe(false);
+      expect(existsSync(join(elsewhere.dir, '.quorate/images'))).toBe(false);
     } finally {
       renameSync(`${project}-away`, project);
     }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, onTestFinished } from 'vitest';
 import type { Environment } from '../../../src/environment/index.js';
-import { assetsFolder } from '../../../src/image/index.js';
+import { assetsDir } from '../../../src/image/index.js';
 import { bakeImage, imageInputsOf } from '../../../src/operations/deploy/bake-image.js';
 import { hosts } from '../../../src/platforms/hosts/platform.js';
 import { imageDigestOf } from '../../../src/schema/index.js';
@@ -18,24 +18,24 @@ const progress = () => undefined;
 describe.runIf(HAS_RIG)('on a stock server', () => {
   let rig: Rig;
   let server: Server;
-  let folder: string;
+  let dir: string;
   let baked: { image: string; imagePath: string };
 
   beforeAll(async () => {
-    [rig, folder] = await Promise.all([startRig({ kind: 'nspawn' }), mkdtemp(join(tmpdir(), 'hosts-'))]);
+    [rig, dir] = await Promise.all([startRig({ kind: 'nspawn' }), mkdtemp(join(tmpdir(), 'hosts-'))]);
     [server] = (await makeServers(rig, ['host'])) as [Server];
     const engine = { name: 'openbao', version: '2.7.2', policy: 'lab', file: null, sha256: null };
     const packages = ['systemd-container'];
     const declared = configSchema(quorateImage.attributes).parse({ form: 'machine', engine, packages });
-    const assets = assetsFolder();
+    const assets = assetsDir();
     const digest = imageDigestOf(await imageInputsOf(declared, assets));
-    const { path } = await bakeImage({ ...declared, digest }, { projectDir: folder, assets, signal, progress });
+    const { path } = await bakeImage({ ...declared, digest }, { projectDir: dir, assets, signal, progress });
     baked = { image: digest, imagePath: path };
   }, 600_000);
 
   afterAll(async () => {
     await rig?.stop();
-    await rm(folder, { recursive: true, force: true });
+    await rm(dir, { recursive: true, force: true });
   });
 
   async function create(environment: Environment, slot: string): Promise<string> {
@@ -57,7 +57,7 @@ describe.runIf(HAS_RIG)('on a stock server', () => {
 
   platformContract('of hosts', async () => ({
     platform: hosts,
-    project: await mkdtemp(join(folder, 'project-')),
+    project: await mkdtemp(join(dir, 'project-')),
     place: { type: 'hosts' },
     create,
     stop: async (id) => void (await rig.run(server.name, `systemctl stop quorate-lab-${id}`)),

@@ -71,7 +71,7 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
         engine,
         speed,
       };
-      writeFileSync(join(lab.folder, 'hosts.json'), JSON.stringify(settings));
+      writeFileSync(join(lab.dir, 'hosts.json'), JSON.stringify(settings));
     }
 
     /** Deploys, and expects a healthy cluster with one voter of this version on each server, and no other machine. */

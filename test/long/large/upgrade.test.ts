@@ -81,8 +81,8 @@ test('ten times the data needs less than twice the memory in any process of Quor
 });
 
 /** The highest peak of resident memory among command, provider, agents and load balancer, in MB. */
-function largestOfOurs({ folder }: Lab): number {
-  const peaks = processesBelow(folder).map(({ pid }) => {
+function largestOfOurs({ dir }: Lab): number {
+  const peaks = processesBelow(dir).map(({ pid }) => {
     try {
       if (readlinkSync(`/proc/${pid}/exe`) !== process.execPath) return 0;
       return Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1_000;

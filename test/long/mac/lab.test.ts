@@ -49,7 +49,7 @@ describe.skipIf(!HAS_MAC)('OpenBao on the simulated Mac', () => {
     const [node] = (await lab.status()).nodes;
     rmSync(join(lab.store, 'machines', node?.id ?? 'none'), { recursive: true });
     await quorate('down', '--force');
-    expect(processesBelow(lab.folder)).toEqual([]);
+    expect(processesBelow(lab.dir)).toEqual([]);
   });
 });
 

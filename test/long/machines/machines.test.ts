@@ -8,7 +8,7 @@ import type { MachineRecord } from '../../../src/drivers/index.js';
 import { controlGroupsOf, cutPower } from '../../../src/drivers/nspawn/container.js';
 import { removeFabric, unplug } from '../../../src/drivers/nspawn/fabric.js';
 import { mountsBelow, unmountRoot } from '../../../src/drivers/nspawn/root.js';
-import { imageFolder } from '../../../src/image/index.js';
+import { imageDir } from '../../../src/image/index.js';
 import { MACHINE_USERS, PORTS, type StatusReport } from '../../../src/schema/index.js';
 import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { firstProcessOf, inside } from '../../support/drivers/nspawn/inside.js';
@@ -104,7 +104,7 @@ describe.runIf(HAS_MACHINES)('a lab on real machines', () => {
     await close();
     await lab.remove();
     expect(names.flatMap(controlGroupsOf).filter((group) => existsSync(group))).toEqual([]);
-    expect(await mountsBelow(lab.folder)).toEqual([]);
+    expect(await mountsBelow(lab.dir)).toEqual([]);
     expect(readdirSync('/run/netns').filter((name) => names.some((id) => name.endsWith(id)))).toEqual([]);
   });
 
@@ -347,7 +347,7 @@ describe.runIf(HAS_MACHINES)('a lab on real machines', () => {
       },
       BACK_MS,
     );
-    await access.environment.driver.start(leader, imageFolder(access.environment.paths.images, image));
+    await access.environment.driver.start(leader, imageDir(access.environment.paths.images, image));
     report = await healthy();
     expect(report.nodes.map(({ id }) => id)).toContain(leader);
     expect(await kept()).toEqual({ yes: true });

@@ -53,7 +53,7 @@ describe.runIf(HAS_MACHINES)('the stack prod, rehearsed on this computer', () =>
   });
 
   test('is a separate environment: the real one is unchanged', async () => {
-    expect(existsSync(path.join(lab.folder, '.quorate', rehearsal, 'terraform.tfstate'))).toBe(true);
+    expect(existsSync(path.join(lab.dir, '.quorate', rehearsal, 'terraform.tfstate'))).toBe(true);
     expect(existsSync(lab.store)).toBe(false);
     expect(deployed.text).toContain(`npx quorate keys root ${rehearsal}`);
     expect(deployed.text).not.toContain('Back up');

@@ -51,7 +51,7 @@ for (const kind of ['machines', 'hosts'] as const) {
       'a deploy with wrong credentials and no VPN changes nothing when it is declined',
       async () => {
         await harmless(site, 'credentials wrong', async () => {
-          const command = `unshare --net '${process.execPath}' '${join(site.lab.folder, 'bin/quorate.mjs')}' deploy ${site.name}`;
+          const command = `unshare --net '${process.execPath}' '${join(site.lab.dir, 'bin/quorate.mjs')}' deploy ${site.name}`;
           const { text } = flat(
             await site.lab.run('script', ['-qec', command, '/dev/null'], { input: 'no\n', variables: site.variables }),
           );

@@ -24,7 +24,7 @@ const NAME = 'vault.example.com';
 const WANTED = PROMETHEUS !== undefined;
 
 describe.runIf(WANTED)('a Prometheus raises the alert', () => {
-  let folder: string;
+  let dir: string;
   let lab: Lab;
   let access: LabAccess;
   let watched: Watched;
@@ -36,7 +36,7 @@ describe.runIf(WANTED)('a Prometheus raises the alert', () => {
       engine: engineOf('openbao'),
       snapshots: `Snapshots.every('2s').keep({ hourly: 1 }).copyTo(${bucket})`,
       names: `['${NAME}']`,
-      certificate: `Certificate.fromFiles('${folder}/leaf.pem', '${folder}/leaf.key', { roots: '${folder}/root.pem' })`,
+      certificate: `Certificate.fromFiles('${dir}/leaf.pem', '${dir}/leaf.key', { roots: '${dir}/root.pem' })`,
       audit,
     }).replace('import { Custody', 'import { Audit, Certificate, Custody');
   /** Clients of the balancer are shown the other authority's certificate. */
@@ -47,11 +47,11 @@ describe.runIf(WANTED)('a Prometheus raises the alert', () => {
   const admin = async () => await access.admin(await leading());
 
   beforeAll(async () => {
-    folder = mkdtempSync(path.join(tmpdir(), 'quorate-alerts-'));
+    dir = mkdtempSync(path.join(tmpdir(), 'quorate-alerts-'));
     aws = await EmulatedAws.start();
     storage = new Trouble(aws.url);
     const bucket = JSON.stringify(await aws.bucket('snapshots', await storage.listen()));
-    await agedCertificate(folder, NAME);
+    await agedCertificate(dir, NAME);
     const nobody = `Audit.toServer('tcp://127.0.0.1:${await freePort()}').whenFull('refuse')`;
     lab = Lab.create({ label: 'alerts', main: main(bucket, nobody) });
     access = new LabAccess(lab);
@@ -65,7 +65,7 @@ describe.runIf(WANTED)('a Prometheus raises the alert', () => {
     await lab.remove();
     await storage.close();
     await aws.stop();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   });
 
   test('for a leader that changes again and again', async () => {
@@ -156,7 +156,7 @@ describe.runIf(WANTED)('a Prometheus raises the alert', () => {
   });
 
   test('for an environment of which it finds no machine', async () => {
-    writeFileSync(path.join(watched.folder, 'targets.json'), '[]');
+    writeFileSync(path.join(watched.dir, 'targets.json'), '[]');
     await watched.firing(['QuorateNotWatched'], 6 * MINUTE_MS);
   });
 });

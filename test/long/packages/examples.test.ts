@@ -52,7 +52,7 @@ function withStandIns(text: string): string {
 
 describe('the examples for other providers', () => {
   let lab: Lab;
-  const folderOf = (name: string) => join(lab.folder, 'cdktf.out/stacks', name);
+  const dirOf = (name: string) => join(lab.dir, 'cdktf.out/stacks', name);
   const terraform = async (cwd: string, ...args: string[]) => {
     const done = await lab.run('terraform', args, { cwd });
     expect(done.exitCode, done.text).toBe(0);
@@ -61,31 +61,31 @@ describe('the examples for other providers', () => {
 
   beforeAll(async () => {
     lab = Lab.create({ label: 'examples', main: () => MAIN, variables: { CI: '0' } });
-    cpSync(EXAMPLES, join(lab.folder, 'stacks'), { recursive: true });
+    cpSync(EXAMPLES, join(lab.dir, 'stacks'), { recursive: true });
     const paths = { quorate: ['./src/index.ts'] };
-    writeFileSync(join(lab.folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: { paths } }));
+    writeFileSync(join(lab.dir, 'tsconfig.json'), JSON.stringify({ compilerOptions: { paths } }));
     const synthesised = await lab.run('sh', ['-c', 'node scripts/bundle.mjs && node --import tsx stacks/main.ts']);
     expect(synthesised.exitCode, synthesised.text).toBe(0);
   });
   afterAll(() => lab.remove());
 
   test.each(PROVIDERS)('%s is planned with stand-ins for its resources', async (name) => {
-    const folder = folderOf(`${name}-stand-ins`);
-    cpSync(folderOf(name), folder, { recursive: true });
-    const file = join(folder, 'cdk.tf.json');
+    const dir = dirOf(`${name}-stand-ins`);
+    cpSync(dirOf(name), dir, { recursive: true });
+    const file = join(dir, 'cdk.tf.json');
     writeFileSync(file, withStandIns(readFileSync(file, 'utf8')));
-    await terraform(folder, 'init', '-input=false');
+    await terraform(dir, 'init', '-input=false');
     // The plan of a first deploy asks the endpoint whether a cluster answers. Those of the examples are not ours.
-    const { exitCode, text } = await lab.run('unshare', ['-rn', 'terraform', 'plan', '-input=false'], { cwd: folder });
+    const { exitCode, text } = await lab.run('unshare', ['-rn', 'terraform', 'plan', '-input=false'], { cwd: dir });
     expect(exitCode, text).toBe(0);
     expect(text).toContain('quorate_stock_machine.c will be created');
   });
 
   // No registry that tests can reach has one of the other four.
   test.runIf(HAS_GO)('openstack is valid for the real provider', { timeout: 1_800_000 }, async () => {
-    const folder = folderOf('openstack');
-    await offerOpenStack(join(folder, 'terraform.d/plugins'));
-    await terraform(folder, 'init', '-input=false');
-    expect(await terraform(folder, 'validate')).toContain('Success! The configuration is valid.');
+    const dir = dirOf('openstack');
+    await offerOpenStack(join(dir, 'terraform.d/plugins'));
+    await terraform(dir, 'init', '-input=false');
+    expect(await terraform(dir, 'validate')).toContain('Success! The configuration is valid.');
   });
 });

@@ -26,7 +26,7 @@ describe('the fork of cdktf in place of cdktf', () => {
 
 /** Gives the lab's project its own node_modules, in which `cdktf` is the fork and all other packages are the same. */
 async function installFork(lab: Lab): Promise<void> {
-  const modules = path.join(lab.folder, 'node_modules');
+  const modules = path.join(lab.dir, 'node_modules');
   const original = readlinkSync(modules);
   const scratch = mkdtempSync(path.join(tmpdir(), 'fork-'));
   try {

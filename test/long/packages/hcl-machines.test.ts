@@ -85,12 +85,12 @@ async function project(place: Place, edit = (main: string) => main) {
   // A pipeline would need a store that outlasts it.
   const lab = Lab.create({ label: 'hcl', main: stack, variables: { CI: '0' } });
   onTestFinished(() => lab.remove());
-  cpSync(EXAMPLES, join(lab.folder, 'hcl'), { recursive: true });
-  const example = join(lab.folder, 'hcl/hetzner');
+  cpSync(EXAMPLES, join(lab.dir, 'hcl'), { recursive: true });
+  const example = join(lab.dir, 'hcl/hetzner');
   const main = readFileSync(join(example, 'main.tf'), 'utf8');
   writeFileSync(join(example, 'main.tf'), edit(main.replace('"prod"', `"${lab.environment}"`)));
   writeFileSync(join(example, 'servers.tf'), servers(place));
-  if (place.rig) offerProvider(place.rig.folder, example);
+  if (place.rig) offerProvider(place.rig.dir, example);
   mkdirSync(join(example, 'holders'));
   for (const name of ['one', 'two', 'three']) {
     const { publicKey } = await generateKey({ type: 'rsa', rsaBits: 2048, userIDs: [{ name }] });
@@ -136,14 +136,14 @@ describe("the module for another provider's servers", () => {
   ];
   test.each(entries)('has the plan of the construct, with the entry $entry', async (entry) => {
     const { lab, example, terraform } = await project({ ...entry, network: '10.0.1.0/24' });
-    const planOf = async (folder: string) => {
-      await terraform(folder, 'plan', '-input=false', '-out=plan');
-      return changesIn(await terraform(folder, 'show', '-json', 'plan'));
+    const planOf = async (dir: string) => {
+      await terraform(dir, 'plan', '-input=false', '-out=plan');
+      return changesIn(await terraform(dir, 'show', '-json', 'plan'));
     };
     const variables = { ENTRY: entry.entry, IS_VIRTUAL: String(entry.isVirtual) };
     const synthesised = await lab.run(process.execPath, ['--import', 'tsx', 'stacks/main.ts'], { variables });
     expect(synthesised.exitCode, synthesised.text).toBe(0);
-    const construct = join(lab.folder, 'cdktf.out/stacks', lab.environment);
+    const construct = join(lab.dir, 'cdktf.out/stacks', lab.environment);
     await terraform(construct, 'init', '-input=false');
     const expected = await planOf(construct);
     expect(expected).toHaveLength(3 + 3 * 4);

@@ -31,7 +31,7 @@ describe('the package in a project of', () => {
       expect(installed.exitCode, installed.text).toBe(0);
       for (const [name, text] of Object.entries(settings)) project.write(name, text);
       const variables = {
-        PATH: `${path.join(tools.folder, 'node_modules/.bin')}:${process.env['PATH']}`,
+        PATH: `${path.join(tools.dir, 'node_modules/.bin')}:${process.env['PATH']}`,
         YARN_REGISTRY: registry,
         YARN_NPM_REGISTRY_SERVER: registry,
       };
@@ -55,7 +55,7 @@ test('an archive made from a git URL runs, and has the same files for images', a
     expect(await project.tool('quorate', 'engine', 'list')).toMatchObject({ exitCode: 0 });
     await execa('node', ['scripts/bundle.mjs'], { cwd: CHECKOUT });
     const assets = (root: string) => readFileSync(path.join(root, 'dist/assets/assets.json'), 'utf8');
-    expect(assets(path.join(project.folder, 'node_modules/quorate'))).toBe(assets(CHECKOUT));
+    expect(assets(path.join(project.dir, 'node_modules/quorate'))).toBe(assets(CHECKOUT));
   } finally {
     project.remove();
   }

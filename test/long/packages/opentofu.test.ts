@@ -42,10 +42,10 @@ describe.runIf(IS_THERE)(`a project with OpenTofu${REASON}`, () => {
   if (!IS_THERE) project.remove();
   const home = path.join(project.root, 'home');
   const installed = path.join(home, '.terraform.d/plugins');
-  const stack = path.join(project.folder, 'cdktf.out/stacks', project.lab);
+  const stack = path.join(project.dir, 'cdktf.out/stacks', project.lab);
   const lockFile = path.join(stack, '.terraform.lock.hcl');
   const run = (...args: readonly string[]) =>
-    project.run(path.join(project.folder, 'node_modules/.bin/quorate'), args, {
+    project.run(path.join(project.dir, 'node_modules/.bin/quorate'), args, {
       TERRAFORM_BINARY_NAME: TOFU,
       TF_CLI_CONFIG_FILE: '',
       HOME: home,
@@ -61,9 +61,9 @@ describe.runIf(IS_THERE)(`a project with OpenTofu${REASON}`, () => {
   function installProvider(name: string): void {
     const versions = path.join(stack, 'terraform.d/plugins/registry.terraform.io/quorate/quorate');
     const [version = ''] = readdirSync(versions);
-    const folder = path.join(installed, 'registry.opentofu.org/acme', name, '1.0.0/linux_amd64');
-    cpSync(path.join(versions, version, 'linux_amd64'), folder, { recursive: true });
-    const program = (provider: string) => path.join(folder, `terraform-provider-${provider}`);
+    const dir = path.join(installed, 'registry.opentofu.org/acme', name, '1.0.0/linux_amd64');
+    cpSync(path.join(versions, version, 'linux_amd64'), dir, { recursive: true });
+    const program = (provider: string) => path.join(dir, `terraform-provider-${provider}`);
     renameSync(program(`quorate_v${version}`), program(`${name}_v1.0.0`));
   }
 

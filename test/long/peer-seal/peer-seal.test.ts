@@ -190,7 +190,7 @@ describe.each(ENGINES)('a peer seal of %s', (engine) => {
 
   test('comes back from the shares of its holders when the store has lost it, and not from recovery shares', async () => {
     await succeeds('keys', 'export', lab.environment, '--to', 'shares');
-    const { recovery, seal } = await sharesBelow(path.join(lab.folder, 'shares'), access.environment.working);
+    const { recovery, seal } = await sharesBelow(path.join(lab.dir, 'shares'), access.environment.working);
     rmSync(path.join(lab.store, 'working/keys', `peers-${(await record()).fingerprint}`));
     await cutAllPower();
     for (const wrong of [recovery.slice(0, 3), seal.slice(0, 2)]) {
@@ -205,11 +205,11 @@ describe.each(ENGINES)('a peer seal of %s', (engine) => {
   test('is on no disk of a machine, in no state, plan, log or output', async () => {
     const { master, derived } = await keyTexts(access);
     const { fingerprint } = await record();
-    expect(await filesWith(lab.folder, [...master, ...derived])).toEqual([
+    expect(await filesWith(lab.dir, [...master, ...derived])).toEqual([
       `./.quorate/${lab.environment}/working/keys/peers-${fingerprint}`,
     ]);
     // The search reaches the machines' data, where the id of the key is.
-    expect(await filesWith(lab.folder, [fingerprint])).toContainEqual(expect.stringContaining('data/vault.db'));
+    expect(await filesWith(lab.dir, [fingerprint])).toContainEqual(expect.stringContaining('data/vault.db'));
     expect([...master, ...derived].filter((key) => printed.join().includes(key))).toEqual([]);
   });
 });

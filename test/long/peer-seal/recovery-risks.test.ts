@@ -55,7 +55,7 @@ test("doctor's fixes close the risks, for one holder and again after a rekey to 
   const old = await verify(first);
   expect(await risks()).toEqual(['local-store']);
 
-  writeFileSync(path.join(lab.folder, 'stacks', 'main.ts'), main(lab.environment, 3));
+  writeFileSync(path.join(lab.dir, 'stacks', 'main.ts'), main(lab.environment, 3));
   await lab.deploy();
   await run('keys rekey', [], first.slice(0, 1));
   for (const share of (await exported('--new', '--to', 'new')).slice(1)) await run('keys verify', [], [share]);

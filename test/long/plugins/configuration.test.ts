@@ -40,8 +40,8 @@ describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
 
     beforeAll(async () => {
       lab = Lab.create({ label: 'inside', main, variables: { QUORATE_LAB_ENGINE: from, QUORATE_LAB_SEAL: seal } });
-      writeFileSync(path.join(lab.folder, 'stacks/configuration.ts'), CONFIGURATION);
-      offerVaultProvider(lab.folder);
+      writeFileSync(path.join(lab.dir, 'stacks/configuration.ts'), CONFIGURATION);
+      offerVaultProvider(lab.dir);
       postgres = await Postgres.start();
       await lab.deploy();
       const { stdout: address } = await lab.quorate(['exec', lab.environment, '--', 'printenv', 'VAULT_ADDR']);
@@ -51,8 +51,8 @@ describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
     });
     afterAll(() => Promise.all([postgres?.remove(), lab.remove()]));
 
-    const variables = () => ({ XDG_DATA_DIRS: lab.folder, FILLED_IN: JSON.stringify(filledIn) });
-    async function exec(command: readonly string[], exitCode = 0, cwd = lab.folder): Promise<string> {
+    const variables = () => ({ XDG_DATA_DIRS: lab.dir, FILLED_IN: JSON.stringify(filledIn) });
+    async function exec(command: readonly string[], exitCode = 0, cwd = lab.dir): Promise<string> {
       const ended = await lab.quorate(['exec', lab.environment, '--', ...command], { variables: variables(), cwd });
       expect(ended.exitCode, ended.text).toBe(exitCode);
       printed.push([`the output of ${command.join(' ')}`, ended.text]);
@@ -145,8 +145,8 @@ describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
         data: { client_secret: secret('the client secret', client_secret) },
       });
       // A saved plan, for the search below.
-      const folder = path.join(lab.folder, 'cdktf.out/stacks/inside');
-      await exec(['terraform', 'plan', '-input=false', '-out=saved'], 0, folder);
+      const dir = path.join(lab.dir, 'cdktf.out/stacks/inside');
+      await exec(['terraform', 'plan', '-input=false', '-out=saved'], 0, dir);
       const text = await deploy();
       expect(text).toContain('inside: 4 created, 0 changed');
       expect(text.match(/QRV-\S+ \S+/g)).toEqual(['QRV-IAM-ATTACHED vault_jwt_auth_backend_role.person:']);
@@ -202,7 +202,7 @@ describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
     });
 
     test('has no secret in configuration, plan, state or output', async () => {
-      const files = await placesBelow(lab.folder);
+      const files = await placesBelow(lab.dir);
       const own = files.filter(([file]) => /stacks\/inside\/(cdk\.tf\.json|saved!)|inside\.tfstate/.test(file));
       expect(own.map(([file]) => path.basename(file))).toEqual(
         expect.arrayContaining(['cdk.tf.json', 'saved!tfplan', 'saved!tfstate', 'inside.tfstate']),

@@ -12,39 +12,39 @@ const FIRMWARE = '/usr/share/OVMF/OVMF_{}_4M.ms.fd';
 
 describe.runIf(HAS_RIG && HAS_QEMU)('a baked disk', { timeout }, () => {
   let own: OwnMachines;
-  let folder: string;
+  let dir: string;
   const bake = (file: string, exitCode = 0) =>
-    own.lab.quorate(['image', 'disk', own.lab.environment, join(folder, file)]).then(({ text, ...ended }) => {
+    own.lab.quorate(['image', 'disk', own.lab.environment, join(dir, file)]).then(({ text, ...ended }) => {
       expect(ended.exitCode, text).toBe(exitCode);
       return text;
     });
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'disk-'));
-    own = await OwnMachines.start({ kind: 'qemu', variables: { NODES: '1', IMAGES: join(folder, 'vault.qcow2') } });
+    dir = mkdtempSync(join(tmpdir(), 'disk-'));
+    own = await OwnMachines.start({ kind: 'qemu', variables: { NODES: '1', IMAGES: join(dir, 'vault.qcow2') } });
     await bake('vault.qcow2');
   }, timeout);
   afterAll(async () => {
     await own.end();
-    rmSync(folder, { recursive: true });
+    rmSync(dir, { recursive: true });
   }, timeout);
 
-  test('is refused for a file that exists, that names no format, or that has no folder', async () => {
-    writeFileSync(join(folder, 'mine.raw'), 'mine');
+  test('is refused for a file that exists, that names no format, or that has no directory', async () => {
+    writeFileSync(join(dir, 'mine.raw'), 'mine');
     for (const file of ['mine.raw', 'vault.vmdk', 'none/vault.vhd'])
       expect(await bake(file, 1)).toContain('QRT-IMAGE-DISK');
-    expect(readFileSync(join(folder, 'mine.raw'), 'utf8')).toBe('mine');
+    expect(readFileSync(join(dir, 'mine.raw'), 'utf8')).toBe('mine');
   });
 
   test('boots by UEFI with Secure Boot', async () => {
-    const [console, variables] = [join(folder, 'console'), join(folder, 'variables')];
+    const [console, variables] = [join(dir, 'console'), join(dir, 'variables')];
     copyFileSync(FIRMWARE.replace('{}', 'VARS'), variables);
     const options = [
       ...['-accel', 'tcg', '-machine', 'q35,smm=on', '-m', '1024', '-nodefaults', '-display', 'none', '-nic', 'none'],
       ...['-global', 'driver=cfi.pflash01,property=secure,value=on', '-serial', `file:${console}`],
       ...['-drive', `if=pflash,format=raw,read-only=on,file=${FIRMWARE.replace('{}', 'CODE')}`],
       ...['-drive', `if=pflash,format=raw,file=${variables}`],
-      ...['-drive', `if=virtio,snapshot=on,file=${join(folder, 'vault.qcow2')}`],
+      ...['-drive', `if=virtio,snapshot=on,file=${join(dir, 'vault.qcow2')}`],
     ];
     const qemu = execa('qemu-system-x86_64', options, { reject: false, timeout });
     onTestFinished(() => void qemu.kill('SIGKILL'));

@@ -42,7 +42,7 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
   const progress = (line: string) =>
     void process.stdout.write(`${Math.round((performance.now() - began) / 1000)} s: ${line}\n`);
   const askedOfLogin: string[] = [];
-  let folder: string;
+  let dir: string;
   let ec2: VirtualEc2;
   let site: Ec2Site;
   let builder: Guest;
@@ -53,8 +53,8 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
   const dial = (address: string) => ec2.guest(address).network.dial();
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'quorate-vm-'));
-    ec2 = new VirtualEc2(SLOW_TIME, folder, {
+    dir = mkdtempSync(join(tmpdir(), 'quorate-vm-'));
+    ec2 = new VirtualEc2(SLOW_TIME, dir, {
       resolvers: [COMPANY.resolver],
       domain: COMPANY.domain,
       equip: async (network) => {
@@ -74,7 +74,7 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
     // Without an agent the set-up has failed, and the console tells why.
     if (!agent) progress((await ec2.guests.at(-1)?.machine.console())?.slice(-8_000) ?? 'no machine was started');
     for (const { network } of ec2.guests) await network.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   });
 
   it('had a builder that took its user data from the metadata service, and shut down when asked', async () => {
@@ -151,7 +151,7 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
       copies: [],
       place: { ...PLACE, dial },
       base: PINNED,
-      images: join(folder, 'images'),
+      images: join(dir, 'images'),
       cache: cacheDirectory(),
       assets: ASSETS,
       inputs: readImageInputs(ASSETS, 'ami', { ...ENGINE, sha256: null }, { base: null, provision }),

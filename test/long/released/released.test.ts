@@ -47,7 +47,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
   let founded: StatusReport;
   let snapshot: string;
 
-  const verdict = (code: number) => writeFileSync(path.join(lab.folder, 'verdict'), `${code}`);
+  const verdict = (code: number) => writeFileSync(path.join(lab.dir, 'verdict'), `${code}`);
   const secrets = async () => (await access.admin(await access.balancer())).kv2(MOUNT);
   const take = async (): Promise<string> => {
     const { exitCode, stdout, text } = await lab.quorate(['snapshot', 'take', lab.environment, '--json']);
@@ -118,7 +118,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
   });
 
   test('has nothing to do in the next deploy', async () => {
-    rmSync(path.join(lab.folder, 'verdict'));
+    rmSync(path.join(lab.dir, 'verdict'));
     expect((await lab.cdktfDeploy()).text).toContain('No changes.');
   });
 

@@ -5,7 +5,7 @@ import { readSpec, runtimeConfigurationOf } from '../../../src/cluster/index.js'
 import { FileSigner, operatorIdentityFor, WorkingStore } from '../../../src/custody/index.js';
 import { EngineClient, EngineUnreachable } from '../../../src/engine/index.js';
 import { enrol } from '../../../src/environment/index.js';
-import { imageFolder, inspectImage, ROOT_FILE } from '../../../src/image/index.js';
+import { imageDir, inspectImage, ROOT_FILE } from '../../../src/image/index.js';
 import type { StatusReport } from '../../../src/schema/index.js';
 import { Lab, type Outcome } from '../../support/labs/lab.js';
 import { CLUSTER, LabAccess, MOUNT } from '../../support/labs/lab-access.js';
@@ -33,11 +33,11 @@ afterAll(async () => {
 });
 
 function imageOf(): string {
-  return imageFolder(access.environment.paths.images, report.nodes[0]?.image ?? '');
+  return imageDir(access.environment.paths.images, report.nodes[0]?.image ?? '');
 }
 
 function terraform(...args: string[]): Promise<Outcome> {
-  return lab.run('terraform', args, { cwd: path.join(lab.folder, 'cdktf.out/stacks', lab.environment) });
+  return lab.run('terraform', args, { cwd: path.join(lab.dir, 'cdktf.out/stacks', lab.environment) });
 }
 
 /** Expects the same healthy cluster with the same machines and data. */
@@ -154,7 +154,7 @@ describe('the end of an environment', () => {
     const destroyed = await lab.cdktf(['destroy', lab.environment, '--auto-approve']);
     expect(destroyed.exitCode, destroyed.text).toBe(0);
     expect(await access.environment.driver.list(lab.environment)).toEqual([]);
-    expect(processesBelow(lab.folder)).toEqual([]);
+    expect(processesBelow(lab.dir)).toEqual([]);
     expect(open()).toEqual([]);
     const machines = path.join(lab.store, 'machines');
     expect(existsSync(machines) ? readdirSync(machines) : []).toEqual([]);
@@ -173,11 +173,11 @@ describe('the end of an environment', () => {
     expect(await access.cluster.sealed.archive()).toHaveLength(1);
   });
 
-  test('down removes a running environment completely: processes, listeners, folder', async () => {
+  test('down removes a running environment completely: processes, listeners, directory', async () => {
     const addresses = (await access.environment.driver.list(lab.environment)).map(({ address }) => address);
     const { exitCode, text } = await lab.quorate(['down', lab.environment]);
     expect(exitCode, text).toBe(0);
-    expect(processesBelow(lab.folder)).toEqual([]);
+    expect(processesBelow(lab.dir)).toEqual([]);
     expect(listeners().filter((one) => addresses.includes(one.split(':')[0] ?? ''))).toEqual([]);
     expect(existsSync(lab.store)).toBe(false);
   });

@@ -10,7 +10,7 @@ test('a first deploy whose engines never started is completed by the next one, w
     mainOf([{ environment }], { engine: "Engine.vault('1.21.4')", custody: 'Custody.lab()', seal: 'Seal.peers()' });
   const lab = Lab.create({ label: 'first-deploy', main });
   onTestFinished(() => lab.remove());
-  const file = path.join(lab.folder, 'templates', 'engine.hcl.hbs');
+  const file = path.join(lab.dir, 'templates', 'engine.hcl.hbs');
   const template = readFileSync(file, 'utf8');
   writeFileSync(file, template.replace('storage "raft"', 'storage "punch-cards"'));
   expect(await lab.tryDeploy()).toMatchObject({ exitCode: 1, text: expect.stringContaining('punch-cards') });
@@ -28,5 +28,5 @@ test('`down --force` during a first deploy stops it, and leaves nothing', async 
   };
   await lab.tryDeploy({ onLine });
   expect(await down).toMatchObject({ exitCode: 0, text: expect.stringContaining('stopping the Terraform') });
-  expect([existsSync(lab.store), processesBelow(lab.folder)]).toEqual([false, []]);
+  expect([existsSync(lab.store), processesBelow(lab.dir)]).toEqual([false, []]);
 });

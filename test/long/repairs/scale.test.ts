@@ -76,7 +76,7 @@ describe.each([
     expect(fewestLive(sightings)).toBeGreaterThanOrEqual(least);
   });
 
-  test('machines of dropped slots leave no vote, no folder and no process', async () => {
+  test('machines of dropped slots leave no vote, no directory and no process', async () => {
     const gone = before.nodes.filter(({ id }) => !after.nodes.some((node) => node.id === id));
     expect(gone).toHaveLength(Math.max(0, from - to));
     for (const { id } of gone) {

@@ -74,14 +74,14 @@ function stalling(engine: string): string {
   ].join('\n');
 }
 
-const engineIn = (lab: Lab, name: string) => path.join(lab.folder, name);
+const engineIn = (lab: Lab, name: string) => path.join(lab.dir, name);
 
 function useEngine(lab: Lab, from: string): void {
   copyFileSync(from, engineIn(lab, ENGINE));
   chmodSync(engineIn(lab, ENGINE), 0o755);
 }
 
-const templateOf = (lab: Lab) => path.join(lab.folder, 'templates', 'engine.hcl.hbs');
+const templateOf = (lab: Lab) => path.join(lab.dir, 'templates', 'engine.hcl.hbs');
 
 function editTemplate(lab: Lab, edit: (text: string) => string): void {
   const file = templateOf(lab);

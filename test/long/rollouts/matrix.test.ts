@@ -90,7 +90,7 @@ describe('a change of the configuration only', () => {
     lab = Lab.create({ label: 'settings' });
     access = new LabAccess(lab);
     await lab.deploy();
-    const stack = path.join(lab.folder, 'stacks', 'lab.ts');
+    const stack = path.join(lab.dir, 'stacks', 'lab.ts');
     const text = readFileSync(stack, 'utf8');
     writeFileSync(stack, text.replace('deletionProtection: false,', 'deletionProtection: false, ui: true,'));
     rollout = await observed(lab, access);

@@ -44,7 +44,7 @@ function stack(environment: string): string {
   ].join('\n');
 }
 
-const file = (name: string) => path.join(lab.folder, name);
+const file = (name: string) => path.join(lab.dir, name);
 
 /** Expects that the old nodes are the voters, with the same leader, and that no node of the new version ever led. */
 async function expectOldSetWhole(): Promise<void> {

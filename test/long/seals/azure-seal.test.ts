@@ -82,7 +82,7 @@ describe('a cluster that is unsealed by a key of Azure Key Vault, which it reach
 
   test('has its credentials nowhere but in the store and on its nodes, and reaches nothing but its key', async () => {
     const secrets = [FIRST, SECOND].map((text) => ({ name: text.slice(0, 6), text }));
-    const places = await placesBelow(path.dirname(lab.folder));
+    const places = await placesBelow(path.dirname(lab.dir));
     expect(places.map(([file]) => file).join('\n')).toMatch(/terraform\.tfstate$/m);
     expect(leaks(secrets, [...places, ['output', printed.join('\n')]])).toEqual([]);
     expect([...azure.strangers]).toEqual([]);

@@ -77,7 +77,7 @@ describe('a static seal', () => {
 
   test('has its keys in no state and no plan', async () => {
     const keys = await staticSealKeys(access.environment.working, '3');
-    const synthesised = path.join(lab.folder, 'cdktf.out/stacks', lab.environment, 'cdk.tf.json');
+    const synthesised = path.join(lab.dir, 'cdktf.out/stacks', lab.environment, 'cdk.tf.json');
     for (const file of [path.join(lab.store, 'terraform.tfstate'), synthesised]) {
       const text = readFileSync(file, 'utf8');
       expect(text).toContain('key_id');

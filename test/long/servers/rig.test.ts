@@ -16,25 +16,18 @@ const MINUTES = 900_000;
 for (const kind of [SERVERS] as const) {
   describe.runIf(kind === 'qemu' ? HAS_QEMU : HAS_RIG)(`a rig of the kind ${kind}`, { timeout: MINUTES }, () => {
     let rig: Rig;
-    let folder: string;
+    let dir: string;
     let address: string;
     const ssh = async (command: string) => {
-      const options = [
-        '-F',
-        '/dev/null',
-        '-i',
-        join(folder, 'key'),
-        '-o',
-        `UserKnownHostsFile=${join(folder, 'known')}`,
-      ];
+      const options = ['-F', '/dev/null', '-i', join(dir, 'key'), '-o', `UserKnownHostsFile=${join(dir, 'known')}`];
       return (await execa('ssh', [...options, '-o', 'StrictHostKeyChecking=accept-new', `debian@${address}`, command]))
         .stdout;
     };
 
     beforeAll(async () => {
-      folder = await mkdtemp(join(tmpdir(), 'rig-test-'));
-      await execa('ssh-keygen', ['-t', 'ed25519', '-N', '', '-f', join(folder, 'key')]);
-      const key = (await readFile(join(folder, 'key.pub'), 'utf8')).trim();
+      dir = await mkdtemp(join(tmpdir(), 'rig-test-'));
+      await execa('ssh-keygen', ['-t', 'ed25519', '-N', '', '-f', join(dir, 'key')]);
+      const key = (await readFile(join(dir, 'key.pub'), 'utf8')).trim();
       rig = await startRig({ kind });
       ({ address } = await rig.create({ name: 'one', userData: `#cloud-config\nssh_authorized_keys: ["${key}"]\n` }));
       await rig.booted('one');
@@ -42,8 +35,8 @@ for (const kind of [SERVERS] as const) {
 
     afterAll(async () => {
       await rig.stop();
-      await rm(folder, { recursive: true });
-      expect(existsSync(rig.folder)).toBe(false);
+      await rm(dir, { recursive: true });
+      expect(existsSync(rig.dir)).toBe(false);
     });
 
     it('boots a machine whose user data lets the test in', async () => {
@@ -78,9 +71,9 @@ for (const kind of [SERVERS] as const) {
 
     it.runIf(kind === 'nspawn')('makes and removes machines for Terraform, under for_each', async () => {
       const terraform = async (...words: string[]) =>
-        (await execa('terraform', words, { cwd: join(folder, 'stacks/test') })).stdout;
+        (await execa('terraform', words, { cwd: join(dir, 'stacks/test') })).stdout;
       const apply = async (names: string[]) => {
-        const app = new App({ outdir: folder });
+        const app = new App({ outdir: dir });
         const stack = new TerraformStack(app, 'test');
         const each = TerraformIterator.fromList(names);
         const userData = `#!/bin/sh\necho "it's ${each.key}" > /root/said\n`;
@@ -90,7 +83,7 @@ for (const kind of [SERVERS] as const) {
         const single = rig.server(stack, 'single', { name: `after-${names[0]}`, zone: 'a', userData: '' });
         single.resource.lifecycle = { createBeforeDestroy: true };
         new TerraformOutput(stack, 'address', { value: single.address });
-        new LocalBackend(stack, { path: join(folder, 'state') });
+        new LocalBackend(stack, { path: join(dir, 'state') });
         app.synth();
         await terraform('init');
         await terraform('apply', '-auto-approve');
@@ -115,7 +108,7 @@ for (const kind of [SERVERS] as const) {
       const script = `const { startRig } = await import('${new URL('../../support/stock/rig.ts', import.meta.url)}');
         const rig = await startRig({ kind: 'nspawn' });
         await rig.create({ name: 'left', userData: '' });
-        process.stdout.write(rig.folder);`;
+        process.stdout.write(rig.dir);`;
       const test = execa(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script], {
         reject: false,
       });

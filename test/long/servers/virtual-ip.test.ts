@@ -17,7 +17,7 @@ const CREDENTIALS = '/var/lib/quorate/config/storage-credentials';
 const DEPLOY = { timeout: 1_200_000 };
 
 describe.runIf(HAS_RIG)('a cluster behind a virtual IP address', () => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'quorate-entry-'));
+  const dir = mkdtempSync(path.join(tmpdir(), 'quorate-entry-'));
   let rig: Rig;
   let lab: Lab;
   let access: LabAccess;
@@ -60,8 +60,8 @@ describe.runIf(HAS_RIG)('a cluster behind a virtual IP address', () => {
   afterAll(async () => {
     await access?.close();
     await rig?.stop();
-    if (lab) rmSync(path.dirname(lab.folder), { recursive: true, force: true });
-    rmSync(folder, { recursive: true });
+    if (lab) rmSync(path.dirname(lab.dir), { recursive: true, force: true });
+    rmSync(dir, { recursive: true });
   });
 
   test('has one holder, which status names; the engine sees who the client is, and SSH is not there', async () => {
@@ -163,7 +163,7 @@ describe.runIf(HAS_RIG)('a cluster behind a virtual IP address', () => {
 
   test('serves the port and the certificate of the stack', DEPLOY, async () => {
     const leaf = ['basicConstraints=critical,CA:false', `subjectAltName=DNS:${NAME}`, 'extendedKeyUsage=serverAuth'];
-    const { sign: command, roots } = corporateAuthority(folder, leaf, 90);
+    const { sign: command, roots } = corporateAuthority(dir, leaf, 90);
     const certificate = `Certificate.fromCommand(${JSON.stringify(command)}, { roots: '${roots}' })`;
     change({ generation: 'two', props: { names: `['${NAME}']`, port: '443', certificate } });
     await lab.deploy();

@@ -63,7 +63,7 @@ describe('an audit log that the nodes ship to a server', () => {
   });
   afterAll(async () => {
     await collector.close();
-    writeFileSync(path.join(lab.folder, 'stacks', 'main.ts'), stack(lab.environment, ''));
+    writeFileSync(path.join(lab.dir, 'stacks', 'main.ts'), stack(lab.environment, ''));
     await access.close();
     await lab.remove();
   });

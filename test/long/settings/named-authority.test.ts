@@ -16,7 +16,7 @@ const DAY_MS = 24 * 3600_000;
 const LIFE_MS = 90 * DAY_MS;
 
 describe('a cluster under the customer’s own certificate authority', () => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'quorate-corporate-'));
+  const dir = mkdtempSync(path.join(tmpdir(), 'quorate-corporate-'));
   let corporate: CorporateAuthority;
   let lab: Lab;
   let access: LabAccess;
@@ -24,7 +24,7 @@ describe('a cluster under the customer’s own certificate authority', () => {
 
   /** Names the authority in the configuration of the project. */
   const name = (sign: readonly string[]) => {
-    const file = path.join(lab.folder, 'cdktf.json');
+    const file = path.join(lab.dir, 'cdktf.json');
     const authorities = { [lab.environment]: { roots: corporate.roots, sign } };
     const project = JSON.parse(readFileSync(file, 'utf8'));
     writeFileSync(file, JSON.stringify({ ...project, context: { quorate: { authorities } } }));
@@ -42,14 +42,14 @@ describe('a cluster under the customer’s own certificate authority', () => {
   const addressOf = (id: string) => report.nodes.find((node) => node.id === id)?.address ?? '';
 
   beforeAll(() => {
-    corporate = corporateAuthority(folder);
+    corporate = corporateAuthority(dir);
     lab = Lab.create({ label: 'corporate' });
     access = new LabAccess(lab);
   });
   afterAll(async () => {
     await access.close();
     await lab.remove();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   });
 
   test('creates no machine if that authority issues no certificate', async () => {
@@ -80,7 +80,7 @@ describe('a cluster under the customer’s own certificate authority', () => {
     const agent = await access.environment.agent(follower);
     const file = (one: string) => readFileSync(path.join(access.machine(follower), 'tls', one), 'utf8');
     const { csr } = await agent.certificateRequest();
-    writeFileSync(path.join(folder, 'csr.pem'), csr);
+    writeFileSync(path.join(dir, 'csr.pem'), csr);
     const forged = corporate.issue(csr, ['keyUsage=digitalSignature', 'extendedKeyUsage=clientAuth,serverAuth']);
     const login = async (cert: string, role: string) => {
       const address = `https://${addressOf(follower)}:${PORTS.api}`;

@@ -17,8 +17,8 @@ const NAME = 'vault.example.com';
 const PORT = 8443;
 
 describe.each(ENGINES)('a cluster of %s that clients know by a name of their own', (engine) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'quorate-names-'));
-  const at = (name: string) => path.join(folder, name);
+  const dir = mkdtempSync(path.join(tmpdir(), 'quorate-names-'));
+  const at = (name: string) => path.join(dir, name);
   let corporate: CorporateAuthority;
   let lab: Lab;
   let access: LabAccess;
@@ -31,7 +31,7 @@ describe.each(ENGINES)('a cluster of %s that clients know by a name of their own
       port: String(PORT),
       certificate,
     }).replace('import { Custody', 'import { Certificate, Custody');
-  const main = () => path.join(lab.folder, 'stacks', 'main.ts');
+  const main = () => path.join(lab.dir, 'stacks', 'main.ts');
   const change = (certificate: string) => writeFileSync(main(), stack(certificate)(lab.environment));
   const fromFiles = () =>
     `Certificate.fromFiles('${at('leaf.pem')}', '${at('leaf.key')}', { roots: '${corporate.roots}' })`;
@@ -63,14 +63,14 @@ describe.each(ENGINES)('a cluster of %s that clients know by a name of their own
 
   beforeAll(() => {
     const leaf = ['basicConstraints=critical,CA:false', `subjectAltName=DNS:${NAME}`, 'extendedKeyUsage=serverAuth'];
-    corporate = corporateAuthority(folder, leaf, 90);
+    corporate = corporateAuthority(dir, leaf, 90);
     lab = Lab.create({ label: 'names', main: stack('undefined') });
     access = new LabAccess(lab);
   });
   afterAll(async () => {
     await access.close();
     await lab.remove();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   });
 
   test('serves them on the port of the stack, under that name', async () => {
@@ -129,7 +129,7 @@ describe.each(ENGINES)('a cluster of %s that clients know by a name of their own
     const key = JSON.parse(readFileSync(path.join(lab.store, 'working/keys/names-certificate'), 'utf8')).key as string;
     const body = key.split('\n')[1] ?? '';
     expect(body.length).toBeGreaterThan(60);
-    const found = await execa('grep', ['-rlF', body, lab.folder, '--exclude-dir=node_modules'], { reject: false });
+    const found = await execa('grep', ['-rlF', body, lab.dir, '--exclude-dir=node_modules'], { reject: false });
     const places = found.stdout
       .split('\n')
       .map((file) => path.relative(lab.store, file).replace(/[a-c]-\w{8}/, 'NODE'));

@@ -18,7 +18,7 @@ describe('a plan of a cluster that is deployed', () => {
   let access: LabAccess;
   /** Hides everything in the store that has keys while `work` runs. */
   const withoutKeys = async <T>(work: () => Promise<T>): Promise<T> => {
-    const places = ['working', 'custody'].map((folder) => path.join(lab.store, folder));
+    const places = ['working', 'custody'].map((dir) => path.join(lab.store, dir));
     for (const place of places) renameSync(place, `${place}-away`);
     return await work().finally(() => {
       for (const place of places) renameSync(`${place}-away`, place);

@@ -39,7 +39,7 @@ describe.each(ENGINES)('the settings of %s, declared in the stack', (name) => {
     return await access.admin(nodes.find(({ id }) => id === leader)?.address ?? '');
   };
   const declare = (props: string) =>
-    writeFileSync(path.join(lab.folder, 'stacks', 'main.ts'), declaring(props, name)(lab.environment));
+    writeFileSync(path.join(lab.dir, 'stacks', 'main.ts'), declaring(props, name)(lab.environment));
   const diff = async () => (await lab.cdktf(['diff', lab.environment])).text;
 
   beforeAll(async () => {

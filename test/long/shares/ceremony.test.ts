@@ -25,8 +25,8 @@ describe.each(ENGINES)('ceremonies of several share holders, %s', (engine) => {
   };
   /** Exports the shares and decrypts each with the key of its holder. */
   const handOut = async (to: string, holdersNow: readonly Person[], more: readonly string[] = []) => {
-    const folder = path.join(lab.folder, to);
-    const exported = await lab.quorate(['keys', 'export', lab.environment, '--to', folder, '--json', ...more]);
+    const dir = path.join(lab.dir, to);
+    const exported = await lab.quorate(['keys', 'export', lab.environment, '--to', dir, '--json', ...more]);
     expect(exported.exitCode, exported.text).toBe(0);
     const files = JSON.parse(exported.stdout) as { file: string }[];
     for (const [index, holder] of holdersNow.entries()) {
@@ -42,7 +42,7 @@ describe.each(ENGINES)('ceremonies of several share holders, %s', (engine) => {
       label: 'ceremony',
       main: (name) => stackFor(name, holders([0, 1, 2]), binary, 'Seal.transit()', engine),
     });
-    symlinkSync(binary, path.join(lab.folder, 'engine'));
+    symlinkSync(binary, path.join(lab.dir, 'engine'));
     access = new LabAccess(lab);
     await lab.deploy();
     await handOut('first', holders([0, 1, 2]));
@@ -93,7 +93,7 @@ describe.each(ENGINES)('ceremonies of several share holders, %s', (engine) => {
     const [alice, bob, carol, dave] = holders([0, 1, 2, 3]);
     const binary = await testEngine();
     const main = stackFor(lab.environment, holders([1, 2, 3]), binary, 'Seal.transit()', engine);
-    writeFileSync(path.join(lab.folder, 'stacks', 'main.ts'), main);
+    writeFileSync(path.join(lab.dir, 'stacks', 'main.ts'), main);
     await lab.deploy();
     const old = new Map(shares);
     expect(await turn('rekey', alice ?? none())).toMatchObject({ given: 1, made: false });

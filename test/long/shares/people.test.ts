@@ -14,8 +14,7 @@ describe.each(ENGINES)('a cluster whose shares are with people, %s', (engine) =>
   let holders: Holders;
 
   const main = (name: string, seal = 'Seal.shamir()') => stackFor(name, people, binary, seal, engine);
-  const change = (seal: string) =>
-    writeFileSync(path.join(lab.folder, 'stacks', 'main.ts'), main(lab.environment, seal));
+  const change = (seal: string) => writeFileSync(path.join(lab.dir, 'stacks', 'main.ts'), main(lab.environment, seal));
   const take = async () => {
     const taken = await holders.quorate('snapshot', 'take', lab.environment, '--json');
     return z.object({ id: z.string() }).parse(JSON.parse(taken.stdout)).id;

@@ -106,7 +106,7 @@ describe('a Shamir seal whose shares are with people', () => {
     people = await Promise.all([1, 2, 3].map((number) => person(`Share holder ${number}`)));
     const binary = await testEngine();
     lab = Lab.create({ label: 'people', main: (name) => stackFor(name, people, binary, 'Seal.shamir()') });
-    symlinkSync(binary, path.join(lab.folder, 'engine'));
+    symlinkSync(binary, path.join(lab.dir, 'engine'));
     access = new LabAccess(lab);
   });
   afterAll(async () => {

@@ -30,14 +30,14 @@ describe.each(ENGINES)('a snapshot and shares of %s', (engine) => {
     const main = (name: string) =>
       stacksFor([stack(name)], people, binary, seal, engine).replace('    custody:', `    nodes: ${nodes},\n$&`);
     const lab = Lab.create({ label: 'lost', main, ...(environment && { environment }) });
-    symlinkSync(binary, path.join(lab.folder, 'engine'));
+    symlinkSync(binary, path.join(lab.dir, 'engine'));
     return lab;
   };
   /** A new project with waiting machines, and nothing of the old one but this file, without its manifest. */
   const newComputer = async (seal: string, nodes: number, file: string) => {
     const lab = project(seal, nodes, origin.environment);
     computers.push(lab);
-    copyFileSync(file, path.join(lab.folder, 'kept.snap'));
+    copyFileSync(file, path.join(lab.dir, 'kept.snap'));
     await lab.deploy(WAITING);
     return lab;
   };
@@ -56,15 +56,15 @@ describe.each(ENGINES)('a snapshot and shares of %s', (engine) => {
   /** Takes a snapshot, and copies it with its manifest to where it outlives the lab. */
   const save = async (lab: Lab, kind: 'take' | 'escrow', input: readonly string[] = []): Promise<string> => {
     const { id } = JSON.parse(await succeeds(lab, ['snapshot', kind, lab.environment, '--json'], input));
-    return await succeeds(lab, ['snapshot', 'pull', lab.environment, id, '--to', path.join(origin.folder, 'safe')]);
+    return await succeeds(lab, ['snapshot', 'pull', lab.environment, id, '--to', path.join(origin.dir, 'safe')]);
   };
   /** What the holders decrypt from the files in a directory of the project. */
   const decrypted = (lab: Lab, directory: string, kind: string) =>
     Promise.all(
       people.map(({ pair }, index) => {
-        const folder = path.join(lab.folder, directory);
-        const name = readdirSync(folder).find((one) => one.startsWith(`${kind}-${index + 1}-`)) ?? '';
-        return decryptMessage(readFileSync(path.join(folder, name), 'base64'), pair);
+        const dir = path.join(lab.dir, directory);
+        const name = readdirSync(dir).find((one) => one.startsWith(`${kind}-${index + 1}-`)) ?? '';
+        return decryptMessage(readFileSync(path.join(dir, name), 'base64'), pair);
       }),
     );
   const withAccess = async <T>(lab: Lab, use: (access: LabAccess) => Promise<T>) => {

@@ -58,7 +58,7 @@ describe('the provider beside the stack', () => {
       project.settings({ names: ['a'], others: [{ source: other, version }] });
       const outcome = await project.cdktf('deploy', 'lab', '--auto-approve');
       expect(outcome.exitCode, outcome.text).toBe(0);
-      return readFileSync(path.join(project.stackFolder, '.terraform.lock.hcl'), 'utf8');
+      return readFileSync(path.join(project.stackDir, '.terraform.lock.hcl'), 'utf8');
     };
     project.settings({ names: ['a'] });
     await project.prepare();

@@ -33,7 +33,7 @@ async function converging() {
 }
 
 async function operation() {
-  const entries = await readLatestOperation(openEnvironment(lab.folder, lab.environment).store);
+  const entries = await readLatestOperation(openEnvironment(lab.dir, lab.environment).store);
   return entries.map(({ entry }) => entry).filter(({ step }) => step === WHOLE);
 }
 

@@ -66,12 +66,12 @@ describe('a stack that cannot be deployed', () => {
     const { exitCode, text } = await lab.cdktf(['deploy', lab.environment, '--auto-approve'], { variables });
     expect(exitCode).toBe(1);
     expect(unframed(text)).toContain('A cluster has 1 (development), 3, 5 or 7 nodes, received 4');
-    expect(processesBelow(lab.folder)).toEqual([]);
+    expect(processesBelow(lab.dir)).toEqual([]);
     expect(existsSync(lab.store)).toBe(false);
   });
 
   test('a computer without Terraform: cdktf says what is missing, and Quorate does not need it', async () => {
-    const bin = path.join(lab.folder, 'bin-without-terraform');
+    const bin = path.join(lab.dir, 'bin-without-terraform');
     mkdirSync(bin);
     symlinkSync(process.execPath, path.join(bin, 'node'));
     symlinkSync('/bin/sh', path.join(bin, 'sh'));

@@ -40,7 +40,7 @@ describe('planning', () => {
     await project.apply();
     project.order('stopped-aone');
     expect(await project.plan()).toEqual(['replace quorate_thing.thing["a"]', 'update quorate_group.group']);
-    rmSync(path.join(project.folder, 'world/things'), { recursive: true });
+    rmSync(path.join(project.dir, 'world/things'), { recursive: true });
     expect(await project.plan()).toContain('create quorate_thing.thing["b"]');
   });
 

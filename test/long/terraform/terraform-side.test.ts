@@ -52,12 +52,12 @@ describe('a cluster in use, when Terraform is used in ways that bypass the conve
   });
 
   const terraform = (...args: string[]): Promise<Outcome> =>
-    lab.run('terraform', args, { cwd: path.join(lab.folder, 'cdktf.out/stacks', lab.environment) });
+    lab.run('terraform', args, { cwd: path.join(lab.dir, 'cdktf.out/stacks', lab.environment) });
   const cdktf = (): Promise<Outcome> => lab.cdktf(['deploy', lab.environment, '--auto-approve']);
   const machines = async (role: string) =>
     (await access.environment.driver.list(lab.environment)).filter((one) => one.role === role).map(({ id }) => id);
   const stackOf = (cluster: string | null) =>
-    writeFileSync(path.join(lab.folder, 'stacks', 'main.ts'), mainOf(lab.environment, cluster));
+    writeFileSync(path.join(lab.dir, 'stacks', 'main.ts'), mainOf(lab.environment, cluster));
 
   /** Expects three voters of the same cluster, with the same keys and data. */
   async function expectWhole(): Promise<StatusReport> {

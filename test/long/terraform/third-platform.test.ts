@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ClusterSpec } from '../../../src/cluster/index.js';
 import { enrol, openEnvironment, withCluster } from '../../../src/environment/index.js';
-import { assetsFolder } from '../../../src/image/index.js';
+import { assetsDir } from '../../../src/image/index.js';
 import { bakeImage, imageInputsOf } from '../../../src/operations/deploy/bake-image.js';
 import { convergeCluster } from '../../../src/operations/deploy/converge.js';
 import { readStatus } from '../../../src/operations/status/status.js';
@@ -17,7 +17,7 @@ const quiet = () => undefined;
 async function bake(projectDir: string, version: string) {
   const engine = { name: 'openbao', version, policy: 'lab', file: null, sha256: null };
   const declared = configSchema(quorateImage.attributes).parse({ form: 'process', engine });
-  const assets = assetsFolder();
+  const assets = assetsDir();
   const digest = imageDigestOf(await imageInputsOf(declared, assets));
   return {
     digest,

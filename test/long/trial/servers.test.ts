@@ -42,14 +42,14 @@ describe.runIf(HAS_RIG)('an upgrade of own servers by an operator without a sand
     ({ rented, servers } = await RentedServers.start('nspawn', NAMES));
     const { lab, rig } = rented;
     lab.wrapper = [...WITHOUT_ROUTE, ...WITHOUT_SANDBOX];
-    for (const folder of ['engines', 'dist/assets/engines']) {
-      edit(join(lab.folder, folder, 'lock.json'), (text) => {
+    for (const dir of ['engines', 'dist/assets/engines']) {
+      edit(join(lab.dir, dir, 'lock.json'), (text) => {
         const lock = JSON.parse(text);
         const engines = lock.engines.filter(({ version }: typeof NEW) => version !== NEW.version);
         return JSON.stringify({ ...lock, engines });
       });
     }
-    edit(join(lab.folder, 'stacks/main.ts'), (text) =>
+    edit(join(lab.dir, 'stacks/main.ts'), (text) =>
       text.replace('Engine.parse(engine)', 'engine.path ? Engine.file(engine) : Engine.parse(engine)'),
     );
     rented.declare(servers, OLD, { nodes: servers.length });
@@ -97,7 +97,7 @@ describe.runIf(HAS_RIG)('an upgrade of own servers by an operator without a sand
 
   test('gives the machine no master key, and leaves nothing there when the deploy is killed', async () => {
     const { lab, access } = rented;
-    const [program = '', ...words] = [...lab.wrapper, process.execPath, join(lab.folder, 'bin/quorate.mjs')];
+    const [program = '', ...words] = [...lab.wrapper, process.execPath, join(lab.dir, 'bin/quorate.mjs')];
     const onLine = (line: string) => process.stdout.write(`${line}\n`);
     const deploy = lab.start(program, [...words, 'deploy', lab.environment, '--auto-approve'], { onLine });
     const { store, working } = access.environment;

@@ -13,12 +13,12 @@ import { until } from '../until.js';
 
 const BANNER = "const __bundleUrl = require('node:url').pathToFileURL(__filename).href;";
 
-/** A machine as the process driver makes one: an image with the engine, a folder, the agent as a process of its own. */
+/** A machine as the process driver makes one: an image with the engine, a directory, the agent as a process of its own. */
 export class AgentProcess {
   private constructor(
     readonly home: AgentHome,
     readonly agent: AgentClient,
-    private readonly folder: string,
+    private readonly dir: string,
     private readonly child: ChildProcess,
   ) {}
 
@@ -32,12 +32,12 @@ export class AgentProcess {
     change: (template: string) => string = (template) => template,
     plugins: readonly ImagePlugin[] = [],
   ): Promise<AgentProcess> {
-    const folder = mkdtempSync(join(tmpdir(), 'quorate-machine-'));
-    const image = await bake(folder, engine, change, plugins);
-    const home = agentHome(join(folder, 'home'));
+    const dir = mkdtempSync(join(tmpdir(), 'quorate-machine-'));
+    const image = await bake(dir, engine, change, plugins);
+    const home = agentHome(join(dir, 'home'));
     for (const name of ['config', 'data', 'logs', 'tls']) mkdirSync(join(home.root, name), { recursive: true });
     writeFileSync(home.identity, JSON.stringify(identity));
-    const runtime = join(folder, 'run');
+    const runtime = join(dir, 'run');
     mkdirSync(runtime);
     const child = spawn(process.execPath, [join(image, AGENT_PROGRAM), home.root], {
       env: { PATH: process.env['PATH'], XDG_RUNTIME_DIR: runtime },
@@ -45,7 +45,7 @@ export class AgentProcess {
     });
     child.stdout?.resume();
     const socket = join(runtime, `quorate-${process.getuid?.()}`, `${identity.machine_id}.sock`);
-    const machine = new AgentProcess(home, new AgentClient(unixChannel(socket)), folder, child);
+    const machine = new AgentProcess(home, new AgentClient(unixChannel(socket)), dir, child);
     await until('the agent answers', () => machine.agent.status().catch((error: unknown) => ({ not: error })));
     return machine;
   }
@@ -61,17 +61,17 @@ export class AgentProcess {
       this.child.kill('SIGTERM');
       await exited;
     }
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.dir, { recursive: true, force: true });
   }
 }
 
 async function bake(
-  folder: string,
+  dir: string,
   engine: string,
   change: (template: string) => string,
   plugins: readonly ImagePlugin[],
 ): Promise<string> {
-  const assets = join(folder, 'assets');
+  const assets = join(dir, 'assets');
   await build({
     entryPoints: ['src/agent/main.ts'],
     outfile: join(assets, AGENT_PROGRAM),
@@ -92,7 +92,7 @@ async function bake(
   const sum = sha256(engine);
   const inputs = readImageInputs(assets, 'process', { name: 'vault', version: '1.21.4', sha256: sum });
   const acquire = async () => ({ path: engine, sha256: sum, source: 'test', plugins });
-  return (await bakeProcessImage({ images: join(folder, 'images'), assets, inputs, acquire })).path;
+  return (await bakeProcessImage({ images: join(dir, 'images'), assets, inputs, acquire })).path;
 }
 
 function sha256(path: string): string {

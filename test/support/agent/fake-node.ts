@@ -6,7 +6,7 @@ import { Replicas } from '../../../src/agent/snapshots/replicas.js';
 import { AgentMemory } from '../../../src/agent/state.js';
 import { NodeFaults } from '../../../src/agent/watch/faults.js';
 import { Serializer } from '../../../src/lib/serialize.js';
-import { home } from './folder.js';
+import { home } from './directory.js';
 import { IDENTITY, TEMPLATE } from './machine.js';
 import { silent } from './silent.js';
 

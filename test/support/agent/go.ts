@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { execa } from 'execa';
 
-/** Runs `go` in a folder. Modules come from the developer's module proxies alone, never from their own hosts. */
+/** Runs `go` in a directory. Modules come from the developer's module proxies alone, never from their own hosts. */
 export async function go(cwd: string, ...args: readonly string[]): Promise<void> {
   const { stdout } = await execa('go', ['env', 'GOPROXY']);
   const proxies = stdout.split(/[,|]/).filter((proxy) => proxy !== 'direct');

@@ -1,11 +1,11 @@
 import { createServer, request as httpRequest, type RequestListener } from 'node:http';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { folder } from './folder.js';
+import { dir } from './directory.js';
 
 /** An HTTP server on a unix socket of its own, ended with the test. */
 export async function serve(listener: RequestListener): Promise<string> {
-  const path = join(folder(), 'agent.sock');
+  const path = join(dir(), 'agent.sock');
   const server = createServer(listener);
   onTestFinished(() => {
     server.closeAllConnections();

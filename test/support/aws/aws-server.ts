@@ -66,16 +66,16 @@ export function withAws(): { readonly url: string } {
   };
 }
 
-/** Folder of the emulator's packages. */
+/** Directory of the emulator's packages. */
 export function emulator(): Promise<string> {
   return pythonPackages('moto', VERSION, 'moto[server]');
 }
 
-/** Folder of a package from Python's registry and of all that it needs. It stays in the cache: a download takes half a minute. */
+/** Directory of a package from Python's registry and of all that it needs. It stays in the cache: a download takes half a minute. */
 export async function pythonPackages(name: string, version: string, wanted = name): Promise<string> {
-  const folder = path.join(cacheDirectory(), `${name}-${version}`);
-  if (existsSync(folder)) return folder;
-  const draft = `${folder}.draft-${process.pid}`;
+  const dir = path.join(cacheDirectory(), `${name}-${version}`);
+  if (existsSync(dir)) return dir;
+  const draft = `${dir}.draft-${process.pid}`;
   mkdirSync(draft, { recursive: true });
   try {
     await execa('python3', ['-m', 'venv', path.join(draft, 'venv')]);
@@ -83,14 +83,14 @@ export async function pythonPackages(name: string, version: string, wanted = nam
     const quiet = ['--quiet', '--disable-pip-version-check'];
     const target = path.join(draft, 'packages');
     await execa(python, ['-m', 'pip', 'install', ...quiet, '--target', target, `${wanted}==${version}`]);
-    renameSync(target, folder);
+    renameSync(target, dir);
   } catch (error) {
     // Another test may have put it there meanwhile.
-    if (!existsSync(folder)) throw error;
+    if (!existsSync(dir)) throw error;
   } finally {
     rmSync(draft, { recursive: true, force: true });
   }
-  return folder;
+  return dir;
 }
 
 /** A port on which nobody listens. */

@@ -21,7 +21,7 @@ export async function startPlanning(lab: Lab, stack: string): Promise<Planning> 
   const file = path.join(stack, 'cdk.tf.json');
   const { terraform, ...rest } = synthesised.parse(JSON.parse(readFileSync(file, 'utf8')));
   writeFileSync(file, JSON.stringify({ ...rest, terraform: { ...terraform, backend: undefined } }));
-  const provider = await providerVariables(path.join(lab.folder, '../providers'));
+  const provider = await providerVariables(path.join(lab.dir, '../providers'));
   const { url, stop } = await startAws();
   const account = { AWS_ENDPOINT_URL: url, AWS_ACCESS_KEY_ID: 'tests', AWS_SECRET_ACCESS_KEY: 'of-no-use-elsewhere' };
   return { provider, account, stop };

@@ -15,7 +15,7 @@ export const CDKTF = path.resolve('node_modules/.bin/cdktf');
 /** The stack `prod` in an emulated account, in which operators may do what `quorate permissions` prints. */
 export interface ProdAccount {
   readonly lab: Lab;
-  /** Folder of the synthesised stack. */
+  /** Directory of the synthesised stack. */
   readonly stack: string;
   readonly world: World;
   readonly permissions: Permissions;
@@ -60,7 +60,7 @@ export async function deployProd(account: ProdAccount): Promise<{ readonly text:
   return { text, seconds };
 }
 
-/** Terraform by an operator, in the folder of the synthesised stack. */
+/** Terraform by an operator, in the directory of the synthesised stack. */
 export function terraformIn({ lab, world, stack }: ProdAccount, ...args: readonly string[]): Promise<Outcome> {
   return world.run(lab, 'terraform', [...args, '-no-color'], { cwd: stack });
 }
@@ -80,7 +80,7 @@ export async function statusOfProd({ lab, world }: ProdAccount): Promise<StatusR
 
 /** Replaces a text of the stack. */
 export function changeStack(lab: Lab, from: string, to: string): void {
-  const file = path.join(lab.folder, 'stacks', 'prod.ts');
+  const file = path.join(lab.dir, 'stacks', 'prod.ts');
   const text = readFileSync(file, 'utf8');
   if (!text.includes(from)) throw new Error(`the stack does not contain ${from}`);
   writeFileSync(file, text.replace(from, to));
@@ -91,6 +91,6 @@ export async function closeAccount({ lab, world }: ProdAccount): Promise<void> {
   await world.close();
   // The account is gone, and `quorate down` refuses where it cannot ask one. Nothing of it runs on this computer.
   rmSync(lab.store, { recursive: true, force: true });
-  writeFileSync(path.join(lab.folder, 'cdktf.json'), '{}');
+  writeFileSync(path.join(lab.dir, 'cdktf.json'), '{}');
   await lab.remove();
 }

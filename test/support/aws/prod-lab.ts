@@ -9,7 +9,7 @@ const VARIABLES = { CI: '' };
 /** A checkout with the stack `prod` under a name of its own, and two share holders. */
 export function prodLab(label: string): { readonly lab: Lab; readonly stack: string } {
   const lab = Lab.create({ label, main: prodStack, variables: VARIABLES });
-  return { lab, stack: path.join(lab.folder, 'cdktf.out/stacks', lab.environment) };
+  return { lab, stack: path.join(lab.dir, 'cdktf.out/stacks', lab.environment) };
 }
 
 function prodStack(environment: string): string {

@@ -7,7 +7,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { newSshKeyPair, type SshKeyPair, type SshTarget } from '../../../src/channel/index.js';
-import { temporaryFolder } from '../state/temporary-folder.js';
+import { temporaryDir } from '../state/temporary-dir.js';
 import { until } from '../until.js';
 
 const SSHD = '/usr/sbin/sshd';
@@ -29,19 +29,19 @@ export class Sshd {
    * @param settings further lines of sshd_config, which take precedence
    */
   static async start(options = '', settings: readonly string[] = []): Promise<Sshd> {
-    const folder = await temporaryFolder();
+    const dir = await temporaryDir();
     const [host, operator] = await Promise.all([newSshKeyPair('host'), newSshKeyPair('operator')]);
-    const hostKeyFile = join(folder, 'host_key');
-    const keys = join(folder, 'authorized_keys');
-    const logFile = join(folder, 'sshd.log');
+    const hostKeyFile = join(dir, 'host_key');
+    const keys = join(dir, 'authorized_keys');
+    const logFile = join(dir, 'sshd.log');
     await writeFile(hostKeyFile, host.privateKey, { mode: 0o600 });
     await writeFile(keys, `${options}${options && ' '}${operator.publicKey}\n`);
     await writeFile(logFile, '');
-    await chmod(folder, 0o755);
+    await chmod(dir, 0o755);
     const port = await freePort();
-    const configuration = join(folder, 'sshd_config');
+    const configuration = join(dir, 'sshd_config');
     await writeFile(configuration, [...settings, configurationOf({ port, hostKeyFile, keys })].join('\n'));
-    // A server that root starts needs this folder for its unprivileged process.
+    // A server that root starts needs this directory for its unprivileged process.
     if (process.getuid?.() === 0) await mkdir('/run/sshd', { recursive: true });
     const program = spawn(SSHD, ['-D', '-f', configuration, '-E', logFile], { stdio: 'ignore' });
     const { username: user } = userInfo();

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { onTestFinished, vi } from 'vitest';
 import { HostShell } from '../../../src/drivers/index.js';
 import type { Host } from '../../../src/schema/index.js';
-import { temporaryFolder } from '../state/temporary-folder.js';
+import { temporaryDir } from '../state/temporary-dir.js';
 import { until } from '../until.js';
 import { HAS_SSHD, type Sshd } from './sshd.js';
 
@@ -20,7 +20,7 @@ export class Workstation {
   private constructor(readonly home: string) {}
 
   static async create(): Promise<Workstation> {
-    const home = join(await temporaryFolder(), `o'b "%h"`);
+    const home = join(await temporaryDir(), `o'b "%h"`);
     await mkdir(join(home, '.ssh'), { recursive: true });
     vi.stubEnv('HOME', home).stubEnv('XDG_RUNTIME_DIR', home).stubEnv('SSH_AUTH_SOCK', undefined);
     onTestFinished(() => void vi.unstubAllEnvs());
@@ -46,14 +46,14 @@ export class Workstation {
   }
 
   async newKey(name: string, type = 'ed25519', passphrase = ''): Promise<{ file: string; line: string }> {
-    const file = join(await temporaryFolder(), name);
+    const file = join(await temporaryDir(), name);
     await run('ssh-keygen', ['-q', '-t', type, '-N', passphrase, '-f', file]);
     return { file, line: (await readFile(`${file}.pub`, 'utf8')).trim() };
   }
 
   /** Starts an agent with these key files. With `confirmSeconds`, each signature takes that long to be confirmed. */
   async startAgent(files: readonly string[], confirmSeconds = 0): Promise<void> {
-    const directory = await temporaryFolder();
+    const directory = await temporaryDir();
     const [socket, askpass] = [join(directory, 'agent'), join(directory, 'askpass')];
     await writeFile(askpass, `#!/bin/sh\nsleep ${confirmSeconds}\n`, { mode: 0o700 });
     const env = { ...process.env, SSH_ASKPASS: askpass, SSH_ASKPASS_REQUIRE: 'force' };

@@ -9,7 +9,7 @@ export interface Called {
   readonly stderr: string;
 }
 
-/** Calls a command in this folder, without a terminal. By default it asks no vendor for its releases. */
+/** Calls a command in this directory, without a terminal. By default it asks no vendor for its releases. */
 export async function call(
   make: (shell: Shell) => Command | Promise<Command>,
   cwd: string,

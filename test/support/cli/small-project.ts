@@ -8,7 +8,7 @@ const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
 const PROGRAM = path.join(CHECKOUT, 'bin/quorate.mjs');
 
 export interface SmallProject {
-  readonly folder: string;
+  readonly dir: string;
   /** Runs `quorate` in it, with these variables beside those of the test. */
   quorate(args: readonly string[], variables?: Readonly<Record<string, string>>): ReturnType<typeof run>;
   remove(): void;
@@ -25,11 +25,11 @@ export function smallProject(
   backend = "new cdktf.LocalBackend(stack, { path: '../../../state.json' });",
 ): SmallProject {
   // The path without symbolic links, as Terraform uses it.
-  const folder = realpathSync(mkdtempSync(path.join(tmpdir(), 'small project-')));
-  symlinkSync(path.join(CHECKOUT, 'node_modules'), path.join(folder, 'node_modules'));
-  writeFileSync(path.join(folder, 'cdktf.json'), JSON.stringify({ language: 'typescript', app: 'node main.cjs' }));
+  const dir = realpathSync(mkdtempSync(path.join(tmpdir(), 'small project-')));
+  symlinkSync(path.join(CHECKOUT, 'node_modules'), path.join(dir, 'node_modules'));
+  writeFileSync(path.join(dir, 'cdktf.json'), JSON.stringify({ language: 'typescript', app: 'node main.cjs' }));
   writeFileSync(
-    path.join(folder, 'main.cjs'),
+    path.join(dir, 'main.cjs'),
     `const cdktf = require('cdktf');
     const app = new cdktf.App();
     const stack = new cdktf.TerraformStack(app, 'small');
@@ -41,15 +41,15 @@ export function smallProject(
     app.synth();`,
   );
   return {
-    folder,
-    quorate: (args, variables = {}) => run(folder, args, variables),
-    remove: () => rmSync(folder, { recursive: true, force: true }),
+    dir,
+    quorate: (args, variables = {}) => run(dir, args, variables),
+    remove: () => rmSync(dir, { recursive: true, force: true }),
   };
 }
 
-function run(folder: string, args: readonly string[], variables: Readonly<Record<string, string>>) {
+function run(dir: string, args: readonly string[], variables: Readonly<Record<string, string>>) {
   return execa(process.execPath, [PROGRAM, ...args], {
-    cwd: folder,
+    cwd: dir,
     env: { CHECKPOINT_DISABLE: '1', TF_CLI_CONFIG_FILE: '', ...variables },
     stdin: 'ignore',
     reject: false,

@@ -51,8 +51,8 @@ export interface Cloud {
  * loopback that leads nowhere else; machines come to `address`.
  */
 export async function startFront(cloud: Cloud, address = '127.0.0.1') {
-  const folder = mkdtempSync(join(tmpdir(), 'cloud-'));
-  const [cert, key] = [join(folder, 'crt'), join(folder, 'key')];
+  const dir = mkdtempSync(join(tmpdir(), 'cloud-'));
+  const [cert, key] = [join(dir, 'crt'), join(dir, 'key')];
   const names = `subjectAltName=${cloud.hosts.map((host) => `DNS:${host}`).join(',')}`;
   const made = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=cloud', '-addext', names];
   execFileSync('openssl', [...made, '-keyout', key, '-out', cert], { stdio: 'ignore' });
@@ -109,7 +109,7 @@ export async function startFront(cloud: Cloud, address = '127.0.0.1') {
     stop(): void {
       for (const server of [tls, metadata, proxy]) server.close();
       for (const socket of sockets) socket.destroy();
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(dir, { recursive: true, force: true });
     },
   };
 }

@@ -78,7 +78,7 @@ export function lifeCycleOn({ name, play, place, zones, seal, left }: (typeof CL
         { ...place, cidr: rig.network, operators: [`${rig.operator}/32`] },
         ground.certificate,
       );
-      const variables = { ...ground.variables, ...offerCloudProviders(rig.folder), CI: '' };
+      const variables = { ...ground.variables, ...offerCloudProviders(rig.dir), CI: '' };
       lab = Lab.create({ label: name, main, variables });
       access = new LabAccess(lab);
     }, timeout);

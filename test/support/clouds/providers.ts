@@ -5,22 +5,22 @@ import { CACHE } from '../drivers/nspawn/has-machines.js';
 export const VERSIONS = { azurerm: '4.74.0', google: '7.33.0' };
 const PLACE = 'plugins/registry.terraform.io/hashicorp';
 
-const folderOf = (name: string, version: string) =>
+const dirOf = (name: string, version: string) =>
   join(CACHE, `terraform-provider-${name}-${version}`, PLACE, name, version);
 
 /** `npm test` gets the real providers from conda-forge in CI. */
 export const HAS_CLOUD_PROVIDERS = Object.entries(VERSIONS).every(([name, version]) =>
-  existsSync(folderOf(name, version)),
+  existsSync(dirOf(name, version)),
 );
 
-/** Puts them where Terraform finds them with this folder as `XDG_DATA_HOME`. */
-export function offerCloudProviders(folder: string): { readonly XDG_DATA_HOME: string } {
+/** Puts them where Terraform finds them with this directory as `XDG_DATA_HOME`. */
+export function offerCloudProviders(dir: string): { readonly XDG_DATA_HOME: string } {
   const target = `linux_${process.arch.replace('x64', 'amd64')}`;
   for (const [name, version] of Object.entries(VERSIONS)) {
-    const mirror = join(folder, 'terraform', PLACE, name, version, target);
+    const mirror = join(dir, 'terraform', PLACE, name, version, target);
     const program = `terraform-provider-${name}_v${version}`;
     mkdirSync(mirror, { recursive: true });
-    symlinkSync(join(folderOf(name, version), target, program), join(mirror, program));
+    symlinkSync(join(dirOf(name, version), target, program), join(mirror, program));
   }
-  return { XDG_DATA_HOME: folder };
+  return { XDG_DATA_HOME: dir };
 }

@@ -7,7 +7,7 @@ import { freePort } from '../aws/aws-server.js';
 const RELEASES = '/usr/lib/postgresql';
 const PROGRAMS = (existsSync(RELEASES) ? readdirSync(RELEASES) : [])
   .map((release) => path.join(RELEASES, release, 'bin'))
-  .find((folder) => existsSync(path.join(folder, 'initdb')));
+  .find((dir) => existsSync(path.join(dir, 'initdb')));
 
 /** Whether Debian's PostgreSQL is installed. */
 export const HAS_POSTGRES = PROGRAMS !== undefined;
@@ -22,8 +22,8 @@ const OWNER = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : {};
 export class Postgres {
   static async start(): Promise<Postgres> {
     const server = new Postgres(mkdtempSync(path.join(tmpdir(), 'postgres-')), await freePort());
-    const { folder, port } = server;
-    if (OWNER.uid) chownSync(folder, NOBODY, NOBODY);
+    const { dir, port } = server;
+    if (OWNER.uid) chownSync(dir, NOBODY, NOBODY);
     await server.#own('initdb', [
       '-D',
       'data',
@@ -33,29 +33,29 @@ export class Postgres {
       '--auth-local=trust',
       '--auth-host=scram-sha-256',
     ]);
-    await server.#own('pg_ctl', ['start', '-D', 'data', '-l', 'log', '-o', `-h 127.0.0.1 -p ${port} -k ${folder}`]);
-    await server.#own('createdb', ['-h', folder, '-p', `${port}`, '-U', 'postgres', 'app']);
+    await server.#own('pg_ctl', ['start', '-D', 'data', '-l', 'log', '-o', `-h 127.0.0.1 -p ${port} -k ${dir}`]);
+    await server.#own('createdb', ['-h', dir, '-p', `${port}`, '-U', 'postgres', 'app']);
     return server;
   }
 
   private constructor(
-    private readonly folder: string,
+    private readonly dir: string,
     readonly port: number,
   ) {}
 
   /** Runs statements as the superuser, or as this user over TCP, and returns the rows. Throws when one fails. */
   async sql(input: string, as?: { readonly username: string; readonly password: string }): Promise<string> {
-    const who = as ? ['-h', '127.0.0.1', '-U', as.username] : ['-h', this.folder, '-U', 'postgres'];
+    const who = as ? ['-h', '127.0.0.1', '-U', as.username] : ['-h', this.dir, '-U', 'postgres'];
     const args = ['-XqAtw', '-v', 'ON_ERROR_STOP=1', '-p', `${this.port}`, ...who, 'app'];
     return (await execa(`${PROGRAMS}/psql`, args, { input, env: { PGPASSWORD: as?.password ?? '' } })).stdout;
   }
 
   async remove(): Promise<void> {
     await this.#own('pg_ctl', ['stop', '-D', 'data', '-m', 'immediate']);
-    rmSync(this.folder, { recursive: true });
+    rmSync(this.dir, { recursive: true });
   }
 
   #own(program: string, args: readonly string[]) {
-    return execa(`${PROGRAMS}/${program}`, args, { cwd: this.folder, env: { LC_ALL: 'C' }, ...OWNER });
+    return execa(`${PROGRAMS}/${program}`, args, { cwd: this.dir, env: { LC_ALL: 'C' }, ...OWNER });
   }
 }

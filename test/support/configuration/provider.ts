@@ -11,8 +11,8 @@ export const HAS_VAULT_PROVIDER = existsSync(PLUGINS);
 /** For the title of tests that need it. */
 export const WITHOUT_VAULT_PROVIDER = HAS_VAULT_PROVIDER ? '' : ` (skipped: ${PLUGINS} is not there)`;
 
-/** Lays the provider below a folder. Terraform finds it without a registry when `XDG_DATA_DIRS` names that folder. */
-export function offerVaultProvider(folder: string): void {
-  mkdirSync(path.join(folder, 'terraform'));
-  symlinkSync(PLUGINS, path.join(folder, 'terraform', 'plugins'));
+/** Lays the provider below a directory. Terraform finds it without a registry when `XDG_DATA_DIRS` names that directory. */
+export function offerVaultProvider(dir: string): void {
+  mkdirSync(path.join(dir, 'terraform'));
+  symlinkSync(PLUGINS, path.join(dir, 'terraform', 'plugins'));
 }

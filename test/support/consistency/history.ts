@@ -143,13 +143,13 @@ export interface Verdict {
 
 /** Checks whether the requests can be put into one order that agrees with their answers and their times. */
 export async function checkHistory(history: readonly Request[]): Promise<Verdict> {
-  const folder = mkdtempSync(path.join(tmpdir(), 'history-'));
-  const [checker, file] = [path.join(folder, 'checker'), path.join(folder, 'history.json')];
+  const dir = mkdtempSync(path.join(tmpdir(), 'history-'));
+  const [checker, file] = [path.join(dir, 'checker'), path.join(dir, 'history.json')];
   writeFileSync(file, JSON.stringify(history));
   await go(path.join(import.meta.dirname, 'checker'), 'build', '-buildvcs=false', '-o', checker, '.');
-  const result = (await execa(checker, [file, path.join(folder, 'history.html')])).stdout as Verdict['result'];
-  rmSync(result === 'Ok' ? folder : checker, { recursive: true });
-  return result === 'Ok' ? { result } : { result, kept: folder };
+  const result = (await execa(checker, [file, path.join(dir, 'history.html')])).stdout as Verdict['result'];
+  rmSync(result === 'Ok' ? dir : checker, { recursive: true });
+  return result === 'Ok' ? { result } : { result, kept: dir };
 }
 
 /** A read that returned an older version than a write that was acknowledged before the read began. */

@@ -10,7 +10,7 @@ import type { Lab } from '../labs/lab.js';
 export class Evidence {
   constructor(private readonly lab: Lab) {}
 
-  /** Ids of the machines that have a folder; only those of the slot, if one is given. */
+  /** Ids of the machines that have a directory; only those of the slot, if one is given. */
   machines(slot?: string): string[] {
     const ids = this.names('machines');
     return slot === undefined ? ids : ids.filter((id) => id.startsWith(`${slot}-`));

@@ -32,7 +32,7 @@ export async function killAtEveryStep(
   for (;;) {
     const after = last?.key;
     const stop = new AbortController();
-    const program = path.join(lab.folder, 'bin/quorate.mjs');
+    const program = path.join(lab.dir, 'bin/quorate.mjs');
     const { pid, ended } = lab.start(process.execPath, [program, ...args], options);
     void ended.then(() => stop.abort());
     for await (const placed of tailJournal(environment.store, {

@@ -37,7 +37,7 @@ export async function labOfPeople(label: string): Promise<Lab> {
   const engine = await testEngine();
   const sha256 = createHash('sha256').update(readFileSync(engine)).digest('hex');
   const lab = Lab.create({ label, main, variables: { TEST_ENGINE: JSON.stringify({ path: ENGINE, sha256 }) } });
-  symlinkSync(engine, path.join(lab.folder, ENGINE));
+  symlinkSync(engine, path.join(lab.dir, ENGINE));
   return lab;
 }
 

@@ -43,12 +43,12 @@ export function deployersBelow(root: number): RunningProcess[] {
   return found;
 }
 
-/** Processes whose working folder is in this one: machines, balancers and deployers of a checkout. */
-export function processesIn(folder: string): RunningProcess[] {
+/** Processes whose working directory is in this one: machines, balancers and deployers of a checkout. */
+export function processesIn(dir: string): RunningProcess[] {
   return processes().filter(({ pid }) => {
     try {
       const cwd = readlinkSync(`/proc/${pid}/cwd`);
-      return cwd === folder || cwd.startsWith(folder + sep);
+      return cwd === dir || cwd.startsWith(dir + sep);
     } catch {
       return false;
     }

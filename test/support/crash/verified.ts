@@ -38,7 +38,7 @@ export async function expectVerified(lab: Lab, expected: Expected = {}): Promise
     failure_tolerance: Math.floor((nodes - 1) / 2),
   });
   expect(report.nodes).toHaveLength(nodes);
-  const environment = openEnvironment(lab.folder, lab.environment);
+  const environment = openEnvironment(lab.dir, lab.environment);
   const id = await onlyClusterOf(lab, environment, report, expected.archived ?? []);
   await expectGoodKeys(environment, report, expected.holders);
   await expectNoOrphans(lab, environment, report, expected);
@@ -106,7 +106,7 @@ async function generateRoot(engine: EngineClient, shares: readonly string[]): Pr
   return decodeRootToken(encoded, otp);
 }
 
-/** The driver's records, the folders on disk, the processes and the reserved addresses name the same machines. */
+/** The driver's records, the directories on disk, the processes and the reserved addresses name the same machines. */
 async function expectNoOrphans(
   lab: Lab,
   environment: Environment,
@@ -120,7 +120,7 @@ async function expectNoOrphans(
   expect(members.sort()).toEqual(report.nodes.map(({ id }) => id).sort());
   expect(new Evidence(lab).machines()).toEqual(ids);
   for (const other of elsewhere) expect(ids).toEqual(expect.arrayContaining(new Evidence(other).machines()));
-  const homes = [lab, ...elsewhere].map(({ folder }) => folder);
+  const homes = [lab, ...elsewhere].map(({ dir }) => dir);
   const wanted = [...ids.flatMap((id) => [`agent of ${id}`, `engine of ${id}`]), 'balancer'];
   expect(homes.flatMap(running).sort()).toEqual(wanted.sort());
   expect(await reserved(homes)).toEqual(ids);
@@ -128,8 +128,8 @@ async function expectNoOrphans(
 }
 
 /** Names of all processes in a checkout; an unexpected one, such as a leftover, is shown by its command line. */
-function running(folder: string): string[] {
-  return processesIn(folder).map(({ command }) => {
+function running(dir: string): string[] {
+  return processesIn(dir).map(({ command }) => {
     const machine = /\/machines\/([^/ ]+)/.exec(command)?.[1];
     if (command.includes('/agent.cjs ')) return `agent of ${machine}`;
     if (command.includes(' server -config=')) return `engine of ${machine}`;
@@ -138,7 +138,7 @@ function running(folder: string): string[] {
 }
 
 /** Machines of these checkouts for which an address is reserved. */
-async function reserved(folders: readonly string[]): Promise<string[]> {
+async function reserved(dirs: readonly string[]): Promise<string[]> {
   const addresses = path.join(await runtimeDirectory(), 'addresses');
   return readdirSync(addresses)
     .flatMap((name) => {
@@ -148,7 +148,7 @@ async function reserved(folders: readonly string[]): Promise<string[]> {
         return [];
       }
     })
-    .filter(({ home }) => folders.some((folder) => home.startsWith(`${folder}${path.sep}`)))
+    .filter(({ home }) => dirs.some((dir) => home.startsWith(`${dir}${path.sep}`)))
     .map(({ machine }) => machine)
     .sort();
 }

@@ -17,14 +17,14 @@ export interface CorporateAuthority {
  * @param subordinate extensions of the certificates that `sign` issues
  */
 export function corporateAuthority(
-  folder: string,
+  dir: string,
   subordinate: readonly string[] = [
     'basicConstraints=critical,CA:true,pathlen:1',
     'keyUsage=critical,keyCertSign,cRLSign',
   ],
   days = 365,
 ): CorporateAuthority {
-  const at = (name: string) => path.join(folder, name);
+  const at = (name: string) => path.join(dir, name);
   const openssl = (args: readonly string[], input = '') =>
     execFileSync('openssl', [...args], { input, encoding: 'utf8', stdio: ['pipe', 'pipe', 'ignore'] });
   const pair = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-384', '-nodes'];

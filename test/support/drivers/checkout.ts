@@ -6,17 +6,17 @@ import { ProcessDriver } from '../../../src/drivers/process/process-driver.js';
 import type { DriverTimings } from '../../../src/drivers/process/timings.js';
 import { type ProcessIdentity, runtimeDirectory, waitUntil } from '../../../src/lib/index.js';
 import { readPidFile } from '../../../src/lib/pid-file.js';
-import { temporaryFolder } from '../lib/helpers.js';
+import { temporaryDir } from '../lib/helpers.js';
 import { type Behaviour, fakeImage } from './fake-image.js';
 
 export const DIGEST = `sha256:${'0'.repeat(64)}`;
 
 /** A checkout of its own with a driver and a runtime directory; everything in it is swept when the test ends. */
 export async function checkout(timings: Partial<DriverTimings> = {}) {
-  const folder = await temporaryFolder();
-  vi.stubEnv('XDG_RUNTIME_DIR', folder);
+  const dir = await temporaryDir();
+  vi.stubEnv('XDG_RUNTIME_DIR', dir);
   const runtime = await runtimeDirectory();
-  const root = join(folder, 'checkout', '.quorate');
+  const root = join(dir, 'checkout', '.quorate');
   const driver = new ProcessDriver(root, timings);
   onTestFinished(() => driver.sweep('lab'));
   const spec = async (slot = 'a', behaviour: Behaviour = 'good'): Promise<MachineSpec> => ({
@@ -25,11 +25,11 @@ export async function checkout(timings: Partial<DriverTimings> = {}) {
     slot,
     zone: 'zone-1',
     driver: 'process',
-    assets: folder,
+    assets: dir,
     image: DIGEST,
-    imagePath: await fakeImage(folder, behaviour),
+    imagePath: await fakeImage(dir, behaviour),
   });
-  return { folder, runtime, root, driver, spec };
+  return { dir, runtime, root, driver, spec };
 }
 
 /** The processes that a machine's pid files name. */

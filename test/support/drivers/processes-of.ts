@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** Pids of the processes that have this text in their arguments, for example the folder of a machine. */
+/** Pids of the processes that have this text in their arguments, for example the directory of a machine. */
 export function processesOf(text: string): number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)

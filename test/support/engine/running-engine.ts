@@ -13,7 +13,7 @@ import { testEngine } from './test-engine.js';
 
 interface Options {
   readonly args?: readonly string[];
-  /** Its `storage` stanza. @default raft, in the folder `data` */
+  /** Its `storage` stanza. @default raft, in the directory `data` */
   readonly storage?: string;
   /** More of its configuration. */
   readonly hcl?: string;
@@ -29,7 +29,7 @@ export class RunningEngine {
   private constructor(
     readonly address: string,
     readonly nodeId: string,
-    /** Its working folder, with `engine.hcl` and the authority `ca.pem`. */
+    /** Its working directory, with `engine.hcl` and the authority `ca.pem`. */
     readonly home: string,
     readonly binary: string,
     private readonly args: readonly string[],

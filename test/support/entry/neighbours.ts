@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
 import { startAws } from '../aws/aws-server.js';
 import { Sshd } from '../channel/sshd.js';
-import { temporaryFolder } from '../state/temporary-folder.js';
+import { temporaryDir } from '../state/temporary-dir.js';
 import { LEASES } from '../stock/network.js';
 import type { Rig } from '../stock/rig.js';
 
@@ -19,7 +19,7 @@ export async function startHaproxy(rig: Rig): Promise<void> {
   const configuration = (/```haproxy\n([^`]+)```/.exec(readFileSync(GUIDE, 'utf8'))?.[1] ?? '')
     .replace('bind :', `bind ${rig.operator}:`)
     .replaceAll(/10\.0\.0\.\d+/g, () => rig.gateway.replace(/\d+$/, String(next++)));
-  const file = path.join(await temporaryFolder(), 'haproxy.cfg');
+  const file = path.join(await temporaryDir(), 'haproxy.cfg');
   writeFileSync(file, configuration);
   await execa('haproxy', ['-c', '-f', file]);
   const haproxy = execa('haproxy', ['-db', '-f', file], { reject: false });
@@ -31,7 +31,7 @@ export async function startHaproxy(rig: Rig): Promise<void> {
 
 /** Runs a server of SFTP and one of S3 that the machines reach, until the test ends. */
 export async function startStorages({ operator: host }: Rig) {
-  const [sshd, folder, aws] = await Promise.all([Sshd.start(), temporaryFolder(), startAws()]);
+  const [sshd, folder, aws] = await Promise.all([Sshd.start(), temporaryDir(), startAws()]);
   onTestFinished(() => aws.stop());
   await fetch(`${aws.url}/snapshots`, { method: 'PUT' });
   const { port = 22, user, hostKey, privateKey } = sshd.target;

@@ -22,7 +22,7 @@ export interface Stack {
 function stackOf(rig: Rig, environment: string, { entry, generation = 'one', props }: Stack): string {
   const platform = `Platform.machines({
     zones: ['one', 'two', 'three'],
-    machine: (scope, request) => rigAt('${rig.folder}').server(scope, '${generation}', request),
+    machine: (scope, request) => rigAt('${rig.dir}').server(scope, '${generation}', request),
     entry: ${entry},
     members: ['${rig.network}'],
     operators: ['${rig.operator}/32'],
@@ -39,10 +39,10 @@ function stackOf(rig: Rig, environment: string, { entry, generation = 'one', pro
 
 /** A project whose cluster runs on the stock machines of a rig, and a way to change its stack. */
 export function labOn(rig: Rig, stack: Stack): { readonly lab: Lab; change(next: Stack): void } {
-  // The store is a folder, as on somebody's own computer.
+  // The store is a directory, as on somebody's own computer.
   const variables = { CI: '' };
   const lab = Lab.create({ label: 'entry', variables, main: (environment) => stackOf(rig, environment, stack) });
-  const file = path.join(lab.folder, 'stacks', 'main.ts');
+  const file = path.join(lab.dir, 'stacks', 'main.ts');
   return { lab, change: (next) => writeFileSync(file, stackOf(rig, lab.environment, next)) };
 }
 

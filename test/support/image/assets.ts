@@ -20,28 +20,28 @@ export const FILES = {
   }),
 };
 
-/** Until the test file ends, constructs use the folder that the test assigns to `assets`, instead of the built one. */
+/** Until the test file ends, constructs use the directory that the test assigns to `assets`, instead of the built one. */
 export function replaceAssets(): { assets: string } {
-  const folder = { assets: '' };
-  vi.spyOn(built, 'assetsFolder').mockImplementation(() => folder.assets);
-  return folder;
+  const dir = { assets: '' };
+  vi.spyOn(built, 'assetsDir').mockImplementation(() => dir.assets);
+  return dir;
 }
 
-/** A folder of built assets with these files, removed when the test is over. */
+/** A directory of built assets with these files, removed when the test is over. */
 export function assetsWith(change: Readonly<Record<string, string>> = {}): string {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-assets-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return assetsInto(folder, change);
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-assets-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  return assetsInto(dir, change);
 }
 
-/** Writes built assets to this folder. */
-export function assetsInto(folder: string, change: Readonly<Record<string, string>> = {}): string {
+/** Writes built assets to this directory. */
+export function assetsInto(dir: string, change: Readonly<Record<string, string>> = {}): string {
   const files = { ...FILES, ...change };
   for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), text);
+    mkdirSync(dirname(join(dir, name)), { recursive: true });
+    writeFileSync(join(dir, name), text);
   }
   const sums = Object.entries(files).map(([name, text]) => [name, sha256(text)]);
-  writeFileSync(join(folder, 'assets.json'), JSON.stringify({ files: Object.fromEntries(sums) }));
-  return folder;
+  writeFileSync(join(dir, 'assets.json'), JSON.stringify({ files: Object.fromEntries(sums) }));
+  return dir;
 }

@@ -11,7 +11,7 @@ const PROVIDER = webcrypto as unknown as Parameters<typeof X509CertificateGenera
 /**
  * Writes a certificate of 90 days for this name that ends in ten: `leaf.pem`, `leaf.key`, and its authority `root.pem`.
  */
-export async function agedCertificate(folder: string, name: string): Promise<void> {
+export async function agedCertificate(dir: string, name: string): Promise<void> {
   const pair = () => webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const [authority, own] = [await pair(), await pair()];
   const validity = { notBefore: new Date(Date.now() - 80 * DAY_MS), notAfter: new Date(Date.now() + 10 * DAY_MS) };
@@ -38,8 +38,8 @@ export async function agedCertificate(folder: string, name: string): Promise<voi
     PROVIDER,
   );
   const key = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', own.privateKey)).toString('base64');
-  writeFileSync(path.join(folder, 'root.pem'), root.toString('pem'));
-  writeFileSync(path.join(folder, 'leaf.pem'), leaf.toString('pem'));
+  writeFileSync(path.join(dir, 'root.pem'), root.toString('pem'));
+  writeFileSync(path.join(dir, 'leaf.pem'), leaf.toString('pem'));
   const pem = `-----BEGIN PRIVATE KEY-----\n${key}\n-----END PRIVATE KEY-----\n`;
-  writeFileSync(path.join(folder, 'leaf.key'), pem, { mode: 0o600 });
+  writeFileSync(path.join(dir, 'leaf.key'), pem, { mode: 0o600 });
 }

@@ -23,8 +23,8 @@ export async function startBucketStore() {
   await client.send(new CreateBucketCommand({ Bucket, CreateBucketConfiguration: { LocationConstraint: region } }));
   return {
     trouble,
-    nameIn({ folder, environment }: Lab): void {
-      const project = path.join(folder, 'cdktf.json');
+    nameIn({ dir, environment }: Lab): void {
+      const project = path.join(dir, 'cdktf.json');
       const place = { bucket: Bucket, region, prefix: `${environment}/`, endpoint, credentials_file: file };
       const context = { quorate: { stores: { [environment]: place } } };
       writeFileSync(project, JSON.stringify({ ...JSON.parse(readFileSync(project, 'utf8')), context }));

@@ -22,17 +22,17 @@ export class Directory {
   ) {}
 
   static async start(): Promise<Directory> {
-    const folder = mkdtempSync(path.join(tmpdir(), 'directory-'));
+    const dir = mkdtempSync(path.join(tmpdir(), 'directory-'));
     const password = randomBytes(12).toString('hex');
-    const configuration = path.join(folder, 'slapd.conf');
-    mkdirSync(path.join(folder, 'data'));
+    const configuration = path.join(dir, 'slapd.conf');
+    mkdirSync(path.join(dir, 'data'));
     const lines = [
       ...['core', 'cosine'].map((schema) => `include /etc/ldap/schema/${schema}.schema`),
       'modulepath /usr/lib/ldap',
       'moduleload back_mdb',
       'database mdb',
       `suffix "${SUFFIX}"`,
-      `directory ${path.join(folder, 'data')}`,
+      `directory ${path.join(dir, 'data')}`,
     ];
     writeFileSync(configuration, `${lines.join('\n')}\n`);
     const entries = [
@@ -45,7 +45,7 @@ export class Directory {
     return new Directory(url, password, async () => {
       server.kill();
       await server;
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(dir, { recursive: true, force: true });
     });
   }
 

@@ -16,7 +16,7 @@ export class EmulatedAws {
 
   private constructor(
     private readonly server: Awaited<ReturnType<typeof startAws>>,
-    private readonly folder: string,
+    private readonly dir: string,
   ) {
     const lines = ['[default]', `aws_access_key_id = ${ACCOUNT.accessKeyId}`];
     writeFileSync(this.credentials, [...lines, `aws_secret_access_key = ${ACCOUNT.secretAccessKey}`, ''].join('\n'));
@@ -27,7 +27,7 @@ export class EmulatedAws {
   }
 
   private get credentials(): string {
-    return path.join(this.folder, 'credentials');
+    return path.join(this.dir, 'credentials');
   }
 
   /** Creates a bucket and returns the properties that name it in a stack. */
@@ -49,6 +49,6 @@ export class EmulatedAws {
 
   async stop(): Promise<void> {
     await this.server.stop();
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.dir, { recursive: true, force: true });
   }
 }

@@ -41,8 +41,8 @@ export class EmulatedAzure {
   /** How often something was decrypted with the key. */
   unwrapped = 0;
 
-  private constructor(private readonly folder: string) {
-    const [cert, key] = [path.join(folder, 'azure.crt'), path.join(folder, 'azure.key')];
+  private constructor(private readonly dir: string) {
+    const [cert, key] = [path.join(dir, 'azure.crt'), path.join(dir, 'azure.key')];
     const names = `subjectAltName=DNS:${SIGN_IN},DNS:${VAULT_HOST}`;
     const made = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=azure', '-addext', names];
     execFileSync('openssl', [...made, '-keyout', key, '-out', cert], { stdio: 'ignore' });
@@ -79,8 +79,8 @@ export class EmulatedAzure {
 
   /** Properties of `Engine.file`: a script that starts the engine and has it trust what plays Azure. */
   engine(name: 'vault' | 'openbao', version: string, binary: string) {
-    const script = `#!/bin/sh\nexport SSL_CERT_FILE=${path.join(this.folder, 'azure.crt')}\nexec ${binary} "$@"\n`;
-    const file = path.join(this.folder, name);
+    const script = `#!/bin/sh\nexport SSL_CERT_FILE=${path.join(this.dir, 'azure.crt')}\nexec ${binary} "$@"\n`;
+    const file = path.join(this.dir, name);
     writeFileSync(file, script, { mode: 0o755 });
     return { name, version, path: file, sha256: createHash('sha256').update(script).digest('hex') };
   }
@@ -88,7 +88,7 @@ export class EmulatedAzure {
   stop(): void {
     this.#proxy.close();
     this.#front.closeAllConnections();
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.dir, { recursive: true, force: true });
   }
 
   /** Tells where tokens are to be had, and gives one to the application. */

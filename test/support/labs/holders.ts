@@ -39,7 +39,7 @@ export class Holders {
 
   /** Creates the cluster, and writes a secret that has to survive all later steps. */
   async found(binary: string): Promise<void> {
-    symlinkSync(binary, path.join(this.lab.folder, 'engine'));
+    symlinkSync(binary, path.join(this.lab.dir, 'engine'));
     await this.untilOpen(() => this.deploy());
     this.root = z.object({ token: z.string() }).parse(await this.inTurn(['keys', 'root'])).token;
     const root = await this.asRoot();

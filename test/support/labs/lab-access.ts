@@ -20,7 +20,7 @@ export class LabAccess {
     readonly lab: Lab,
     name: string = lab.environment,
   ) {
-    this.environment = openEnvironment(lab.folder, name);
+    this.environment = openEnvironment(lab.dir, name);
     this.cluster = clusterAccess(this.environment, { name: CLUSTER });
   }
 
@@ -70,7 +70,7 @@ export class LabAccess {
     );
   }
 
-  /** Folder of a machine. */
+  /** Directory of a machine. */
   machine(id: string): string {
     return path.join(this.lab.store, 'machines', id);
   }

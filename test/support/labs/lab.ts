@@ -48,7 +48,7 @@ export interface LabOptions {
   readonly variables?: Readonly<Record<string, string>>;
   /** Text of `stacks/main.ts` for this environment. @default one `LabStack` of that name */
   readonly main?: (environment: string) => string;
-  /** Folder of the sources and their node_modules. @default this checkout */
+  /** Directory of the sources and their node_modules. @default this checkout */
   readonly checkout?: string;
 }
 
@@ -57,7 +57,7 @@ export interface RunOptions {
   readonly input?: string;
   /** Beside those of the lab. */
   readonly variables?: Readonly<Record<string, string>>;
-  /** @default the project's folder */
+  /** @default the project's directory */
   readonly cwd?: string;
   /** Receives every line of output as soon as it is printed. @default none */
   readonly onLine?: (line: string) => void;
@@ -78,7 +78,7 @@ export interface Started {
 }
 
 /**
- * A checkout of this project in a temporary folder, with an environment (and so addresses) and a home of its own, so
+ * A checkout of this project in a temporary directory, with an environment (and so addresses) and a home of its own, so
  * that labs of several suites can run side by side and none touches the developer's.
  *
  * - `Lab.create({ label: 'cli' })` copies the sources and links node_modules; nothing runs yet.
@@ -86,7 +86,7 @@ export interface Started {
  * - `tryDeploy()`, `cdktf(...)`, `quorate(...)` and `run(...)` give exit code and output, and never throw.
  * - `start(...)` gives the running command (leader of its own process group), for tests that kill or interrupt it.
  * - `status()` is the parsed `quorate status --json`.
- * - `remove()` in `afterAll`: `quorate down --force` and the folder; safe to call when nothing was deployed.
+ * - `remove()` in `afterAll`: `quorate down --force` and the directory; safe to call when nothing was deployed.
  * - A second checkout of the same environment: `Lab.create({ environment: lab.environment })`, then copy
  *   `lab.store` (`.quorate/<environment>`) to `other.store`.
  *
@@ -100,9 +100,9 @@ export class Lab {
     const { label = 'lab', environment = `${label}-${randomBytes(3).toString('hex')}` } = options;
     const variables = { QUORATE_LAB_MACHINES: MACHINES, ...NEW, ...options.variables };
     const root = mkdtempSync(path.join(tmpdir(), `${label}-`));
-    const folder = path.join(root, 'project');
+    const dir = path.join(root, 'project');
     mkdirSync(path.join(root, 'home'));
-    const lab = new Lab(root, folder, environment, variables, options.main ?? labStack);
+    const lab = new Lab(root, dir, environment, variables, options.main ?? labStack);
     lab.takeSources(options.checkout);
     return lab;
   }
@@ -111,8 +111,8 @@ export class Lab {
   static installed(environment: string): Lab {
     const root = mkdtempSync(path.join(tmpdir(), 'installed-'));
     const lab = new Lab(root, path.join(root, 'project'), environment, { CI: '' }, labStack);
-    const modules = path.join(lab.folder, 'node_modules');
-    for (const folder of [lab.home, path.join(modules, '.bin')]) mkdirSync(folder, { recursive: true });
+    const modules = path.join(lab.dir, 'node_modules');
+    for (const dir of [lab.home, path.join(modules, '.bin')]) mkdirSync(dir, { recursive: true });
     for (const name of ['bin', 'dist', 'package.json'])
       cpSync(path.join(CHECKOUT, name), path.join(modules, 'quorate', name), { recursive: true });
     for (const name of ['cdktf', 'constructs', 'tsx'])
@@ -126,8 +126,8 @@ export class Lab {
 
   private constructor(
     private readonly root: string,
-    /** The project's folder. */
-    public folder: string,
+    /** The project's directory. */
+    public dir: string,
     readonly environment: string,
     private readonly variables: Readonly<Record<string, string>>,
     private readonly main: (environment: string) => string,
@@ -136,14 +136,14 @@ export class Lab {
   /** Replaces the sources by those of a checkout, as an update does; the environment stays. */
   takeSources(checkout: string = CHECKOUT): void {
     for (const name of [...NEEDED, 'dist', 'node_modules']) {
-      rmSync(path.join(this.folder, name), { recursive: true, force: true });
+      rmSync(path.join(this.dir, name), { recursive: true, force: true });
     }
     for (const name of NEEDED) {
-      cpSync(path.join(checkout, name), path.join(this.folder, name), { recursive: true });
+      cpSync(path.join(checkout, name), path.join(this.dir, name), { recursive: true });
     }
-    if (checkout === CHECKOUT && isFresh()) copyPrograms(this.folder);
-    symlinkSync(path.join(checkout, 'node_modules'), path.join(this.folder, 'node_modules'));
-    writeFileSync(path.join(this.folder, 'stacks', 'main.ts'), this.main(this.environment));
+    if (checkout === CHECKOUT && isFresh()) copyPrograms(this.dir);
+    symlinkSync(path.join(checkout, 'node_modules'), path.join(this.dir, 'node_modules'));
+    writeFileSync(path.join(this.dir, 'stacks', 'main.ts'), this.main(this.environment));
   }
 
   /** The command that runs every command of this lab, for example in another namespace. */
@@ -154,16 +154,16 @@ export class Lab {
     return path.join(this.root, 'home');
   }
 
-  /** Gives the project's folder another name. */
+  /** Gives the project's directory another name. */
   move(): void {
     const moved = path.join(this.root, `project-${randomBytes(3).toString('hex')}`);
-    renameSync(this.folder, moved);
-    this.folder = moved;
+    renameSync(this.dir, moved);
+    this.dir = moved;
   }
 
   /** `.quorate/<environment>`. */
   get store(): string {
-    return path.join(this.folder, '.quorate', this.environment);
+    return path.join(this.dir, '.quorate', this.environment);
   }
 
   /** `quorate deploy` of the environment. Throws with everything it printed unless it exits with 0. */
@@ -186,11 +186,11 @@ export class Lab {
   }
 
   cdktf(args: readonly string[], options: RunOptions = {}): Promise<Outcome> {
-    return this.run(path.join(this.folder, 'node_modules/.bin/cdktf'), args, options);
+    return this.run(path.join(this.dir, 'node_modules/.bin/cdktf'), args, options);
   }
 
   quorate(args: readonly string[], options: RunOptions = {}): Promise<Outcome> {
-    return this.run(process.execPath, [path.join(this.folder, this.#command), ...args], options);
+    return this.run(process.execPath, [path.join(this.dir, this.#command), ...args], options);
   }
 
   async status(environment = this.environment): Promise<StatusReport> {
@@ -214,22 +214,22 @@ export class Lab {
     return { pid: child.pid, ended: child.then((result) => outcomeOf([file, ...args], result)) };
   }
 
-  /** Ends the environment and removes the folder, whatever state they are in. */
+  /** Ends the environment and removes the directory, whatever state they are in. */
   async remove(): Promise<void> {
     const unknown = this.unknownDocuments();
     const { exitCode, text } = await this.quorate(['down', this.environment, '--force']);
-    if (exitCode !== 0) throw new Error(`${this.folder} is kept, because quorate down failed:\n${text}`);
+    if (exitCode !== 0) throw new Error(`${this.dir} is kept, because quorate down failed:\n${text}`);
     rmSync(this.root, { recursive: true, force: true });
     if (unknown.length === 0) return;
     throw new Error(`src/state/store-keys.ts lacks documents that would survive in a bucket: ${unknown.join(', ')}`);
   }
 
-  /** Documents of the store that only a folder would lose with the environment. */
+  /** Documents of the store that only a directory would lose with the environment. */
   private unknownDocuments(): readonly string[] {
-    // The folder has more than the store: machines, snapshots, Terraform's state.
-    const folders = STORE_ROOTS.filter((root) => root.endsWith('/') && root !== 'machines/');
-    const files = folders.flatMap((folder) => {
-      const place = path.join(this.store, folder);
+    // The directory has more than the store: machines, snapshots, Terraform's state.
+    const dirs = STORE_ROOTS.filter((root) => root.endsWith('/') && root !== 'machines/');
+    const files = dirs.flatMap((dir) => {
+      const place = path.join(this.store, dir);
       return existsSync(place) ? readdirSync(place, { recursive: true, withFileTypes: true }) : [];
     });
     return files
@@ -238,7 +238,7 @@ export class Lab {
       .filter((key) => !isStoreKey(key));
   }
 
-  private options({ input = '', variables = {}, cwd = this.folder }: RunOptions) {
+  private options({ input = '', variables = {}, cwd = this.dir }: RunOptions) {
     return {
       cwd,
       input,
@@ -248,7 +248,7 @@ export class Lab {
     } as const;
   }
 
-  /** Only tools, engine cache and runtime folder are those of the developer. */
+  /** Only tools, engine cache and runtime directory are those of the developer. */
   private environmentVariables(): Record<string, string> {
     const { PATH = '', TMPDIR, XDG_RUNTIME_DIR, XDG_CACHE_HOME = path.join(homedir(), '.cache') } = process.env;
     return {
@@ -286,9 +286,9 @@ function outcomeOf(
 }
 
 /** Copies the bundled programs, which only depend on the sources. The copy bundles the stacks itself. */
-function copyPrograms(folder: string): void {
+function copyPrograms(dir: string): void {
   const filter = (source: string): boolean => path.basename(source) !== 'stacks.mjs';
-  cpSync(path.join(CHECKOUT, 'dist'), path.join(folder, 'dist'), { recursive: true, filter });
+  cpSync(path.join(CHECKOUT, 'dist'), path.join(dir, 'dist'), { recursive: true, filter });
 }
 
 function labStack(environment: string): string {

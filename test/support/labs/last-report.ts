@@ -8,20 +8,20 @@ import type { Lab } from './lab.js';
 
 /** The report of the latest operation that left one. */
 export function lastReport(lab: Lab): { readonly report: RolloutReport; readonly page: string } {
-  const folder = path.join(lab.store, 'reports');
-  const reports = readdirSync(folder)
+  const dir = path.join(lab.store, 'reports');
+  const reports = readdirSync(dir)
     .filter((name) => name.endsWith('.json'))
     .map((name) => ({
       name,
-      report: rolloutReportSchema.parse(JSON.parse(readFileSync(path.join(folder, name), 'utf8'))),
+      report: rolloutReportSchema.parse(JSON.parse(readFileSync(path.join(dir, name), 'utf8'))),
     }))
     .sort((a, b) => a.report.to - b.report.to);
   const last = reports.at(-1);
-  if (last === undefined) throw new Error(`there is no report in ${folder}`);
-  return { report: last.report, page: readFileSync(path.join(folder, last.name.replace('.json', '.html')), 'utf8') };
+  if (last === undefined) throw new Error(`there is no report in ${dir}`);
+  return { report: last.report, page: readFileSync(path.join(dir, last.name.replace('.json', '.html')), 'utf8') };
 }
 
-/** The same of an environment whose store is not a folder. */
+/** The same of an environment whose store is not a directory. */
 export async function lastReportIn({ store }: Pick<Environment, 'store'>): Promise<RolloutReport> {
   const keys = (await store.list('reports/')).filter((key) => key.endsWith('.json'));
   const reports = await Promise.all(

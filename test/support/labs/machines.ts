@@ -9,7 +9,7 @@ import { freezeByPidFile, killByPidFiles, listenersOf, processesBelow } from './
 
 const ENGINE_UNIT = 'quorate-engine.service';
 
-/** Folder on this host with the machine's own files; those of a real machine are in its mounted root. */
+/** Directory on this host with the machine's own files; those of a real machine are in its mounted root. */
 export function filesOf(access: LabAccess, id: string): string {
   return REAL ? path.join(access.machine(id), 'root', MACHINE_HOME) : access.machine(id);
 }

@@ -61,7 +61,7 @@ import { rigAt } from '${here('../stock/server.ts')}';
 
 const { ENGINE = 'openbao@2.6.2', NODES = '3', FOLLOWERS, LABEL = '', ASKS, CONSOLE, IMAGES, IMAGE = IMAGES, PEERS, STEP } = process.env;
 const [engine, version] = ENGINE.split('@');
-const rig = rigAt('${rig.folder}');
+const rig = rigAt('${rig.dir}');
 const app = new App();
 const stack = new TerraformStack(app, '${environment}');
 new LocalBackend(stack, { path: '../../../.quorate/${environment}/terraform.tfstate' });
@@ -97,14 +97,14 @@ export class OwnMachines {
     const servers = async () => (await rig.list()).map(({ address }) => address);
     const balancer = options.kind === 'qemu' ? await startTheirBalancer(servers) : undefined;
     const entry = balancer?.address ?? rig.freeAddress();
-    // Healing runs Terraform in a folder of its own, and no registry has the rig's provider.
-    offerProvider(rig.folder, rig.folder);
-    symlinkSync('terraform.d', join(rig.folder, 'terraform'));
-    if (options.openStack) await offerOpenStack(join(rig.folder, 'terraform.d/plugins'));
+    // Healing runs Terraform in a directory of its own, and no registry has the rig's provider.
+    offerProvider(rig.dir, rig.dir);
+    symlinkSync('terraform.d', join(rig.dir, 'terraform'));
+    if (options.openStack) await offerOpenStack(join(rig.dir, 'terraform.d/plugins'));
     const kindIn = (zone: string) => kindOfServer(options.kind, ZONES.indexOf(zone));
     const cloud = options.openStack ? await startOpenStack(rig, kindIn) : undefined;
     // A pipeline would need a store that outlasts it.
-    const variables = { CI: '', XDG_DATA_HOME: rig.folder, ...cloud?.variables, ...options.variables };
+    const variables = { CI: '', XDG_DATA_HOME: rig.dir, ...cloud?.variables, ...options.variables };
     const lab = Lab.create({ label: 'own', main: stack(rig, options, entry), variables });
     return new OwnMachines(options.kind, rig, lab, entry, cloud, balancer);
   }

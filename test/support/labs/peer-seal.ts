@@ -14,11 +14,11 @@ export async function keyTexts({ environment: { store, working } }: LabAccess) {
   return { master: texts(Buffer.from(master.bytes())), derived: keys.flatMap(texts) };
 }
 
-/** The files below a folder that have one of these texts, relative to it. */
-export async function filesWith(folder: string, texts: readonly string[]): Promise<string[]> {
+/** The files below a directory that have one of these texts, relative to it. */
+export async function filesWith(dir: string, texts: readonly string[]): Promise<string[]> {
   const flags = ['-rlF', '-D', 'skip', '--exclude-dir=images', '--exclude-dir=dist', '--exclude-dir=usr', '-f', '-'];
   const { stdout, stderr, exitCode } = await execa('grep', [...flags, '-s', '.'], {
-    cwd: folder,
+    cwd: dir,
     input: texts.join('\n'),
     reject: false,
   });
@@ -26,15 +26,15 @@ export async function filesWith(folder: string, texts: readonly string[]): Promi
   return stdout.split('\n').filter(Boolean);
 }
 
-/** What the holders of a lab would decrypt from the files that were exported to this folder. */
-export async function sharesBelow(folder: string, working: WorkingStore) {
+/** What the holders of a lab would decrypt from the files that were exported to this directory. */
+export async function sharesBelow(dir: string, working: WorkingStore) {
   const pair = await readKeyPair(working, 'lab');
   if (!pair) throw new Error('people hold the shares');
   const opened = (kind: string) =>
     Promise.all(
-      readdirSync(folder)
+      readdirSync(dir)
         .filter((name) => name.startsWith(kind))
-        .map((name) => decryptMessage(readFileSync(path.join(folder, name), 'base64'), pair)),
+        .map((name) => decryptMessage(readFileSync(path.join(dir, name), 'base64'), pair)),
     );
   return { recovery: await opened('share-'), seal: await opened('seal-share-') };
 }

@@ -26,7 +26,7 @@ export interface Planned {
  */
 export class PlannedStack {
   readonly project = mkdtempSync(join(tmpdir(), 'planned-'));
-  readonly folder = join(this.project, 'cdktf.out/stacks/prod');
+  readonly dir = join(this.project, 'cdktf.out/stacks/prod');
   readonly environment = openEnvironment(this.project, 'prod');
   /** For Terraform and its providers. */
   readonly variables: Record<string, string> = { PATH: process.env['PATH'] ?? '', HOME: this.project };
@@ -38,19 +38,19 @@ export class PlannedStack {
     const usual = { engine: Engine.vault('1.21.4'), custody: Custody.lab() };
     new HaCluster(new TerraformStack(app, 'prod'), 'vault', { ...usual, ...props });
     app.synth();
-    const file = join(this.folder, 'cdk.tf.json');
+    const file = join(this.dir, 'cdk.tf.json');
     const configuration = JSON.parse(readFileSync(file, 'utf8'));
     configuration.provider.quorate[0].project_dir = this.project;
     configuration.terraform.backend = { local: { path: this.#state } };
     edit(configuration);
     writeFileSync(file, JSON.stringify(configuration));
-    if (!existsSync(join(this.folder, '.terraform'))) await this.succeeds('init');
+    if (!existsSync(join(this.dir, '.terraform'))) await this.succeeds('init');
   }
 
   /** Runs Terraform. In `text`, all white space is single spaces. */
   async terraform(...args: string[]): Promise<{ exitCode: number | undefined; stdout: string; text: string }> {
     const env = { ...this.variables, CHECKPOINT_DISABLE: '1', TF_INPUT: '0', TF_CLI_ARGS: '-no-color' };
-    const options = { cwd: this.folder, env, extendEnv: false, reject: false, all: true } as const;
+    const options = { cwd: this.dir, env, extendEnv: false, reject: false, all: true } as const;
     const { exitCode, stdout, all } = await execa(process.env['TERRAFORM_BINARY_NAME'] ?? 'terraform', args, options);
     return { exitCode, stdout, text: all.replaceAll(/\s+/g, ' ') };
   }

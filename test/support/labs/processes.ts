@@ -10,17 +10,17 @@ export interface RunningProcess {
   readonly environment: string;
 }
 
-/** Kills the processes that the pid files in a folder name, in this order, and waits until they are gone. */
-export async function killByPidFiles(folder: string, ...names: readonly string[]): Promise<void> {
+/** Kills the processes that the pid files in a directory name, in this order, and waits until they are gone. */
+export async function killByPidFiles(dir: string, ...names: readonly string[]): Promise<void> {
   const found: ProcessIdentity[] = [];
   for (const name of names) {
-    const identity = await readLivePid(path.join(folder, name));
-    if (!identity) throw new Error(`${folder}/${name} names no running process`);
+    const identity = await readLivePid(path.join(dir, name));
+    if (!identity) throw new Error(`${dir}/${name} names no running process`);
     process.kill(identity.pid, 'SIGKILL');
     found.push(identity);
   }
   await until(
-    `${names.join(' and ')} of ${folder} are gone`,
+    `${names.join(' and ')} of ${dir} are gone`,
     async () => !(await Promise.all(found.map(isAlive))).includes(true) || ALIVE,
   );
 }
@@ -28,9 +28,9 @@ export async function killByPidFiles(folder: string, ...names: readonly string[]
 const ALIVE = { not: 'still alive' };
 
 /** Suspends the process that a pid file names while `meanwhile` runs. */
-export async function freezeByPidFile<T>(folder: string, name: string, meanwhile: () => Promise<T>): Promise<T> {
-  const identity = await readLivePid(path.join(folder, name));
-  if (!identity) throw new Error(`${folder}/${name} names no running process`);
+export async function freezeByPidFile<T>(dir: string, name: string, meanwhile: () => Promise<T>): Promise<T> {
+  const identity = await readLivePid(path.join(dir, name));
+  if (!identity) throw new Error(`${dir}/${name} names no running process`);
   process.kill(identity.pid, 'SIGSTOP');
   try {
     return await meanwhile();
@@ -40,15 +40,15 @@ export async function freezeByPidFile<T>(folder: string, name: string, meanwhile
   }
 }
 
-/** Every process whose command line or working folder lies below this folder. */
-export function processesBelow(folder: string): RunningProcess[] {
+/** Every process whose command line or working directory lies below this directory. */
+export function processesBelow(dir: string): RunningProcess[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
     .flatMap((name) => {
       try {
         const read = (file: string) => readFileSync(`/proc/${name}/${file}`, 'utf8').replaceAll('\0', ' ');
         const found = { pid: Number(name), commandLine: read('cmdline'), environment: read('environ') };
-        const inside = readlinkSync(`/proc/${name}/cwd`).startsWith(folder) || found.commandLine.includes(folder);
+        const inside = readlinkSync(`/proc/${name}/cwd`).startsWith(dir) || found.commandLine.includes(dir);
         return inside ? [found] : [];
       } catch {
         return [];

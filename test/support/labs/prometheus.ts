@@ -23,16 +23,16 @@ const raised = z.object({
   }),
 });
 
-/** A Prometheus on a port of this computer, with the configuration in this folder. */
+/** A Prometheus on a port of this computer, with the configuration in this directory. */
 export class RunningPrometheus {
   private constructor(
     private readonly url: string,
     private readonly process: ReturnType<typeof start>,
   ) {}
 
-  static async start(folder: string): Promise<RunningPrometheus> {
+  static async start(dir: string): Promise<RunningPrometheus> {
     const port = await freePort();
-    const running = new RunningPrometheus(`http://${HOST}:${port}`, start(folder, port));
+    const running = new RunningPrometheus(`http://${HOST}:${port}`, start(dir, port));
     const isReady = async () => {
       const { statusCode, body } = await request(`${running.url}/-/ready`);
       await body.dump();
@@ -64,10 +64,10 @@ export class RunningPrometheus {
 }
 
 /**
- * Makes the configuration in this folder look every few seconds, and the alerts fire after three. What is compared with
+ * Makes the configuration in this directory look every few seconds, and the alerts fire after three. What is compared with
  * hours ago is compared with ten seconds ago, and a hundred leases are many.
  */
-export function hasten(folder: string): void {
+export function hasten(dir: string): void {
   for (const [name, slow, quick] of [
     ['prometheus.yml', /evaluation_interval: \S+/g, 'evaluation_interval: 1s'],
     // An agent waits a second for an engine that hangs.
@@ -76,15 +76,15 @@ export function hasten(folder: string): void {
     ['rules.yml', / offset \w+/g, ' offset 10s'],
     ['rules.yml', / > 10000 /g, ' > 100 '],
   ] as const) {
-    const file = join(folder, name);
+    const file = join(dir, name);
     writeFileSync(file, readFileSync(file, 'utf8').replaceAll(slow, quick));
   }
 }
 
-function start(folder: string, port: number) {
+function start(dir: string, port: number) {
   const args = [
-    `--config.file=${join(folder, 'prometheus.yml')}`,
-    `--storage.tsdb.path=${join(folder, 'data')}`,
+    `--config.file=${join(dir, 'prometheus.yml')}`,
+    `--storage.tsdb.path=${join(dir, 'data')}`,
     `--web.listen-address=${HOST}:${port}`,
   ];
   return execa(PROMETHEUS ?? '', args, { reject: false, stdio: 'ignore' });

@@ -10,9 +10,9 @@ export async function hasPython(): Promise<boolean> {
 }
 
 /** Creates a virtual environment with the client library and returns its interpreter. */
-export async function pythonWithClient(folder: string): Promise<string> {
-  await execa('python3', ['-m', 'venv', folder]);
-  const python = path.join(folder, 'bin', 'python');
+export async function pythonWithClient(dir: string): Promise<string> {
+  await execa('python3', ['-m', 'venv', dir]);
+  const python = path.join(dir, 'bin', 'python');
   await execa(python, ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', HVAC]);
   return python;
 }

@@ -11,11 +11,11 @@ export async function hasRelease(commit: string): Promise<boolean> {
   return exitCode === 0;
 }
 
-/** Folder with the released sources and the dependencies of their own lock file; made once for a checkout. */
+/** Directory with the released sources and the dependencies of their own lock file; made once for a checkout. */
 export async function releasedCheckout(commit: string): Promise<string> {
-  const folder = path.join(CHECKOUT, 'node_modules', '.cache', `released-${commit}`);
-  if (existsSync(folder)) return folder;
-  const draft = `${folder}.${process.pid}`;
+  const dir = path.join(CHECKOUT, 'node_modules', '.cache', `released-${commit}`);
+  if (existsSync(dir)) return dir;
+  const draft = `${dir}.${process.pid}`;
   mkdirSync(draft, { recursive: true });
   try {
     const archive = path.join(draft, 'sources.tar');
@@ -30,9 +30,9 @@ export async function releasedCheckout(commit: string): Promise<string> {
       // Later releases install it at its first use, and a lab does not have the user's registry settings.
       await execa(path.join(draft, 'node_modules/.bin/cdktf'), ['--version'], { cwd: draft });
     }
-    renameSync(draft, folder);
+    renameSync(draft, dir);
   } finally {
     rmSync(draft, { recursive: true, force: true });
   }
-  return folder;
+  return dir;
 }

@@ -59,9 +59,9 @@ export function leaks(secrets: readonly Secret[], places: Iterable<readonly [whe
   return [...found];
 }
 
-/** Every file below a folder except those in which secrets belong; for plan files also the files packed in them. */
-export async function placesBelow(folder: string): Promise<[string, string][]> {
-  const files = filesBelow(folder).filter((file) => !HOMES.test(file));
+/** Every file below a directory except those in which secrets belong; for plan files also the files packed in them. */
+export async function placesBelow(dir: string): Promise<[string, string][]> {
+  const files = filesBelow(dir).filter((file) => !HOMES.test(file));
   const places = files.map((file): [string, string] => [file, readFileSync(file, 'latin1')]);
   const packed = places.filter(([, text]) => text.startsWith('PK\x03\x04'));
   for (const [file] of packed) {
@@ -74,9 +74,9 @@ function longestLine(match: RegExpExecArray): string {
   return (match[1] ?? '').split('\n').reduce((longest, line) => (line.length > longest.length ? line : longest), '');
 }
 
-function filesBelow(folder: string): string[] {
-  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-    const file = path.join(folder, entry.name);
+function filesBelow(dir: string): string[] {
+  return readdirSync(dir, { withFileTypes: true }).flatMap((entry) => {
+    const file = path.join(dir, entry.name);
     if (entry.isDirectory()) return SKIPPED.test(file) ? [] : filesBelow(file);
     return entry.isFile() && statSync(file).size > 0 ? [file] : [];
   });

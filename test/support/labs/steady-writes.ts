@@ -21,7 +21,7 @@ export interface Write {
  */
 export class SteadyWrites {
   readonly writes: Write[] = [];
-  readonly #folder = randomUUID();
+  readonly #dir = randomUUID();
   readonly #running = new Set<Promise<unknown>>();
   readonly #timer: NodeJS.Timeout;
   #sent = 0;
@@ -68,7 +68,7 @@ export class SteadyWrites {
   /** Stops, and returns the acknowledged writes that the cluster does not have. */
   async missing(): Promise<readonly Write[]> {
     await this.stop();
-    const { status, body } = await this.#send('GET', `metadata/${this.#folder}?list=true`);
+    const { status, body } = await this.#send('GET', `metadata/${this.#dir}?list=true`);
     this.agent.destroy();
     if (status !== 200) throw new Error(`the secrets were not listed: ${status} ${body}`);
     const kept = new Set<string>(JSON.parse(body).data.keys);
@@ -78,7 +78,7 @@ export class SteadyWrites {
   async #write(): Promise<void> {
     this.#sent += 1;
     const [key, sent] = [String(this.#sent), Date.now()];
-    const answer = await this.#send('POST', `data/${this.#folder}/${key}`, { data: { key } }).catch(() => null);
+    const answer = await this.#send('POST', `data/${this.#dir}/${key}`, { data: { key } }).catch(() => null);
     if (answer?.status === 200) this.writes.push({ key, sent, acknowledged: Date.now() });
   }
 

@@ -1,7 +1,7 @@
 import { copyFileSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
-import { imageFolder, inspectImage } from '../../../src/image/index.js';
+import { imageDir, inspectImage } from '../../../src/image/index.js';
 import { MACHINE_PROGRAM } from '../../../src/schema/index.js';
 import type { LabAccess } from './lab-access.js';
 import { REAL } from './platform.js';
@@ -11,13 +11,13 @@ export async function stockBinary(access: LabAccess): Promise<string> {
   const { environment } = access;
   const [machine] = await environment.driver.list(environment.name);
   if (!machine) throw new Error(`${environment.name} has no machine`);
-  const folder = imageFolder(environment.paths.images, machine.image);
-  const image = await inspectImage(folder);
-  if (image.condition !== 'intact') throw new Error(`the image in ${folder} is ${image.condition}`);
+  const dir = imageDir(environment.paths.images, machine.image);
+  const image = await inspectImage(dir);
+  if (image.condition !== 'intact') throw new Error(`the image in ${dir} is ${image.condition}`);
   const { file } = image.manifest.engine;
-  if (!REAL) return path.join(folder, file);
+  if (!REAL) return path.join(dir, file);
   // Copied out of the machine: a program that runs from the machine's root keeps that from being unmounted.
-  const own = path.join(access.lab.folder, path.basename(file));
+  const own = path.join(access.lab.dir, path.basename(file));
   copyFileSync(path.join(access.machine(machine.id), 'root', MACHINE_PROGRAM, file), own);
   return own;
 }

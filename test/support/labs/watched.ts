@@ -7,23 +7,23 @@ const MINUTE_MS = 60_000;
 
 /** A lab that a real Prometheus watches, with the files that `quorate monitor` writes. */
 export class Watched {
-  /** Folder with the files of `quorate monitor`. */
-  readonly folder: string;
+  /** Directory with the files of `quorate monitor`. */
+  readonly dir: string;
 
   /** Begins to watch a lab that is deployed. */
   static async start(lab: Lab): Promise<Watched> {
     const { exitCode, text } = await lab.quorate(['monitor', lab.environment, '--out', 'watch']);
     if (exitCode !== 0) throw new Error(text);
-    const folder = join(lab.folder, 'watch');
-    hasten(folder);
-    return new Watched(lab, await RunningPrometheus.start(folder));
+    const dir = join(lab.dir, 'watch');
+    hasten(dir);
+    return new Watched(lab, await RunningPrometheus.start(dir));
   }
 
   private constructor(
     private readonly lab: Lab,
     readonly prometheus: RunningPrometheus,
   ) {
-    this.folder = join(lab.folder, 'watch');
+    this.dir = join(lab.dir, 'watch');
   }
 
   /** Waits until exactly the present nodes are scraped, and no alert but that for the release was even pending for ten seconds. */

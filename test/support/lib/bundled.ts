@@ -11,12 +11,12 @@ const bundles = new Map<string, string>();
 export function bundled(script: URL): string {
   const known = bundles.get(script.href);
   if (known) return known;
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-script-'));
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-script-'));
   onTestFinished(() => {
     bundles.delete(script.href);
-    rmSync(folder, { recursive: true });
+    rmSync(dir, { recursive: true });
   });
-  const outfile = join(folder, 'script.mjs');
+  const outfile = join(dir, 'script.mjs');
   buildSync({
     entryPoints: [fileURLToPath(script)],
     outfile,

@@ -18,7 +18,7 @@ export async function lendLinuxEngines(project: string, cache: string, releases:
     const entry = { ...release, platform: enginePlatform('darwin'), artefacts: [artefact] as [typeof artefact] };
     await recordInProject(project, { engines: [entry] });
     const place = cachePlace(engineCacheDir({ XDG_CACHE_HOME: cache }), entry, 'vendor');
-    await mkdir(place.folder, { recursive: true });
+    await mkdir(place.dir, { recursive: true });
     await link(path, place.program).catch(() => copyFile(path, place.program));
     await writeStamp(place, artefact, sha256);
   }

@@ -20,7 +20,7 @@ export function labOnMac(releases: readonly string[], variables: Readonly<Record
     if (!isSimulated) return;
     mac = await SimulatedMac.start();
     lab.wrapper = mac.wrapper;
-    await lendLinuxEngines(lab.folder, cache, releases);
+    await lendLinuxEngines(lab.dir, cache, releases);
   });
   afterAll(async () => {
     await lab.remove().finally(() => mac?.stop());

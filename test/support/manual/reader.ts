@@ -32,7 +32,7 @@ interface Typing {
 /** Somebody who has only the package, a client, and a terminal of 80 columns, and who agrees to every question. */
 export class Reader {
   readonly home = mkdtempSync(path.join(tmpdir(), 'quorate-manual-'));
-  readonly folder = path.join(this.home, 'acme-secrets');
+  readonly dir = path.join(this.home, 'acme-secrets');
   /** What the reader puts in place of the manual's placeholders. */
   readonly fill: Record<string, string> = {};
   #left: string[] = [];
@@ -61,7 +61,7 @@ export class Reader {
     for (const beginning of beginnings) expect(this.take().slice(0, beginning.length)).toBe(beginning);
   }
 
-  /** Types a line, and returns what the terminal showed. Variables and the folder stay for the next one. */
+  /** Types a line, and returns what the terminal showed. Variables and the directory stay for the next one. */
   async type(line: string, says = /^/, { code = 0, interrupt = false, shares = [] }: Typing = {}): Promise<string> {
     const session = path.join(this.home, 'session');
     const script = `stty cols 80 rows 50; . ${session}\n${line}\ncode=$?; { export -p; echo "cd $PWD"; } > ${session}; exit $code`;
@@ -91,7 +91,7 @@ export class Reader {
     return shown;
   }
 
-  /** The first lines of "Getting started": from an empty folder to a project. */
+  /** The first lines of "Getting started": from an empty directory to a project. */
   async install(): Promise<void> {
     const bin = path.join(this.home, 'bin');
     mkdirSync(bin, { mode: 0o700 });
@@ -100,25 +100,25 @@ export class Reader {
     writeFileSync(path.join(this.home, 'session'), `export PATH=${bin}:$PATH GNUPGHOME=${bin} ${npm}\n`);
     this.#left = linesOf('getting-started');
     await this.next();
-    await pack(this.folder);
+    await pack(this.dir);
     await this.next(/package\.json/);
     await this.next(/added \d+ packages/);
     await this.next(/quorate deploy lab/);
   }
 
   write(name: string, text: string): void {
-    writeFileSync(path.join(this.folder, name), text);
+    writeFileSync(path.join(this.dir, name), text);
   }
 
   edit(name: string, from: string, to: string): void {
-    const text = readFileSync(path.join(this.folder, name), 'utf8');
+    const text = readFileSync(path.join(this.dir, name), 'utf8');
     expect(text).toContain(from);
     this.write(name, text.replace(from, to));
   }
 
   /** An accident: the last machines of an environment lose their power, or are gone with their disks. */
   async lose(environment: string, count: number, how: 'power' | 'disk'): Promise<string[]> {
-    const { driver } = openEnvironment(this.folder, environment);
+    const { driver } = openEnvironment(this.dir, environment);
     const members = (await driver.list(environment)).filter(({ role }) => role === 'member');
     const ids = members.slice(-count).map(({ id }) => id);
     for (const id of ids) await driver.cutPower(id);
@@ -128,18 +128,18 @@ export class Reader {
 
   /** An accident: all voters of an environment with followers lose their power. */
   async losePlace(environment: string) {
-    const site = await openEnvironment(this.folder, environment).site();
+    const site = await openEnvironment(this.dir, environment).site();
     const voters = (await site.machines()).filter(({ slot }) => /^[a-g]$/.test(slot)).map(({ id }) => id);
     for (const id of voters) await site.faults.cutPower(id);
     return { faults: site.faults, voters };
   }
 
   async remove(): Promise<void> {
-    const root = path.join(this.folder, '.quorate');
+    const root = path.join(this.dir, '.quorate');
     const names = existsSync(root)
       ? readdirSync(root).filter((name) => existsSync(path.join(root, name, 'machines')))
       : [];
-    for (const name of names) await takeDown(openEnvironment(this.folder, name), true);
+    for (const name of names) await takeDown(openEnvironment(this.dir, name), true);
     rmSync(this.home, { recursive: true, force: true });
   }
 }

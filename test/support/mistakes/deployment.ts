@@ -63,7 +63,7 @@ export abstract class Deployment {
   /** Synthesises the stack, and runs plain Terraform on it, which has no review. */
   async terraform(command: string, ...more: string[]): Promise<Outcome> {
     const { here } = this;
-    const { app, context = {} } = JSON.parse(readFileSync(join(here.folder, 'cdktf.json'), 'utf8'));
+    const { app, context = {} } = JSON.parse(readFileSync(join(here.dir, 'cdktf.json'), 'utf8'));
     const made = await here.run('sh', ['-c', app], {
       variables: { CDKTF_CONTEXT_JSON: JSON.stringify(context) },
     });
@@ -73,7 +73,7 @@ export abstract class Deployment {
 
   protected async initAndRun(args: readonly string[]): Promise<Outcome> {
     const { here, variables } = this;
-    const options = { cwd: join(here.folder, 'cdktf.out/stacks', this.stack.id), variables };
+    const options = { cwd: join(here.dir, 'cdktf.out/stacks', this.stack.id), variables };
     const ready = await here.run('terraform', ['init', '-reconfigure', '-input=false'], options);
     expect(ready.exitCode, ready.text).toBe(0);
     return await here.run('terraform', args, options);
@@ -127,7 +127,7 @@ export abstract class Deployment {
   }
 
   #backup(name: string): string {
-    return join(dirname(this.lab.folder), 'backups', name);
+    return join(dirname(this.lab.dir), 'backups', name);
   }
 }
 

@@ -97,6 +97,6 @@ export function mistakesOfEveryPlatform(open: () => Site, all = true): void {
       back();
       rmSync(`${site.lab.store}-eu`, { recursive: true, force: true });
     }
-    expect(readFileSync(join(site.lab.folder, 'cdktf.json'), 'utf8')).not.toContain('renamed');
+    expect(readFileSync(join(site.lab.dir, 'cdktf.json'), 'utf8')).not.toContain('renamed');
   });
 }

@@ -21,21 +21,21 @@ import { Custody, Engine, Entry, HaCluster, Platform, Seal } from '../src/constr
 import { rigAt } from '${fileURLToPath(new URL('../stock/server.ts', import.meta.url))}';
 
 const { id, stateOf = id, platform, generation, deletionProtection, rig, hosts } = JSON.parse(readFileSync('stack.json', 'utf8'));
-const networks = { entry: rig.folder ? Entry.virtualIp(rig.entry) : Entry.at(rig.entry), members: [rig.network], operators: [rig.operator + '/32'] };
+const networks = { entry: rig.dir ? Entry.virtualIp(rig.entry) : Entry.at(rig.entry), members: [rig.network], operators: [rig.operator + '/32'] };
 const zones = ['a', 'b', 'c'].map((letter) => letter + generation);
 const platforms = {
   local: () => Platform.local(),
   machines: () => Platform.machines({
     ...networks,
     zones,
-    machine: (scope, { name, zone, userData }) => rigAt(rig.folder).server(scope, 'vm', { name, zone, userData }),
+    machine: (scope, { name, zone, userData }) => rigAt(rig.dir).server(scope, 'vm', { name, zone, userData }),
   }),
   hosts: () => Platform.hosts(hosts.map((host, index) => ({ ...host, zone: zones[index] })), networks),
 };
 const app = new App();
 const stack = new TerraformStack(app, id);
 new LocalBackend(stack, { path: '../../../.quorate/' + stateOf + '/terraform.tfstate' });
-if (rig.folder) rigAt(rig.folder).provider(stack);
+if (rig.dir) rigAt(rig.dir).provider(stack);
 new HaCluster(stack, 'vault', {
   engine: Engine.openbao(platform === 'local' && generation === 0 ? '2.6.2' : '2.7.2'),
   platform: platforms[platform](),
@@ -48,7 +48,7 @@ app.synth();
 `;
 
 /** For a lab whose stack is moved to hosts. Without a host key, nothing ever connects to one. */
-const NO_RIG = { entry: 'localhost', network: '192.0.2.0/24', operator: '192.0.2.2', folder: '' };
+const NO_RIG = { entry: 'localhost', network: '192.0.2.0/24', operator: '192.0.2.2', dir: '' };
 const NO_HOSTS = [1, 2, 3].map((n) => ({
   name: '',
   address: `192.0.2.1${n}`,
@@ -66,7 +66,7 @@ export class Site extends Deployment {
     const rig = kind === 'local' ? undefined : await startRig({ kind: 'nspawn' });
     const hosts = rig && kind === 'hosts' ? await makeServers(rig, ['one', 'two', 'three']) : NO_HOSTS;
     const place = rig
-      ? { entry: rig.freeAddress(), network: rig.network, operator: rig.operator, folder: rig.folder }
+      ? { entry: rig.freeAddress(), network: rig.network, operator: rig.operator, dir: rig.dir }
       : NO_RIG;
     return new Site(kind, rig, { rig: place, hosts: hosts.map(({ name: _, ...host }) => host) });
   }
@@ -96,7 +96,7 @@ export class Site extends Deployment {
     const before = this.stack;
     const write = (stack: Stack) => {
       this.stack = stack;
-      writeFileSync(join(this.here.folder, 'stack.json'), JSON.stringify({ ...this.surroundings, ...stack }));
+      writeFileSync(join(this.here.dir, 'stack.json'), JSON.stringify({ ...this.surroundings, ...stack }));
     };
     write({ ...before, ...change });
     return () => write(before);
@@ -109,7 +109,7 @@ export class Site extends Deployment {
     this.edit({});
     return () => {
       this.here = before;
-      rmSync(dirname(clone.folder), { recursive: true });
+      rmSync(dirname(clone.dir), { recursive: true });
     };
   }
 
@@ -132,7 +132,7 @@ export class Site extends Deployment {
     const { rig } = this;
     const idIn = (name: string) => /[a-z]-[0-9a-z]{8}$/.exec(name)?.[0] ?? name;
     if (rig === undefined) {
-      const roots = [...new Set([this.lab, this.here])].map(({ folder }) => join(folder, '.quorate'));
+      const roots = [...new Set([this.lab, this.here])].map(({ dir }) => join(dir, '.quorate'));
       const names = roots.flatMap((root) => namesIn(root).flatMap((one) => namesIn(join(root, one, 'machines'))));
       return [...new Set(names)].sort();
     }
@@ -146,7 +146,7 @@ export class Site extends Deployment {
     await this.access.close();
     if (this.rig === undefined) return await this.lab.remove();
     await this.rig.stop();
-    rmSync(dirname(this.lab.folder), { recursive: true, force: true });
+    rmSync(dirname(this.lab.dir), { recursive: true, force: true });
   }
 }
 

@@ -9,6 +9,6 @@ export const PROMETHEUS = onPath('prometheus');
 export const WHERE = PROMTOOL ? 'by promtool' : 'skipped: no promtool on the path (apt-get install prometheus)';
 
 function onPath(program: string): string | undefined {
-  const folders = (process.env['PATH'] ?? '').split(delimiter);
-  return folders.map((folder) => join(folder, program)).find((file) => existsSync(file));
+  const dirs = (process.env['PATH'] ?? '').split(delimiter);
+  return dirs.map((dir) => join(dir, program)).find((file) => existsSync(file));
 }

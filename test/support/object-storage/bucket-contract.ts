@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Bucket } from '../../../src/object-storage/index.js';
-import { temporaryFolder } from '../state/temporary-folder.js';
+import { temporaryDir } from '../state/temporary-dir.js';
 
 /** A file with random bytes, as an upload takes it. */
 export async function randomFile(size: number) {
-  const [path, bytes] = [join(await temporaryFolder(), 'file'), randomBytes(size)];
+  const [path, bytes] = [join(await temporaryDir(), 'file'), randomBytes(size)];
   await writeFile(path, bytes);
   return { path, size, bytes, sha256: createHash('sha256').update(bytes).digest('hex') };
 }

@@ -21,16 +21,16 @@ app.synth();
 `;
 
 /** Packs this checkout with `npm pack` and returns the path of the archive. */
-export async function pack(folder: string): Promise<string> {
-  const { stdout } = await execa('npm', ['pack', '--json', '--pack-destination', folder], { cwd: CHECKOUT });
+export async function pack(dir: string): Promise<string> {
+  const { stdout } = await execa('npm', ['pack', '--json', '--pack-destination', dir], { cwd: CHECKOUT });
   // Output of the build may come before the JSON.
   const name = /"filename": "([^"]+)"/.exec(stdout)?.[1] ?? '';
-  return path.join(folder, name);
+  return path.join(dir, name);
 }
 
 /** Packs this checkout as users do who have nothing but the URL of its repository, and returns the path of the archive. */
-export async function packFromRepository(folder: string): Promise<string> {
-  const repository = path.join(folder, 'quorate.git');
+export async function packFromRepository(dir: string): Promise<string> {
+  const repository = path.join(dir, 'quorate.git');
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com'];
   const env = { GIT_DIR: repository, GIT_WORK_TREE: CHECKOUT };
   // Files as they are now, committed or not, without a link to node_modules.
@@ -42,39 +42,39 @@ export async function packFromRepository(folder: string): Promise<string> {
   ])
     await execa('git', args, { cwd: CHECKOUT, env });
   const source = `git+file://${repository}`;
-  const { stdout } = await execa('npm', ['pack', '--ignore-scripts=false', source], { cwd: folder });
-  return path.join(folder, stdout.trim().split('\n').at(-1) ?? '');
+  const { stdout } = await execa('npm', ['pack', '--ignore-scripts=false', source], { cwd: dir });
+  return path.join(dir, stdout.trim().split('\n').at(-1) ?? '');
 }
 
-/** A project outside of this checkout, in a folder whose name has a space. */
+/** A project outside of this checkout, in a directory whose name has a space. */
 export class Project {
   readonly root = mkdtempSync(path.join(tmpdir(), 'quorate-package-'));
-  readonly folder = path.join(this.root, 'my project');
+  readonly dir = path.join(this.root, 'my project');
   /** Name of its lab: two labs with the same name would have the same addresses. */
   readonly lab = `package-${randomBytes(3).toString('hex')}`;
 
   constructor(manifest: object = { private: true }) {
-    mkdirSync(this.folder);
+    mkdirSync(this.dir);
     this.write('package.json', JSON.stringify(manifest));
   }
 
   write(name: string, text: string): void {
-    const file = path.join(this.folder, name);
+    const file = path.join(this.dir, name);
     mkdirSync(path.dirname(file), { recursive: true });
     writeFileSync(file, text);
   }
 
   /** Changes a file that has this text. */
   edit(name: string, from: string, to: string): void {
-    const text = readFileSync(path.join(this.folder, name), 'utf8');
+    const text = readFileSync(path.join(this.dir, name), 'utf8');
     if (!text.includes(from)) throw new Error(`${name} has no ${from}:\n${text}`);
     this.write(name, text.replace(from, to));
   }
 
-  /** Runs a program here, or in a folder below; never throws on an exit code. */
+  /** Runs a program here, or in a directory below; never throws on an exit code. */
   async run(file: string, args: readonly string[], variables: Readonly<Record<string, string>> = {}, below = '.') {
     const env = { CHECKPOINT_DISABLE: '1', TF_CLI_CONFIG_FILE: '/dev/null', FORCE_COLOR: '0', ...variables };
-    const cwd = path.join(this.folder, below);
+    const cwd = path.join(this.dir, below);
     const { exitCode, all } = await execa(file, args, { cwd, env, reject: false, all: true });
     recordCommand([file, ...args], exitCode);
     return { exitCode, text: all };
@@ -82,12 +82,12 @@ export class Project {
 
   /** Runs a program of node_modules. */
   tool(name: string, ...args: readonly string[]) {
-    return this.run(path.join(this.folder, 'node_modules/.bin', name), args);
+    return this.run(path.join(this.dir, 'node_modules/.bin', name), args);
   }
 
   /** Names and sizes of all files in node_modules. */
   installed(): Readonly<Record<string, number>> {
-    const modules = path.join(this.folder, 'node_modules');
+    const modules = path.join(this.dir, 'node_modules');
     const entries = readdirSync(modules, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
     const files = entries.map((entry) => path.join(entry.parentPath, entry.name));
     return Object.fromEntries(files.map((file) => [path.relative(modules, file), statSync(file).size]));

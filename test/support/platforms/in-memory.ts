@@ -13,7 +13,7 @@ import { imagesOf, type ListedMachine, type Site } from '../../../src/platforms/
 import type { Platform } from '../../../src/platforms/platform.js';
 import { noMachine } from '../../../src/platforms/site.js';
 import { AGENT_PROGRAM, nodeIdOf } from '../../../src/schema/index.js';
-import { temporaryFolder } from '../lib/helpers.js';
+import { temporaryDir } from '../lib/helpers.js';
 import { until } from '../until.js';
 
 interface Running {
@@ -27,7 +27,7 @@ const noFault = () => Promise.reject(new Error('this platform makes no faults'))
 
 /** The platform, and what its Terraform provider would do. Its machines end with the test. */
 export async function inMemory() {
-  const project = await temporaryFolder();
+  const project = await temporaryDir();
   const all = new Map<string, Running>();
   onTestFinished(async () => void (await Promise.all([...all.keys()].map(destroy))), 120_000);
 

@@ -30,15 +30,15 @@ export interface Started {
 
 /** A checkout of the toy project: an app, its assets, and a world of its own. */
 export class ToyProject {
-  readonly stackFolder: string;
+  readonly stackDir: string;
   readonly environment: Readonly<Record<string, string>>;
 
   constructor(
-    readonly folder: string,
+    readonly dir: string,
     home: string,
   ) {
     mkdirSync(home, { recursive: true });
-    this.stackFolder = path.join(folder, 'cdktf.out', 'stacks', STACK);
+    this.stackDir = path.join(dir, 'cdktf.out', 'stacks', STACK);
     this.environment = {
       PATH: process.env['PATH'] ?? '',
       HOME: home,
@@ -55,7 +55,7 @@ export class ToyProject {
   }
 
   write(file: string, text: string): void {
-    const target = path.join(this.folder, file);
+    const target = path.join(this.dir, file);
     mkdirSync(path.dirname(target), { recursive: true });
     writeFileSync(target, text);
   }
@@ -63,12 +63,12 @@ export class ToyProject {
   /** Makes handlers misbehave, see `obey` in the toy's resources; returns the undo. */
   order(what: string): () => void {
     this.write(`world/control/${what}`, '');
-    return () => rmSync(path.join(this.folder, 'world/control', what));
+    return () => rmSync(path.join(this.dir, 'world/control', what));
   }
 
   /** What the handlers did, in order. */
   log(): string[] {
-    return readFileSync(path.join(this.folder, 'world/log'), 'utf8').trim().split('\n');
+    return readFileSync(path.join(this.dir, 'world/log'), 'utf8').trim().split('\n');
   }
 
   clearLog(): void {
@@ -76,7 +76,7 @@ export class ToyProject {
   }
 
   things(): string[] {
-    return readdirSync(path.join(this.folder, 'world/things'))
+    return readdirSync(path.join(this.dir, 'world/things'))
       .map((file) => file.replace(/-.*$/, ''))
       .toSorted();
   }
@@ -85,9 +85,9 @@ export class ToyProject {
     return this.run(CDKTF, args);
   }
 
-  /** Starts cdktf, or plain Terraform in the stack's folder, as the leader of a process group of its own. */
+  /** Starts cdktf, or plain Terraform in the stack's directory, as the leader of a process group of its own. */
   start(tool: 'cdktf' | 'terraform', ...args: string[]): Started {
-    const [file, cwd] = tool === 'cdktf' ? [CDKTF, this.folder] : [tool, this.stackFolder];
+    const [file, cwd] = tool === 'cdktf' ? [CDKTF, this.dir] : [tool, this.stackDir];
     const running = execa(file, args, { ...this.#options(cwd), detached: true, cleanup: false });
     if (running.pid === undefined) throw new Error(`${tool} did not start`);
     return { pid: running.pid, ended: running.then(({ exitCode }) => exitCode) };
@@ -101,8 +101,8 @@ export class ToyProject {
   }
 
   terraform(command: string, ...args: string[]): Promise<Outcome> {
-    // In the folder itself, not by -chdir: implied mirrors are looked up where Terraform was started.
-    return this.run('terraform', [command, ...args], this.stackFolder);
+    // In the directory itself, not by -chdir: implied mirrors are looked up where Terraform was started.
+    return this.run('terraform', [command, ...args], this.stackDir);
   }
 
   apply(...args: string[]): Promise<Outcome> {
@@ -123,11 +123,11 @@ export class ToyProject {
   /** Puts versions of another provider into the stack's mirror. */
   layMirror(source: string, versions: readonly string[]): void {
     for (const version of versions) {
-      const folder = `cdktf.out/stacks/${STACK}/terraform.d/plugins/${source}/${version}/linux_amd64`;
-      const launcher = `${folder}/terraform-provider-${path.basename(source)}_v${version}`;
+      const dir = `cdktf.out/stacks/${STACK}/terraform.d/plugins/${source}/${version}/linux_amd64`;
+      const launcher = `${dir}/terraform-provider-${path.basename(source)}_v${version}`;
       this.write(launcher, '#!/bin/sh\nexec node "$(dirname "$0")/provider.mjs"\n');
-      chmodSync(path.join(this.folder, launcher), 0o755);
-      cpSync(path.join(this.folder, 'assets'), path.join(this.folder, folder), { recursive: true });
+      chmodSync(path.join(this.dir, launcher), 0o755);
+      cpSync(path.join(this.dir, 'assets'), path.join(this.dir, dir), { recursive: true });
     }
   }
 
@@ -136,14 +136,14 @@ export class ToyProject {
     return Number(/^PPid:\s+(\d+)/m.exec(readFileSync(`/proc/${provider}/status`, 'utf8'))?.[1]);
   }
 
-  async run(file: string, args: readonly string[], cwd = this.folder): Promise<Outcome> {
+  async run(file: string, args: readonly string[], cwd = this.dir): Promise<Outcome> {
     const { all, exitCode } = await execa(file, args, this.#options(cwd));
     const plain = stripVTControlCharacters(all).replace(/[│╷╵]/g, ' ');
     const lines = plain.split(/\r?\n/);
     return { exitCode, lines, text: plain.replace(/\s+/g, ' ') };
   }
 
-  #options(cwd = this.folder) {
+  #options(cwd = this.dir) {
     return {
       cwd,
       env: { ...this.environment },
@@ -155,7 +155,7 @@ export class ToyProject {
   }
 }
 
-/** Builds the toy once and lays out checkouts of it that share a home folder. */
+/** Builds the toy once and lays out checkouts of it that share a home directory. */
 export class ToyWorkshop {
   readonly #root = mkdtempSync(path.join(tmpdir(), 'toy-'));
   #made = 0;
@@ -169,9 +169,9 @@ export class ToyWorkshop {
 
   checkout(): ToyProject {
     this.#made += 1;
-    const folder = path.join(this.#root, `checkout-${this.#made}`);
-    cpSync(path.join(this.#root, 'built'), folder, { recursive: true });
-    return new ToyProject(folder, path.join(this.#root, 'home'));
+    const dir = path.join(this.#root, `checkout-${this.#made}`);
+    cpSync(path.join(this.#root, 'built'), dir, { recursive: true });
+    return new ToyProject(dir, path.join(this.#root, 'home'));
   }
 
   remove(): void {

@@ -46,26 +46,26 @@ const CLOUD = {
 /** The stock disk of a cloud. It is made from Debian's packages once, as root, and kept in the user's cache. */
 export async function debianDisk(flavour: Flavour): Promise<BootDisk> {
   const disks = join(cacheDirectory(), 'test-disks');
-  const folder = join(disks, digestOf({ CLOUD, flavour }).slice(-16));
-  if (existsSync(folder)) return diskIn(folder);
+  const dir = join(disks, digestOf({ CLOUD, flavour }).slice(-16));
+  if (existsSync(dir)) return diskIn(dir);
   process.stdout.write("Making a disk of Debian's cloud image (some minutes, once)\n");
   await mkdir(disks, { recursive: true });
   await removeAbandonedDrafts(disks);
-  const draft = await draftOf(folder);
+  const draft = await draftOf(dir);
   const root = join(draft, 'root');
   await mkdir(root, { recursive: true });
   await install(root, flavour);
   await pack(root, diskIn(draft));
   await rm(root, { recursive: true });
-  await rename(draft, folder).catch((error: unknown) => {
+  await rename(draft, dir).catch((error: unknown) => {
     // Another test may have made it meanwhile.
-    if (!existsSync(folder)) throw error;
+    if (!existsSync(dir)) throw error;
   });
-  return diskIn(folder);
+  return diskIn(dir);
 }
 
-function diskIn(folder: string): BootDisk {
-  return { kernel: join(folder, 'kernel'), initrd: join(folder, 'initrd'), file: join(folder, 'disk'), format: 'raw' };
+function diskIn(dir: string): BootDisk {
+  return { kernel: join(dir, 'kernel'), initrd: join(dir, 'initrd'), file: join(dir, 'disk'), format: 'raw' };
 }
 
 async function install(root: string, flavour: Flavour): Promise<void> {

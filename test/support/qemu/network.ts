@@ -28,11 +28,11 @@ export class VirtualNetwork {
   readonly #programs: (EventEmitter & { kill(signal: 'SIGKILL'): boolean })[] = [];
   readonly #servers: Server[] = [];
 
-  private constructor(private readonly folder: string) {}
+  private constructor(private readonly dir: string) {}
 
-  /** @param folder for the unix sockets between this process and the namespace */
-  static async open(folder: string, { address, hostName, resolvers, domain }: Lease): Promise<VirtualNetwork> {
-    const network = new VirtualNetwork(folder);
+  /** @param dir for the unix sockets between this process and the namespace */
+  static async open(dir: string, { address, hostName, resolvers, domain }: Lease): Promise<VirtualNetwork> {
+    const network = new VirtualNetwork(dir);
     const ended = network.#holder.then(({ stderr }) => Promise.reject(new Error(`no network namespace: ${stderr}`)));
     await Promise.race([once(network.#holder.stdout, 'data'), ended]);
     await network.run(`ip link set lo up
@@ -46,14 +46,14 @@ ip link set ${TAP} up`);
       `--dhcp-option=option:dns-server,${resolvers.join(',')}`,
       `--dhcp-option=option:domain-name,${domain}`,
     ]);
-    const ssh = join(folder, 'ssh');
+    const ssh = join(dir, 'ssh');
     await network.#listen(ssh, ['socat', `UNIX-LISTEN:${ssh},fork`, `TCP:${address}:22,nodelay,connect-timeout=10`]);
     return network;
   }
 
   /** Answers HTTP on port 80 of this address. */
   async serve(address: string, answer: RequestListener): Promise<void> {
-    const path = join(this.folder, address);
+    const path = join(this.dir, address);
     const server = createServer(answer).listen(path);
     this.#servers.push(server);
     await once(server, 'listening');
@@ -70,7 +70,7 @@ ip link set ${TAP} up`);
 
   /** Connects to port 22 of the machine. */
   async dial(): Promise<Socket> {
-    const socket = connect(join(this.folder, 'ssh'));
+    const socket = connect(join(this.dir, 'ssh'));
     await once(socket, 'connect');
     return socket;
   }

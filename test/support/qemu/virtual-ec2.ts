@@ -44,7 +44,7 @@ export class VirtualEc2 extends ModelEc2 {
 
   constructor(
     time: Time,
-    private readonly folder: string,
+    private readonly dir: string,
     private readonly vpc: Vpc,
   ) {
     super('eu-west-1', time);
@@ -62,13 +62,13 @@ export class VirtualEc2 extends ModelEc2 {
     const image = this.#images.get(order.imageId) ?? (await debianDisk(DEBIAN_ON_EC2));
     this.address = `10.20.0.${10 + this.guests.length}`;
     const instance = await super.launch(order);
-    const folder = join(this.folder, instance.id);
-    await mkdir(folder);
+    const dir = join(this.dir, instance.id);
+    await mkdir(dir);
     const lease = { ...this.vpc, address: this.address, hostName: `ip-${this.address.replaceAll('.', '-')}` };
-    const network = await VirtualNetwork.open(folder, lease);
+    const network = await VirtualNetwork.open(dir, lease);
     const uuid = `ec2${randomUUID().slice(3)}`;
     const system = { manufacturer: 'Amazon EC2', product: order.instanceType, uuid, serial: uuid };
-    const machine = new VirtualMachine({ folder, image, gibibytes: order.rootSize, network, system });
+    const machine = new VirtualMachine({ dir, image, gibibytes: order.rootSize, network, system });
     const guest = { ...lease, id: instance.id, machine, network };
     this.guests.push(guest);
     await network.serve(METADATA_ADDRESS, metadataService(metadataOf(guest, this.region, order.userData)));
@@ -117,7 +117,7 @@ function metadataOf({ id, address, hostName, machine }: Guest, region: string, u
   };
 }
 
-/** IMDSv2 with these values by path, under every version. A folder lists what is in it. */
+/** IMDSv2 with these values by path, under every version. A directory lists what is in it. */
 function metadataService(values: Readonly<Record<string, string>>): RequestListener {
   const token = randomUUID();
   return ({ method, url = '', headers }, response) => {

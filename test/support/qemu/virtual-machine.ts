@@ -21,7 +21,7 @@ interface Program extends PromiseLike<{ readonly stderr: string }> {
 export const HAS_QEMU =
   process.getuid?.() === 0 &&
   existsSync('/dev/net/tun') &&
-  Object.keys(programs).every((name) => ['/usr/bin', '/usr/sbin'].some((folder) => existsSync(join(folder, name))));
+  Object.keys(programs).every((name) => ['/usr/bin', '/usr/sbin'].some((dir) => existsSync(join(dir, name))));
 
 /** A disk with a boot loader. Its machine has no shell for the test. */
 interface OwnLoader {
@@ -31,14 +31,14 @@ interface OwnLoader {
 
 interface Hardware {
   /** For the machine's disk, console and sockets. */
-  readonly folder: string;
+  readonly dir: string;
   /** Is never written to: the machine's disk holds the differences. */
   readonly image: BootDisk | OwnLoader;
   readonly gibibytes: number;
   readonly network: { start(command: readonly string[]): Program };
   /** On a network with other machines. The machine knows it as `eth0`. */
   readonly link?: { readonly tap: string; readonly mac: string };
-  /** Folder with the files of cloud-init's NoCloud, which the machine gets as a drive. */
+  /** Directory with the files of cloud-init's NoCloud, which the machine gets as a drive. */
   readonly seed?: string;
   /** Fields of the SMBIOS table about the system, by which cloud-init knows the cloud. */
   readonly system: Readonly<Record<string, string>>;
@@ -65,7 +65,7 @@ export class VirtualMachine {
   constructor(private readonly hardware: Hardware) {
     const random = [...randomBytes(5)].map((byte) => byte.toString(16).padStart(2, '0'));
     this.mac = hardware.link?.mac ?? `02:${random.join(':')}`;
-    this.#file = join(hardware.folder, 'disk');
+    this.#file = join(hardware.dir, 'disk');
   }
 
   /** For another machine to boot from. */
@@ -74,7 +74,7 @@ export class VirtualMachine {
   }
 
   async powerOn(): Promise<void> {
-    const { folder, image, gibibytes, network, system, link, seed } = this.hardware;
+    const { dir, image, gibibytes, network, system, link, seed } = this.hardware;
     const file = this.#file;
     const options = [...KERNEL_OPTIONS, ...(link ? ['net.ifnames=0'] : [])].join(' ');
     if (!existsSync(file))
@@ -95,7 +95,7 @@ export class VirtualMachine {
       ...['-netdev', `tap,id=net,ifname=${link?.tap ?? TAP},script=no,downscript=no`],
       ...['-device', `virtio-net-pci,netdev=net,mac=${this.mac},romfile=`],
       ...(seed ? ['-drive', `if=virtio,driver=vvfat,dir=${seed},label=cidata,read-only=on`] : []),
-      ...['-serial', `file:${join(folder, 'console')}`, '-serial', `unix:${join(folder, 'shell')},server=on,wait=off`],
+      ...['-serial', `file:${join(dir, 'console')}`, '-serial', `unix:${join(dir, 'shell')},server=on,wait=off`],
     ]);
   }
 
@@ -118,12 +118,12 @@ export class VirtualMachine {
   /** What the machine has written to its serial console since it was switched on. @throws Error when QEMU failed */
   async console(): Promise<string> {
     if (this.#qemu?.exitCode) throw new Error((await this.#qemu).stderr);
-    return await readFile(join(this.hardware.folder, 'console'), 'utf8').catch(() => '');
+    return await readFile(join(this.hardware.dir, 'console'), 'utf8').catch(() => '');
   }
 
   /** Runs a shell script as root in the booted machine, and returns its output on both streams. */
   async run(script: string): Promise<string> {
-    const shell = connect(join(this.hardware.folder, 'shell'));
+    const shell = connect(join(this.hardware.dir, 'shell'));
     shell.write(`echo "<<$(echo ${Buffer.from(script).toString('base64')} | base64 -d | sh 2>&1 | base64 -w0)>>"\n`);
     let seen = '';
     for await (const part of shell) {

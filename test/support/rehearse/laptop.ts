@@ -103,7 +103,7 @@ export async function programs(...releases: readonly string[]): Promise<string[]
   return ['--program', ...paths];
 }
 
-/** An empty folder without a project, with a temporary folder of its own, and a mirror in the place of the vendors. */
+/** An empty directory without a project, with a temporary directory of its own, and a mirror in the place of the vendors. */
 export class Laptop {
   readonly home = mkdtempSync(join(tmpdir(), 'laptop-'));
   readonly temporary = join(this.home, 'tmp');
@@ -157,7 +157,7 @@ export class Laptop {
     return { ...(JSON.parse(stdout) as RehearsalReport), exitCode, printed: all };
   }
 
-  /** Files in the temporary folder, and processes that work in it or name it. */
+  /** Files in the temporary directory, and processes that work in it or name it. */
   leftovers(): string[] {
     const files = namesBelow(this.temporary).filter((name) => !/^quorate-\d+$/.test(name));
     const processes = readdirSync('/proc').filter((pid) => {

@@ -40,7 +40,7 @@ export interface Known {
   readonly inputs: Readonly<Record<string, string>>;
   /** Outputs of the step `review`. */
   readonly outputs?: Readonly<Record<string, string>>;
-  /** Folder of the action. */
+  /** Directory of the action. */
   readonly actionPath: string;
   readonly temp: string;
 }

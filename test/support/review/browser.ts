@@ -6,8 +6,8 @@ const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-s
 
 /** The browser to test pages in: `QUORATE_CHROMIUM`, or one on the path; undefined when there is none. */
 export function browserPath(): string | undefined {
-  const folders = (process.env['PATH'] ?? '').split(delimiter);
-  const candidates = folders.flatMap((folder) => NAMES.map((name) => join(folder, name)));
+  const dirs = (process.env['PATH'] ?? '').split(delimiter);
+  const candidates = dirs.flatMap((dir) => NAMES.map((name) => join(dir, name)));
   return [process.env['QUORATE_CHROMIUM'] ?? '', ...candidates].find((path) => path !== '' && existsSync(path));
 }
 

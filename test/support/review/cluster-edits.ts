@@ -47,7 +47,7 @@ const from = ['10.0.0.0/24'];
 const hourly = Snapshots.every('1h');
 const audit = Audit.toServer('tls://logs.example:6514');
 const bucket = { bucket: 'copies', region: 'eu-west-1' };
-const folder = { host: 'backup.example', user: 'a', folder: '/a', hostKey: hostKey('A'), credentialsId: '1' };
+const dir = { host: 'backup.example', user: 'a', folder: '/a', hostKey: hostKey('A'), credentialsId: '1' };
 const policy = (path: string, ...capabilities: string[]) => ({
   policies: { app: `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }` },
 });
@@ -103,7 +103,7 @@ export const CLUSTER_EDITS: readonly Case[] = [
     ],
   ),
   ['snapshots.copyTo', { snapshots: hourly }, { snapshots: hourly.copyTo(bucket) }, '', OFF],
-  ['snapshots.copyTo.sftp', { snapshots: hourly.copyTo(folder) }, { snapshots: hourly.copyTo(bucket) }, MOVED, MOVED],
+  ['snapshots.copyTo.sftp', { snapshots: hourly.copyTo(dir) }, { snapshots: hourly.copyTo(bucket) }, MOVED, MOVED],
   ...casesOf(
     (more: object) => ({ snapshots: hourly.copyTo({ ...bucket, ...more }) }),
     [
@@ -119,7 +119,7 @@ export const CLUSTER_EDITS: readonly Case[] = [
     ],
   ),
   ...casesOf(
-    (more: object) => ({ snapshots: hourly.copyTo({ ...folder, ...more }) }),
+    (more: object) => ({ snapshots: hourly.copyTo({ ...dir, ...more }) }),
     [
       ['snapshots.copyTo.sftp.host', {}, { host: 'other.example' }, MOVED, MOVED],
       ['snapshots.copyTo.sftp.port', {}, { port: 23 }, MOVED, MOVED],

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { AgentClient, Tunnel, tunnelChannel } from '../../../src/channel/index.js';
 import { HostShell, ServicesNode, tunnelScript } from '../../../src/drivers/index.js';
 import { acquireEngine } from '../../../src/engine/index.js';
-import { assetsFolder, bakeProcessImage, readImageInputs } from '../../../src/image/index.js';
+import { assetsDir, bakeProcessImage, readImageInputs } from '../../../src/image/index.js';
 import { prepareServices } from '../../../src/platforms/hosts/install.js';
 import { AGENT_SOCKET, identityDocument, servicesLayout } from '../../../src/schema/index.js';
 import type { Server } from '../platforms/hosts/servers.js';
@@ -17,9 +17,9 @@ export const UNIT = `quorate-${environment}-${id}`;
 /** Installs and starts a node on a server's own address, as a deploy does before it enrolls the node. */
 export async function newNodeOn(rig: Rig, server: Server) {
   const { digest: image, path: imagePath } = await bakeProcessImage({
-    images: join(rig.folder, 'images'),
-    assets: assetsFolder(),
-    inputs: readImageInputs(assetsFolder(), 'stock', { ...RELEASE, sha256: null }),
+    images: join(rig.dir, 'images'),
+    assets: assetsDir(),
+    inputs: readImageInputs(assetsDir(), 'stock', { ...RELEASE, sha256: null }),
     acquire: () => acquireEngine(RELEASE, { policy: 'lab' }),
   });
   const { address, hostKey: host_key, identityFile: identity_file } = server;
@@ -36,7 +36,7 @@ export async function newNodeOn(rig: Rig, server: Server) {
     progress: () => undefined,
   };
   const onServer = <T>(work: (shell: HostShell, node: ServicesNode) => Promise<T>) =>
-    HostShell.on(host, { project: rig.folder }, (shell) => work(shell, new ServicesNode(shell, { environment, id })));
+    HostShell.on(host, { project: rig.dir }, (shell) => work(shell, new ServicesNode(shell, { environment, id })));
   await onServer(async (shell, node) => {
     await (await prepareServices(shell, identity, order)).complete();
     await node.admit([address]);

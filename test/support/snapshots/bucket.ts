@@ -30,13 +30,13 @@ export async function bucket(): Promise<Bucket> {
     return { status: 200, headers: { 'content-length': String(found.length) }, body: method === 'HEAD' ? '' : found };
   };
   const server = new Trouble('http://127.0.0.1:9', answer);
-  const folder = mkdtempSync(path.join(tmpdir(), 'bucket-'));
-  const credentials = path.join(folder, 'credentials');
+  const dir = mkdtempSync(path.join(tmpdir(), 'bucket-'));
+  const credentials = path.join(dir, 'credentials');
   writeFileSync(credentials, '[default]\naws_access_key_id = tests\naws_secret_access_key = of-no-use-elsewhere\n');
   const endpoint = await server.listen();
   onTestFinished(async () => {
     await server.close();
-    rmSync(folder, { recursive: true });
+    rmSync(dir, { recursive: true });
   });
   const storage = {
     bucket: 'snapshots',

@@ -13,13 +13,13 @@ import { AgentClient, unixChannel } from '../../../src/channel/index.js';
 import { type Convergence, FactsStore, NO_FACTS } from '../../../src/cluster/index.js';
 import { bundle, FileSigner, WorkingStore } from '../../../src/custody/index.js';
 import { DEFAULT_RETENTION, PORTS, type SnapshotKind, type SnapshotManifest } from '../../../src/schema/index.js';
-import { SnapshotFolder } from '../../../src/snapshots/index.js';
+import { SnapshotDir } from '../../../src/snapshots/index.js';
 import { fakeNode } from '../agent/fake-node.js';
 import { CONFIGURATION, IDENTITY } from '../agent/machine.js';
 import { serve } from '../agent/socket-server.js';
 import { MemoryStore } from '../state/memory-store.js';
 import { archiveOf } from './archive.js';
-import { folder, ORIGIN } from './kept.js';
+import { dir, ORIGIN } from './kept.js';
 
 const HOUR = 3_600_000;
 const NOW = Date.now();
@@ -28,7 +28,7 @@ const NOW = Date.now();
 export const SIZE = (await archiveOf()).byteLength;
 
 /** Stores a snapshot of this age. */
-export async function put(disk: SnapshotFolder, hoursAgo: number, kind: SnapshotKind = 'scheduled', state?: string) {
+export async function put(disk: SnapshotDir, hoursAgo: number, kind: SnapshotKind = 'scheduled', state?: string) {
   const archive = await archiveOf(42, state);
   const taken = new Date(NOW - hoursAgo * HOUR).toISOString();
   const id = `${taken.replace(/[-:]|\.\d+/g, '')}-42`;
@@ -50,7 +50,7 @@ export async function put(disk: SnapshotFolder, hoursAgo: number, kind: Snapshot
   return manifest;
 }
 
-export async function idsOn(disk: SnapshotFolder): Promise<string[]> {
+export async function idsOn(disk: SnapshotDir): Promise<string[]> {
   return (await disk.list()).map(({ id }) => id);
 }
 
@@ -94,7 +94,7 @@ export async function fleet(keep = DEFAULT_RETENTION) {
       onTestFinished(() => void port.close());
       await once(port.listen(PORTS.peers, address), 'listening');
     }
-    const disk = node.replicas.folder;
+    const disk = node.replicas.dir;
     const list = { method: 'GET', path: '/v1/snapshots', answer: async () => ({ snapshots: await disk.list() }) };
     const isOld = ({ method, path }: Route) => method !== 'PUT' && /\/(verify|hold|piece)$/.test(path);
     const routes = released ? [list, ...verbs(node).filter(isOld)] : verbs(node);
@@ -133,7 +133,7 @@ export async function fleet(keep = DEFAULT_RETENTION) {
     agent: async (id: string) => nodes.get(id).agent,
     snapshotStorage: async () => null,
   };
-  const access = { store, platform, snapshots: new SnapshotFolder(folder()) };
+  const access = { store, platform, snapshots: new SnapshotDir(dir()) };
   const context = {
     ...{ access, spec, lock: { assertHeld: async () => undefined }, signal: new AbortController().signal },
     progress: (line: string) => void lines.push(line),

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { Readable } from 'node:stream';
 import { onTestFinished } from 'vitest';
 import type { SnapshotManifest, SnapshotOrigin } from '../../../src/protocol/snapshots.js';
-import { SnapshotFolder } from '../../../src/snapshots/index.js';
+import { SnapshotDir } from '../../../src/snapshots/index.js';
 import { archiveOf } from './archive.js';
 
 export const ORIGIN: SnapshotOrigin = {
@@ -16,16 +16,16 @@ export const ORIGIN: SnapshotOrigin = {
   reason: 'a test',
 };
 
-/** A folder that is removed when the test ends. */
-export function folder(): string {
+/** A directory that is removed when the test ends. */
+export function dir(): string {
   const root = mkdtempSync(path.join(tmpdir(), 'snapshots-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   return root;
 }
 
-/** A folder of snapshots with one in it. */
-export async function kept(): Promise<{ snapshots: SnapshotFolder; manifest: SnapshotManifest; file: string }> {
-  const snapshots = new SnapshotFolder(folder());
+/** A directory of snapshots with one in it. */
+export async function kept(): Promise<{ snapshots: SnapshotDir; manifest: SnapshotManifest; file: string }> {
+  const snapshots = new SnapshotDir(dir());
   const manifest = await snapshots.keep(Readable.from([await archiveOf()]), ORIGIN);
   return { snapshots, manifest, file: snapshots.archiveOf(manifest.id) };
 }

@@ -29,15 +29,15 @@ export const RECIPIENTS = ['gnupg-curve25519', 'gnupg-rsa2048', 'gnupg-brainpool
   readFileSync(path.join(KEYS, `${name}.asc`), 'utf8'),
 );
 
-/** Creates a folder of assets for a synthesis. Remove it with {@link removeAssets}. */
+/** Creates a directory of assets for a synthesis. Remove it with {@link removeAssets}. */
 export const assets = (): string =>
   assetsInto(mkdtempSync(path.join(tmpdir(), 'quorate-stacks-')), { 'provider.mjs': 'the provider' });
 
-export const removeAssets = (folder: string): void => rmSync(folder, { recursive: true, force: true });
+export const removeAssets = (dir: string): void => rmSync(dir, { recursive: true, force: true });
 
 /** Synthesises one stack, with its validations. */
-export function synthesise(folder: string, make: (app: App) => TerraformStack): Synthesised {
-  const text = Testing.synth(make(new App({ outdir: folder })), true);
+export function synthesise(dir: string, make: (app: App) => TerraformStack): Synthesised {
+  const text = Testing.synth(make(new App({ outdir: dir })), true);
   const blocks = Object.entries(declaredResources.parse(JSON.parse(text).resource)).flatMap(([type, byId]) =>
     Object.entries(byId).map(([id, values]) => ({ address: `${type}.${id}`, type, values })),
   );

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { onTestFinished } from 'vitest';
 import { bundled } from '../lib/bundled.js';
 
-/** Runs a script of this folder in a process of its own, and can wait for lines of its output. */
+/** Runs a script of this directory in a process of its own, and can wait for lines of its output. */
 export class Child {
   private readonly lines: string[] = [];
   private readonly process: ChildProcess;

@@ -57,7 +57,7 @@ export function storeContract(name: string, open: () => Promise<EnvironmentStore
       expect(await text(store, 'working/key')).toBe('z');
     });
 
-    test('erases one key, or its documents below a folder, but no neighbours; it can be repeated', async () => {
+    test('erases one key, or its documents below a directory, but no neighbours; it can be repeated', async () => {
       const store = await open();
       const keys = ['working/ssh/operator', 'working/ssh/operator-next', 'working/keys/lab', 'workings', 'lock'];
       for (const key of keys) await store.put(key, bytes(key));
@@ -89,7 +89,7 @@ export function storeContract(name: string, open: () => Promise<EnvironmentStore
       expect(await store.list('')).toEqual(['cluster/notes', 'terraform.tfstate', 'working/notes']);
     });
 
-    test('lists the keys of a folder in byte order, and no neighbours', async () => {
+    test('lists the keys of a directory in byte order, and no neighbours', async () => {
       const store = await open();
       for (const key of ['journal/2/1', 'journal/10/1', 'journal/2/10', 'journals/1', 'journal-x', 'lock']) {
         await store.put(key, bytes(key));
@@ -124,7 +124,7 @@ export function storeContract(name: string, open: () => Promise<EnvironmentStore
       },
     );
 
-    test('refuses a prefix that is not a folder', async () => {
+    test('refuses a prefix that is not a directory', async () => {
       const store = await open();
       await expect(store.list('journal')).rejects.toThrow(/slash/);
       await expect(store.list('../')).rejects.toThrow(/not a store key/);

@@ -3,7 +3,7 @@ import { chmod } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Sshd } from '../channel/sshd.js';
 import { knownHost, type Workstation } from '../channel/workstation.js';
-import { temporaryFolder } from './temporary-folder.js';
+import { temporaryDir } from './temporary-dir.js';
 
 /** A user of a store's server, who needs no account on this computer. */
 export interface Account {
@@ -32,7 +32,7 @@ export async function storeServer(station: Workstation, alias: string, account?:
 
 /** An empty directory that every user can reach. */
 export async function serverDirectory(): Promise<string> {
-  const directory = await temporaryFolder();
+  const directory = await temporaryDir();
   await chmod(directory, 0o755);
   return directory;
 }

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
 import { type StorePlace, storePlace } from '../../../src/schema/index.js';
-import { temporaryFolder } from './temporary-folder.js';
+import { temporaryDir } from './temporary-dir.js';
 
 interface Version {
   readonly key: string;
@@ -41,7 +41,7 @@ export class VersionedBucket {
     await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
     onTestFinished(() => void server.close().closeAllConnections());
     bucket.#url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    bucket.#credentials = path.join(await temporaryFolder(), 'credentials');
+    bucket.#credentials = path.join(await temporaryDir(), 'credentials');
     writeFileSync(bucket.#credentials, '[default]\naws_access_key_id = tests\naws_secret_access_key = tests\n');
     return bucket;
   }

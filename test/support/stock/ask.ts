@@ -10,11 +10,11 @@ export interface Listed {
   readonly id?: string | undefined;
 }
 
-/** Calls the keeper of the rig in this folder. A call throws what the keeper refuses. */
+/** Calls the keeper of the rig in this directory. A call throws what the keeper refuses. */
 export const askingAt =
-  (folder: string) =>
+  (dir: string) =>
   async (verb: string, headers: Record<string, string> = {}, body = ''): Promise<string> => {
-    const asked = request({ socketPath: join(folder, 'api'), method: 'POST', path: `/${verb}`, headers, agent: false });
+    const asked = request({ socketPath: join(dir, 'api'), method: 'POST', path: `/${verb}`, headers, agent: false });
     const [response] = (await once(asked.end(body), 'response')) as [IncomingMessage];
     const answer = (await text(response)).slice(0, -1);
     if (response.statusCode !== 200) throw new Error(answer);

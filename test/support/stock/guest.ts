@@ -13,7 +13,7 @@ export interface Guest {
   console(): Promise<string>;
   /** Runs a shell script as root, not through the network. @throws Error with its output when it fails */
   run(script: string): Promise<string>;
-  /** Frees what it holds outside of its folder. It must be off. */
+  /** Frees what it holds outside of its directory. It must be off. */
   release(): Promise<void>;
 }
 
@@ -22,13 +22,13 @@ export interface GuestOrder {
   readonly userData: string;
   readonly image: Image;
   readonly address: string;
-  /** An empty folder for its disk and console. */
+  /** An empty directory for its disk and console. */
   readonly home: string;
   readonly network: RigNetwork;
 }
 
 /** Writes the files of cloud-init's data source NoCloud. */
-export async function writeSeed(folder: string, { name, userData, image, address }: GuestOrder): Promise<void> {
+export async function writeSeed(dir: string, { name, userData, image, address }: GuestOrder): Promise<void> {
   // The kernel of an uploaded disk names its cards itself.
   const card = image.endsWith('.qcow2') ? { match: { macaddress: macOf(address) } } : {};
   const files = {
@@ -36,6 +36,6 @@ export async function writeSeed(folder: string, { name, userData, image, address
     'meta-data': JSON.stringify({ 'instance-id': randomUUID(), 'local-hostname': name }),
     'network-config': JSON.stringify({ version: 2, ethernets: { eth0: { ...card, dhcp4: true } } }),
   };
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  for (const [file, content] of Object.entries(files)) await writeFile(join(folder, file), content, { mode: 0o600 });
+  await mkdir(dir, { recursive: true, mode: 0o700 });
+  for (const [file, content] of Object.entries(files)) await writeFile(join(dir, file), content, { mode: 0o600 });
 }

@@ -37,7 +37,7 @@ export class Hypervisor {
 
   constructor(
     private readonly kind: Kind,
-    private readonly folder: string,
+    private readonly dir: string,
     private readonly network: RigNetwork,
   ) {}
 
@@ -50,7 +50,7 @@ export class Hypervisor {
       const image = [...IMAGES, ...uploaded].find((known) => known === (wishes.image ?? 'debian-12'));
       if (!image) throw new Error(`there is no image ${wishes.image}: expected one of ${IMAGES.join(', ')}`);
       const address = this.#lease(wishes.address);
-      const home = await mkdtemp(join(this.folder, 'machine-'));
+      const home = await mkdtemp(join(this.dir, 'machine-'));
       const make = (wishes.kind ?? this.kind) === 'qemu' ? qemuGuest : nspawnGuest;
       const guest = await make({ name, userData, image, address, home, network: this.network });
       this.#machines.set(name, { id, address, home, guest });

@@ -9,8 +9,8 @@ import { namespaceOf } from '../../../src/drivers/nspawn/fabric.js';
 import { Hypervisor, type Kind } from './hypervisor.js';
 import { RigNetwork } from './network.js';
 
-const [kind, folder] = process.argv.slice(2) as [Kind, string];
-const socket = join(folder, 'api');
+const [kind, dir] = process.argv.slice(2) as [Kind, string];
+const socket = join(dir, 'api');
 const ended = Promise.race([once(process.stdin.resume(), 'close'), once(process, 'SIGTERM')]);
 // Nobody reads any more when the test is dead.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
@@ -22,8 +22,8 @@ exec curl --silent --show-error --fail-with-body --noproxy '*' --unix-socket '${
   --header "name: $2" --header "image: $3" "http://localhost/$1"
 `;
 
-const network = await RigNetwork.open(folder);
-const hypervisor = new Hypervisor(kind, folder, network);
+const network = await RigNetwork.open(dir);
+const hypervisor = new Hypervisor(kind, dir, network);
 
 type Given = Partial<Record<'name' | 'image' | 'id' | 'address' | 'kind', string>>;
 
@@ -54,7 +54,7 @@ const server = createServer(async (request, response) => {
 
 try {
   await once(server.listen(socket), 'listening');
-  await writeFile(join(folder, 'rig'), COMMAND, { mode: 0o700 });
+  await writeFile(join(dir, 'rig'), COMMAND, { mode: 0o700 });
   const { cidr, operator, fabric } = network;
   console.log(JSON.stringify({ network: cidr, gateway: network.address(1), operator, namespace: namespaceOf(fabric) }));
   await ended;
@@ -62,6 +62,6 @@ try {
   server.close().closeAllConnections();
   await hypervisor.destroyAll();
   await network.close();
-  await rm(folder, { recursive: true, force: true });
+  await rm(dir, { recursive: true, force: true });
 }
 process.exit();

@@ -16,7 +16,7 @@ import { until } from '../until.js';
 export const BRIDGE = 'zone0';
 /** The last numbers of the addresses that machines get by DHCP. Those above are free for other uses. */
 export const LEASES = { first: 10, last: 127 };
-/** The only names that exist for the machines, beside those in the files of the rig's folder `names`. */
+/** The only names that exist for the machines, beside those in the files of the rig's directory `names`. */
 const MIRRORS = ['deb.debian.org', 'archive.ubuntu.com'];
 
 /** DHCP knows a machine's address by this. */
@@ -30,10 +30,10 @@ export class RigNetwork {
 
   private constructor(readonly fabric: Fabric) {}
 
-  static async open(folder: string): Promise<RigNetwork> {
-    const network = new RigNetwork(await makeFabric(folder));
+  static async open(dir: string): Promise<RigNetwork> {
+    const network = new RigNetwork(await makeFabric(dir));
     try {
-      await network.#equip(folder);
+      await network.#equip(dir);
       return network;
     } catch (error) {
       await network.close();
@@ -74,22 +74,22 @@ export class RigNetwork {
     await removeFabric(this.fabric);
   }
 
-  async #equip(folder: string): Promise<void> {
+  async #equip(dir: string): Promise<void> {
     const gateway = this.address(1);
     await ensureZone(this.fabric, 0);
     // Without an address of its own, the bridge would take that of its lowest port, and change it as machines come and go.
     await this.ip('route del default', `link set dev ${BRIDGE} address ${macOf(gateway)} type bridge mcast_snooping 0`);
     const leases = Array.from({ length: LEASES.last - LEASES.first + 1 }, (_, at) => this.address(LEASES.first + at));
-    await mkdir(join(folder, 'names'));
+    await mkdir(join(dir, 'names'));
     await this.#listen(`${gateway}:53`, [
       ...['dnsmasq', '--no-daemon', '--conf-file=/dev/null', '--no-resolv', '--no-hosts', '--bind-interfaces'],
-      `--hostsdir=${join(folder, 'names')}`,
+      `--hostsdir=${join(dir, 'names')}`,
       ...[`--listen-address=${gateway}`, '--local=/#/', ...MIRRORS.map((name) => `--host-record=${name},${gateway}`)],
       ...['--leasefile-ro', '--no-ping', '--dhcp-authoritative', '--dhcp-ignore-clid', '--dhcp-ignore-names'],
       `--dhcp-range=${this.address(0)},static,255.255.255.0`,
       ...leases.map((address) => `--dhcp-host=${macOf(address)},${address}`),
     ]);
-    const socket = join(folder, 'mirror');
+    const socket = join(dir, 'mirror');
     this.#relay = mirrorRelay().listen(socket);
     await once(this.#relay, 'listening');
     await this.#listen(`${gateway}:80`, ['socat', `TCP-LISTEN:80,bind=${gateway},fork`, `UNIX-CONNECT:${socket}`]);

@@ -12,7 +12,7 @@ import type { Rig } from './rig.js';
 
 const PROVIDER = { name: 'terraform-provider-openstack', version: '3.4.0' };
 
-/** Puts the real provider of OpenStack into this folder of Terraform's plugins. Go builds it once, in some minutes. */
+/** Puts the real provider of OpenStack into this directory of Terraform's plugins. Go builds it once, in some minutes. */
 export async function offerOpenStack(plugins: string): Promise<void> {
   const { name, version } = PROVIDER;
   const built = join(CACHE, `${name}-${version}`, name);

@@ -14,7 +14,7 @@ export async function qemuGuest(order: GuestOrder): Promise<Guest> {
   const seed = join(home, 'seed');
   await writeSeed(seed, order);
   const machine = new VirtualMachine({
-    folder: home,
+    dir: home,
     image: isOwn ? { file: order.image, format: 'qcow2' } : await stockDisk(),
     gibibytes: 10,
     network,

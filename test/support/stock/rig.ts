@@ -20,7 +20,7 @@ import { type Image, stockDisk, stockRoot } from './systems.js';
 /** Whether a rig of the kind `nspawn` can run here. The kind `qemu` needs `HAS_QEMU`. */
 export const HAS_RIG =
   HAS_MACHINES &&
-  Object.keys(programs).every((name) => ['/usr/bin', '/usr/sbin'].some((folder) => existsSync(join(folder, name))));
+  Object.keys(programs).every((name) => ['/usr/bin', '/usr/sbin'].some((dir) => existsSync(join(dir, name))));
 
 /** An emulated server with two nodes, or an old and a new one during an upgrade, keep one core busy. */
 const VIRTUAL_MACHINES = Math.max(1, availableParallelism() - 1);
@@ -53,15 +53,15 @@ const BOOT_MS = 900_000;
 /** Starts somebody's hypervisor, which makes stock machines with cloud-init on one network. */
 export async function startRig({ kind }: { readonly kind: Kind }) {
   await (kind === 'qemu' ? stockDisk() : stockRoot('debian-12'));
-  // Not below the test's own folder: paths of sockets are short, and whoever removes that folder must meet no mounts.
-  const folder = await mkdtemp('/tmp/quorate-rig-');
+  // Not below the test's own directory: paths of sockets are short, and whoever removes that directory must meet no mounts.
+  const dir = await mkdtemp('/tmp/quorate-rig-');
   // In a session of its own, so that it can clear up after a signal to the test's whole group.
-  const keeper = execa(process.execPath, ['--import', TSX, KEEPER, kind, folder], { detached: true });
+  const keeper = execa(process.execPath, ['--import', TSX, KEEPER, kind, dir], { detached: true });
   const [line] = await Promise.race([once(keeper.stdout, 'data'), keeper.then(() => ['the rig has ended'])]);
   const addresses = JSON.parse(String(line)) as Record<'network' | 'gateway' | 'operator' | 'namespace', string>;
   await build({
     entryPoints: [PROVIDER],
-    outfile: join(folder, 'provider.cjs'),
+    outfile: join(dir, 'provider.cjs'),
     bundle: true,
     platform: 'node',
     minify: true,
@@ -69,13 +69,13 @@ export async function startRig({ kind }: { readonly kind: Kind }) {
   let lastFree = LEASES.last;
   const kinds = new Map<string, Kind>();
 
-  const ask = askingAt(folder);
+  const ask = askingAt(dir);
 
   return {
-    ...rigAt(folder),
+    ...rigAt(dir),
     ...addresses,
     /** For `rigAt` in another process. */
-    folder,
+    dir,
     /** Returns when it is switched on, before it has booted. @throws Error when the name is taken */
     async create({ userData, ...order }: Order) {
       kinds.set(order.name, order.kind ?? kind);
@@ -106,7 +106,7 @@ export async function startRig({ kind }: { readonly kind: Kind }) {
       if (++lastFree > 254) throw new Error('the rig has no free address left');
       return addresses.gateway.replace(/\d+$/, String(lastFree));
     },
-    /** Removes the machines, the network and the folder. */
+    /** Removes the machines, the network and the directory. */
     async stop(): Promise<void> {
       keeper.stdin.end();
       await keeper;

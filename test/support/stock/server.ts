@@ -17,23 +17,23 @@ export interface ServerProps {
   readonly inPlace?: boolean;
 }
 
-/** Puts the provider of the rig in `folder` where Terraform finds it when it runs in `module`. */
-export function offerProvider(folder: string, module: string): void {
+/** Puts the provider of the rig in `dir` where Terraform finds it when it runs in `module`. */
+export function offerProvider(dir: string, module: string): void {
   const mirror = join(module, 'terraform.d/plugins', SOURCE, VERSION, `linux_${process.arch.replace('x64', 'amd64')}`);
-  const launcher = `#!/bin/sh\nRIG_FOLDER='${folder}' exec node '${folder}/provider.cjs' "$@"\n`;
+  const launcher = `#!/bin/sh\nRIG_FOLDER='${dir}' exec node '${dir}/provider.cjs' "$@"\n`;
   mkdirSync(mirror, { recursive: true });
   writeFileSync(join(mirror, `terraform-provider-rig_v${VERSION}`), launcher, { mode: 0o755 });
 }
 
 class RigProvider extends TerraformProvider {
-  constructor(stack: TerraformStack, folder: string) {
+  constructor(stack: TerraformStack, dir: string) {
     super(stack, 'rig', {
       terraformResourceType: 'rig',
       terraformProviderSource: SOURCE,
       terraformGeneratorMetadata: { providerName: 'rig', providerVersionConstraint: VERSION },
     });
     const onSynthesize = ({ outdir, manifest }: ISynthesisSession) =>
-      offerProvider(folder, join(outdir, manifest.forStack(stack).workingDirectory));
+      offerProvider(dir, join(outdir, manifest.forStack(stack).workingDirectory));
     Object.defineProperty(this, Symbol.for('cdktf/customSynthesis'), { value: { onSynthesize } });
   }
 }
@@ -53,19 +53,19 @@ class RigServer extends TerraformResource {
   }
 }
 
-/** What a stack needs of the rig in this folder. It works in any process. */
-export function rigAt(folder: string) {
+/** What a stack needs of the rig in this directory. It works in any process. */
+export function rigAt(dir: string) {
   return {
     /** The rig's command: `create NAME <USER-DATA`, `run NAME <SCRIPT`, `destroy`, `cut-power`, `power-on`, `state`, `console`, `list`. */
-    command: join(folder, 'rig'),
+    command: join(dir, 'rig'),
     /** With a name after it, prints `running`, `off` or `gone`. It fails when the rig does not answer. */
-    stateCommand: `${join(folder, 'rig')} state`,
+    stateCommand: `${join(dir, 'rig')} state`,
     /** Declares the provider, which Terraform needs as long as its state has a server. */
-    provider: (stack: TerraformStack) => new RigProvider(stack, folder),
+    provider: (stack: TerraformStack) => new RigProvider(stack, dir),
     /** Declares a `rig_server`, and its provider unless the stack has it. */
     server(scope: Construct, id: string, props: ServerProps): { resource: TerraformResource; address: string } {
       const stack = TerraformStack.of(scope);
-      if (!stack.node.tryFindChild('rig')) new RigProvider(stack, folder);
+      if (!stack.node.tryFindChild('rig')) new RigProvider(stack, dir);
       const resource = new RigServer(scope, id, props);
       return { resource, address: resource.getStringAttribute('address') };
     },

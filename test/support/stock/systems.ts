@@ -50,7 +50,7 @@ const OF_GOOGLE = {
 export const stockDisk = (): Promise<BootDisk> =>
   debianDisk({ packages: ['cloud-init', 'cloud-guest-utils', 'dbus'], files: {} });
 
-/** The folder with a stock system that was never booted. It is made once, as root, and kept in the user's cache. */
+/** The directory with a stock system that was never booted. It is made once, as root, and kept in the user's cache. */
 export async function stockRoot(image: Image): Promise<string> {
   const roots = join(cacheDirectory(), 'test-roots');
   const made = image === 'google-debian-12' ? OF_GOOGLE : { PACKAGES, HOOKS };

@@ -5,10 +5,10 @@ import path from 'node:path';
 import { execa } from 'execa';
 import { PORTS } from '../../../src/schema/index.js';
 
-const FOLDERS = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
-const run = execa({ env: { PATH: FOLDERS.join(':') } });
+const DIRS = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
+const run = execa({ env: { PATH: DIRS.join(':') } });
 const mayRun = (...programs: readonly string[]) =>
-  process.getuid?.() === 0 && programs.every((name) => FOLDERS.some((folder) => existsSync(path.join(folder, name))));
+  process.getuid?.() === 0 && programs.every((name) => DIRS.some((dir) => existsSync(path.join(dir, name))));
 
 export const HAS_FIREWALL = mayRun('nft');
 export const HAS_VOLUMES = mayRun('mount');
@@ -56,47 +56,46 @@ export async function isolateEngine(address: string, pid: number): Promise<Undo>
 }
 
 /** Mounts a small file system without free space, with one empty file. */
-export function fullVolume(folder: string, file: string): Promise<Undo> {
+export function fullVolume(dir: string, file: string): Promise<Undo> {
   const fill =
     'mount -t tmpfs -o size=16k none "$1" && : > "$1/$2" && { cat /dev/zero > "$1/fill" 2>/dev/null; true; }';
-  return hold(fill, 'umount -l "$1"', folder, file);
+  return hold(fill, 'umount -l "$1"', dir, file);
 }
 
-/** A file system in a file, mounted over a folder, with that folder's content. */
+/** A file system in a file, mounted over a directory, with that directory's content. */
 export class OwnDisk {
-  /** @param folder in which no program runs. @param scratch another folder of the same file system */
-  static async under(folder: string, scratch: string): Promise<OwnDisk> {
+  /** @param dir in which no program runs. @param scratch another directory of the same file system */
+  static async under(dir: string, scratch: string): Promise<OwnDisk> {
     const place = mkdtempSync(path.join(scratch, 'disk-'));
     const image = path.join(place, 'image');
-    await run('mkfs.ext4', ['-q', '-d', folder, image, '8G']);
+    await run('mkfs.ext4', ['-q', '-d', dir, image, '8G']);
     return new OwnDisk(
-      folder,
+      dir,
       place,
-      await hold('mount -o loop "$2" "$1" && chmod 700 "$1"', 'umount -l "$1"', folder, image),
+      await hold('mount -o loop "$2" "$1" && chmod 700 "$1"', 'umount -l "$1"', dir, image),
     );
   }
 
   private constructor(
-    private readonly folder: string,
+    private readonly dir: string,
     private readonly place: string,
     private readonly unmount: Undo,
   ) {}
 
   /** Makes every write wait. */
   freeze(): Promise<Undo> {
-    // fsfreeze takes any folder, and would freeze the computer's own file system.
-    if (statSync(this.folder).dev === statSync(path.dirname(this.folder)).dev)
-      throw new Error(`${this.folder} is not mounted`);
-    return hold('fsfreeze --freeze "$1"', 'fsfreeze --unfreeze "$1"', this.folder);
+    // fsfreeze takes any directory, and would freeze the computer's own file system.
+    if (statSync(this.dir).dev === statSync(path.dirname(this.dir)).dev) throw new Error(`${this.dir} is not mounted`);
+    return hold('fsfreeze --freeze "$1"', 'fsfreeze --unfreeze "$1"', this.dir);
   }
 
-  /** Makes it an ordinary folder again, with the content that it has now. */
+  /** Makes it an ordinary directory again, with the content that it has now. */
   async remove(): Promise<void> {
     const copy = path.join(this.place, 'copy');
-    await run('cp', ['-a', this.folder, copy]);
+    await run('cp', ['-a', this.dir, copy]);
     await this.unmount();
-    rmSync(this.folder, { recursive: true });
-    renameSync(copy, this.folder);
+    rmSync(this.dir, { recursive: true });
+    renameSync(copy, this.dir);
     rmSync(this.place, { recursive: true });
   }
 }

@@ -111,7 +111,7 @@ export async function onOwnDisks(scene: Scene, work: (leader: Member, disk: OwnD
   await powerOff(scene);
   try {
     for (const { id } of nodes)
-      disks.set(id, await OwnDisk.under(scene.access.machine(id), path.dirname(scene.lab.folder)));
+      disks.set(id, await OwnDisk.under(scene.access.machine(id), path.dirname(scene.lab.dir)));
     await scene.followStatus();
     await scene.clientsCount();
     const leader = await scene.member('active');

@@ -43,7 +43,7 @@ async function reopenLogs({ access }: Scene, { id }: Member): Promise<void> {
 
 export async function fullAuditVolume(scene: Scene): Promise<void> {
   const leader = await scene.member('active');
-  const [log, volume] = [auditLogOf(scene, leader), path.join(path.dirname(scene.lab.folder), 'volume')];
+  const [log, volume] = [auditLogOf(scene, leader), path.join(path.dirname(scene.lab.dir), 'volume')];
   mkdirSync(volume, { recursive: true });
   const unmount = await fullVolume(volume, 'audit.log');
   try {
@@ -83,7 +83,7 @@ async function blockedSocket(scene: Scene): Promise<void> {
     sockets.push(socket.on('error', () => undefined));
     if (!blocks) socket.resume();
   });
-  const file = path.join(path.dirname(scene.lab.folder), 'audit.sock');
+  const file = path.join(path.dirname(scene.lab.dir), 'audit.sock');
   await once(server.listen(file), 'listening');
   const admin = await scene.access.admin(leader.address);
   await admin.audit.enable('blocked', { type: 'socket', options: { socket_type: 'unix', address: file } });
@@ -244,7 +244,7 @@ export async function orphanedTerraform(scene: Scene): Promise<void> {
   const { lab, access } = scene;
   await loseMachine(access, (await scene.member('standby')).id);
   const { onLine, printed } = awaitLine(/^create /);
-  const args = [path.join(lab.folder, 'bin/quorate.mjs'), 'deploy', lab.environment, '--auto-approve'];
+  const args = [path.join(lab.dir, 'bin/quorate.mjs'), 'deploy', lab.environment, '--auto-approve'];
   const killed = lab.start(process.execPath, args, { onLine });
   await Promise.race([printed, killed.ended]);
   const terraform = deployersBelow(killed.pid).find((one) => / apply /.test(one.command) && !isProvider(one));

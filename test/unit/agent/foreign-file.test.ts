@@ -21,7 +21,7 @@ import { lastErrorLine, rotateLog } from '../../../src/agent/engine/log-file.js'
 import { withForeignFile } from '../../../src/agent/foreign-file.js';
 import { identityKeptIn } from '../../../src/agent/prepare/prepare.js';
 import { writeDurably } from '../../../src/lib/atomic-file.js';
-import { folder } from '../../support/agent/folder.js';
+import { dir } from '../../support/agent/directory.js';
 import { IDENTITY } from '../../support/agent/machine.js';
 
 const SECRET = '[ERROR] hvs.canary of the agent\n'.repeat(4);
@@ -29,11 +29,11 @@ const LARGE = 16 * 1024 * 1024;
 const ANEW = { file: null, offset: 0 };
 
 /**
- * A file of the agent, and what an engine puts into the folder that both share, so that the agent reads or overwrites
+ * A file of the agent, and what an engine puts into the directory that both share, so that the agent reads or overwrites
  * that file.
  */
 function laid(name: string, lay: (secret: string, path: string) => void): { secret: string; path: string } {
-  const root = folder();
+  const root = dir();
   const secret = join(root, 'operators');
   writeFileSync(secret, SECRET);
   mkdirSync(join(root, 'logs'));
@@ -86,7 +86,7 @@ describe('a file that the agent writes', () => {
 });
 
 it('a machine asks for its identity once, and keeps it where every user can read it', async () => {
-  const file = join(folder(), 'quorate', 'identity.json');
+  const file = join(dir(), 'quorate', 'identity.json');
   expect(await identityKeptIn(file, async () => IDENTITY)).toEqual(IDENTITY);
   expect(await identityKeptIn(file, () => Promise.reject(new Error('asked again')))).toEqual(IDENTITY);
   expect(execFileSync('stat', ['-c', '%a', file, join(file, '..')], { encoding: 'utf8' })).toBe('644\n755\n');

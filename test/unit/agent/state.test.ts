@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { AgentMemory, startSignature } from '../../../src/agent/state.js';
-import { home } from '../../support/agent/folder.js';
+import { home } from '../../support/agent/directory.js';
 import { CONFIGURATION } from '../../support/agent/machine.js';
 
 describe('the state of an agent', () => {

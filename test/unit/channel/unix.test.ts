@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { AgentUnreachable, unixChannel } from '../../../src/channel/index.js';
 import { reasonOf } from '../../../src/schema/index.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 /** A server on a unix socket that treats every connection like this. */
 async function behind(treat: (socket: Socket) => void): Promise<string> {
-  const path = join(await temporaryFolder(), 'agent.sock');
+  const path = join(await temporaryDir(), 'agent.sock');
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
     sockets.add(socket);
@@ -30,7 +30,7 @@ const get = (path: string, timeoutMs?: number) =>
 
 describe('an agent is unreachable, which tells nothing about its machine, when', () => {
   it.each([
-    ['nobody listens', async () => join(await temporaryFolder(), 'none.sock')],
+    ['nobody listens', async () => join(await temporaryDir(), 'none.sock')],
     ['it closes the connection without an answer', () => behind((socket) => socket.destroy())],
     ['it does not speak HTTP', () => answering('SSH-2.0-OpenSSH_9.9\r\n')],
     ['its answer is no JSON', () => answering(http(200, '<html>'))],

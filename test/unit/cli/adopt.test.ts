@@ -16,8 +16,8 @@ test.each<[string, readonly string[], Readonly<Record<string, string>>, RegExp]>
   ['nothing to take over', ['test', '--take-over'], TOKEN, /have not joined an external cluster/],
   ['nothing to leave', ['test', '--leave'], TOKEN, /have not joined an external cluster/],
 ])('adopt with %s is refused before anything is asked', async (_, args, env, message) => {
-  const { folder } = await deployedProject({ standby_of: 'outside' });
-  const { exitCode, stderr } = await call(adoptCommand, folder, args, env);
+  const { dir } = await deployedProject({ standby_of: 'outside' });
+  const { exitCode, stderr } = await call(adoptCommand, dir, args, env);
   expect(exitCode).toBe(1);
   expect(stderr).toMatch(/^QRT-ADOPT: /);
   expect(stderr).toMatch(message);

@@ -23,10 +23,10 @@ async function balancer(): Promise<string> {
 }
 
 test('forwards clients on this computer to the cluster until it is stopped', async () => {
-  const { folder } = await deployedProject();
+  const { dir } = await deployedProject();
   const ca = await balancer();
   const said: string[] = [];
-  const called = call((shell) => connectCommand({ ...shell, print: (line) => void said.push(line) }), folder, [
+  const called = call((shell) => connectCommand({ ...shell, print: (line) => void said.push(line) }), dir, [
     'test',
     '--port',
     '0',
@@ -44,8 +44,8 @@ test('forwards clients on this computer to the cluster until it is stopped', asy
 });
 
 test('fails at once if the cluster cannot be reached, and opens no port', async () => {
-  const { folder } = await deployedProject();
-  const { exitCode, stdout, stderr } = await call(connectCommand, folder, ['test', '--port', '0']);
+  const { dir } = await deployedProject();
+  const { exitCode, stdout, stderr } = await call(connectCommand, dir, ['test', '--port', '0']);
   expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
   expect(stderr).toContain('QRT-UNREACHABLE');
 });

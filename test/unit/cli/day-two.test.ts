@@ -55,40 +55,40 @@ test.each([...CHANGING, ...READING])('%s says that nothing was deployed, and wha
 
 describe('on an environment whose machines are gone', () => {
   test.each(CHANGING.slice(0, 5))('%s fails without a leader, also with --plan', async (_, make, args) => {
-    const { folder } = await deployedProject();
+    const { dir } = await deployedProject();
     for (const more of [[], ['--plan'], ['--json']]) {
-      const { exitCode, stdout, stderr } = await call(make, folder, [...args('test'), ...more]);
+      const { exitCode, stdout, stderr } = await call(make, dir, [...args('test'), ...more]);
       expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
       expect(stderr).toContain('QRT-NO-LEADER');
     }
   });
 
   test('a failed command leaves its entries in the journal, a plan leaves none', async () => {
-    const { folder, environment } = await deployedProject();
-    await call(stepDownCommand, folder, ['test', '--plan']);
+    const { dir, environment } = await deployedProject();
+    await call(stepDownCommand, dir, ['test', '--plan']);
     expect(await environment.store.list('journal/')).toEqual([]);
-    await call(stepDownCommand, folder, ['test']);
+    await call(stepDownCommand, dir, ['test']);
     expect(await environment.store.list('journal/')).toHaveLength(2);
   });
 
   test('certs renew plans one node after the other, or only the named node', async () => {
-    const { folder } = await deployedProject();
-    const all = await call(certsCommand, folder, ['renew', 'test', '--plan']);
+    const { dir } = await deployedProject();
+    const all = await call(certsCommand, dir, ['renew', 'test', '--plan']);
     expect(all.stdout.match(/^\d\. renew the certificate of/gm)).toHaveLength(3);
-    const one = await call(certsCommand, folder, ['renew', 'test', NODE, '--plan']);
+    const one = await call(certsCommand, dir, ['renew', 'test', NODE, '--plan']);
     expect(one.stdout).toMatch(new RegExp(`^1\\. renew the certificate of ${NODE}: [^\\n]+\\n$`));
-    const none = await call(certsCommand, folder, ['renew', 'test', 'z-00000009']);
+    const none = await call(certsCommand, dir, ['renew', 'test', 'z-00000009']);
     expect(none.stderr).toContain('QRT-NOT-DESIRED');
   });
 
   test('snapshot copies fails if the stack names no object storage', async () => {
-    const { folder } = await deployedProject();
-    expect((await call(snapshotCommand, folder, ['copies', 'test'])).stderr).toContain('QRT-SNAPSHOT-NO-STORAGE');
+    const { dir } = await deployedProject();
+    expect((await call(snapshotCommand, dir, ['copies', 'test'])).stderr).toContain('QRT-SNAPSHOT-NO-STORAGE');
   });
 
   test('keys status fails if the cluster was never initialized', async () => {
-    const { folder } = await deployedProject();
-    expect((await call(keysCommand, folder, ['status', 'test'])).stderr).toContain('test has no keys in custody');
+    const { dir } = await deployedProject();
+    expect((await call(keysCommand, dir, ['status', 'test'])).stderr).toContain('test has no keys in custody');
   });
 });
 
@@ -101,8 +101,8 @@ describe('quorate lab exercise', () => {
 
   test('refuses any cluster that is not a lab, because it stops machines and deletes data', async () => {
     const custody = { type: 'pgp' as const, shares: 3, threshold: 2, recipients: ['a', 'b', 'c'] };
-    const { folder } = await deployedProject({ custody });
-    const { exitCode, stderr } = await call(labCommand, folder, ['exercise', '4', 'test']);
+    const { dir } = await deployedProject({ custody });
+    const { exitCode, stderr } = await call(labCommand, dir, ['exercise', '4', 'test']);
     expect(exitCode).toBe(1);
     expect(stderr).toContain('QRT-EXERCISE');
   });

@@ -18,21 +18,21 @@ test('succeeds if the environment does not exist, so that it can be repeated', a
 });
 
 test('keeps a cluster with deletion protection, unless --force is given', async () => {
-  const { folder, environment } = await deployedProject({ deletion_protection: true });
-  const refused = await call(downCommand, folder, ['test']);
+  const { dir, environment } = await deployedProject({ deletion_protection: true });
+  const refused = await call(downCommand, dir, ['test']);
   expect(refused.exitCode).toBe(1);
   expect(refused.stderr).toContain('QRT-PROTECTED');
   expect(existsSync(environment.paths.home)).toBe(true);
-  const forced = await call(downCommand, folder, ['test', '--force']);
+  const forced = await call(downCommand, dir, ['test', '--force']);
   expect(forced).toMatchObject({ exitCode: 0, stderr: 'test is gone: data, keys and state\n' });
   expect(existsSync(environment.paths.home)).toBe(false);
 });
 
 test('refuses while an operation runs, and names the operation', async () => {
-  const { folder, environment } = await deployedProject({ deletion_protection: false });
+  const { dir, environment } = await deployedProject({ deletion_protection: false });
   const lock = await OperationLock.acquire(environment.store, { operation: 'deploy-1' });
   try {
-    const { exitCode, stderr } = await call(downCommand, folder, ['test']);
+    const { exitCode, stderr } = await call(downCommand, dir, ['test']);
     expect(exitCode).toBe(1);
     expect(stderr).toMatch(/^QRT-LOCKED: \S+@\S+ is working on test since \S+ \(deploy-1, process \d+\)/);
     expect(existsSync(environment.paths.home)).toBe(true);
@@ -42,14 +42,14 @@ test('refuses while an operation runs, and names the operation', async () => {
 });
 
 test('refuses during a deploy that still creates machines and only holds the lock of its state', async () => {
-  const { folder, environment } = await deployedProject({ deletion_protection: false });
+  const { dir, environment } = await deployedProject({ deletion_protection: false });
   const state = path.join(environment.paths.home, 'terraform.tfstate');
   mkdirSync(path.dirname(state), { recursive: true });
   writeFileSync(state, '{}');
   // Prints "held" when it has the lock, and keeps the lock until its input ends.
   const holder = spawn('flock', [state, 'sh', '-c', 'echo held; read -r _'], { stdio: ['pipe', 'pipe', 'inherit'] });
   await once(holder.stdout, 'data');
-  const refused = await call(downCommand, folder, ['test']);
+  const refused = await call(downCommand, dir, ['test']);
   expect(refused).toMatchObject({
     exitCode: 1,
     stderr: expect.stringContaining('QRT-LOCKED: Terraform is working on test'),
@@ -57,33 +57,33 @@ test('refuses during a deploy that still creates machines and only holds the loc
   expect(existsSync(state)).toBe(true);
   holder.stdin.end();
   await once(holder, 'close');
-  expect(await call(downCommand, folder, ['test'])).toMatchObject({ exitCode: 0 });
+  expect(await call(downCommand, dir, ['test'])).toMatchObject({ exitCode: 0 });
 });
 
-/** A project whose environment was deployed with its Terraform state in another place than the environment's folder. */
+/** A project whose environment was deployed with its Terraform state in another place than the environment's directory. */
 async function withState(
   backend: object | null,
   resources: readonly string[],
-): Promise<{ folder: string; state: string }> {
-  const { folder } = await deployedProject({ deletion_protection: false });
-  const stack = path.join(folder, 'cdktf.out/stacks/test');
+): Promise<{ dir: string; state: string }> {
+  const { dir } = await deployedProject({ deletion_protection: false });
+  const stack = path.join(dir, 'cdktf.out/stacks/test');
   mkdirSync(path.join(stack, '.terraform'), { recursive: true });
   if (backend) writeFileSync(path.join(stack, '.terraform/terraform.tfstate'), JSON.stringify({ backend }));
-  const state = path.join(folder, 'terraform.test.tfstate');
+  const state = path.join(dir, 'terraform.test.tfstate');
   const entries = resources.map((address) => {
     const [type, name] = address.split('.');
     return { mode: 'managed', type, name };
   });
   writeFileSync(state, JSON.stringify({ resources: entries }));
-  return { folder, state };
+  return { dir, state };
 }
 
 test('deletes a Terraform state beside the project, which would expect machines that are gone', async () => {
-  const { folder, state } = await withState({ type: 'local', config: { path: '../../../terraform.test.tfstate' } }, [
+  const { dir, state } = await withState({ type: 'local', config: { path: '../../../terraform.test.tfstate' } }, [
     'quorate_cluster.cluster',
   ]);
   writeFileSync(`${state}.backup`, '{}');
-  expect(await call(downCommand, folder, ['test'])).toMatchObject({
+  expect(await call(downCommand, dir, ['test'])).toMatchObject({
     exitCode: 0,
     stderr: expect.not.stringContaining('state rm'),
   });
@@ -91,8 +91,8 @@ test('deletes a Terraform state beside the project, which would expect machines 
 });
 
 test('keeps a Terraform state that holds other resources, and says which of ours to take out', async () => {
-  const { folder, state } = await withState(null, ['quorate_cluster.cluster', 'aws_s3_bucket.others']);
-  const { exitCode, stderr } = await call(downCommand, folder, ['test']);
+  const { dir, state } = await withState(null, ['quorate_cluster.cluster', 'aws_s3_bucket.others']);
+  const { exitCode, stderr } = await call(downCommand, dir, ['test']);
   expect(exitCode).toBe(0);
   expect(stderr).toContain('terraform.test.tfstate holds more than the cluster and is kept');
   expect(stderr).toContain('state rm quorate_cluster.cluster`');
@@ -100,19 +100,19 @@ test('keeps a Terraform state that holds other resources, and says which of ours
 });
 
 test('says what is left to do in a state that is kept elsewhere', async () => {
-  const { folder } = await withState({ type: 's3', config: { bucket: 'states' } }, []);
-  expect((await call(downCommand, folder, ['test'])).stderr).toContain('The state of test is in a remote backend (s3)');
+  const { dir } = await withState({ type: 's3', config: { bucket: 'states' } }, []);
+  expect((await call(downCommand, dir, ['test'])).stderr).toContain('The state of test is in a remote backend (s3)');
 });
 
 test('--force first stops a Terraform that would create the directory again', async () => {
-  const { folder, environment } = await deployedProject();
+  const { dir, environment } = await deployedProject();
   const { home } = environment.paths;
   const script =
     'open(F, ">", "$ARGV[0]/terraform.tfstate") && flock(F, 2) or die; $| = 1; print "\\n"; <STDIN>; mkdir $ARGV[0]';
   const terraform = spawn('perl', ['-e', script, home]);
   const ended = once(terraform, 'close');
   await once(terraform.stdout, 'data');
-  const { exitCode } = await call(downCommand, folder, ['test', '--force']);
+  const { exitCode } = await call(downCommand, dir, ['test', '--force']);
   terraform.stdin.destroy();
   await ended;
   expect([exitCode, terraform.signalCode, existsSync(home)]).toEqual([0, 'SIGTERM', false]);
@@ -134,13 +134,13 @@ test('in a new clone, refuses while the cluster answers, and never reports it as
     quorate_stock_machine: { a: {} },
     quorate_cluster: { cluster: { balancer_address: '127.0.0.1', port: (engine.address() as AddressInfo).port } },
   };
-  const folder = await projectWith({ resource });
-  mkdirSync(path.join(folder, '.quorate/prod'), { recursive: true, mode: 0o700 });
-  expect(await call(downCommand, folder, ['prod'])).toMatchObject({
+  const dir = await projectWith({ resource });
+  mkdirSync(path.join(dir, '.quorate/prod'), { recursive: true, mode: 0o700 });
+  expect(await call(downCommand, dir, ['prod'])).toMatchObject({
     exitCode: 1,
     stderr: expect.stringContaining('QRT-STORE-MISSING'),
   });
-  expect((await call(downCommand, folder, ['prod', '--force'])).stderr).toBe(
+  expect((await call(downCommand, dir, ['prod', '--force'])).stderr).toBe(
     'prod has no cluster in this project: only .quorate/prod was removed\n',
   );
 });

@@ -8,26 +8,26 @@ import { call } from '../../support/cli/called.js';
 import { deployedProject } from '../../support/cli/project.js';
 
 test('prints exports for the load balancer and the authorities, and nothing else', async () => {
-  const { folder } = await deployedProject();
-  const { exitCode, stdout, stderr } = await call(envCommand, folder, ['test']);
-  const file = join(folder, '.quorate', 'test', 'ca.pem');
+  const { dir } = await deployedProject();
+  const { exitCode, stdout, stderr } = await call(envCommand, dir, ['test']);
+  const file = join(dir, '.quorate', 'test', 'ca.pem');
   expect(exitCode).toBe(0);
   expect(stdout).toBe(`export VAULT_ADDR='https://127.64.205.100:8200'\nexport VAULT_CACERT='${file}'\n`);
   expect(stderr).toBe('');
 });
 
 test('every program may read the file of authorities, and it is updated', async () => {
-  const { folder, environment } = await deployedProject();
-  const file = join(folder, '.quorate', 'test', 'ca.pem');
+  const { dir, environment } = await deployedProject();
+  const file = join(dir, '.quorate', 'test', 'ca.pem');
   await writeFile(file, 'an CA of yesterday');
-  await call(envCommand, folder, ['test']);
+  await call(envCommand, dir, ['test']);
   expect((await stat(file)).mode & 0o777).toBe(0o644);
   expect(await readFile(file, 'utf8')).toBe(bundle((await environment.signer.authorities()).server));
 });
 
 test('for an OpenBao cluster also prints the variables of its own client', async () => {
-  const { folder } = await deployedProject({ engine: { name: 'openbao', version: '2.5.5' } });
-  const { stdout } = await call(envCommand, folder, ['test', '--shell', 'fish']);
+  const { dir } = await deployedProject({ engine: { name: 'openbao', version: '2.5.5' } });
+  const { stdout } = await call(envCommand, dir, ['test', '--shell', 'fish']);
   expect(stdout.split('\n').map((line) => line.split(' ')[2])).toEqual([
     'VAULT_ADDR',
     'VAULT_CACERT',
@@ -38,21 +38,21 @@ test('for an OpenBao cluster also prints the variables of its own client', async
 });
 
 test('for a Vault cluster replaces the variables that would send `bao` to an earlier cluster', async () => {
-  const { folder } = await deployedProject();
+  const { dir } = await deployedProject();
   const earlier = { BAO_ADDR: 'https://127.64.0.8:8200' };
-  const { stdout } = await call(envCommand, folder, ['test'], earlier);
+  const { stdout } = await call(envCommand, dir, ['test'], earlier);
   expect(stdout).toContain("export BAO_ADDR='https://127.64.205.100:8200'\nexport BAO_CACERT=");
-  expect((await call(envCommand, folder, ['test', '--unset'], earlier)).stdout).toContain('unset BAO_ADDR');
+  expect((await call(envCommand, dir, ['test', '--unset'], earlier)).stdout).toContain('unset BAO_ADDR');
 });
 
 test('--unset prints the commands that unset the variables, and writes no file', async () => {
-  const { folder } = await deployedProject();
-  const { exitCode, stdout } = await call(envCommand, folder, ['test', '--unset']);
+  const { dir } = await deployedProject();
+  const { exitCode, stdout } = await call(envCommand, dir, ['test', '--unset']);
   expect({ exitCode, stdout }).toEqual({ exitCode: 0, stdout: 'unset VAULT_ADDR\nunset VAULT_CACERT\n' });
-  expect(existsSync(join(folder, '.quorate', 'test', 'ca.pem'))).toBe(false);
+  expect(existsSync(join(dir, '.quorate', 'test', 'ca.pem'))).toBe(false);
 });
 
 test('without a load balancer names the first member', async () => {
-  const { folder } = await deployedProject({ balancer_address: null });
-  expect((await call(envCommand, folder, ['test'])).stdout).toContain("VAULT_ADDR='https://127.64.205.1:8200'");
+  const { dir } = await deployedProject({ balancer_address: null });
+  expect((await call(envCommand, dir, ['test'])).stdout).toContain("VAULT_ADDR='https://127.64.205.1:8200'");
 });

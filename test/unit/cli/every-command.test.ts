@@ -133,13 +133,13 @@ const leaves = new Map((await wholeProgram()).commands.flatMap((command) => leav
 const longOptions = (name: string) => leaves.get(name)?.options.map(({ long }) => long) ?? [];
 
 /** Calls a command as the program does. */
-async function run(folder: string, name: string, more: readonly string[] = []) {
+async function run(dir: string, name: string, more: readonly string[] = []) {
   const words = [...name.split(' '), ...(CHANGING[name] ?? []), ...more];
-  return await call((shell) => programFor(words, shell), folder, words);
+  return await call((shell) => programFor(words, shell), dir, words);
 }
 
 /** An environment whose machines are gone, while another operation holds its lock. */
-async function lockedProject(): Promise<{ readonly folder: string; readonly environment: Environment }> {
+async function lockedProject(): Promise<{ readonly dir: string; readonly environment: Environment }> {
   const project = await deployedProject();
   const signal = new AbortController().signal;
   const lock = await OperationLock.acquire(project.environment.store, { operation: 'deploy-0001', signal });
@@ -165,8 +165,8 @@ describe.each(Object.keys(CHANGING))('quorate %s', (name) => {
   });
 
   test('refuses while another operation holds the lock, and leaves its journal alone', async () => {
-    const { folder, environment } = await lockedProject();
-    const { exitCode, stdout, stderr } = await run(folder, name);
+    const { dir, environment } = await lockedProject();
+    const { exitCode, stdout, stderr } = await run(dir, name);
     expect({ exitCode, stdout }, stderr).toEqual({ exitCode: 1, stdout: '' });
     expect(stderr).toContain('QRT-LOCKED');
     expect(stderr).toContain('deploy-0001');
@@ -174,16 +174,16 @@ describe.each(Object.keys(CHANGING))('quorate %s', (name) => {
   });
 
   test('shows its steps without the lock, and changes nothing', async () => {
-    const { folder, environment } = await lockedProject();
+    const { dir, environment } = await lockedProject();
     const before = await contentOf(environment);
-    const { stderr } = await run(folder, name, ['--plan']);
+    const { stderr } = await run(dir, name, ['--plan']);
     expect(stderr).not.toContain('QRT-LOCKED');
     expect(await contentOf(environment)).toEqual(before);
   });
 
   test('records in the journal who began it, when, and how it ended, and can be run again', async () => {
-    const { folder, environment } = await deployedProject();
-    const first = await run(folder, name);
+    const { dir, environment } = await deployedProject();
+    const first = await run(dir, name);
     const told = (await journalOf(environment)).filter(({ step }) => step === 'operation');
     expect(
       told.map(({ state }) => state),
@@ -194,7 +194,7 @@ describe.each(Object.keys(CHANGING))('quorate %s', (name) => {
       expect(Date.parse(when)).toBeGreaterThan(0);
     }
     if (first.exitCode !== 0) expect(told[1]?.result).toMatch(/\S/);
-    const again = await run(folder, name);
+    const again = await run(dir, name);
     expect({ exitCode: again.exitCode, locked: again.stderr.includes('QRT-LOCKED') }).toEqual({
       exitCode: first.exitCode,
       locked: false,

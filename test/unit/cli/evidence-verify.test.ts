@@ -10,31 +10,31 @@ import { operate } from '../../../src/operations/job/operate.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject } from '../../support/cli/project.js';
 import { MemoryStore } from '../../support/state/memory-store.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const YEAR = new Date().getUTCFullYear();
 const PAGE = `evidence-test-${YEAR}.html`;
 const DATA = `evidence-test-${YEAR}.json`;
 
-let folder: string;
+let dir: string;
 let environment: Environment;
 /** Written by the operator. */
 let audit: string;
 
 beforeEach(async () => {
-  ({ folder, environment } = await deployedProject());
+  ({ dir, environment } = await deployedProject());
   await operate(environment, 'deploy', new AbortController().signal, async () => undefined);
-  audit = join(folder, 'audit');
-  const { exitCode, stderr } = await call(evidenceCommand, folder, ['test', '--year', `${YEAR}`, '--out', 'audit']);
+  audit = join(dir, 'audit');
+  const { exitCode, stderr } = await call(evidenceCommand, dir, ['test', '--year', `${YEAR}`, '--out', 'audit']);
   expect(exitCode, stderr).toBe(0);
 });
 
-const verify = (file: string, more: readonly string[] = [], cwd = folder) =>
+const verify = (file: string, more: readonly string[] = [], cwd = dir) =>
   call(evidenceCommand, cwd, ['verify', file, ...more]);
 
 /** A copy of the documents, changed and signed again by somebody else, with that one's certificates. */
 async function signedAgain(by: { certificate: string; key: string }, authority: string): Promise<string> {
-  const place = await temporaryFolder();
+  const place = await temporaryDir();
   cpSync(audit, place, { recursive: true });
   for (const name of [PAGE, DATA]) {
     const text = readFileSync(join(place, name), 'utf8').replaceAll('deploy-', 'nobody-');
@@ -79,7 +79,7 @@ describe('evidence verify', () => {
       stderr: expect.stringContaining('did not certify its signer'),
     });
     // Where nothing tells the authorities of the environment, the result is no proof, and says so.
-    const elsewhere = await temporaryFolder();
+    const elsewhere = await temporaryDir();
     const unproven = await verify(forged, ['--json'], elsewhere);
     expect(unproven).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--authority') });
     expect(JSON.parse(unproven.stdout)).toMatchObject({ proven: false });
@@ -90,7 +90,7 @@ describe('evidence verify', () => {
   });
 
   test('refuses what was changed, dated back, is of another kind, or lacks its signature', async () => {
-    const place = await temporaryFolder();
+    const place = await temporaryDir();
     cpSync(audit, place, { recursive: true });
     writeFileSync(join(place, PAGE), readFileSync(join(place, PAGE), 'utf8').replace('deploy', 'Deploy'));
     expect((await verify(join(place, PAGE))).stderr).toContain('it was changed after it was signed');
@@ -117,7 +117,7 @@ describe('evidence verify', () => {
     async (name) => {
       const released = join(import.meta.dirname, 'fixtures/evidence');
       const fingerprint = new X509Certificate(readFileSync(join(released, 'authority.pem'))).fingerprint256;
-      const verified = await verify(join(released, name), ['--authority', fingerprint], await temporaryFolder());
+      const verified = await verify(join(released, name), ['--authority', fingerprint], await temporaryDir());
       expect(verified.exitCode, verified.stderr).toBe(0);
     },
   );

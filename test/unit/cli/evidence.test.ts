@@ -14,7 +14,7 @@ const TOKEN = `hvs.${'x'.repeat(24)}`;
 const never = new AbortController().signal;
 
 /** A project with a deploy that failed, with a token in its error, and a lost machine. */
-async function project(): Promise<{ readonly folder: string; readonly environment: Environment }> {
+async function project(): Promise<{ readonly dir: string; readonly environment: Environment }> {
   const deployed = await deployedProject();
   const fail = async () => Promise.reject(new Error(`the <engine> did not take ${TOKEN}`));
   await operate(deployed.environment, 'deploy', never, fail).catch(() => undefined);
@@ -23,18 +23,18 @@ async function project(): Promise<{ readonly folder: string; readonly environmen
 }
 
 /** Verifies a file as the guide says. */
-function verify(folder: string, file: string) {
+function verify(dir: string, file: string) {
   const script = `openssl verify -no_check_time -CAfile authority.pem signer.pem &&
     openssl x509 -in signer.pem -noout -pubkey > signer.pub &&
     openssl dgst -sha256 -verify signer.pub -signature ${file}.sig ${file}`;
-  return execa('sh', ['-c', script], { cwd: folder, reject: false, all: true });
+  return execa('sh', ['-c', script], { cwd: dir, reject: false, all: true });
 }
 
 test('writes a page and its data, which openssl verifies until a letter is changed', async () => {
-  const { folder } = await project();
-  const { exitCode, stderr } = await call(evidenceCommand, folder, ['test', '--year', `${YEAR}`, '--out', 'audit']);
+  const { dir } = await project();
+  const { exitCode, stderr } = await call(evidenceCommand, dir, ['test', '--year', `${YEAR}`, '--out', 'audit']);
   expect(exitCode, stderr).toBe(0);
-  const audit = join(folder, 'audit');
+  const audit = join(dir, 'audit');
   for (const file of [`evidence-test-${YEAR}.html`, `evidence-test-${YEAR}.json`]) {
     const good = await verify(audit, file);
     expect(good.exitCode, good.all).toBe(0);
@@ -44,22 +44,22 @@ test('writes a page and its data, which openssl verifies until a letter is chang
 });
 
 test('has no secret in data or page, and no markup of others in the page', async () => {
-  const { folder } = await project();
-  const { stdout } = await call(evidenceCommand, folder, ['test', '--year', `${YEAR}`, '--out', '.', '--json']);
+  const { dir } = await project();
+  const { stdout } = await call(evidenceCommand, dir, ['test', '--year', `${YEAR}`, '--out', '.', '--json']);
   const data = JSON.parse(stdout);
   expect(data.deploys).toMatchObject([{ outcome: 'failed', failure: 'the <engine> did not take (masked)' }]);
   expect(data.losses).toMatchObject([{ machine: 'a-1', lasted_ms: 600_000 }]);
-  const page = readFileSync(join(folder, `evidence-test-${YEAR}.html`), 'utf8');
+  const page = readFileSync(join(dir, `evidence-test-${YEAR}.html`), 'utf8');
   expect(page).toContain('10 min');
   expect(page).toContain('the &#60;engine&#62; did not take (masked)');
   expect(page).not.toMatch(/<script|https?:|src=/);
 });
 
-test('refuses an environment without a record, and a folder that it cannot make', async () => {
+test('refuses an environment without a record, and a directory that it cannot make', async () => {
   const missing = await call(evidenceCommand, await emptyProject(), ['test', '--year', '2026']);
   expect(missing).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('QRT-NOT-DEPLOYED') });
-  const { folder } = await project();
-  writeFileSync(join(folder, 'taken'), '');
-  const refused = await call(evidenceCommand, folder, ['test', '--year', '2026', '--out', 'taken']);
+  const { dir } = await project();
+  writeFileSync(join(dir, 'taken'), '');
+  const refused = await call(evidenceCommand, dir, ['test', '--year', '2026', '--out', 'taken']);
   expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('QRT-EVIDENCE-FOLDER') });
 });

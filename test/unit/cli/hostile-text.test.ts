@@ -9,7 +9,7 @@ import { Terminal } from '../../../src/provider/protocol/progress.js';
 import { paintFor, QuorateError, reasonOf } from '../../../src/schema/index.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject } from '../../support/cli/project.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 /** Clears the screen, sets the window's title, reverses the direction of writing, and goes back to the line's start. */
 const HOSTILE = 'one\x1b[2J\x1b]0;title\x07two\u202ethree\rfour\x9b1m';
@@ -36,7 +36,7 @@ test('no error of an engine, and no other error, can send control characters', (
 });
 
 test('no journal entry can send control characters', async () => {
-  const { folder, environment } = await deployedProject();
+  const { dir, environment } = await deployedProject();
   const entry = {
     schema: 1,
     operation: 'deploy-1',
@@ -53,13 +53,13 @@ test('no journal entry can send control characters', async () => {
   for (const [index, one] of entries.entries()) {
     await environment.store.put(`journal/00000001/00000${index + 1}`, Buffer.from(JSON.stringify(one)));
   }
-  const { stdout } = await call(watchCommand, folder, ['test']);
+  const { stdout } = await call(watchCommand, dir, ['test']);
   expect(stdout).toContain('two');
   expect(stdout).not.toMatch(CONTROL);
 });
 
 test('each progress line reaches the terminal of Terraform as one visible line', async () => {
-  const file = `${await temporaryFolder()}/tty`;
+  const file = `${await temporaryDir()}/tty`;
   const { readFileSync, writeFileSync } = await import('node:fs');
   writeFileSync(file, '');
   const terminal = new Terminal(() => file);

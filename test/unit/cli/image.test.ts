@@ -10,13 +10,13 @@ import { sha256 } from '../../support/image/assets.js';
 /** Stores an image of one file in the project and returns its digest. */
 function stored(project: string, letter: string): string {
   const digest = `sha256:${letter.repeat(64)}`;
-  const folder = join(project, '.quorate/images', letter.repeat(64));
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, 'agent'), letter);
+  const dir = join(project, '.quorate/images', letter.repeat(64));
+  mkdirSync(dir, { recursive: true });
+  writeFileSync(join(dir, 'agent'), letter);
   const engine = { name: 'vault', version: '1.21.1', sha256: 'x', source: 'test', file: 'vault' };
   const agent = { file: 'agent', sha256: sha256(letter) };
   const manifest = { schema: 1, digest, form: 'process', engine, agent, files: { agent: sha256(letter) } };
-  writeFileSync(join(folder, 'manifest.json'), JSON.stringify(manifest));
+  writeFileSync(join(dir, 'manifest.json'), JSON.stringify(manifest));
   return digest;
 }
 const there = (project: string, digest: string) => existsSync(join(project, '.quorate/images', digest.slice(7)));

@@ -27,19 +27,19 @@ const workflow = z.object({
   }),
 });
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-  folder = mkdtempSync(path.join(tmpdir(), 'init-workflow-'));
-  writeFileSync(path.join(folder, 'package.json'), '{}');
+  dir = mkdtempSync(path.join(tmpdir(), 'init-workflow-'));
+  writeFileSync(path.join(dir, 'package.json'), '{}');
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(dir, { recursive: true }));
 
 /** The workflow that `quorate init` writes into a project with this lock file. */
 async function written(lockFile: string, content = ''): Promise<string> {
-  writeFileSync(path.join(folder, lockFile), content);
-  const { exitCode, stderr } = await call(initCommand, folder, ['--yes', '--no-install']);
+  writeFileSync(path.join(dir, lockFile), content);
+  const { exitCode, stderr } = await call(initCommand, dir, ['--yes', '--no-install']);
   expect(exitCode, stderr).toBe(0);
-  return readFileSync(path.join(folder, '.github/workflows/quorate.yml'), 'utf8');
+  return readFileSync(path.join(dir, '.github/workflows/quorate.yml'), 'utf8');
 }
 
 /** Actions with their commits and versions. */
@@ -94,15 +94,15 @@ test.each([
   ['https://example.org/quorate-0.2.0.tgz', false],
   ['^0.2.0', false],
 ])('Quorate from %s is replaced by an archive that a workflow can install: %s', async (spec, isReplaced) => {
-  writeFileSync(path.join(folder, 'package.json'), JSON.stringify({ dependencies: { quorate: spec } }));
-  writeFileSync(path.join(folder, `quorate-${packageJson.version}.tgz`), '');
-  const { exitCode, stderr } = await call(initCommand, folder, ['--yes', '--no-install']);
+  writeFileSync(path.join(dir, 'package.json'), JSON.stringify({ dependencies: { quorate: spec } }));
+  writeFileSync(path.join(dir, `quorate-${packageJson.version}.tgz`), '');
+  const { exitCode, stderr } = await call(initCommand, dir, ['--yes', '--no-install']);
   expect(exitCode, stderr).toBe(0);
   expect(stderr.includes(`./quorate-${packageJson.version}.tgz`)).toBe(isReplaced);
 });
 
 test('an archive outside the project, which a workflow does not have, is reported', async () => {
-  writeFileSync(path.join(folder, 'package.json'), '{ "dependencies": { "quorate": "file:../quorate-0.2.0.tgz" } }');
-  const { stdout } = await call(initCommand, folder, ['--yes', '--no-install']);
+  writeFileSync(path.join(dir, 'package.json'), '{ "dependencies": { "quorate": "file:../quorate-0.2.0.tgz" } }');
+  const { stdout } = await call(initCommand, dir, ['--yes', '--no-install']);
   expect(stdout).toContain('move it into the project');
 });

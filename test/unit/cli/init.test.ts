@@ -17,21 +17,21 @@ import { NEWEST_TESTED } from '../../../src/schema/index.js';
 import { call } from '../../support/cli/called.js';
 import { NOBODY } from '../../support/engine/acquire/workspace.js';
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-  folder = mkdtempSync(path.join(tmpdir(), 'init-'));
+  dir = mkdtempSync(path.join(tmpdir(), 'init-'));
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(dir, { recursive: true }));
 
-const write = (name: string, text: string) => writeFileSync(path.join(folder, name), text);
-const read = (name: string) => readFileSync(path.join(folder, name), 'utf8');
+const write = (name: string, text: string) => writeFileSync(path.join(dir, name), text);
+const read = (name: string) => readFileSync(path.join(dir, name), 'utf8');
 const init = (below = '.', ...more: string[]) =>
-  call(initCommand, path.join(folder, below), ['--yes', '--no-install', ...more]);
+  call(initCommand, path.join(dir, below), ['--yes', '--no-install', ...more]);
 
 test('without the vendor the stacks start on the tested release, and the reason is given', async () => {
   write('package.json', '{}');
-  const env = { QUORATE_ENGINE_MIRROR: NOBODY, XDG_CACHE_HOME: folder };
-  const { exitCode, stderr } = await call(initCommand, folder, ['--yes', '--no-install'], env);
+  const env = { QUORATE_ENGINE_MIRROR: NOBODY, XDG_CACHE_HOME: dir };
+  const { exitCode, stderr } = await call(initCommand, dir, ['--yes', '--no-install'], env);
   expect(exitCode, stderr).toBe(0);
   expect(stderr).toMatch(/may be missing security fixes: .*index\.json cannot be reached.*\n.*quorate upgrade lab/);
   expect(read('stacks/lab.ts')).toContain(`Engine.openbao('${NEWEST_TESTED.openbao}')`);
@@ -53,7 +53,7 @@ test('a reader that leaves early, such as head, does not keep it from finishing'
   write('package.json', '{}');
   const program = path.resolve('bin/quorate.mjs');
   const script = '"$0" "$1" init --yes --no-install | true';
-  const { stderr } = await execa('sh', ['-c', script, process.execPath, program], { cwd: folder });
+  const { stderr } = await execa('sh', ['-c', script, process.execPath, program], { cwd: dir });
   expect(stderr).toContain('Install what is missing');
   expect(stderr).not.toContain('EPIPE');
 });
@@ -68,8 +68,8 @@ test('existing files are not overwritten, and the lines to add to them are print
   const { exitCode, stdout } = await init();
   expect(exitCode).toBe(0);
   for (const [name, text] of Object.entries(mine)) expect(read(name)).toBe(text);
-  expect(existsSync(path.join(folder, 'main.ts'))).toBe(false);
-  expect(existsSync(path.join(folder, 'stacks/lab.ts'))).toBe(true);
+  expect(existsSync(path.join(dir, 'main.ts'))).toBe(false);
+  expect(existsSync(path.join(dir, 'stacks/lab.ts'))).toBe(true);
   expect(stdout).toContain("import { LabStack } from './stacks/lab.js';");
   expect(stdout).toMatch(/Add to \.gitignore:\ncdktf\.out\/\n\.quorate\//);
   expect(stdout).not.toContain('\nnode_modules/');
@@ -77,18 +77,18 @@ test('existing files are not overwritten, and the lines to add to them are print
   expect(again.stdout).not.toContain('wrote');
 });
 
-test('a folder without package.json is refused, with the command to begin with', async () => {
+test('a directory without package.json is refused, with the command to begin with', async () => {
   expect(await init()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('npm init -y') });
-  expect(existsSync(path.join(folder, 'cdktf.json'))).toBe(false);
+  expect(existsSync(path.join(dir, 'cdktf.json'))).toBe(false);
 });
 
 test.each([
   ['package-lock.json', 'npm install --save-dev', 'npx', 'npm ci'],
   ['yarn.lock', 'yarn add --dev', 'yarn', 'yarn install --frozen-lockfile'],
   ['pnpm-lock.yaml', 'pnpm add --save-dev', 'pnpm', 'pnpm install --frozen-lockfile'],
-])('the package manager of %s is used, also from the folder of a workspace', async (lockFile, add, run, ci) => {
+])('the package manager of %s is used, also from the directory of a workspace', async (lockFile, add, run, ci) => {
   write(lockFile, '');
-  mkdirSync(path.join(folder, 'packages/secrets'), { recursive: true });
+  mkdirSync(path.join(dir, 'packages/secrets'), { recursive: true });
   write('packages/secrets/package.json', '{}');
   const { exitCode, stdout, stderr } = await init('packages/secrets');
   expect(exitCode, stderr).toBe(0);
@@ -106,10 +106,10 @@ test('pnpm, which refuses install scripts that nobody has decided about, is told
     'pnpm',
     '#!/bin/sh\ncase "$*" in *--allow-build=esbuild*) ;; *) echo ERR_PNPM_IGNORED_BUILDS; exit 1 ;; esac\n',
   );
-  chmodSync(path.join(folder, 'pnpm'), 0o755);
-  vi.stubEnv('PATH', `${folder}:${process.env['PATH']}`);
+  chmodSync(path.join(dir, 'pnpm'), 0o755);
+  vi.stubEnv('PATH', `${dir}:${process.env['PATH']}`);
   onTestFinished(() => void vi.unstubAllEnvs());
-  expect(await call(initCommand, folder, ['--yes'])).toMatchObject({ exitCode: 0 });
+  expect(await call(initCommand, dir, ['--yes'])).toMatchObject({ exitCode: 0 });
 });
 
 describe('with a stack for what is inside the cluster', () => {
@@ -140,7 +140,7 @@ describe('with a stack for what is inside the cluster', () => {
 
   async function synthesise(props: string) {
     await init('.', '--with-configuration');
-    symlinkSync(path.resolve('node_modules'), path.join(folder, 'node_modules'));
+    symlinkSync(path.resolve('node_modules'), path.join(dir, 'node_modules'));
     write(
       'main.ts',
       `import { App, HttpBackend } from 'cdktf';
@@ -149,7 +149,7 @@ describe('with a stack for what is inside the cluster', () => {
       new ConfigurationStack(app, 'prod-config', { environment: 'prod', ${props} });
       app.synth();`,
     );
-    return await execa(process.execPath, ['--import', 'tsx', 'main.ts'], { cwd: folder, reject: false });
+    return await execa(process.execPath, ['--import', 'tsx', 'main.ts'], { cwd: dir, reject: false });
   }
 
   test('its state can be elsewhere, and it names the provider that the tests of real clusters run', async () => {
@@ -170,6 +170,6 @@ describe('with a stack for what is inside the cluster', () => {
     );
     expect(stderr).toContain('database.address has to be HOST:PORT');
     expect(stderr).not.toContain('pa55word');
-    expect(existsSync(path.join(folder, 'out/stacks/prod-config/cdk.tf.json'))).toBe(false);
+    expect(existsSync(path.join(dir, 'out/stacks/prod-config/cdk.tf.json'))).toBe(false);
   });
 });

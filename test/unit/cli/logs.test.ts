@@ -21,15 +21,15 @@ async function lab() {
     writeFileSync(join(home, 'logs/audit.log'), 'audited\n');
     return { id, home, write };
   };
-  return { folder: dirname(root), driver, create };
+  return { dir: dirname(root), driver, create };
 }
 
 describe('quorate logs', () => {
   test('shows the platform’s logs of an earlier agent and of a node that is off, and says so', async () => {
-    const { folder, driver, create } = await lab();
+    const { dir, driver, create } = await lab();
     const [a, b] = [await create('a'), await create('b')];
     await driver.cutPower(b.id);
-    const { exitCode, stdout, stderr } = await call(logsCommand, folder, ['lab', '-n', '1']);
+    const { exitCode, stdout, stderr } = await call(logsCommand, dir, ['lab', '-n', '1']);
     expect(exitCode).toBe(0);
     expect(stdout.trim().split('\n').sort()).toEqual([
       `${a.id} agent   agent answers`,
@@ -41,33 +41,33 @@ describe('quorate logs', () => {
     expect(stderr).toContain(`${b.id}: its agent sent no logs`);
 
     for (const node of ['b', b.id]) {
-      const lines = (await call(logsCommand, folder, ['lab', node, '--json'])).stdout.trim().split('\n');
+      const lines = (await call(logsCommand, dir, ['lab', node, '--json'])).stdout.trim().split('\n');
       expect(lines.map((line) => JSON.parse(line))).toMatchObject(
         ['agent answers', 'first of b', 'last of b'].map((text) => ({ node: b.id, time: null, text })),
       );
     }
 
     for (const name of ['agent', 'engine']) writeFileSync(join(b.home, `logs/${name}.log`), '');
-    expect(await call(logsCommand, folder, ['lab'])).toMatchObject({
+    expect(await call(logsCommand, dir, ['lab'])).toMatchObject({
       exitCode: 1,
       stdout: expect.stringContaining('last of a'),
     });
   });
 
   test('names the nodes when there is no such node, and rejects other bad input', async () => {
-    const { folder, create } = await lab();
+    const { dir, create } = await lab();
     const { id } = await create('a');
     const failure = (text: string) => ({ exitCode: 1, stdout: '', stderr: expect.stringMatching(text) });
-    expect(await call(logsCommand, folder, ['lab', 'z'])).toEqual(failure(`QRT-NO-MACHINE.*\n.*${id}`));
-    expect(await call(logsCommand, folder, ['other', id])).toEqual(failure('QRT-NOT-DEPLOYED'));
-    await expect(call(logsCommand, folder, ['lab', '-n', '1e3'])).rejects.toThrow('from 0 to 5000');
+    expect(await call(logsCommand, dir, ['lab', 'z'])).toEqual(failure(`QRT-NO-MACHINE.*\n.*${id}`));
+    expect(await call(logsCommand, dir, ['other', id])).toEqual(failure('QRT-NOT-DEPLOYED'));
+    await expect(call(logsCommand, dir, ['lab', '-n', '1e3'])).rejects.toThrow('from 0 to 5000');
   });
 
   test('follows new lines and new nodes, and gives each notice once', { timeout: 60_000 }, async () => {
-    const { folder, create } = await lab();
+    const { dir, create } = await lab();
     const a = await create('a');
     const [lines, notices, stop] = [[] as string[], [] as string[], new AbortController()];
-    const following = followLogs(openEnvironment(folder, 'lab'), {
+    const following = followLogs(openEnvironment(dir, 'lab'), {
       lines: 1,
       signal: stop.signal,
       onLine: ({ source, text }) => source === 'engine' && lines.push(text),
@@ -88,8 +88,8 @@ describe('quorate logs', () => {
 });
 
 describe('quorate support', () => {
-  async function archived(folder: string, name: string) {
-    const { exitCode, stdout, stderr } = await call(supportCommand, folder, [name, '--json']);
+  async function archived(dir: string, name: string) {
+    const { exitCode, stdout, stderr } = await call(supportCommand, dir, [name, '--json']);
     expect(exitCode, stderr).toBe(0);
     const { archive, files: listed } = JSON.parse(stdout);
     const files = await filesInArchive(archive);
@@ -99,42 +99,42 @@ describe('quorate support', () => {
   }
 
   test('has the masked logs and the error of a first deploy that failed', async () => {
-    const { folder, create } = await lab();
+    const { dir, create } = await lab();
     const { id, write } = await create('a');
     const token = `hvs.${'a1'.repeat(12)}`;
     write(`leaked ${token}`);
-    noteRefusal(openEnvironment(folder, 'lab').paths, 'deploy', `failed with ${token}`);
-    const files = await archived(folder, 'lab');
+    noteRefusal(openEnvironment(dir, 'lab').paths, 'deploy', `failed with ${token}`);
+    const files = await archived(dir, 'lab');
     expect(files.get(`logs/${id}.log`)).toContain('leaked (masked)');
     expect(JSON.parse(files.get('last-failure.json') ?? '').reason).toBe('failed with (masked)');
     expect([...files.values()].join()).not.toMatch(/hvs\.|audited/);
   });
 
   test('leaves out the parts of the spec in which a user could have put a credential', async () => {
-    const { folder } = await deployedProject({
+    const { dir } = await deployedProject({
       hook: { command: ['check', 'canary'], timeout: 1 },
       engine_options: { configuration: 'pin = "canary"' },
       policies: { app: '# canary' },
     });
-    const files = await archived(folder, 'test');
+    const files = await archived(dir, 'test');
     expect(JSON.parse(files.get('spec.json') ?? '')).toMatchObject({ environment: 'test', hook: '(omitted)' });
     expect([...files.values()].join()).not.toContain('canary');
   });
 
   test('says what is missing when the store is damaged', async () => {
-    const { folder, environment } = await deployedProject();
+    const { dir, environment } = await deployedProject();
     await environment.store.put('cluster/spec', Buffer.from('{'));
-    const files = await archived(folder, 'test');
+    const files = await archived(dir, 'test');
     expect([...files.keys()]).toEqual(['missing.txt', 'versions.json']);
     expect(files.get('missing.txt')).toMatch(/^spec\.json: .*cluster\/spec/m);
   });
 
   test('overwrites nothing, and writes nothing for an unknown environment', async () => {
-    const { folder } = await deployedProject();
+    const { dir } = await deployedProject();
     const failure = (code: string) => ({ exitCode: 1, stdout: '', stderr: expect.stringContaining(code) });
     for (const out of ['cdktf.json', 'no/such.tar.gz'])
-      expect(await call(supportCommand, folder, ['test', '--out', out])).toEqual(failure('QRT-SUPPORT-FILE'));
-    expect(readFileSync(join(folder, 'cdktf.json'), 'utf8')).toBe('{}');
+      expect(await call(supportCommand, dir, ['test', '--out', out])).toEqual(failure('QRT-SUPPORT-FILE'));
+    expect(readFileSync(join(dir, 'cdktf.json'), 'utf8')).toBe('{}');
     expect(await call(supportCommand, await emptyProject(), ['test'])).toEqual(failure('QRT-NOT-DEPLOYED'));
   });
 });

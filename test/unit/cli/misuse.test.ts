@@ -37,15 +37,15 @@ test.each(COMMANDS)('%s refuses a name that no environment can have', async (_, 
 });
 
 test('the error for a wrong name lists the environments that exist', async () => {
-  const { folder } = await deployedProject();
-  expect((await call(statusCommand, folder, ['tset'])).stderr).toContain('Environments here: test');
+  const { dir } = await deployedProject();
+  expect((await call(statusCommand, dir, ['tset'])).stderr).toContain('Environments here: test');
 });
 
-test('commands find the project from a folder inside it', async () => {
-  const { folder } = await deployedProject();
-  const inside = join(folder, 'stacks', 'more');
+test('commands find the project from a directory inside it', async () => {
+  const { dir } = await deployedProject();
+  const inside = join(dir, 'stacks', 'more');
   await mkdir(inside, { recursive: true });
-  expect((await call(envCommand, inside, ['test'])).stdout).toContain(join(folder, '.quorate', 'test', 'ca.pem'));
+  expect((await call(envCommand, inside, ['test'])).stdout).toContain(join(dir, '.quorate', 'test', 'ca.pem'));
 });
 
 test('watch of an environment without operations says that there is none', async () => {
@@ -55,31 +55,31 @@ test('watch of an environment without operations says that there is none', async
 });
 
 test('login with an unknown role lists the roles and contacts no node', async () => {
-  const { folder } = await deployedProject();
-  const { exitCode, stdout, stderr } = await call(loginCommand, folder, ['test', '--role', 'root']);
+  const { dir } = await deployedProject();
+  const { exitCode, stdout, stderr } = await call(loginCommand, dir, ['test', '--role', 'root']);
   expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
   expect(stderr).toContain('QRT-ROLE: there is no role "root" in test');
   expect(stderr).toContain('observer, operator, configure, restore, admin');
 });
 
 test('login to a cluster that does not answer names the address, and prints no token', async () => {
-  const { folder } = await deployedProject();
-  const { exitCode, stdout, stderr } = await call(loginCommand, folder, ['test']);
+  const { dir } = await deployedProject();
+  const { exitCode, stdout, stderr } = await call(loginCommand, dir, ['test']);
   expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
   expect(stderr).toContain('QRT-UNREACHABLE');
   expect(stderr).toContain('127.64.205.100');
 });
 
 test('unseal fails before it asks for a share if the seal does not use shares', async () => {
-  const { folder } = await deployedProject();
-  const { exitCode, stderr } = await call((shell) => unsealCommand(shell), folder, ['test']);
+  const { dir } = await deployedProject();
+  const { exitCode, stderr } = await call((shell) => unsealCommand(shell), dir, ['test']);
   expect(exitCode).toBe(1);
   expect(stderr).toContain('QRT-SEAL: the seal of test is transit');
 });
 
 test('peers fails without an active node', async () => {
-  const { folder } = await deployedProject();
-  const { exitCode, stderr } = await call(peersCommand, folder, ['test']);
+  const { dir } = await deployedProject();
+  const { exitCode, stderr } = await call(peersCommand, dir, ['test']);
   expect(exitCode).toBe(1);
   expect(stderr).toContain('QRT-NO-LEADER');
 });

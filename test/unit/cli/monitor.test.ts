@@ -7,8 +7,8 @@ import { call } from '../../support/cli/called.js';
 import { deployedProject, emptyProject } from '../../support/cli/project.js';
 
 test('writes the files and says what comes next', async () => {
-  const { folder } = await deployedProject();
-  const { exitCode, stdout, stderr } = await call(monitorCommand, folder, ['test', '--out', 'watch/test']);
+  const { dir } = await deployedProject();
+  const { exitCode, stdout, stderr } = await call(monitorCommand, dir, ['test', '--out', 'watch/test']);
   expect({ exitCode, stdout }, stderr).toEqual({
     exitCode: 0,
     stdout: 'wrote prometheus.yml, rules.yml, dashboard.json, ca.pem, targets.json to watch/test\n',
@@ -17,19 +17,19 @@ test('writes the files and says what comes next', async () => {
 });
 
 test('alerts link to where people read the manual', async () => {
-  const { folder } = await deployedProject();
-  await call(monitorCommand, folder, ['test', '--out', '.', '--manual', 'https://git.example.com/docs/']);
-  const [{ rules }] = parse(await readFile(join(folder, 'rules.yml'), 'utf8')).groups;
+  const { dir } = await deployedProject();
+  await call(monitorCommand, dir, ['test', '--out', '.', '--manual', 'https://git.example.com/docs/']);
+  const [{ rules }] = parse(await readFile(join(dir, 'rules.yml'), 'utf8')).groups;
   const links = rules.flatMap(
     ({ annotations }: { annotations?: { runbook_url: string } }) => annotations?.runbook_url ?? [],
   );
   expect(links).toContain('https://git.example.com/docs/guides/certificates.md');
 });
 
-test('refuses a folder that it cannot make, and an environment that was not deployed', async () => {
-  const { folder } = await deployedProject();
-  await writeFile(join(folder, 'taken'), '');
-  const refused = await call(monitorCommand, folder, ['test', '--out', 'taken']);
+test('refuses a directory that it cannot make, and an environment that was not deployed', async () => {
+  const { dir } = await deployedProject();
+  await writeFile(join(dir, 'taken'), '');
+  const refused = await call(monitorCommand, dir, ['test', '--out', 'taken']);
   expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('QRT-MONITORING-FOLDER') });
   const missing = await call(monitorCommand, await emptyProject(), ['test', '--out', 'watch']);
   expect(missing).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('QRT-NOT-DEPLOYED') });

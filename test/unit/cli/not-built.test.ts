@@ -10,13 +10,13 @@ const BIN = fileURLToPath(new URL('../../../bin', import.meta.url));
 test.each([
   ['the files of the package', []],
   ['the whole repository, as by Yarn 1', ['stacks']],
-])('%s, installed without being built, says so and how to install it', async (_, folders) => {
+])('%s, installed without being built, says so and how to install it', async (_, dirs) => {
   const root = mkdtempSync(path.join(tmpdir(), 'not-built-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const folder = path.join(root, 'node_modules/quorate');
-  cpSync(BIN, path.join(folder, 'bin'), { recursive: true });
-  for (const name of folders) mkdirSync(path.join(folder, name));
-  const { exitCode, stderr } = await execa('node', [path.join(folder, 'bin/quorate.mjs'), 'status'], { reject: false });
+  const dir = path.join(root, 'node_modules/quorate');
+  cpSync(BIN, path.join(dir, 'bin'), { recursive: true });
+  for (const name of dirs) mkdirSync(path.join(dir, name));
+  const { exitCode, stderr } = await execa('node', [path.join(dir, 'bin/quorate.mjs'), 'status'], { reject: false });
   expect(exitCode).toBe(1);
   expect(stderr).toMatch(/^QRT-NOT-BUILT: .*\n.*--ignore-scripts=false/);
 });

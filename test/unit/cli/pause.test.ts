@@ -6,23 +6,23 @@ import { call } from '../../support/cli/called.js';
 import { deployedProject } from '../../support/cli/project.js';
 
 test('a pause lasts until resume, and both commands say what to do next', async () => {
-  const { folder, environment } = await deployedProject();
-  const paused = await call(pauseCommand, folder, ['test']);
+  const { dir, environment } = await deployedProject();
+  const paused = await call(pauseCommand, dir, ['test']);
   expect(paused).toMatchObject({ exitCode: 0, stdout: '' });
   expect(paused.stderr).toContain('test is paused: nothing was in progress');
   expect(paused.stderr).toContain('quorate resume test');
   expect(await readPause(environment.store)).toMatchObject({ by: expect.stringMatching(/.+@.+/) });
-  const resumed = await call(resumeCommand, folder, ['test']);
+  const resumed = await call(resumeCommand, dir, ['test']);
   expect(resumed.stderr).toMatch(
     /test is no longer paused \(.+@.+, since .+\); continue with: npx quorate deploy test/,
   );
   expect(await readPause(environment.store)).toBeNull();
-  expect((await call(resumeCommand, folder, ['test'])).stderr).toContain('test was not paused');
+  expect((await call(resumeCommand, dir, ['test'])).stderr).toContain('test was not paused');
 });
 
 test('rollback fails without an active node and changes nothing', async () => {
-  const { folder } = await deployedProject();
-  const outcome = await call(rollbackCommand, folder, ['test', '--yes']);
+  const { dir } = await deployedProject();
+  const outcome = await call(rollbackCommand, dir, ['test', '--yes']);
   expect(outcome.exitCode).toBe(1);
   expect(outcome.stderr).toContain('QRT-NO-LEADER');
 });

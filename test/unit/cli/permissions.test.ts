@@ -17,8 +17,8 @@ test('permissions prints a policy for each of the three as JSON, and hints besid
 
 test('permissions covers the store that cdktf.json names, and nothing else in its bucket', async () => {
   const stores = { prod: { bucket: 'acme-quorate', region: 'eu-west-1' } };
-  const folder = await projectWith({ resource: VPC }, { quorate: { stores } });
-  const { stdout, stderr } = await call(permissionsCommand, folder, ['prod']);
+  const dir = await projectWith({ resource: VPC }, { quorate: { stores } });
+  const { stdout, stderr } = await call(permissionsCommand, dir, ['prod']);
   expect(stdout).toContain('"arn:aws:s3:::acme-quorate/working/*"');
   expect(stdout).not.toContain('"arn:aws:s3:::acme-quorate/*"');
   expect(stderr).toBe('');

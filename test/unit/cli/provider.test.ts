@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { providerCommand } from '../../../src/cli/provider.js';
 import { call } from '../../support/cli/called.js';
 
-test('`provider install` names the lines that a provider_installation block needs, with the folder whole', async () => {
+test('`provider install` names the lines that a provider_installation block needs, with the directory whole', async () => {
   const home = mkdtempSync(path.join(tmpdir(), 'home-'));
   onTestFinished(() => {
     vi.unstubAllEnvs();
@@ -15,9 +15,8 @@ test('`provider install` names the lines that a provider_installation block need
   writeFileSync(path.join(home, '.terraformrc'), 'provider_installation {\n  direct {}\n}\n');
   const { exitCode, stderr } = await call(providerCommand, home, ['install']);
   expect(exitCode, stderr).toBe(0);
-  // Terraform takes a `~` in that block for the name of a folder.
-  const [, folder = ''] =
-    /filesystem_mirror \{ path = "([^"]+)" include = \["quorate\/quorate"\] \}/.exec(stderr) ?? [];
-  expect(existsSync(path.join(folder, 'registry.terraform.io/quorate/quorate'))).toBe(true);
-  expect(path.isAbsolute(folder)).toBe(true);
+  // Terraform takes a `~` in that block for the name of a directory.
+  const [, dir = ''] = /filesystem_mirror \{ path = "([^"]+)" include = \["quorate\/quorate"\] \}/.exec(stderr) ?? [];
+  expect(existsSync(path.join(dir, 'registry.terraform.io/quorate/quorate'))).toBe(true);
+  expect(path.isAbsolute(dir)).toBe(true);
 });

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { approvalKeyOfStack, approvalKeyOfVariable } from '../../../src/cli/review-key.js';
 import { emptyProject } from '../../support/cli/project.js';
 
-let folder: string;
+let dir: string;
 const notes: string[] = [];
 const keyOfStack = () => approvalKeyOfStack('prod', (text) => notes.push(text));
 
@@ -12,8 +12,8 @@ beforeEach(async () => {
   notes.length = 0;
   vi.stubEnv('QUORATE_APPROVAL_KEY', '');
   vi.stubEnv('CI', '');
-  folder = await emptyProject();
-  vi.spyOn(process, 'cwd').mockReturnValue(folder);
+  dir = await emptyProject();
+  vi.spyOn(process, 'cwd').mockReturnValue(dir);
 });
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -40,8 +40,8 @@ test('a CI runner whose store is gone after the job creates no key, and says so'
 });
 
 test('there is no key if the store cannot be opened, and a note says why', async () => {
-  mkdirSync(join(folder, '.quorate'));
-  writeFileSync(join(folder, '.quorate/prod'), 'a file where the folder should be');
+  mkdirSync(join(dir, '.quorate'));
+  writeFileSync(join(dir, '.quorate/prod'), 'a file where the folder should be');
   expect(await keyOfStack()).toBeUndefined();
   expect(notes).toEqual([expect.stringContaining('an approval will not cover masked values')]);
 });

@@ -10,7 +10,7 @@ const HOUR = 3_600_000;
 
 /** A project with a snapshot for each of the last hours, oldest last. */
 async function projectWith(hours: number, keep: NonNullable<ClusterSpec['snapshots']>['keep'] | null) {
-  const { folder, environment } = await deployedProject({
+  const { dir, environment } = await deployedProject({
     snapshots: keep && { every: 3600, keep, storage: null },
   });
   const { manifest, file } = await kept();
@@ -21,16 +21,16 @@ async function projectWith(hours: number, keep: NonNullable<ClusterSpec['snapsho
     ids.push(id);
     await environment.snapshots.adopt({ ...manifest, id, taken, kind: 'scheduled' }, createReadStream(file));
   }
-  return { folder, environment, ids };
+  return { dir, environment, ids };
 }
 
 test('prune keeps as many snapshots as the stack says, and fewer only if an option says so', async () => {
-  const { folder, environment, ids } = await projectWith(40, { hourly: 48, daily: 0, weekly: 0 });
-  const { exitCode, stdout } = await call(snapshotCommand, folder, ['prune', 'test']);
+  const { dir, environment, ids } = await projectWith(40, { hourly: 48, daily: 0, weekly: 0 });
+  const { exitCode, stdout } = await call(snapshotCommand, dir, ['prune', 'test']);
   expect({ exitCode, stdout }).toEqual({ exitCode: 0, stdout: '0 deleted\n' });
   expect(await environment.snapshots.list()).toHaveLength(40);
 
-  const fewer = await call(snapshotCommand, folder, ['prune', 'test', '--hourly', '38']);
+  const fewer = await call(snapshotCommand, dir, ['prune', 'test', '--hourly', '38']);
   expect(fewer.stdout).toBe('2 deleted\n');
   expect(fewer.stderr).toContain(
     'kept are 38 hourly, 0 daily, 0 weekly, as asked; the stack keeps 48 hourly, 0 daily, 0 weekly',
@@ -39,15 +39,15 @@ test('prune keeps as many snapshots as the stack says, and fewer only if an opti
 });
 
 test('prune lists all snapshots that it will delete before it deletes the first one', async () => {
-  const { folder, ids } = await projectWith(5, { hourly: 2, daily: 0, weekly: 0 });
-  const { stderr } = await call(snapshotCommand, folder, ['prune', 'test']);
+  const { dir, ids } = await projectWith(5, { hourly: 2, daily: 0, weekly: 0 });
+  const { stderr } = await call(snapshotCommand, dir, ['prune', 'test']);
   const announced = stderr.slice(0, stderr.indexOf('delete snapshot'));
   for (const id of ids.slice(2)) expect(announced).toContain(id);
   for (const id of ids.slice(0, 2)) expect(stderr).not.toContain(id);
 });
 
 test('if the stack has no schedule, prune keeps 24 hourly, 7 daily and 4 weekly snapshots', async () => {
-  const { folder } = await projectWith(30, null);
-  const { stdout } = await call(snapshotCommand, folder, ['prune', 'test', '--plan']);
+  const { dir } = await projectWith(30, null);
+  const { stdout } = await call(snapshotCommand, dir, ['prune', 'test', '--plan']);
   expect(stdout).toContain('kept are 24 hourly, 7 daily, 4 weekly');
 });

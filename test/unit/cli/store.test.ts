@@ -20,9 +20,9 @@ test('store move fails if no place is named, and shows an example', async () => 
 
 test('store move uses the bucket of the Terraform state by default', async () => {
   const s3 = { bucket: 'acme-terraform-state', region: 'eu-west-1' };
-  const folder = await projectWith({ terraform: { backend: { s3 } } });
+  const dir = await projectWith({ terraform: { backend: { s3 } } });
   // An invalid prefix stops the command before it contacts any server.
-  const { exitCode, stderr } = await call(storeCommand, folder, ['move', 'prod', '--prefix', 'no-slash']);
+  const { exitCode, stderr } = await call(storeCommand, dir, ['move', 'prod', '--prefix', 'no-slash']);
   expect({ exitCode, stderr }).toEqual({ exitCode: 1, stderr: expect.stringContaining('at prefix') });
   expect(stderr).not.toMatch(/at (bucket|region)/);
 });
@@ -34,7 +34,7 @@ test('store move rejects a server that is not HOST:/PATH, before it logs in', as
 });
 
 test('store log says who did what, and how it ended', async () => {
-  const { folder, environment } = await deployedProject();
+  const { dir, environment } = await deployedProject();
   for (const [index, [kind, end]] of (
     [
       ['deploy', 'done'],
@@ -46,7 +46,7 @@ test('store log says who did what, and how it ended', async () => {
     await journal.record({ step: WHOLE, state: 'started' });
     if (end) await journal.record({ step: WHOLE, state: end });
   }
-  const { stdout } = await call(storeCommand, folder, ['log', 'test', '--last', '2']);
+  const { stdout } = await call(storeCommand, dir, ['log', 'test', '--last', '2']);
   expect(
     stdout
       .trim()

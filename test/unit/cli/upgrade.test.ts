@@ -13,9 +13,9 @@ import { NOBODY } from '../../support/engine/acquire/workspace.js';
 const OLD = { name: 'openbao', version: '2.7.1' } as const;
 
 function scratch(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-upgrade-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-upgrade-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  return dir;
 }
 
 describe('the version in a source file', () => {
@@ -140,8 +140,8 @@ describe('the stack', () => {
 });
 
 test('for a configuration in HCL, the cluster tells the release, and the change is printed', async () => {
-  const { folder } = await deployedProject({ engine: OLD });
-  const { exitCode, stdout, stderr } = await call(upgradeCommand, folder, ['test', '--to', '2.7.2']);
+  const { dir } = await deployedProject({ engine: OLD });
+  const { exitCode, stdout, stderr } = await call(upgradeCommand, dir, ['test', '--to', '2.7.2']);
   expect(exitCode, stderr).toBe(3);
   expect(stdout).toMatch(/^test: openbao@2\.7\.1 → openbao@2\.7\.2\nSet name = "openbao" and version = "2\.7\.2"/);
 });

@@ -3,14 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { Custody, Engine, HaCluster, type HaClusterProps, Platform } from '../../../src/constructs/index.js';
 import { assetsWith, locked, replaceAssets } from '../../support/image/assets.js';
 
-const folder = replaceAssets();
+const dir = replaceAssets();
 
 const followers = { zones: ['dc-2'] };
 
 function synth(change: Partial<HaClusterProps>) {
   const lock = JSON.stringify({ engines: [{ ...locked('2.7.2', 'aa'), name: 'openbao' }] });
-  folder.assets = assetsWith({ 'provider.mjs': 'the provider', 'engines/lock.json': lock });
-  const stack = new TerraformStack(new App({ outdir: folder.assets }), 'lab');
+  dir.assets = assetsWith({ 'provider.mjs': 'the provider', 'engines/lock.json': lock });
+  const stack = new TerraformStack(new App({ outdir: dir.assets }), 'lab');
   new HaCluster(stack, 'vault', { engine: Engine.openbao('2.7.2'), platform: Platform.local(), ...change });
   return JSON.parse(Testing.synth(stack)).resource;
 }

@@ -14,14 +14,14 @@ import { readImageInputs } from '../../../src/image/index.js';
 import { imageDigestOf } from '../../../src/schema/index.js';
 import { assetsWith, replaceAssets } from '../../support/image/assets.js';
 
-const folder = replaceAssets();
+const dir = replaceAssets();
 
 type Block = Readonly<Record<string, unknown>>;
 
 /** The resources of a stack with one cluster, by type. */
 function synth(change: Partial<HaClusterProps> = {}, constructId = 'vault'): Record<string, Record<string, Block>> {
-  folder.assets = assetsWith({ 'provider.mjs': 'the provider' });
-  const stack = new TerraformStack(new App({ outdir: folder.assets }), 'lab');
+  dir.assets = assetsWith({ 'provider.mjs': 'the provider' });
+  const stack = new TerraformStack(new App({ outdir: dir.assets }), 'lab');
   new HaCluster(stack, constructId, { engine: Engine.vault('1.21.1'), platform: Platform.local(), ...change });
   return JSON.parse(Testing.synth(stack)).resource;
 }
@@ -75,7 +75,7 @@ describe('a cluster’s resources', () => {
   it('all use the image whose digest follows from the assets', () => {
     const resources = synth();
     const digest = imageDigestOf(
-      readImageInputs(folder.assets, 'process', { name: 'vault', version: '1.21.1', sha256: null }),
+      readImageInputs(dir.assets, 'process', { name: 'vault', version: '1.21.1', sha256: null }),
     );
     expect(resources['quorate_image']?.['image']?.['digest']).toBe(digest);
     expect(resources['quorate_machine']?.['machines']?.['image']).toBe(digest);
@@ -180,8 +180,8 @@ describe('the policy for accepting engines', () => {
 });
 
 it('a stack with a second cluster is refused, with the reason', () => {
-  folder.assets = assetsWith({ 'provider.mjs': 'the provider' });
-  const stack = new TerraformStack(new App({ outdir: folder.assets }), 'lab');
+  dir.assets = assetsWith({ 'provider.mjs': 'the provider' });
+  const stack = new TerraformStack(new App({ outdir: dir.assets }), 'lab');
   const props = { engine: Engine.vault('1.21.1'), platform: Platform.local() };
   new HaCluster(stack, 'one', props);
   expect(() => new HaCluster(stack, 'two', props)).toThrow('lab has lab/one, and lab/two would be a second one');
@@ -204,8 +204,8 @@ describe('names and port of the stack’s own', () => {
   });
 
   it('make the URL', () => {
-    folder.assets = assetsWith({ 'provider.mjs': 'the provider' });
-    const stack = new TerraformStack(new App({ outdir: folder.assets }), 'lab');
+    dir.assets = assetsWith({ 'provider.mjs': 'the provider' });
+    const stack = new TerraformStack(new App({ outdir: dir.assets }), 'lab');
     const made = { engine: Engine.vault('1.21.1'), platform: Platform.local(), names, port: 443 };
     expect(new HaCluster(stack, 'vault', made).url).toBe('https://vault.example.com:443');
   });

@@ -5,7 +5,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { acquireOpenTofu } from '../../../src/engine/index.js';
 import { assertBuiltFor } from '../../../src/image/index.js';
 import { Custody, Engine, HaCluster, type HaClusterProps, Platform, Seal } from '../../../src/index.js';
-import { temporaryFolder } from '../../support/lib/helpers.js';
+import { temporaryDir } from '../../support/lib/helpers.js';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -41,13 +41,13 @@ test('a lab on a Mac rejects the peer seal, and says how to lock a release for m
 });
 
 test("a Mac's own binary is rejected for servers", async () => {
-  const file = join(await temporaryFolder(), 'bao');
+  const file = join(await temporaryDir(), 'bao');
   writeFileSync(file, Buffer.from('cffaedfe0c000001', 'hex'));
   await expect(assertBuiltFor(file, 'arm64')).rejects.toThrow('received one for macOS');
 });
 
 test('OpenTofu is not downloaded on a Mac, because no checksum is known', async () => {
-  const env = { XDG_CACHE_HOME: await temporaryFolder(), QUORATE_ENGINE_MIRROR: 'http://127.0.0.1:9' };
+  const env = { XDG_CACHE_HOME: await temporaryDir(), QUORATE_ENGINE_MIRROR: 'http://127.0.0.1:9' };
   onAppleSilicon();
   await expect(acquireOpenTofu({ env })).rejects.toMatchObject({ cure: expect.stringContaining('brew install') });
 });

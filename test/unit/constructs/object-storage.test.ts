@@ -4,23 +4,23 @@ import { storageOf } from '../../../src/constructs/object-storage.js';
 import { asKeptBy, type RuntimeConfiguration, snapshotSchedule, snapshotStorage } from '../../../src/schema/index.js';
 
 const HOST_KEY = `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${'A'.repeat(43)}`;
-const FOLDER = { host: 'nas.example.com', user: 'vault', folder: '/srv/v', hostKey: HOST_KEY, credentialsId: 'backup' };
+const DIR = { host: 'nas.example.com', user: 'vault', folder: '/srv/v', hostKey: HOST_KEY, credentialsId: 'backup' };
 const BUCKET = { bucket: 'snapshots', region: 'us-east-1' };
 const SECRET = '-----BEGIN OPENSSH PRIVATE KEY-----\nnot-for-the-state\n-----END OPENSSH PRIVATE KEY-----\n';
 
 describe('the storage of copies', () => {
-  test('can be a folder, whose host key counts without its comment', () => {
-    const { sftp, credentialsId } = storageOf({ ...FOLDER, hostKey: `${HOST_KEY} root@nas\n` });
+  test('can be a directory, whose host key counts without its comment', () => {
+    const { sftp, credentialsId } = storageOf({ ...DIR, hostKey: `${HOST_KEY} root@nas\n` });
     expect(sftp).toEqual({ host: 'nas.example.com', port: 22, user: 'vault', folder: '/srv/v', hostKey: HOST_KEY });
     expect(credentialsId).toBe('backup');
   });
 
   test.each([
-    [{ ...FOLDER, host: 'sftp://nas' }, 'host: expected a DNS name'],
-    [{ ...FOLDER, folder: 'snapshots' }, 'folder: expected an absolute path'],
-    [{ ...FOLDER, hostKey: 'ssh-rsa AAAAB3' }, 'hostKey: expected the line'],
-    [{ ...FOLDER, hostKey: SECRET }, 'hostKey: expected the line'],
-    [{ ...FOLDER, credentialsId: SECRET }, 'not the secret itself'],
+    [{ ...DIR, host: 'sftp://nas' }, 'host: expected a DNS name'],
+    [{ ...DIR, folder: 'snapshots' }, 'folder: expected an absolute path'],
+    [{ ...DIR, hostKey: 'ssh-rsa AAAAB3' }, 'hostKey: expected the line'],
+    [{ ...DIR, hostKey: SECRET }, 'hostKey: expected the line'],
+    [{ ...DIR, credentialsId: SECRET }, 'not the secret itself'],
     [{ ...BUCKET, credentialsId: 'backup', credentialsFile: '/etc/aws' }, 'received both'],
     [{ ...BUCKET, kmsKeyId: 'key', serverSideEncryption: false }, 'is for server-side encryption'],
     [{ ...BUCKET, caCert: 'pki/root.pem' }, 'not its path'],
@@ -40,7 +40,7 @@ describe('the storage in a cluster’s attributes', () => {
   const sftp = { host: 'nas', user: 'vault', folder: '/srv/v', host_key: HOST_KEY };
 
   test.each([{}, { bucket: 'snapshots' }, { sftp }, { ...BUCKET, sftp, credentials_id: 'backup' }])(
-    'is either a bucket or a folder with credentials: %#',
+    'is either a bucket or a directory with credentials: %#',
     (storage) => expect(() => snapshotStorage.parse({ ...usual, ...storage })).toThrow('expected either'),
   );
 

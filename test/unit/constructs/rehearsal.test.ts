@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { Custody, Engine, HaCluster, Platform, Seal, Snapshots } from '../../../src/constructs/index.js';
 import { assetsWith, replaceAssets } from '../../support/image/assets.js';
 
-const folder = replaceAssets();
+const dir = replaceAssets();
 let outdir: string;
 
 const configuration = z.object({
@@ -18,12 +18,12 @@ const configuration = z.object({
 const keys = ['gnupg-curve25519', 'gnupg-rsa2048'].map((name) =>
   readFileSync(path.join('test/support/custody/pgp/fixtures', `${name}.asc`), 'utf8'),
 );
-const stackFolder = () => path.join(outdir, 'stacks', 'prod');
+const stackDir = () => path.join(outdir, 'stacks', 'prod');
 
 /** The configuration of a production stack with five nodes on AWS, as Terraform would read it. */
 function synth(rehearse: boolean): z.infer<typeof configuration> {
   vi.stubEnv('QUORATE_REHEARSE', rehearse ? '1' : '');
-  folder.assets = assetsWith({ 'provider.mjs': 'the provider' });
+  dir.assets = assetsWith({ 'provider.mjs': 'the provider' });
   const app = new App({ outdir });
   const stack = new TerraformStack(app, 'prod');
   new S3Backend(stack, { bucket: 'acme', key: 'prod.tfstate', region: 'eu-west-1' });
@@ -37,7 +37,7 @@ function synth(rehearse: boolean): z.infer<typeof configuration> {
     snapshots: Snapshots.every('1h').copyTo({ bucket: 'acme-vault', region: 'eu-west-1' }),
   });
   app.synth();
-  return configuration.parse(JSON.parse(readFileSync(path.join(stackFolder(), 'cdk.tf.json'), 'utf8')));
+  return configuration.parse(JSON.parse(readFileSync(path.join(stackDir(), 'cdk.tf.json'), 'utf8')));
 }
 
 beforeEach(() => {
@@ -90,8 +90,8 @@ describe('a rehearsal of a cloud environment', () => {
   ])(
     'never lets Terraform copy one state into the other: $rehearse after $remembered',
     ({ rehearse, remembered, kept }) => {
-      folder.assets = assetsWith({ 'provider.mjs': 'the provider' });
-      const file = path.join(stackFolder(), '.terraform', 'terraform.tfstate');
+      dir.assets = assetsWith({ 'provider.mjs': 'the provider' });
+      const file = path.join(stackDir(), '.terraform', 'terraform.tfstate');
       mkdirSync(path.dirname(file), { recursive: true });
       writeFileSync(
         file,

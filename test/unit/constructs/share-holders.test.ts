@@ -8,14 +8,14 @@ import { Custody, shareHolders } from '../../../src/constructs/index.js';
 const KEYS = fileURLToPath(new URL('../../support/custody/pgp/fixtures', import.meta.url));
 const source = (name: string) => join(KEYS, `gnupg-${name}.asc`);
 
-function folder(): string {
+function dir(): string {
   const made = mkdtempSync(join(tmpdir(), 'quorate-holders-'));
   onTestFinished(() => rmSync(made, { recursive: true, force: true }));
   return made;
 }
 
-it('every key in the folder counts, whatever its file is called', () => {
-  const at = folder();
+it('every key in the directory counts, whatever its file is called', () => {
+  const at = dir();
   copyFileSync(source('rsa2048'), join(at, 'CAROL.ASC'));
   copyFileSync(source('curve25519'), join(at, 'alice.asc'));
   copyFileSync(source('brainpool'), join(at, 'bob.txt'));
@@ -25,8 +25,8 @@ it('every key in the folder counts, whatever its file is called', () => {
   expect(Custody.pgp({ recipients, threshold: 2 })).toMatchObject({ shares: 3 });
 });
 
-it("a file without a share holder's key is refused by name, and so is a folder", () => {
-  const at = folder();
+it("a file without a share holder's key is refused by name, and so is a directory", () => {
+  const at = dir();
   copyFileSync(source('rsa2048'), join(at, 'alice.asc'));
   writeFileSync(join(at, 'bob.pdf'), '%PDF-1.7');
   expect(() => shareHolders(at)).toThrow(`${join(at, 'bob.pdf')} holds no PGP key`);
@@ -35,6 +35,6 @@ it("a file without a share holder's key is refused by name, and so is a folder",
   expect(() => shareHolders(at)).toThrow(join(at, 'carol'));
 });
 
-it('a missing folder means no share holders', () => {
-  expect(shareHolders(join(folder(), 'none'))).toEqual([]);
+it('a missing directory means no share holders', () => {
+  expect(shareHolders(join(dir(), 'none'))).toEqual([]);
 });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { App, LocalBackend, S3Backend, TerraformStack } from 'cdktf';
 import { expect, test } from 'vitest';
 import { useSharedState } from '../../../src/constructs/shared-state.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const states = { prod: { ssh: 'ops', directory: '/srv/quorate/prod/state' } };
 
@@ -18,7 +18,7 @@ function synth(outdir: string, id: string, backend: (stack: TerraformStack) => u
 }
 
 test('a moved state replaces the local backend of its stack only, also after a rename', async () => {
-  const outdir = await temporaryFolder();
+  const outdir = await temporaryDir();
   const shared = { backends: ['http'], locals: { quorate_shared_state: 'prod' } };
   expect(synth(outdir, 'prod')).toEqual(shared);
   expect(synth(outdir, 'prod-eu', (stack) => new LocalBackend(stack, { path: 'state' }))).toEqual(shared);
@@ -26,7 +26,7 @@ test('a moved state replaces the local backend of its stack only, also after a r
 });
 
 test('Terraform forgets the local backend, so that it does not offer to copy an old state', async () => {
-  const outdir = await temporaryFolder();
+  const outdir = await temporaryDir();
   const record = join(outdir, 'stacks/prod/.terraform/terraform.tfstate');
   mkdirSync(join(record, '..'), { recursive: true });
   for (const type of ['http', 'local']) {
@@ -37,7 +37,7 @@ test('Terraform forgets the local backend, so that it does not offer to copy an 
 });
 
 test('a stack cannot have a remote backend as well', async () => {
-  const outdir = await temporaryFolder();
+  const outdir = await temporaryDir();
   const remote = (stack: TerraformStack) => new S3Backend(stack, { bucket: 'acme', key: 'prod' });
   expect(() => synth(outdir, 'prod', remote)).toThrow(/both a remote backend and an entry/);
 });

@@ -6,14 +6,14 @@ import { reviewPlan } from '../../../src/review/review.js';
 import { assetsWith, replaceAssets } from '../../support/image/assets.js';
 
 const { Audit, Custody, Engine, Entry, HaCluster, Platform, Snapshots } = library;
-const folder = replaceAssets();
+const dir = replaceAssets();
 
 /** Hides excess properties from the compiler, as `tsx` does. */
 const untyped = (props: object) => props as never;
 
 function synth(props: object) {
-  folder.assets = assetsWith({ 'provider.mjs': 'the provider' });
-  const stack = new TerraformStack(new App({ outdir: folder.assets }), 'lab');
+  dir.assets = assetsWith({ 'provider.mjs': 'the provider' });
+  const stack = new TerraformStack(new App({ outdir: dir.assets }), 'lab');
   const defaults = { engine: Engine.vault('1.21.1'), platform: Platform.local(), custody: Custody.lab() };
   const { node } = new HaCluster(stack, 'vault', { ...defaults, ...props });
   return { warnings: node.metadata.map(({ data }) => data), ...JSON.parse(Testing.synth(stack)) };

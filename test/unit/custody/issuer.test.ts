@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { bundle, FileSigner, isBoundTo, namesOfAll, WorkingStore } from '../../../src/custody/index.js';
 import { type StolenIssuer, stolenIssuer } from '../../support/custody/stolen-issuer.js';
 import { MemoryStore } from '../../support/state/memory-store.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const NODE = {
   machine_id: 'a-1a2b3c4d',
@@ -26,10 +26,10 @@ describe('the CA for renewals, in the hands of an attacker with root on a node',
 
   /** Signs a certificate with the stolen CA and returns OpenSSL's verdict for this purpose. */
   async function judged(purpose: string, names: Parameters<StolenIssuer['forge']>[1]): Promise<string> {
-    const folder = await temporaryFolder();
+    const dir = await temporaryDir();
     const file = async (name: string, text: string) => {
-      await writeFile(join(folder, name), text);
-      return join(folder, name);
+      await writeFile(join(dir, name), text);
+      return join(dir, name);
     };
     const { certificate } = await stolen.forge('a-1a2b3c4d', names);
     const ca = await file('ca.pem', bundle((await signer.authorities()).server));

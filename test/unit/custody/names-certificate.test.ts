@@ -13,7 +13,7 @@ const SAN = 'subjectAltName=DNS:vault.example.com,IP:10.1.2.3';
 const DAY_MS = 24 * 3600_000;
 
 describe('a certificate of another authority for the stack’s own names', () => {
-  let folder: string;
+  let dir: string;
   let corporate: CorporateAuthority;
   let key: string;
   let request: string;
@@ -22,11 +22,11 @@ describe('a certificate of another authority for the stack’s own names', () =>
     acceptableFor(NAMES, { key, certificates, roots: roots(), ...change }, now);
 
   beforeAll(async () => {
-    folder = mkdtempSync(path.join(tmpdir(), 'quorate-names-'));
-    corporate = corporateAuthority(folder);
+    dir = mkdtempSync(path.join(tmpdir(), 'quorate-names-'));
+    corporate = corporateAuthority(dir);
     ({ key, request } = await requestForNames(NAMES));
   });
-  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+  afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
   test('is served with its issuers and without the root, whatever order they came in', () => {
     const [leaf = '', issuing = ''] = corporate.issue(request, [SAN]).split(/(?<=-----END CERTIFICATE-----\n)/);
@@ -36,8 +36,8 @@ describe('a certificate of another authority for the stack’s own names', () =>
   });
 
   test('is asked for with all names and for servers alone', () => {
-    writeFileSync(path.join(folder, 'names.csr'), request);
-    const args = ['req', '-in', path.join(folder, 'names.csr'), '-noout', '-text', '-verify'];
+    writeFileSync(path.join(dir, 'names.csr'), request);
+    const args = ['req', '-in', path.join(dir, 'names.csr'), '-noout', '-text', '-verify'];
     const asked = execFileSync('openssl', args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
     for (const part of ['CN = vault.example.com', 'DNS:vault.example.com, IP Address:10.1.2.3', 'Web Server']) {
       expect(asked).toContain(part);

@@ -23,7 +23,7 @@ import { withAws } from '../../support/aws/aws-server.js';
 import { certificateRequest } from '../../support/custody/request.js';
 import { EVERYTHING } from '../../support/everything.js';
 import { MemoryStore } from '../../support/state/memory-store.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const identity: EnrolledIdentity = {
   machine_id: 'b-1a2b3c4d',
@@ -218,13 +218,13 @@ describe.each(SIGNERS)('a signer with %s', (_, make) => {
   });
 
   test('makes certificates that openssl verify accepts in strict mode, each kind under its own CA only', async () => {
-    const folder = await temporaryFolder();
+    const dir = await temporaryDir();
     const signer = await signerIn();
     const { server, client } = await signer.authorities();
     const { csr } = await certificateRequest();
     const write = async (name: string, text: string) => {
-      await writeFile(join(folder, name), text);
-      return join(folder, name);
+      await writeFile(join(dir, name), text);
+      return join(dir, name);
     };
     const serverCa = await write('server-ca.pem', bundle(server));
     const clientCa = await write('client-ca.pem', bundle(client));

@@ -13,7 +13,7 @@ const DAY_MS = 24 * 3600_000;
 const IDENTITY = { machine_id: 'a-00000000', address: '127.1.2.3', cluster_name: 'vault', balancer_address: null };
 
 describe('a server CA that an external CA certifies', () => {
-  let folder: string;
+  let dir: string;
   const asks = ({ roots, sign: [file = '', ...args] }: CorporateAuthority): Vouch => {
     return async (request) => ({
       certificates: execFileSync(file, args, { input: request, encoding: 'utf8' }),
@@ -22,18 +22,18 @@ describe('a server CA that an external CA certifies', () => {
   };
   const signerBy = (vouch: Vouch) => new FileSigner(new WorkingStore(new MemoryStore()), 'lab', Date.now, vouch);
   const verify = (certificates: string, roots: string) => {
-    writeFileSync(path.join(folder, 'chain.pem'), certificates);
-    const args = ['verify', '-CAfile', roots, '-untrusted', path.join(folder, 'chain.pem'), '-x509_strict'];
-    return execFileSync('openssl', [...args, path.join(folder, 'chain.pem')], { encoding: 'utf8' });
+    writeFileSync(path.join(dir, 'chain.pem'), certificates);
+    const args = ['verify', '-CAfile', roots, '-untrusted', path.join(dir, 'chain.pem'), '-x509_strict'];
+    return execFileSync('openssl', [...args, path.join(dir, 'chain.pem')], { encoding: 'utf8' });
   };
 
   beforeEach(() => {
-    folder = mkdtempSync(path.join(tmpdir(), 'quorate-vouched-'));
+    dir = mkdtempSync(path.join(tmpdir(), 'quorate-vouched-'));
   });
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
+  afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
   test('signs certificates that clients can verify with the external root alone', async () => {
-    const corporate = corporateAuthority(folder);
+    const corporate = corporateAuthority(dir);
     const signer = signerBy(asks(corporate));
     await signer.prepare();
     const { certificate, not_after } = await signer.signServer((await certificateRequest()).csr, IDENTITY);
@@ -51,7 +51,7 @@ describe('a server CA that an external CA certifies', () => {
   });
 
   test('does not affect the client CA, which stays a root', async () => {
-    const signer = signerBy(asks(corporateAuthority(folder)));
+    const signer = signerBy(asks(corporateAuthority(dir)));
     await signer.prepare();
     const pem = generateKeyPairSync('ec', { namedCurve: 'P-256' })
       .publicKey.export({ type: 'spki', format: 'pem' })
@@ -63,7 +63,7 @@ describe('a server CA that an external CA certifies', () => {
   test('is requested once, and cannot have a CA below it if the external CA limits the path length', async () => {
     let asked = 0;
     const vouch = asks(
-      corporateAuthority(folder, ['basicConstraints=critical,CA:true,pathlen:0', 'keyUsage=critical,keyCertSign']),
+      corporateAuthority(dir, ['basicConstraints=critical,CA:true,pathlen:0', 'keyUsage=critical,keyCertSign']),
     );
     const signer = signerBy(async (request) => {
       asked += 1;
@@ -76,7 +76,7 @@ describe('a server CA that an external CA certifies', () => {
   });
 
   test('signs nothing that is valid for longer than itself', async () => {
-    const signer = signerBy(asks(corporateAuthority(folder, undefined, 91)));
+    const signer = signerBy(asks(corporateAuthority(dir, undefined, 91)));
     await signer.prepare();
     const [server = ''] = (await signer.authorities()).server;
     const issued = await signer.signIssuer((await certificateRequest()).csr, [IDENTITY]);
@@ -93,7 +93,7 @@ describe('a server CA that an external CA certifies', () => {
     ],
     ['ends before a node’s certificate would', undefined, 30, 'sooner than a certificate of a node would'],
   ] as const)('is refused when it %s', async (_, extensions, days, reason) => {
-    const signer = signerBy(asks(corporateAuthority(folder, extensions, days)));
+    const signer = signerBy(asks(corporateAuthority(dir, extensions, days)));
     await expect(signer.prepare()).rejects.toMatchObject({
       code: 'QRT-AUTHORITY',
       message: expect.stringContaining(reason),
@@ -102,11 +102,11 @@ describe('a server CA that an external CA certifies', () => {
   });
 
   test('is refused when it has another key or is under another root', async () => {
-    const corporate = corporateAuthority(folder);
+    const corporate = corporateAuthority(dir);
     const own = asks(corporate);
     const stranger = signerBy(async () => own((await certificateRequest()).csr));
     await expect(stranger.prepare()).rejects.toThrow('no certificate for the key of the request');
-    const other = mkdtempSync(path.join(folder, 'other-'));
+    const other = mkdtempSync(path.join(dir, 'other-'));
     const roots = readFileSync(corporateAuthority(other).roots, 'utf8');
     const elsewhere = signerBy(async (request) => ({ ...(await own(request)), roots }));
     await expect(elsewhere.prepare()).rejects.toThrow('does not chain to any of the specified roots');

@@ -22,10 +22,10 @@ const OTHER_PROGRAMS =
   /\b(aws|checkov|terraform|tofu|npm|npx|pnpm|yarn|git|gpg|node|systemctl|journalctl|openssl|curl|vault|bao)\b/;
 
 function texts(): { readonly file: string; readonly text: string }[] {
-  const found = PLACES.flatMap((folder) => {
+  const found = PLACES.flatMap((dir) => {
     try {
-      const names = readdirSync(path.join(ROOT, folder), { recursive: true, encoding: 'utf8' });
-      return names.filter((name) => TEXTS.test(name)).map((name) => path.join(folder, name));
+      const names = readdirSync(path.join(ROOT, dir), { recursive: true, encoding: 'utf8' });
+      return names.filter((name) => TEXTS.test(name)).map((name) => path.join(dir, name));
     } catch {
       return [];
     }

@@ -8,10 +8,10 @@ const CODE = /QRT-[A-Z]+(?:-[A-Z]+)*/g;
 
 /** Every code that the sources and the set-up scripts can print. */
 function codesInSources(): Set<string> {
-  const files = ['src', 'scripts', 'bin'].flatMap((folder) =>
-    readdirSync(path.join(ROOT, folder), { recursive: true, encoding: 'utf8' })
+  const files = ['src', 'scripts', 'bin'].flatMap((dir) =>
+    readdirSync(path.join(ROOT, dir), { recursive: true, encoding: 'utf8' })
       .filter((name) => /\.(ts|mjs)$/.test(name))
-      .map((name) => path.join(ROOT, folder, name)),
+      .map((name) => path.join(ROOT, dir, name)),
   );
   return new Set(files.flatMap((file) => readFileSync(file, 'utf8').match(CODE) ?? []));
 }

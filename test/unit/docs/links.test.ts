@@ -8,9 +8,9 @@ const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
 const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...markdownIn('docs'), ...markdownIn('examples')];
 
-function markdownIn(folder: string): string[] {
-  const names = readdirSync(path.join(ROOT, folder), { recursive: true, encoding: 'utf8' });
-  return names.filter((name) => name.endsWith('.md')).map((name) => path.join(folder, name));
+function markdownIn(dir: string): string[] {
+  const names = readdirSync(path.join(ROOT, dir), { recursive: true, encoding: 'utf8' });
+  return names.filter((name) => name.endsWith('.md')).map((name) => path.join(dir, name));
 }
 
 /** What a page links to and shows: Markdown, and the few pictures that are HTML. */

@@ -10,7 +10,7 @@ import { constructsPage } from './constructs.js';
 import { resourcePage } from './reference.js';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
-const FOLDER = path.join(ROOT, 'docs/reference');
+const DIR = path.join(ROOT, 'docs/reference');
 const lab = readFileSync(path.join(ROOT, 'examples/hcl/main.tf'), 'utf8');
 
 const isResource = (each: unknown): each is ResourceSchema =>
@@ -95,20 +95,20 @@ test.each(schemas.map((schema) => [schema.type, schema] as const))(
   'docs/reference describes %s',
   async (type, schema) => {
     expect(exampleOf(type)).not.toBe('');
-    await expect(resourcePage(schema, exampleOf(type))).toMatchFileSnapshot(path.join(FOLDER, `${type}.md`));
+    await expect(resourcePage(schema, exampleOf(type))).toMatchFileSnapshot(path.join(DIR, `${type}.md`));
   },
 );
 
 test('docs/reference leads to every resource', () => {
-  const index = readFileSync(path.join(FOLDER, 'README.md'), 'utf8');
+  const index = readFileSync(path.join(DIR, 'README.md'), 'utf8');
   for (const { type, description } of schemas) expect(index).toContain(`| [${type}](${type}.md) | ${description} |`);
 });
 
 test('docs/reference describes every construct', async () => {
   const page = constructsPage(path.join(ROOT, 'src/constructs/index.ts'));
-  await expect(page).toMatchFileSnapshot(path.join(FOLDER, 'constructs.md'));
+  await expect(page).toMatchFileSnapshot(path.join(DIR, 'constructs.md'));
 });
 
 test('docs/reference describes every command', async () => {
-  await expect(commandsPage(await wholeProgram())).toMatchFileSnapshot(path.join(FOLDER, 'commands.md'));
+  await expect(commandsPage(await wholeProgram())).toMatchFileSnapshot(path.join(DIR, 'commands.md'));
 });

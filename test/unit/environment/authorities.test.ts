@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { publishAuthorities } from '../../../src/environment/index.js';
 import { deployedProject } from '../../support/cli/project.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
-test('the authorities can be written in a fresh checkout, whose environment has no folder yet', async () => {
+test('the authorities can be written in a fresh checkout, whose environment has no directory yet', async () => {
   const { signer, paths, working } = (await deployedProject()).environment;
-  const home = join(await temporaryFolder(), '.quorate', 'test');
+  const home = join(await temporaryDir(), '.quorate', 'test');
   const file = await publishAuthorities({ signer, working, paths: { ...paths, home } });
   expect(await readFile(file, 'utf8')).toContain('BEGIN CERTIFICATE');
 });

@@ -5,19 +5,19 @@ import { storeOf } from '../../../src/environment/open-store.js';
 import { environmentPaths } from '../../../src/environment/paths.js';
 import type { QuorateError } from '../../../src/schema/index.js';
 import { BucketStore, DiskStore } from '../../../src/state/index.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 import { VersionedBucket } from '../../support/state/versioned-bucket.js';
 
 async function storeWith(configuration?: string) {
-  const folder = await temporaryFolder();
-  if (configuration !== undefined) writeFileSync(path.join(folder, 'cdktf.json'), configuration);
-  return storeOf(folder, 'prod', environmentPaths(folder, 'prod'));
+  const dir = await temporaryDir();
+  if (configuration !== undefined) writeFileSync(path.join(dir, 'cdktf.json'), configuration);
+  return storeOf(dir, 'prod', environmentPaths(dir, 'prod'));
 }
 const stores = (value: unknown) => JSON.stringify({ language: 'typescript', context: { quorate: { stores: value } } });
 
 describe('the store of an environment', () => {
   it.each([undefined, '{}', '{"context":{}}', stores({}), stores({ lab: { bucket: 'acme', region: 'r' } })])(
-    'is its folder unless the project names another place: %s',
+    'is its directory unless the project names another place: %s',
     async (configuration) => {
       expect(await storeWith(configuration)).toBeInstanceOf(DiskStore);
     },

@@ -5,7 +5,7 @@ import { openEnvironment } from '../../../src/environment/index.js';
 import { takeDown } from '../../../src/operations/destroy/take-down.js';
 import { moveStore } from '../../../src/operations/store/move-store.js';
 import type { StorePlace } from '../../../src/schema/index.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 import { VersionedBucket } from '../../support/state/versioned-bucket.js';
 
 /** What other teams, and Terraform, keep in the bucket. */
@@ -15,7 +15,7 @@ const OTHERS = ['env:/prod/terraform.tfstate', 'machines/list', 'reports/2026.cs
 async function project(places: Readonly<Record<string, Partial<StorePlace>>>) {
   const bucket = await VersionedBucket.open();
   bucket.put(...OTHERS);
-  const projectDir = await temporaryFolder();
+  const projectDir = await temporaryDir();
   const stores = Object.fromEntries(Object.entries(places).map(([name, place]) => [name, bucket.entry(place)]));
   writeFileSync(path.join(projectDir, 'cdktf.json'), JSON.stringify({ context: { quorate: { stores } } }));
   const move = (name: string, to: StorePlace) =>

@@ -22,12 +22,12 @@ exit 7
 `;
 
 test('a signing command that fails leaves its exit code in error and journal, and none of the secrets it printed', async () => {
-  const folder = await emptyProject();
-  writeFileSync(path.join(folder, 'sign.sh'), SCRIPT);
-  chmodSync(path.join(folder, 'sign.sh'), 0o755);
-  writeFileSync(path.join(folder, 'root.pem'), 'a root');
-  const environment = openEnvironment(folder, 'lab');
-  const vouch = vouchBy(folder, 'lab', { roots: 'root.pem', sign: ['./sign.sh'] });
+  const dir = await emptyProject();
+  writeFileSync(path.join(dir, 'sign.sh'), SCRIPT);
+  chmodSync(path.join(dir, 'sign.sh'), 0o755);
+  writeFileSync(path.join(dir, 'root.pem'), 'a root');
+  const environment = openEnvironment(dir, 'lab');
+  const vouch = vouchBy(dir, 'lab', { roots: 'root.pem', sign: ['./sign.sh'] });
   const signing = operate(environment, 'deploy', new AbortController().signal, () => vouch('a request'));
   const error: unknown = await signing.catch((thrown: unknown) => thrown);
   expect(error).toMatchObject({ code: 'QRT-AUTHORITY' });

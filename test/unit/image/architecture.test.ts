@@ -8,12 +8,12 @@ import { assetsWith, locked } from '../../support/image/assets.js';
 
 const OWN = ownArchitecture() ?? 'amd64';
 const OTHER = OWN === 'amd64' ? 'arm64' : 'amd64';
-const folder = mkdtempSync(join(tmpdir(), 'architecture-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), 'architecture-'));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 function program(name: string, text: string): string {
-  writeFileSync(join(folder, name), text, { mode: 0o755 });
-  return join(folder, name);
+  writeFileSync(join(dir, name), text, { mode: 0o755 });
+  return join(dir, name);
 }
 
 describe('an image of arm64', () => {

@@ -40,7 +40,7 @@ describe('the inputs of an image', () => {
 describe('the digest of an image', () => {
   const digest = (...args: Parameters<typeof inputs>) => imageDigestOf(inputs(...args));
 
-  it('does not depend on the folder of the assets', () => {
+  it('does not depend on the directory of the assets', () => {
     expect(digest()).toBe(digest());
     expect(digest()).toMatch(/^sha256:[0-9a-f]{64}$/);
   });

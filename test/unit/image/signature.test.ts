@@ -23,10 +23,10 @@ const manifest = (digest: string, files: Record<string, string> = {}) =>
   });
 
 function image(digest = DIGEST): string {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-signed-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  writeFileSync(join(folder, 'manifest.json'), manifest(digest));
-  return folder;
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-signed-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  writeFileSync(join(dir, 'manifest.json'), manifest(digest));
+  return dir;
 }
 
 it('an image needs no signature unless the stack names signers', async () => {
@@ -35,45 +35,45 @@ it('an image needs no signature unless the stack names signers', async () => {
 
 it('an image needs a signature by one of the signers in the stack: no other one counts', async () => {
   const [alice, bob, mallory] = [keys(), keys(), keys()];
-  const folder = image();
+  const dir = image();
   const asked = [alice.publicKey, bob.publicKey];
-  await expect(assertSigned(folder, DIGEST, asked)).rejects.toMatchObject({ code: 'QRT-IMAGE-UNSIGNED' });
-  await signImage(folder, mallory.privateKey);
-  await expect(assertSigned(folder, DIGEST, asked)).rejects.toMatchObject({
+  await expect(assertSigned(dir, DIGEST, asked)).rejects.toMatchObject({ code: 'QRT-IMAGE-UNSIGNED' });
+  await signImage(dir, mallory.privateKey);
+  await expect(assertSigned(dir, DIGEST, asked)).rejects.toMatchObject({
     code: 'QRT-IMAGE-UNSIGNED',
     message: expect.stringContaining('received 1 by none of them'),
     cure: expect.stringContaining(`quorate image sign ${DIGEST}`),
   });
-  await signImage(folder, bob.privateKey);
-  await expect(assertSigned(folder, DIGEST, asked)).resolves.toBeUndefined();
+  await signImage(dir, bob.privateKey);
+  await expect(assertSigned(dir, DIGEST, asked)).resolves.toBeUndefined();
 });
 
 it('a signature is only valid for the manifest that was signed', async () => {
   const { publicKey, privateKey } = keys();
-  const folder = image();
-  await signImage(folder, privateKey);
-  writeFileSync(join(folder, 'manifest.json'), manifest(DIGEST, { more: 'x' }));
-  await expect(assertSigned(folder, DIGEST, [publicKey])).rejects.toMatchObject({ code: 'QRT-IMAGE-UNSIGNED' });
+  const dir = image();
+  await signImage(dir, privateKey);
+  writeFileSync(join(dir, 'manifest.json'), manifest(DIGEST, { more: 'x' }));
+  await expect(assertSigned(dir, DIGEST, [publicKey])).rejects.toMatchObject({ code: 'QRT-IMAGE-UNSIGNED' });
 });
 
 it('an older image is refused in the place of another one, although it is signed', async () => {
   const { publicKey, privateKey } = keys();
   const older = `sha256:${'b'.repeat(64)}`;
-  const folder = image(older);
-  await signImage(folder, privateKey);
-  await expect(assertSigned(folder, older, [publicKey])).resolves.toBeUndefined();
-  await expect(assertSigned(folder, DIGEST, [publicKey])).rejects.toMatchObject({
+  const dir = image(older);
+  await signImage(dir, privateKey);
+  await expect(assertSigned(dir, older, [publicKey])).resolves.toBeUndefined();
+  await expect(assertSigned(dir, DIGEST, [publicKey])).rejects.toMatchObject({
     code: 'QRT-IMAGE-OTHER',
     message: expect.stringContaining(`its manifest names ${older}`),
   });
 });
 
 it('images are signed and checked with Ed25519 keys only', async () => {
-  const folder = image();
-  await expect(signImage(folder, 'no key')).rejects.toMatchObject({ code: 'QRT-IMAGE-KEY' });
-  await expect(signImage(folder, keys('x25519').privateKey)).rejects.toMatchObject({
+  const dir = image();
+  await expect(signImage(dir, 'no key')).rejects.toMatchObject({ code: 'QRT-IMAGE-KEY' });
+  await expect(signImage(dir, keys('x25519').privateKey)).rejects.toMatchObject({
     code: 'QRT-IMAGE-KEY',
     message: expect.stringContaining('a key of kind x25519'),
   });
-  await expect(assertSigned(folder, DIGEST, ['no key'])).rejects.toMatchObject({ code: 'QRT-IMAGE-KEY' });
+  await expect(assertSigned(dir, DIGEST, ['no key'])).rejects.toMatchObject({ code: 'QRT-IMAGE-KEY' });
 });

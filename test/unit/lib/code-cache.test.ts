@@ -17,36 +17,36 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 // @ts-expect-error -- scripts run before anything is installed, so they are plain JavaScript without types
 import { pureSources } from '../../../scripts/setup/pure-sources.mjs';
 
-let folder: string;
+let dir: string;
 
-const cache = () => path.join(folder, 'cache/quorate/v8');
+const cache = () => path.join(dir, 'cache/quorate/v8');
 const entries = () => readdirSync(cache());
 
 beforeAll(async () => {
-  folder = mkdtempSync(path.join(tmpdir(), 'launch-'));
+  dir = mkdtempSync(path.join(tmpdir(), 'launch-'));
   await build({
     entryPoints: ['src/provider/launch.ts'],
-    outfile: path.join(folder, 'provider.mjs'),
+    outfile: path.join(dir, 'provider.mjs'),
     bundle: true,
     platform: 'node',
     format: 'esm',
     plugins: [pureSources],
   });
 });
-afterAll(() => rmSync(folder, { recursive: true }));
-beforeEach(() => rmSync(path.join(folder, 'cache'), { recursive: true, force: true }));
+afterAll(() => rmSync(dir, { recursive: true }));
+beforeEach(() => rmSync(path.join(dir, 'cache'), { recursive: true, force: true }));
 
 function run(source: string): { stdout: string; status: number | null } {
-  writeFileSync(path.join(folder, 'provider.cjs'), source);
-  const env = { PATH: process.env['PATH'], XDG_CACHE_HOME: path.join(folder, 'cache') };
-  const { stdout, status } = spawnSync('node', [path.join(folder, 'provider.mjs')], { env, encoding: 'utf8' });
+  writeFileSync(path.join(dir, 'provider.cjs'), source);
+  const env = { PATH: process.env['PATH'], XDG_CACHE_HOME: path.join(dir, 'cache') };
+  const { stdout, status } = spawnSync('node', [path.join(dir, 'provider.mjs')], { env, encoding: 'utf8' });
   return { stdout, status };
 }
 
 describe('the launcher', () => {
-  it('runs the bundle as a CommonJS module in its own folder, also from kept code', () => {
+  it('runs the bundle as a CommonJS module in its own directory, also from kept code', () => {
     const source = `const { basename } = require('node:path');
-      console.log(basename(__filename), basename(__dirname) === ${JSON.stringify(path.basename(folder))});
+      console.log(basename(__filename), basename(__dirname) === ${JSON.stringify(path.basename(dir))});
       process.exit(module.exports === exports ? 3 : 4);`;
     expect([run(source), run(source)]).toEqual(Array(2).fill({ stdout: 'provider.cjs true\n', status: 3 }));
   });
@@ -54,7 +54,7 @@ describe('the launcher', () => {
   it('loads each part beside it once, and never runs the code of its earlier text', () => {
     const source = 'console.log(require("./part.cjs").word, require("./part.cjs") === require("./part.cjs"))';
     for (const word of ['one', 'two', 'one']) {
-      writeFileSync(path.join(folder, 'part.cjs'), `module.exports = { word: '${word}' };`);
+      writeFileSync(path.join(dir, 'part.cjs'), `module.exports = { word: '${word}' };`);
       expect(run(source).stdout).toBe(`${word} true\n`);
     }
   });
@@ -64,7 +64,7 @@ describe('the launcher', () => {
     run(source);
     const parts = () => deserialize(readFileSync(path.join(cache(), entries()[0] ?? ''))).size;
     expect(parts()).toBe(1);
-    writeFileSync(path.join(folder, 'later.cjs'), '');
+    writeFileSync(path.join(dir, 'later.cjs'), '');
     run(source);
     expect(parts()).toBe(2);
   });
@@ -74,7 +74,7 @@ describe('the launcher', () => {
     expect(existsSync(cache())).toBe(false);
   });
 
-  it.runIf(process.getuid?.() === 0)('neither reads nor writes the folder of another user', () => {
+  it.runIf(process.getuid?.() === 0)('neither reads nor writes the directory of another user', () => {
     const source = 'console.log("ok")';
     run(source);
     const entry = path.join(cache(), entries()[0] ?? '');
@@ -109,7 +109,7 @@ describe('the launcher', () => {
   });
 
   it('runs without a cache if none can be written', () => {
-    writeFileSync(path.join(folder, 'cache'), 'a file');
+    writeFileSync(path.join(dir, 'cache'), 'a file');
     expect(run('console.log("ok")')).toEqual({ stdout: 'ok\n', status: 0 });
   });
 

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { writeShares } from '../../../src/cli/unseal/write-shares.js';
 import { createPersonalKey } from '../../../src/custody/pgp/personal-keys.js';
 import { openEnvironment } from '../../../src/environment/index.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const sharesOf = (...texts: string[]) => ({
   recipients: texts.map(() => ({ name: 'alice', fingerprint: 'ab'.repeat(20) })),
@@ -13,7 +13,7 @@ const sharesOf = (...texts: string[]) => ({
 });
 
 async function repository() {
-  const project = await temporaryFolder();
+  const project = await temporaryDir();
   const env = { PATH: process.env['PATH'] };
   const git = (...args: string[]) => execFileSync('git', args, { cwd: project, env, encoding: 'utf8' });
   git('init', '--quiet');
@@ -53,11 +53,11 @@ test.for([
 });
 
 test('an export can be repeated, and neither replaces other shares nor mixes with them', async () => {
-  const folder = await temporaryFolder();
-  const files = await writeShares(folder, 'share', sharesOf('one'));
-  expect(await writeShares(folder, 'share', sharesOf('one'))).toEqual(files);
-  const other = writeShares(folder, 'share', sharesOf('two', 'three'));
+  const dir = await temporaryDir();
+  const files = await writeShares(dir, 'share', sharesOf('one'));
+  expect(await writeShares(dir, 'share', sharesOf('one'))).toEqual(files);
+  const other = writeShares(dir, 'share', sharesOf('two', 'three'));
   await expect(other).rejects.toMatchObject({ code: 'QRT-SHARE-EXISTS' });
-  const kept = readdirSync(folder).filter((name) => name.endsWith('.pgp'));
-  expect(kept.map((name) => readFileSync(join(folder, name), 'utf8'))).toEqual(['one']);
+  const kept = readdirSync(dir).filter((name) => name.endsWith('.pgp'));
+  expect(kept.map((name) => readFileSync(join(dir, name), 'utf8'))).toEqual(['one']);
 });

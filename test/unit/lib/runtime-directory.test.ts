@@ -3,43 +3,43 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { runtimeDirectory, socketPath } from '../../../src/lib/index.js';
-import { temporaryFolder } from '../../support/lib/helpers.js';
+import { temporaryDir } from '../../support/lib/helpers.js';
 
 const { uid } = userInfo();
 
 afterEach(() => vi.unstubAllEnvs());
 
 async function parent() {
-  const folder = await temporaryFolder();
-  vi.stubEnv('XDG_RUNTIME_DIR', folder);
-  return folder;
+  const dir = await temporaryDir();
+  vi.stubEnv('XDG_RUNTIME_DIR', dir);
+  return dir;
 }
 
 test('sockets live in a private directory of the user', async () => {
-  const folder = await parent();
-  expect(await socketPath('a-12345678')).toBe(join(folder, `quorate-${uid}`, 'a-12345678.sock'));
+  const dir = await parent();
+  expect(await socketPath('a-12345678')).toBe(join(dir, `quorate-${uid}`, 'a-12345678.sock'));
   expect((await lstat(await runtimeDirectory())).mode & 0o777).toBe(0o700);
 });
 
 test('racing callers all get the directory', async () => {
-  const folder = await parent();
+  const dir = await parent();
   const found = await Promise.all(Array.from({ length: 8 }, () => runtimeDirectory()));
-  expect(new Set(found)).toEqual(new Set([join(folder, `quorate-${uid}`)]));
+  expect(new Set(found)).toEqual(new Set([join(dir, `quorate-${uid}`)]));
 });
 
 test('without a usable XDG_RUNTIME_DIR the temporary directory is used', async () => {
-  const folder = await temporaryFolder();
-  vi.stubEnv('TMPDIR', folder);
-  for (const unusable of ['', join(folder, 'missing')]) {
+  const dir = await temporaryDir();
+  vi.stubEnv('TMPDIR', dir);
+  for (const unusable of ['', join(dir, 'missing')]) {
     vi.stubEnv('XDG_RUNTIME_DIR', unusable);
-    expect(await runtimeDirectory()).toBe(join(folder, `quorate-${uid}`));
+    expect(await runtimeDirectory()).toBe(join(dir, `quorate-${uid}`));
   }
 });
 
 test('a directory that others can enter is refused', async () => {
-  const folder = await parent();
-  await mkdir(join(folder, `quorate-${uid}`));
-  await chmod(join(folder, `quorate-${uid}`), 0o755);
+  const dir = await parent();
+  await mkdir(join(dir, `quorate-${uid}`));
+  await chmod(join(dir, `quorate-${uid}`), 0o755);
   await expect(runtimeDirectory()).rejects.toMatchObject({
     code: 'QRT-RUNTIME-DIR',
     message: expect.stringMatching(/mode is 755, expected 700/),
@@ -47,8 +47,8 @@ test('a directory that others can enter is refused', async () => {
 });
 
 test('a link planted in a shared temporary directory is refused', async () => {
-  const folder = await parent();
-  await symlink(await temporaryFolder(), join(folder, `quorate-${uid}`));
+  const dir = await parent();
+  await symlink(await temporaryDir(), join(dir, `quorate-${uid}`));
   await expect(runtimeDirectory()).rejects.toMatchObject({ code: 'QRT-RUNTIME-DIR' });
 });
 

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { identityOf, isAlive, minimalEnvironment, readLivePid, terminate } from '../../../src/lib/index.js';
 import { processesOf } from '../../support/drivers/processes-of.js';
-import { startScript, temporaryFolder } from '../../support/lib/helpers.js';
+import { startScript, temporaryDir } from '../../support/lib/helpers.js';
 import { output } from './output.js';
 
 const IDLE = "console.log('up'); setInterval(() => {}, 1000)";
 
 test('the child is its own session, and its pid file names it', async () => {
-  const { spec, identity } = await startScript(await temporaryFolder(), IDLE);
+  const { spec, identity } = await startScript(await temporaryDir(), IDLE);
   expect(await readLivePid(spec.pidFile)).toEqual(identity);
   await output(spec.stdoutFile, 'up');
   expect(await isAlive(identity)).toBe(true);
@@ -21,7 +21,7 @@ test('the child is its own session, and its pid file names it', async () => {
 
 test('the child gets only the environment variables that it is given', async () => {
   vi.stubEnv('QUORATE_CANARY', 'canary-7d1f');
-  const { spec, identity } = await startScript(await temporaryFolder(), IDLE);
+  const { spec, identity } = await startScript(await temporaryDir(), IDLE);
   await output(spec.stdoutFile, 'up');
   const environment = await readFile(`/proc/${identity.pid}/environ`, 'utf8');
   vi.unstubAllEnvs();
@@ -35,22 +35,22 @@ test('the minimal environment holds no credential of the caller', () => {
 });
 
 test('output is appended to private files, and what the child creates is private', async () => {
-  const folder = await temporaryFolder();
+  const dir = await temporaryDir();
   const { spec } = await startScript(
-    folder,
+    dir,
     "require('fs').writeFileSync('made', ''); console.log('one'); console.error('two')",
   );
   await output(spec.stdoutFile, 'one');
   await output(spec.stderrFile, 'two');
-  for (const file of [spec.stdoutFile, spec.stderrFile, spec.pidFile, join(folder, 'made')]) {
+  for (const file of [spec.stdoutFile, spec.stderrFile, spec.pidFile, join(dir, 'made')]) {
     expect((await stat(file)).mode & 0o077, file).toBe(0);
   }
 });
 
 test('the child survives the death of its parent and of its process group', async () => {
-  const folder = await temporaryFolder();
+  const dir = await temporaryDir();
   const module = new URL('../../../src/lib/index.ts', import.meta.url).href;
-  const { spec } = await startScript(folder, '', { args: ['-e', 'setInterval(() => {}, 1000)'] });
+  const { spec } = await startScript(dir, '', { args: ['-e', 'setInterval(() => {}, 1000)'] });
   await terminate(spec.pidFile, { graceMs: 0 });
   const parent = spawn(
     process.execPath,
@@ -74,40 +74,40 @@ test('the child survives the death of its parent and of its process group', asyn
 });
 
 test('when several callers start it at once, one process runs, and all are told which', async () => {
-  const folder = await temporaryFolder();
+  const dir = await temporaryDir();
   for (const round of ['with no pid file', 'with the pid file of one that ended']) {
-    const started = await Promise.all(Array.from({ length: 8 }, () => startScript(folder, `${IDLE} // ${folder}`)));
+    const started = await Promise.all(Array.from({ length: 8 }, () => startScript(dir, `${IDLE} // ${dir}`)));
     const pids = new Set(started.map(({ identity }) => identity.pid));
-    expect([...pids], round).toEqual(processesOf(folder));
-    await terminate(join(folder, 'child.pid'), { graceMs: 0 });
+    expect([...pids], round).toEqual(processesOf(dir));
+    await terminate(join(dir, 'child.pid'), { graceMs: 0 });
   }
 });
 
 test('the claim of a caller that was killed blocks nobody, and no claim stays', async () => {
-  const folder = await temporaryFolder();
+  const dir = await temporaryDir();
   const { pid, startTime = 0, bootId } = (await identityOf()) ?? {};
-  await writeFile(join(folder, `.child.pid.claim_${pid}_${startTime - 1}_${bootId}_0`), '');
-  await startScript(folder, IDLE);
-  expect((await readdir(folder)).toSorted()).toEqual(['child.pid', 'err.log', 'out.log']);
+  await writeFile(join(dir, `.child.pid.claim_${pid}_${startTime - 1}_${bootId}_0`), '');
+  await startScript(dir, IDLE);
+  expect((await readdir(dir)).toSorted()).toEqual(['child.pid', 'err.log', 'out.log']);
 });
 
 test('a command whose pid file cannot be written never runs', async () => {
-  const folder = await temporaryFolder();
-  await mkdir(join(folder, 'child.pid'));
-  await expect(startScript(folder, `${IDLE} // ${folder}`)).rejects.toThrow(/EISDIR/);
-  await expect.poll(() => processesOf(folder)).toEqual([]);
-  expect(await readFile(join(folder, 'out.log'), 'utf8')).toBe('');
+  const dir = await temporaryDir();
+  await mkdir(join(dir, 'child.pid'));
+  await expect(startScript(dir, `${IDLE} // ${dir}`)).rejects.toThrow(/EISDIR/);
+  await expect.poll(() => processesOf(dir)).toEqual([]);
+  expect(await readFile(join(dir, 'out.log'), 'utf8')).toBe('');
 });
 
 test('the output file of a command that does not exist says so', async () => {
-  const folder = await temporaryFolder();
-  const { spec } = await startScript(folder, '', { command: join(folder, 'missing') });
+  const dir = await temporaryDir();
+  const { spec } = await startScript(dir, '', { command: join(dir, 'missing') });
   expect(await output(spec.stderrFile, 'not found')).toContain('missing');
   // The shell says so first, and ends then.
   await expect.poll(() => readLivePid(spec.pidFile)).toBeNull();
 });
 
 test('a working directory that does not exist fails at once', async () => {
-  const folder = await temporaryFolder();
-  await expect(startScript(folder, '', { cwd: join(folder, 'missing') })).rejects.toThrow(/ENOENT/);
+  const dir = await temporaryDir();
+  await expect(startScript(dir, '', { cwd: join(dir, 'missing') })).rejects.toThrow(/ENOENT/);
 });

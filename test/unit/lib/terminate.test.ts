@@ -3,39 +3,39 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { isAlive, terminate } from '../../../src/lib/index.js';
-import { startScript, temporaryFolder } from '../../support/lib/helpers.js';
+import { startScript, temporaryDir } from '../../support/lib/helpers.js';
 import { output } from './output.js';
 
 const STUBBORN = "process.on('SIGTERM', () => console.log('no')); console.log('up'); setInterval(() => {}, 1000)";
 
 test('a process that obeys SIGTERM is terminated', async () => {
-  const { spec, identity } = await startScript(await temporaryFolder(), 'setInterval(() => {}, 1000)');
+  const { spec, identity } = await startScript(await temporaryDir(), 'setInterval(() => {}, 1000)');
   expect(await terminate(spec.pidFile, { graceMs: 10_000 })).toBe('terminated');
   expect(await isAlive(identity)).toBe(false);
 });
 
 test('a process that ignores SIGTERM is killed after the grace period', async () => {
-  const { spec, identity } = await startScript(await temporaryFolder(), STUBBORN);
+  const { spec, identity } = await startScript(await temporaryDir(), STUBBORN);
   await output(spec.stdoutFile, 'up');
   expect(await terminate(spec.pidFile, { graceMs: 50 })).toBe('killed');
   expect(await isAlive(identity)).toBe(false);
 });
 
 test('without a grace period a process is killed at once and gets no SIGTERM', async () => {
-  const { spec } = await startScript(await temporaryFolder(), STUBBORN);
+  const { spec } = await startScript(await temporaryDir(), STUBBORN);
   await output(spec.stdoutFile, 'up');
   expect(await terminate(spec.pidFile, { graceMs: 0 })).toBe('killed');
   expect(readFileSync(spec.stdoutFile, 'utf8')).not.toContain('no');
 });
 
 test('a process that has ended is left alone', async () => {
-  const { spec } = await startScript(await temporaryFolder(), 'setInterval(() => {}, 1000)');
+  const { spec } = await startScript(await temporaryDir(), 'setInterval(() => {}, 1000)');
   await terminate(spec.pidFile, { graceMs: 10_000 });
   expect(await terminate(spec.pidFile, { graceMs: 0 })).toBe('not-running');
 });
 
 test('never signals a process that got the pid later', async () => {
-  const { spec, identity } = await startScript(await temporaryFolder(), 'setInterval(() => {}, 1000)');
+  const { spec, identity } = await startScript(await temporaryDir(), 'setInterval(() => {}, 1000)');
   const stale = join(spec.cwd, 'stale.pid');
   await writeFile(stale, JSON.stringify({ ...identity, startTime: identity.startTime - 1 }));
   expect(await terminate(stale, { graceMs: 0 })).toBe('not-running');
@@ -43,7 +43,7 @@ test('never signals a process that got the pid later', async () => {
 });
 
 test('an abort stops the waiting at once, and a second call finishes the work', async () => {
-  const { spec } = await startScript(await temporaryFolder(), STUBBORN);
+  const { spec } = await startScript(await temporaryDir(), STUBBORN);
   await output(spec.stdoutFile, 'up');
   const controller = new AbortController();
   const ending = terminate(spec.pidFile, { graceMs: 60_000, signal: controller.signal });

@@ -12,14 +12,14 @@ const DIGEST = `sha256:${'a'.repeat(64)}`;
 function stored(): { images: string; root: string } {
   const images = mkdtempSync(join(tmpdir(), 'quorate-bootable-'));
   onTestFinished(() => rmSync(images, { recursive: true, force: true }));
-  const folder = join(images, 'a'.repeat(64));
-  mkdirSync(folder);
-  const root = join(folder, ROOT_FILE);
+  const dir = join(images, 'a'.repeat(64));
+  mkdirSync(dir);
+  const root = join(dir, ROOT_FILE);
   writeFileSync(root, 'a system');
   const engine = { name: 'vault', version: '1.21.1', sha256: 'x', source: 'test', file: 'vault' };
   const files = { [ROOT_FILE]: sha256('a system') };
   const manifest = { schema: 1, digest: DIGEST, form: 'machine', engine, agent: { file: 'a', sha256: 'x' }, files };
-  writeFileSync(join(folder, 'manifest.json'), JSON.stringify(manifest));
+  writeFileSync(join(dir, 'manifest.json'), JSON.stringify(manifest));
   return { images, root };
 }
 

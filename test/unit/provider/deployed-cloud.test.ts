@@ -5,13 +5,13 @@ import type { PreflightOrder } from '../../../src/platforms/index.js';
 import { checkDeployed } from '../../../src/provider/resources/preflight.js';
 import { spec, THREE } from '../../support/cluster/spec/example.js';
 import { ORDER } from '../../support/platforms/aws/preflight/told-account.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const DEPLOYED = { ...ORDER, names: { key: 'ours', audit: 'logs' } };
 
 /** Codes of the warnings. @param cluster null before the first cluster */
 async function edited(edit: Partial<PreflightOrder>, cluster: Partial<ClusterSpec> | null = {}, before = {}) {
-  const environment = openEnvironment(await temporaryFolder(), 'prod');
+  const environment = openEnvironment(await temporaryDir(), 'prod');
   if (cluster) await writeSpec(environment.store, spec(THREE, cluster));
   const warnings: string[] = [];
   const warn = (summary: string) => void warnings.push(summary.split(':')[0] ?? '');

@@ -15,14 +15,14 @@ const OTHER = '9f0c1c8e-6f53-4d0b-9f57-0d5c3f5f7a11';
 
 /** A project whose environment `prod` was deployed by an earlier release, and so has no identity. */
 async function released() {
-  const folder = await emptyProject();
-  const environment = openEnvironment(folder, 'prod');
+  const dir = await emptyProject();
+  const environment = openEnvironment(dir, 'prod');
   await writeSpec(environment.store, spec(THREE, { environment: 'prod' }));
   const object = (call: 'read' | 'plan' | 'apply', more = {}) => ({
-    ...{ provider: new Deployment(folder), type: 'quorate_cluster', call, mark: null },
+    ...{ provider: new Deployment(dir), type: 'quorate_cluster', call, mark: null },
     ...{ prior: { environment: 'prod', id: 'prod' }, wanted: null, ...more },
   });
-  return { folder, environment, object };
+  return { dir, environment, object };
 }
 
 describe('an environment of an earlier release', () => {

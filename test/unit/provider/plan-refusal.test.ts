@@ -127,14 +127,14 @@ describe('the Quorate of the last deploy', () => {
     [{ version: '0.1.0', agent_revision: 0 }, 'allowed'],
     [undefined, 'allowed'],
   ])('%j makes Terraform and commands end with %s, unless told otherwise', async (deployed_by, expected) => {
-    const folder = await emptyProject();
-    const environment = new Deployment(folder).environment('test');
+    const dir = await emptyProject();
+    const environment = new Deployment(dir).environment('test');
     await environment.store.put('cluster/spec', encodeJson({ ...DEPLOYED, deployed_by }));
     const object = { type: 'quorate_machine', mark: null, prior: null, wanted: { environment: 'test' } };
     const outcomes = async () => {
       const results = await Promise.allSettled([
-        ownership.check({ ...object, provider: new Deployment(folder), call: 'plan' }),
-        ownership.check({ ...object, provider: new Deployment(folder), call: 'apply' }),
+        ownership.check({ ...object, provider: new Deployment(dir), call: 'plan' }),
+        ownership.check({ ...object, provider: new Deployment(dir), call: 'apply' }),
         operate(environment, 'configure', new AbortController().signal, async () => undefined),
       ]);
       return [...new Set(results.map((one) => (one.status === 'rejected' ? one.reason.code : 'allowed')))];

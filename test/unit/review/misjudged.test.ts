@@ -7,7 +7,7 @@ import { reviewPlan } from '../../../src/review/review.js';
 import { codes, NOW } from '../../support/review/review.js';
 
 /** Small plans with one difficulty each. */
-const FOLDER = join(import.meta.dirname, '../../support/review/fixtures/misjudged');
+const DIR = join(import.meta.dirname, '../../support/review/fixtures/misjudged');
 
 /** The right answer to one plan. */
 interface Answer {
@@ -144,7 +144,7 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
   'two-plans': /2 plans/,
 };
 
-const textOf = (name: string) => readFileSync(join(FOLDER, `${name}.json`), 'utf8');
+const textOf = (name: string) => readFileSync(join(DIR, `${name}.json`), 'utf8');
 const review = (name: string) => reviewPlan(parsePlan(textOf(name)), { now: NOW });
 
 describe('plans that are easily misjudged', () => {

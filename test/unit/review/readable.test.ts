@@ -7,10 +7,10 @@ import { reviewPlan } from '../../../src/review/review.js';
 import { readableText } from '../../support/review/gfm.js';
 import { create, destroy, NOW, reviewSynthetic, update } from '../../support/review/review.js';
 
-const FOLDER = join(import.meta.dirname, '../../support/review/fixtures/misjudged');
+const DIR = join(import.meta.dirname, '../../support/review/fixtures/misjudged');
 
 const misjudged = (name: string) =>
-  reviewPlan(parsePlan(readFileSync(join(FOLDER, `${name}.json`), 'utf8')), { now: NOW });
+  reviewPlan(parsePlan(readFileSync(join(DIR, `${name}.json`), 'utf8')), { now: NOW });
 
 describe('a report says what a thing is', () => {
   it('names a role assignment that is destroyed by who had which role on what', async () => {

@@ -9,8 +9,8 @@ import { asScripts } from '../../../scripts/setup/as-scripts.mjs';
 // @ts-expect-error -- the same
 import { dynamicCommonJs } from '../../../scripts/setup/dynamic-commonjs.mjs';
 
-const folder = mkdtempSync(path.join(tmpdir(), 'dynamic-commonjs-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(path.join(tmpdir(), 'dynamic-commonjs-'));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 /** A package that was compiled from an ES module, and one that was not: their default exports work differently. */
 const FORMS = {
@@ -21,22 +21,22 @@ const FORMS = {
 test.for(Object.entries(FORMS))(
   'a %s CommonJS package that is imported dynamically has its named exports',
   async ([name, text]) => {
-    const file = path.join(folder, `${name}.cjs`);
+    const file = path.join(dir, `${name}.cjs`);
     writeFileSync(file, text);
     const made = await build({
-      stdin: { contents: `export const load = () => import('${name}-package');`, resolveDir: folder },
+      stdin: { contents: `export const load = () => import('${name}-package');`, resolveDir: dir },
       alias: { [`${name}-package`]: file },
       bundle: true,
       splitting: true,
       format: 'esm',
       platform: 'node',
-      outdir: path.join(folder, name),
+      outdir: path.join(dir, name),
       outExtension: { '.js': '.cjs' },
       write: false,
       plugins: [dynamicCommonJs],
     });
     await asScripts(made);
-    const { load } = createRequire(import.meta.url)(path.join(folder, name, 'stdin.cjs'));
+    const { load } = createRequire(import.meta.url)(path.join(dir, name, 'stdin.cjs'));
     const { Name } = await load();
     expect(new Name()).toBeInstanceOf(Name);
   },

@@ -3,15 +3,15 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 // @ts-expect-error -- scripts run before anything is installed, so they are plain JavaScript without types
 import { licencesOf } from '../../../scripts/setup/licences.mjs';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 test('the licence of every bundled package is in the text, once', async () => {
-  const root = await temporaryFolder();
+  const root = await temporaryDir();
   const add = (name: string, more: object, files: Readonly<Record<string, string>> = {}) => {
-    const folder = join(root, 'node_modules', name);
-    mkdirSync(folder, { recursive: true });
-    writeFileSync(join(folder, 'package.json'), JSON.stringify({ name, version: '1.2.3', ...more }));
-    for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text);
+    const dir = join(root, 'node_modules', name);
+    mkdirSync(dir, { recursive: true });
+    writeFileSync(join(dir, 'package.json'), JSON.stringify({ name, version: '1.2.3', ...more }));
+    for (const [file, text] of Object.entries(files)) writeFileSync(join(dir, file), text);
   };
   add('@scope/one', { license: 'MIT' }, { 'LICENSE.md': 'Copyright One', NOTICE: 'Notice of One' });
   add('two', { license: 'ISC', author: { name: 'Somebody' } });

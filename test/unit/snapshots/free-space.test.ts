@@ -1,15 +1,15 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { freeSpace, SnapshotFolder } from '../../../src/snapshots/index.js';
+import { freeSpace, SnapshotDir } from '../../../src/snapshots/index.js';
 import { archiveOf } from '../../support/snapshots/archive.js';
-import { folder, ORIGIN } from '../../support/snapshots/kept.js';
+import { dir, ORIGIN } from '../../support/snapshots/kept.js';
 
 const KEEP = { hourly: 0, daily: 0, weekly: 0 };
 const DAY_MS = 24 * 3_600_000;
 
-/** A folder with these snapshots, the oldest first, and the ids of all. */
-async function folderOf(kinds: readonly ('scheduled' | 'manual' | 'escrow')[]) {
-  const snapshots = new SnapshotFolder(folder());
+/** A directory with these snapshots, the oldest first, and the ids of all. */
+async function dirOf(kinds: readonly ('scheduled' | 'manual' | 'escrow')[]) {
+  const snapshots = new SnapshotDir(dir());
   const ids: string[] = [];
   for (const [index, kind] of kinds.entries()) {
     const archive = Readable.from([await archiveOf(index + 1)]);
@@ -20,7 +20,7 @@ async function folderOf(kinds: readonly ('scheduled' | 'manual' | 'escrow')[]) {
 
 test('snapshots with a copy make room first, then expired ones, then the others', async () => {
   // The schedule keeps none of its own here, but manual ones for as long as they are young.
-  const { snapshots, ids } = await folderOf(['manual', 'scheduled', 'manual', 'scheduled', 'scheduled']);
+  const { snapshots, ids } = await dirOf(['manual', 'scheduled', 'manual', 'scheduled', 'scheduled']);
   const [first, second, third, fourth, newest] = ids;
   await snapshots.markCopied(third ?? '', 'a place');
   const removed = await freeSpace(snapshots, KEEP, Date.now() - DAY_MS, async () => true);
@@ -29,7 +29,7 @@ test('snapshots with a copy make room first, then expired ones, then the others'
 });
 
 test('no more snapshots are deleted than it takes, and none that is read or in escrow', async () => {
-  const { snapshots, ids } = await folderOf(['escrow', 'scheduled', 'scheduled', 'scheduled']);
+  const { snapshots, ids } = await dirOf(['escrow', 'scheduled', 'scheduled', 'scheduled']);
   const [escrow, held = '', old, newest] = ids;
   await snapshots.hold({ id: held });
   expect(await freeSpace(snapshots, KEEP, Date.now(), async () => false)).toEqual([]);

@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { generationsIn, peerKeysIn } from '../../../src/snapshots/index.js';
-import { folder } from '../../support/agent/folder.js';
+import { dir } from '../../support/agent/directory.js';
 
 const FINGERPRINT = '0123456789abcdef';
 /** What zlib unpacks at a time. */
 const CHUNK = 16 * 1024;
 
 function archiveOf(content: string): string {
-  const file = join(folder(), 'snapshot');
+  const file = join(dir(), 'snapshot');
   writeFileSync(file, gzipSync(content));
   return file;
 }

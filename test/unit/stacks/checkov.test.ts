@@ -12,11 +12,11 @@ describe.runIf(CHECKOV)('checkov on the stack prod', () => {
   it(
     'reports nothing that docs/testing.md does not explain',
     async () => {
-      const folder = mkdtempSync(path.join(tmpdir(), 'quorate-checkov-'));
-      onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+      const dir = mkdtempSync(path.join(tmpdir(), 'quorate-checkov-'));
+      onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
       const reviewed = path.join(import.meta.dirname, 'golden/prod.json');
-      writeFileSync(path.join(folder, 'cdk.tf.json'), readFileSync(reviewed));
-      const wanted = ['-d', folder, '--framework', 'terraform_json', '--compact', '--quiet'];
+      writeFileSync(path.join(dir, 'cdk.tf.json'), readFileSync(reviewed));
+      const wanted = ['-d', dir, '--framework', 'terraform_json', '--compact', '--quiet'];
       const { stdout } = await execa(CHECKOV ?? '', wanted, { reject: false });
       expect(stdout).toMatch(/Passed checks: [1-9]\d+/);
       const failed = new Set(Array.from(stdout.matchAll(/^Check: (\w+):/gm), ([, id = '']) => id));

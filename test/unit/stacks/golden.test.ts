@@ -3,14 +3,14 @@ import { ProdStack } from '../../../stacks/prod.js';
 import { replaceAssets } from '../../support/image/assets.js';
 import { assets, RECIPIENTS, removeAssets, synthesise } from '../../support/stacks/synth.js';
 
-const folder = replaceAssets();
+const dir = replaceAssets();
 
 describe('the stack prod', () => {
-  afterAll(() => removeAssets(folder.assets));
+  afterAll(() => removeAssets(dir.assets));
 
   it('is exactly what was reviewed', async () => {
-    folder.assets = assets();
-    const { text } = synthesise(folder.assets, (app) => new ProdStack(app, 'prod', RECIPIENTS));
+    dir.assets = assets();
+    const { text } = synthesise(dir.assets, (app) => new ProdStack(app, 'prod', RECIPIENTS));
     // Values that follow from the sources and not from the stack.
     const stable = text
       .replaceAll(/sha256:[0-9a-f]{64}/g, 'sha256:IMAGE')

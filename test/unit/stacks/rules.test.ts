@@ -13,7 +13,7 @@ import {
   synthesise,
 } from '../../support/stacks/synth.js';
 
-const folder = replaceAssets();
+const dir = replaceAssets();
 
 /** Maximum size of user data on EC2. */
 const USER_DATA_LIMIT = 16 * 1024;
@@ -54,10 +54,10 @@ describe.each([
     );
 
   beforeAll(() => {
-    folder.assets = assets();
-    stack = synthesise(folder.assets, (app) => new Stack(app, id, RECIPIENTS));
+    dir.assets = assets();
+    stack = synthesise(dir.assets, (app) => new Stack(app, id, RECIPIENTS));
   }, 60_000);
-  afterAll(() => removeAssets(folder.assets));
+  afterAll(() => removeAssets(dir.assets));
 
   it('contains no credentials and needs none', () => {
     expect(Object.keys(JSON.parse(stack.text).provider)).toEqual(['aws', 'quorate']);

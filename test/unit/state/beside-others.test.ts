@@ -25,7 +25,7 @@ describe.each(['', 'quorate/prod/'])('a store in a bucket that others use, with 
     expect(bucket.keys).toEqual([...others].sort());
   });
 
-  test('erases what is its own below a folder', async () => {
+  test('erases what is its own below a directory', async () => {
     const { bucket, store } = await open();
     await store.erase('cluster/');
     expect(bucket.keys).toContain(`${prefix}cluster/notes`);

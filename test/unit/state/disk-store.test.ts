@@ -4,12 +4,12 @@ import { expect, test } from 'vitest';
 import { ownProcess } from '../../../src/state/actor.js';
 import { DiskStore } from '../../../src/state/index.js';
 import { Child } from '../../support/state/child.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const modeOf = async (path: string) => ((await stat(path)).mode & 0o777).toString(8);
 
-test('keeps other users out: files are 0600 in folders 0700, and an open root folder is made private', async () => {
-  const root = join(await temporaryFolder(), 'lab');
+test('keeps other users out: files are 0600 in directories 0700, and an open root directory is made private', async () => {
+  const root = join(await temporaryDir(), 'lab');
   await mkdir(root, { mode: 0o755 });
   await new DiskStore(root).put('custody/sealed/vault', Buffer.from('x'));
   expect(await modeOf(root)).toBe('700');
@@ -19,7 +19,7 @@ test('keeps other users out: files are 0600 in folders 0700, and an open root fo
 });
 
 test('leaves nothing but the value behind', async () => {
-  const root = await temporaryFolder();
+  const root = await temporaryDir();
   const store = new DiskStore(root);
   await store.put('working/key', Buffer.from('x'));
   await store.put('working/key', Buffer.from('y'));
@@ -27,7 +27,7 @@ test('leaves nothing but the value behind', async () => {
 });
 
 test('loses no update among processes that compare and set', async () => {
-  const root = await temporaryFolder();
+  const root = await temporaryDir();
   const children = Array.from({ length: 3 }, () => new Child('increment.ts', root, 'counter', '20'));
   for (const child of children) expect(await child.exited()).toBe(0);
   const value = await new DiskStore(root).get('counter');
@@ -35,7 +35,7 @@ test('loses no update among processes that compare and set', async () => {
 });
 
 test('a writer killed at any moment leaves a whole value, and the next writer needs no help', async () => {
-  const root = await temporaryFolder();
+  const root = await temporaryDir();
   const store = new DiskStore(root);
   for (const pause of [0, 3, 7, 11]) {
     const child = new Child('overwrite.ts', root, 'big');
@@ -52,7 +52,7 @@ test('a writer killed at any moment leaves a whole value, and the next writer ne
 });
 
 test('removes the guard of a dead process exactly once, however many processes find it', async () => {
-  const root = await temporaryFolder();
+  const root = await temporaryDir();
   const { bootId, pidNamespace } = await ownProcess();
   const guard = join(root, '.key.guard');
   await symlink(['4194000', '1', bootId, pidNamespace, 'c0ffee', Date.now()].join(','), guard);
@@ -62,7 +62,7 @@ test('removes the guard of a dead process exactly once, however many processes f
 });
 
 test('waits for the guard of a process that is alive', async () => {
-  const root = await temporaryFolder();
+  const root = await temporaryDir();
   const { pid, startTime, bootId, pidNamespace } = await ownProcess();
   const guard = join(root, '.key.guard');
   const target = [pid, startTime, bootId, pidNamespace, 'c0ffee', 0].join(',');
@@ -78,11 +78,11 @@ test('waits for the guard of a process that is alive', async () => {
 });
 
 test('names the path and the cure when it cannot write', async () => {
-  const folder = await temporaryFolder();
-  await writeFile(join(folder, 'file'), '');
-  await expect(new DiskStore(join(folder, 'file')).put('lock', Buffer.from('canary'))).rejects.toMatchObject({
+  const dir = await temporaryDir();
+  await writeFile(join(dir, 'file'), '');
+  await expect(new DiskStore(join(dir, 'file')).put('lock', Buffer.from('canary'))).rejects.toMatchObject({
     code: 'QRT-STORE',
-    message: expect.stringContaining(join(folder, 'file')),
+    message: expect.stringContaining(join(dir, 'file')),
     cure: expect.stringMatching(/disk/),
   });
 });

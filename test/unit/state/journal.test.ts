@@ -11,7 +11,7 @@ import {
 } from '../../../src/state/index.js';
 import { FaultyStore } from '../../support/state/faulty-store.js';
 import { MemoryStore } from '../../support/state/memory-store.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const INIT = { type: 'initialize', node: 'a' } as const;
 const JOIN = { type: 'join', node: 'b', leader: 'a', nonVoter: false } as const;
@@ -20,7 +20,7 @@ const deploy = (token: number) => ({ id: `deploy-${token}`, kind: 'deploy', toke
 const steps = (placed: readonly { entry: JournalEntry }[]) => placed.map(({ entry }) => `${entry.step} ${entry.state}`);
 
 test('keeps entries in the order in which they were given, with who, when and the token', async () => {
-  const store = new DiskStore(await temporaryFolder());
+  const store = new DiskStore(await temporaryDir());
   const journal = new Journal(store, deploy(3));
   const before = Date.now();
   await Promise.all([
@@ -67,7 +67,7 @@ test('the latest operation is the one with the highest token, and old ones are p
 });
 
 test('a follower gets the existing entries, then every new one, until it is stopped', async () => {
-  const store = new DiskStore(await temporaryFolder());
+  const store = new DiskStore(await temporaryDir());
   const journal = new Journal(store, deploy(1));
   await journal.record({ step: INIT, state: 'started' });
   const stop = new AbortController();

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { currentHolder, DiskStore, MultiStoreLock, OperationLock } from '../../../src/state/index.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const operation = 'deploy-1';
 
 async function original() {
-  return { own: new DiskStore(await temporaryFolder()), copy: new DiskStore(await temporaryFolder()) };
+  return { own: new DiskStore(await temporaryDir()), copy: new DiskStore(await temporaryDir()) };
 }
 
 test('locks every store, has the fencing token of its own one, and releases all', async () => {

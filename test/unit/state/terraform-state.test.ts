@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { SharedState, serveState } from '../../../src/state/index.js';
 import { FaultyStore } from '../../support/state/faulty-store.js';
 import { MemoryStore } from '../../support/state/memory-store.js';
-import { temporaryFolder } from '../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const UNSENT = { code: 'QRT-STATE-UNSENT' };
 
@@ -12,7 +12,7 @@ const UNSENT = { code: 'QRT-STATE-UNSENT' };
 async function shared() {
   const store = new FaultyStore(new MemoryStore());
   await store.put('terraform.tfstate', Buffer.from('0'));
-  const homes = { first: await temporaryFolder(), second: await temporaryFolder() };
+  const homes = { first: await temporaryDir(), second: await temporaryDir() };
   const open = (who: keyof typeof homes) => new SharedState(store, join(homes[who], 'unsent.json'));
   const run = async (who: keyof typeof homes) => {
     const state = open(who);

@@ -12,7 +12,7 @@ const LONGEST_SECONDS = 21_600;
  * Tells machines their identity, as the metadata services of clouds do. A machine is recognized by its address. It has
  * to get a token with PUT first, and to send this token in a header.
  */
-function serve(folder: string): void {
+function serve(dir: string): void {
   const tokens = new Map<string, { readonly caller: string; readonly until: number }>();
   const issue = (caller: string, seconds: number): string => {
     const token = randomBytes(24).toString('base64url');
@@ -34,7 +34,7 @@ function serve(folder: string): void {
     }
     if (asked !== 'GET /latest/user-data') return response.writeHead(404).end();
     if (!holds(request, caller)) return response.writeHead(401).end();
-    const identity = read(join(folder, `${caller}.json`));
+    const identity = read(join(dir, `${caller}.json`));
     return identity === null ? response.writeHead(404).end() : response.end(identity);
   }).listen(PORT, ADDRESS);
 }
@@ -47,9 +47,9 @@ function read(file: string): Buffer | null {
   }
 }
 
-const folder = process.argv[2];
-if (!folder) {
+const dir = process.argv[2];
+if (!dir) {
   process.stderr.write('The metadata service is started by its environment: metadata.mjs FOLDER\n');
   process.exit(1);
 }
-serve(folder);
+serve(dir);

@@ -13,7 +13,7 @@ export const cacheKey = ({ name, version, platform }: LockEntry): string => `${n
 
 /** Paths of one artifact in the cache. */
 export interface CachePlace {
-  readonly folder: string;
+  readonly dir: string;
   readonly program: string;
   readonly stamp: string;
 }
@@ -22,6 +22,6 @@ export function cachePlace(cacheDir: string, entry: LockEntry, source: Artefact[
   return placeIn(join(cacheDir, `${cacheKey(entry)}-${source}`), entry);
 }
 
-export function placeIn(folder: string, entry: LockEntry): CachePlace {
-  return { folder, program: join(folder, programName(entry.name)), stamp: join(folder, 'stamp.json') };
+export function placeIn(dir: string, entry: LockEntry): CachePlace {
+  return { dir, program: join(dir, programName(entry.name)), stamp: join(dir, 'stamp.json') };
 }

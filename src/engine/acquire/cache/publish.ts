@@ -30,12 +30,12 @@ export async function publish(
     const sha256 = await sha256Of(draft.program);
     requireLocked(entry, artefact, sha256);
     await writeStamp(draft, artefact, sha256);
-    await rm(join(draft.folder, BUILD_PID_FILE), { force: true });
-    await rm(final.folder, { recursive: true, force: true });
-    await rename(draft.folder, final.folder);
+    await rm(join(draft.dir, BUILD_PID_FILE), { force: true });
+    await rm(final.dir, { recursive: true, force: true });
+    await rename(draft.dir, final.dir);
     return { path: final.program, sha256, source: artefact.source };
   } finally {
-    await rm(draft.folder, { recursive: true, force: true });
+    await rm(draft.dir, { recursive: true, force: true });
   }
 }
 
@@ -43,9 +43,9 @@ export async function publish(
 export async function removeDrafts(cacheDir: string, entry: LockEntry): Promise<void> {
   const names = await readdir(cacheDir);
   for (const name of names.filter((candidate) => candidate.startsWith(draftPrefix(entry)))) {
-    const folder = join(cacheDir, name);
-    await terminate(join(folder, BUILD_PID_FILE), { graceMs: 2_000 });
-    await rm(folder, { recursive: true, force: true });
+    const dir = join(cacheDir, name);
+    await terminate(join(dir, BUILD_PID_FILE), { graceMs: 2_000 });
+    await rm(dir, { recursive: true, force: true });
   }
 }
 

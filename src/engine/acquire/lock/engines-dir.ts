@@ -12,10 +12,10 @@ import { lockPath, readLock } from './lock-file.js';
  */
 export function knownEnginesDir(): string {
   const program = dirname(fileURLToPath(import.meta.url));
-  for (let folder = program; ; folder = dirname(folder)) {
-    const found = [join(folder, 'engines'), join(folder, 'assets', 'engines')].find((one) => existsSync(lockPath(one)));
+  for (let dir = program; ; dir = dirname(dir)) {
+    const found = [join(dir, 'engines'), join(dir, 'assets', 'engines')].find((one) => existsSync(lockPath(one)));
     if (found !== undefined) return found;
-    if (folder === dirname(folder)) break;
+    if (dir === dirname(dir)) break;
   }
   throw new QuorateError('QRT-ENGINE-LOCK', `no engines/lock.json in or above ${program}`, 'Install Quorate again.');
 }

@@ -32,9 +32,9 @@ export type ProjectLock = z.infer<typeof projectLock>;
 /** Path of the lock file: beside the nearest `cdktf.json`, or in the directory itself for a configuration in HCL. */
 export function projectLockPath(projectDir: string = process.cwd()): string {
   const start = resolve(projectDir);
-  for (let folder = start; ; folder = dirname(folder)) {
-    if (existsSync(join(folder, 'cdktf.json'))) return join(folder, PROJECT_LOCK);
-    if (folder === dirname(folder)) return join(start, PROJECT_LOCK);
+  for (let dir = start; ; dir = dirname(dir)) {
+    if (existsSync(join(dir, 'cdktf.json'))) return join(dir, PROJECT_LOCK);
+    if (dir === dirname(dir)) return join(start, PROJECT_LOCK);
   }
 }
 

@@ -31,15 +31,15 @@ export async function programFromConda(
   if (path === undefined) {
     throw new SourceUnavailable('QRT-ENGINE-OFFLINE', `there is no ${CLIENTS.join(', ')} on PATH`, CURE);
   }
-  const folder = join(dirname(target), 'conda');
+  const dir = join(dirname(target), 'conda');
   const client = { path, name: basename(path), cure: CURE };
   onProgress?.({ type: 'fetching', what: `${name}@${version} with ${client.name}` });
-  const own = { ...env, CONDA_PKGS_DIRS: join(folder, 'packages'), CONDA_REGISTER_ENVS: 'false' };
+  const own = { ...env, CONDA_PKGS_DIRS: join(dir, 'packages'), CONDA_REGISTER_ENVS: 'false' };
   const what = `${name}=${version}=${build}`;
-  const prefix = join(folder, 'installed');
+  const prefix = join(dir, 'installed');
   const from = ['--override-channels', '--channel', 'conda-forge', '--no-deps'];
   const options = ['--yes', '--quiet', ...from, '--prefix', prefix];
   await runPackageClient({ env: own, signal }, client, what, ['create', ...options, what]);
   await rename(join(prefix, 'bin', program), target);
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 }

@@ -7,7 +7,7 @@ export async function findPrograms(name: string, env: NodeJS.ProcessEnv): Promis
   const candidates = (env['PATH'] ?? '')
     .split(':')
     .filter(isAbsolute)
-    .map((folder) => join(folder, name));
+    .map((dir) => join(dir, name));
   const found = await Promise.all(
     [...new Set(candidates)].map(async (path) => ((await isProgram(path)) ? [path] : [])),
   );

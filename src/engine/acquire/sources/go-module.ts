@@ -20,7 +20,7 @@ export const fromGoModule: Fetch<GoModuleArtefact> = async (context, artefact, d
   const result = await runGo(await findGo(env, artefact), goBuildArguments(draft.program), {
     cwd: recipe,
     env: goEnvironment(artefact, entry.platform, env),
-    pidFile: join(draft.folder, BUILD_PID_FILE),
+    pidFile: join(draft.dir, BUILD_PID_FILE),
     onLine: reporter(context),
     signal,
   });

@@ -5,7 +5,7 @@ import { requireSignature } from './signature.js';
 
 /** How a vendor names the files of a release. */
 interface Publication {
-  readonly folder: (version: string) => string;
+  readonly dir: (version: string) => string;
   readonly sums: (version: string) => string;
   /** Suffix of the signature's file name, after the name of the checksum file. */
   readonly signature: string;
@@ -15,13 +15,13 @@ interface Publication {
 /** File names of each vendor. Source of OpenBao's before 2.6: `goreleaser.linux.yaml` at v2.5.5. */
 const PUBLICATIONS: Readonly<Record<EngineName, Publication>> = {
   vault: {
-    folder: (version) => version,
+    dir: (version) => version,
     sums: (version) => `vault_${version}_SHA256SUMS`,
     signature: '.sig',
     archive: (version, platform) => `vault_${version}_${platform}.zip`,
   },
   openbao: {
-    folder: (version) => `v${version}`,
+    dir: (version) => `v${version}`,
     sums: (version) => (isBefore(version, '2.6', 2) ? 'checksums-linux.txt' : 'checksums.txt'),
     signature: '.gpgsig',
     archive: (version, platform) =>
@@ -38,7 +38,7 @@ export const archiveName = ({ name, version }: EngineRelease, platform: string):
 /** URL of a release's files: on the vendor's site, or on a mirror with the same paths below the engine's name. */
 export function releaseUrl(vendor: Vendor, release: EngineRelease, mirror: string | undefined): string {
   const site = onMirror(mirror, release.name) ?? vendor.releases;
-  return `${site.replace(/\/+$/, '')}/${PUBLICATIONS[release.name].folder(release.version)}`;
+  return `${site.replace(/\/+$/, '')}/${PUBLICATIONS[release.name].dir(release.version)}`;
 }
 
 /**

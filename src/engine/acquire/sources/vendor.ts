@@ -38,7 +38,7 @@ export const fromVendor: Fetch<VendorArtefact> = async (context, artefact, draft
     if (promised !== artefact.sha256) {
       throw checksumMismatch(`${artefact.file} in the vendor's signed list`, artefact.sha256, promised, CURE);
     }
-    const archive = join(draft.folder, artefact.file);
+    const archive = join(draft.dir, artefact.file);
     const received = await download(http, `${url}/${artefact.file}`, archive, { onProgress, signal });
     if (received !== artefact.sha256) throw checksumMismatch(artefact.file, artefact.sha256, received, CURE);
     const program = programName(entry.name);

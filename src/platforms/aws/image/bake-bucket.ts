@@ -5,7 +5,7 @@ import { BucketStore } from '../../../state/index.js';
 import type { Staging } from './staging.js';
 
 /** Directory of the store; each bake has one below it, whose name begins with the time. */
-const FOLDER = 'bakes/';
+const DIR = 'bakes/';
 const LEFT_MS = 24 * 3_600_000;
 
 /**
@@ -22,11 +22,11 @@ export class BakeBucket implements Staging {
     private readonly now: () => number = Date.now,
   ) {
     this.#store = new BucketStore(place);
-    this.#own = `${FOLDER}${this.now()}-${randomBytes(4).toString('hex')}/`;
+    this.#own = `${DIR}${this.now()}-${randomBytes(4).toString('hex')}/`;
   }
 
   get location(): string {
-    return `${this.#store.location}${FOLDER}`;
+    return `${this.#store.location}${DIR}`;
   }
 
   async upload(file: { readonly from: string; readonly sha256: string }, signal: AbortSignal): Promise<void> {
@@ -38,9 +38,9 @@ export class BakeBucket implements Staging {
   }
 
   async clear(): Promise<void> {
-    const folders = (await this.#store.list(FOLDER)).map((key) => key.slice(0, key.indexOf('/', FOLDER.length) + 1));
-    const isOld = (folder: string) => Number.parseInt(folder.slice(FOLDER.length), 10) < this.now() - LEFT_MS;
-    for (const folder of new Set([this.#own, ...folders.filter(isOld)])) await this.#store.erase(folder);
+    const dirs = (await this.#store.list(DIR)).map((key) => key.slice(0, key.indexOf('/', DIR.length) + 1));
+    const isOld = (dir: string) => Number.parseInt(dir.slice(DIR.length), 10) < this.now() - LEFT_MS;
+    for (const dir of new Set([this.#own, ...dirs.filter(isOld)])) await this.#store.erase(dir);
   }
 
   #keyOf(sha256: string): string {

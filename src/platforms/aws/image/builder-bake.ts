@@ -134,7 +134,7 @@ export class BuilderBake {
       acquire(),
     ]);
     const manifest = manifestOf(this.digest, inputs, engine);
-    const programs = await programsOf(manifest, { folder: this.draft, assets, inputs, node, engine });
+    const programs = await programsOf(manifest, { dir: this.draft, assets, inputs, node, engine });
     this.#node = node;
     this.#content = { manifest, programs };
   }

@@ -23,7 +23,7 @@ import { PROJECT, REGION } from '../../../support/clouds/google/world.js';
 import { reachedHere } from '../../../support/clouds/here.js';
 import { hasVault, testEngine } from '../../../support/engine/test-engine.js';
 import { EVERYTHING } from '../../../support/everything.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 import { until } from '../../../support/until.js';
 
 const [azure, google] = [playAzure(), playGoogle()];
@@ -122,27 +122,23 @@ describe.each(CLOUDS)(
     }
 
     test.each(ENGINES)('has %s %s unseal by itself after a restart', async (name, version) => {
-      const [{ own, port }, folder, binary] = [
-        await serving(),
-        await temporaryFolder(),
-        await testEngine(version, name),
-      ];
-      const socket = join(folder, 'api');
+      const [{ own, port }, dir, binary] = [await serving(), await temporaryDir(), await testEngine(version, name)];
+      const socket = join(dir, 'api');
       const stanza = sealStanza(seal, { token: undefined, serverCa: '', keys: [] });
       writeFileSync(
-        join(folder, 'hcl'),
-        `disable_mlock = true\nstorage "file" { path = "${folder}/data" }\nlistener "unix" { address = "${socket}" }\n${stanza}`,
+        join(dir, 'hcl'),
+        `disable_mlock = true\nstorage "file" { path = "${dir}/data" }\nlistener "unix" { address = "${socket}" }\n${stanza}`,
       );
       const told = Object.entries(own.variables).map(([variable, value]) => [
         variable,
         value.replace(String(CREDENTIALS_PORT), String(port)),
       ]);
       const { HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE } = front().variables;
-      const env = { HOME: folder, HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE, ...Object.fromEntries(told) };
+      const env = { HOME: dir, HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE, ...Object.fromEntries(told) };
       const ask = (path: string, ...more: string[]) =>
         execa('curl', ['-sf', '--unix-socket', socket, `http://engine/v1/sys/${path}`, ...more]);
       async function run(work: () => Promise<unknown>): Promise<void> {
-        const engine = execa(binary, ['server', `-config=${folder}/hcl`], {
+        const engine = execa(binary, ['server', `-config=${dir}/hcl`], {
           env,
           extendEnv: false,
           reject: false,

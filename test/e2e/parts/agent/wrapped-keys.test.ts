@@ -11,8 +11,8 @@ import { keysOf } from '../../../../src/cluster/index.js';
 import { Seal } from '../../../../src/constructs/index.js';
 import { MasterKey } from '../../../../src/custody/index.js';
 import { hsmKey, sealConfiguration } from '../../../../src/schema/index.js';
+import { dir } from '../../../support/agent/directory.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
-import { folder } from '../../../support/agent/folder.js';
 import { CONFIGURATION } from '../../../support/agent/machine.js';
 import { filesWith } from '../../../support/labs/peer-seal.js';
 import { NEW_TOKEN, PIN, SOFT_HSM } from '../../../support/stock/hardware.js';
@@ -26,7 +26,7 @@ const keysAt = (revision: number, generation: number, previous: number | null) =
 
 /** Gives this test a SoftHSM of its own. Returns the directory of its tokens. */
 function softHsm(): string {
-  const home = folder();
+  const home = dir();
   const tokens = join(home, 'tokens');
   for (const path of [tokens, join(home, '.config/softhsm2')]) mkdirSync(path, { recursive: true });
   writeFileSync(join(home, '.config/softhsm2/softhsm2.conf'), `directories.tokendir = ${tokens}\n`);
@@ -165,14 +165,14 @@ describe.runIf(HAS_HSM)('the hardware verb', () => {
   });
 
   test('loads only PKCS#11 libraries that nobody but root can change', async () => {
-    const lib = join(folder(), 'own.so');
+    const lib = join(dir(), 'own.so');
     copyFileSync(SOFT_HSM.lib, lib);
     await expect(wrap({ lib })).rejects.toThrow('not only root can change');
     await expect(wrap({ lib: '/bin/sh' })).rejects.toThrow('is not a PKCS#11 library');
   });
 
   test('decrypts nothing else with the key', async () => {
-    const directory = folder();
+    const directory = dir();
     softHsm();
     const other = `pkcs11-tool --module ${SOFT_HSM.lib} --read-object --type pubkey --id ${SOFT_HSM.keyId} -o key.der
 echo other | openssl pkeyutl -encrypt -pubin -keyform DER -inkey key.der -pkeyopt rsa_padding_mode:oaep -out data`;

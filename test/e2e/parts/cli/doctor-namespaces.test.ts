@@ -2,14 +2,14 @@ import path from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
 import { CHECKOUT } from '../../../support/package/project.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 /** The findings of `quorate doctor` for a uid without an entry in /etc/passwd, after this shell text has run. */
 async function findings(before: string): Promise<Record<string, unknown>> {
   const user = ['--user', '--map-user=54321', '--map-group=54321', '--keep-caps'];
   const doctor = [process.execPath, path.join(CHECKOUT, 'bin/quorate.mjs'), 'doctor', '--json'];
   const words = [...user, 'sh', '-ec', `${before}; exec "$@"`, 'sh', ...doctor];
-  const { stdout } = await execa('unshare', words, { cwd: await temporaryFolder() });
+  const { stdout } = await execa('unshare', words, { cwd: await temporaryDir() });
   return Object.fromEntries(JSON.parse(stdout).checks.map((one: { check: string }) => [one.check, one]));
 }
 

@@ -14,17 +14,17 @@ describe('quorate down in a clone of a project whose store is in a bucket', () =
   test('says that it deletes the keys there, and that nothing is left the second time', async () => {
     const place = { bucket: 'acme', region: 'us-east-1', endpoint: aws.url, prefix: 'prod/' };
     await new S3({ region: place.region, endpoint: aws.url, forcePathStyle: true }).createBucket({ Bucket: 'acme' });
-    const folder = await emptyProject();
+    const dir = await emptyProject();
     const project = { context: { quorate: { stores: { prod: place } } } };
-    writeFileSync(path.join(folder, 'cdktf.json'), JSON.stringify(project));
-    const { signer, store, paths } = openEnvironment(folder, 'prod');
+    writeFileSync(path.join(dir, 'cdktf.json'), JSON.stringify(project));
+    const { signer, store, paths } = openEnvironment(dir, 'prod');
     await signer.prepare();
     expect(existsSync(paths.home)).toBe(false);
 
-    const { exitCode, stderr } = await call(downCommand, folder, ['prod']);
+    const { exitCode, stderr } = await call(downCommand, dir, ['prod']);
     expect(stderr).toBe(`prod is gone: shares and keys of all operators in ${store.location}\n`);
     expect(exitCode).toBe(0);
     expect(await store.list('')).toEqual([]);
-    expect((await call(downCommand, folder, ['prod'])).stderr).toBe('prod: there is nothing here\n');
+    expect((await call(downCommand, dir, ['prod'])).stderr).toBe('prod: there is nothing here\n');
   });
 });

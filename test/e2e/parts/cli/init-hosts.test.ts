@@ -11,14 +11,14 @@ import { holdersIn, keyFilesIn } from '../../../../src/custody/pgp/index.js';
 import { HAS_SSHD, Sshd } from '../../../support/channel/sshd.js';
 import { person } from '../../../support/labs/people.js';
 import { CHECKOUT } from '../../../support/package/project.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 const QUORATE = path.join(CHECKOUT, 'bin/quorate.mjs');
 
 /** An empty directory, and an operator whose SSH configuration has the alias `localhost` for a server with an unknown key. */
 async function workstation() {
   const { target } = await Sshd.start();
-  const [home, project] = [await temporaryFolder(), await temporaryFolder()];
+  const [home, project] = [await temporaryDir(), await temporaryDir()];
   mkdirSync(path.join(home, '.ssh'));
   writeFileSync(path.join(home, '.ssh/id_ed25519'), target.privateKey, { mode: 0o600 });
   writeFileSync(path.join(home, '.ssh/config'), `Host localhost\n  HostName 127.0.0.1\n  Port ${target.port}\n`);

@@ -10,12 +10,12 @@ import { realPlanText } from '../../../support/review/plans.js';
 
 const PROGRAM = fileURLToPath(new URL('../../../../bin/quorate.mjs', import.meta.url));
 
-/** The command as a user runs it, in a folder of its own. */
+/** The command as a user runs it, in a directory of its own. */
 describe('quorate review', () => {
-  let folder: string;
+  let dir: string;
 
   beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), 'review-command-'));
+    dir = mkdtempSync(join(tmpdir(), 'review-command-'));
     for (const name of ['no-op', 'move', 'update', 'errored', 'target', 'check-failed', 'lab-other-seal', 'secrets'])
       write(`${name}.json`, realPlanText(name));
     write('people.json', 'Terraform will perform the following actions:\n');
@@ -25,19 +25,19 @@ describe('quorate review', () => {
     write('cut.json', realPlanText('update').slice(0, 3_000));
     write('major.json', '{"format_version":"2.0","resource_changes":[]}');
     write('huge.json', '{');
-    truncateSync(join(folder, 'huge.json'), 600 * 1024 * 1024);
+    truncateSync(join(dir, 'huge.json'), 600 * 1024 * 1024);
     write('deep.json', `{"format_version":"1.2","variables":{"v":{"value":${'['.repeat(5_000)}${']'.repeat(5_000)}}}}`);
     write(
       'bad-ack.json',
       '{"acknowledgements":[{"code":"QRV-NO-SUCH","reason":"for no reason","expires":"2030-01-01"}]}',
     );
   });
-  afterAll(() => rmSync(folder, { recursive: true }));
+  afterAll(() => rmSync(dir, { recursive: true }));
 
-  const write = (name: string, text: string | Buffer) => writeFileSync(join(folder, name), text);
+  const write = (name: string, text: string | Buffer) => writeFileSync(join(dir, name), text);
   const review = (args: readonly string[], input?: string | Buffer) =>
     execa(process.execPath, [PROGRAM, 'review', ...args], {
-      cwd: folder,
+      cwd: dir,
       reject: false,
       ...(input === undefined ? { stdin: 'ignore' } : { input }),
     });
@@ -143,7 +143,7 @@ describe('quorate review', () => {
   });
 
   test.concurrent('names several files by where they differ, and says how to apply them', async () => {
-    for (const name of ['vpc', 'app']) mkdirSync(join(folder, 'live', name), { recursive: true });
+    for (const name of ['vpc', 'app']) mkdirSync(join(dir, 'live', name), { recursive: true });
     write('live/vpc/plan.json', realPlanText('update'));
     write('live/app/plan.json', realPlanText('no-op'));
     const files = ['live/vpc/plan.json', 'live/app/plan.json'];
@@ -155,7 +155,7 @@ describe('quorate review', () => {
     for (const name of ['vpc', 'app'])
       await review([`live/${name}/plan.json`, '--environment', name, '--out', `${name}-review.json`]);
     const joined = await review(['vpc-review.json', 'app-review.json', '--fingerprint']);
-    expect(joined.stdout).toBe(JSON.parse(readFileSync(join(folder, 'both.json'), 'utf8')).fingerprint);
+    expect(joined.stdout).toBe(JSON.parse(readFileSync(join(dir, 'both.json'), 'utf8')).fingerprint);
     expect((await review(['both.json', '--fingerprint'])).stdout).toBe(joined.stdout);
   });
 
@@ -169,18 +169,18 @@ describe('quorate review', () => {
     const name = fileURLToPath(
       new URL('../../../support/review/fixtures/misjudged/opentofu-plan-file.bin', import.meta.url),
     );
-    const bin = join(folder, 'tofu-only');
+    const bin = join(dir, 'tofu-only');
     mkdirSync(bin);
     const show = (path: string) =>
       execa(process.execPath, [PROGRAM, 'review', name], {
-        cwd: folder,
+        cwd: dir,
         reject: false,
         stdin: 'ignore',
         env: { PATH: path, TERRAFORM_BINARY_NAME: '' },
       });
     expect((await show(bin)).stderr).toMatch(/tofu does not run: it is not on PATH[\s\S]*tofu show -json/);
     write('shown.json', realPlanText('update'));
-    writeFileSync(join(bin, 'tofu'), `#!/bin/sh\nexec /bin/cat '${join(folder, 'shown.json')}'\n`, { mode: 0o755 });
+    writeFileSync(join(bin, 'tofu'), `#!/bin/sh\nexec /bin/cat '${join(dir, 'shown.json')}'\n`, { mode: 0o755 });
     expect(await show(bin)).toMatchObject({ exitCode: 2, stdout: expect.stringContaining('tofu ') });
   });
 
@@ -198,8 +198,8 @@ describe('quorate review', () => {
     const first = await review(['update.json', '--fingerprint', ...outs.flatMap((name) => ['--out', name])]);
     expect(first.exitCode).toBe(2);
     expect(first.stdout).toMatch(/^qrf2:[0-9a-f]{64}$/);
-    expect(readdirSync(folder)).toEqual(expect.arrayContaining(outs));
-    for (const name of outs) expect(readFileSync(join(folder, name), 'utf8')).toContain(first.stdout);
+    expect(readdirSync(dir)).toEqual(expect.arrayContaining(outs));
+    for (const name of outs) expect(readFileSync(join(dir, name), 'utf8')).toContain(first.stdout);
     const again = await review(['report.json', '--fingerprint']);
     expect(again).toMatchObject({ exitCode: 2, stdout: first.stdout });
   });

@@ -15,9 +15,9 @@ const stackOf = (recipients: readonly string[]) => ({
   resource: { quorate_cluster: { cluster: { custody: { recipients } } } },
 });
 
-async function move(folder: string): Promise<string> {
+async function move(dir: string): Promise<string> {
   await storeServer(await Workstation.create(), 'ops');
-  const { exitCode, stderr } = await call(storeCommand, folder, [
+  const { exitCode, stderr } = await call(storeCommand, dir, [
     'move',
     'prod',
     '--ssh',
@@ -38,14 +38,14 @@ describe.runIf(HAS_ROOT_SSHD)('store move', () => {
     [['a1', 'b2', 'c3'], []],
   ])('with the holders %j reports %j, as every clone does afterwards', async (holders, expected) => {
     // The stack's holders have no shares until a rekey.
-    const folder = await projectWith(stackOf(['a1', 'b2', 'c3']));
-    const environment = openEnvironment(folder, 'prod');
+    const dir = await projectWith(stackOf(['a1', 'b2', 'c3']));
+    const environment = openEnvironment(dir, 'prod');
     await environment.signer.prepare();
     await initialize(environment, holders);
-    expect(await risksIn(folder)).toEqual(['local-store']);
-    expect((await move(folder)).includes('prod has only one share holder')).toBe(expected.length > 0);
-    const clone = await projectWith({}, JSON.parse(readFileSync(join(folder, 'cdktf.json'), 'utf8')).context);
-    for (const project of [folder, clone]) expect(await risksIn(project)).toEqual(expected);
+    expect(await risksIn(dir)).toEqual(['local-store']);
+    expect((await move(dir)).includes('prod has only one share holder')).toBe(expected.length > 0);
+    const clone = await projectWith({}, JSON.parse(readFileSync(join(dir, 'cdktf.json'), 'utf8')).context);
+    for (const project of [dir, clone]) expect(await risksIn(project)).toEqual(expected);
   });
 
   test("reports the stack's only holder before the first deploy", async () => {

@@ -12,9 +12,9 @@ import type { Json } from '../../../support/clouds/front.js';
 import { HAS_CLOUD_PROVIDERS, offerCloudProviders, VERSIONS } from '../../../support/clouds/providers.js';
 import { CLOUDS } from '../../../support/clouds/stacks.js';
 import { assetsWith, replaceAssets } from '../../../support/image/assets.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
-const folder = replaceAssets();
+const dir = replaceAssets();
 
 const COMMON = {
   peers: [],
@@ -82,11 +82,11 @@ describe.each(CLOUDS)('Platform.$name', ({ name, place, seal }) => {
     cluster: object = {},
     { environment = 'prod', beside = (_: TerraformStack): unknown => null } = {},
   ): Json {
-    folder.assets = assetsWith({
+    dir.assets = assetsWith({
       'provider.mjs': 'the provider',
       'engines/lock.json': readFileSync('engines/lock.json', 'utf8'),
     });
-    const outdir = join(folder.assets, '..', `${basename(folder.assets)}-out`);
+    const outdir = join(dir.assets, '..', `${basename(dir.assets)}-out`);
     onTestFinished(() => rmSync(outdir, { recursive: true, force: true }));
     const app = new App({ outdir });
     const stack = new TerraformStack(app, environment);
@@ -252,7 +252,7 @@ describe.each(CLOUDS)('Platform.$name', ({ name, place, seal }) => {
         return member === 'depends_on' ? value.filter((one: string) => !one.startsWith('quorate_')) : value;
       },
     );
-    const cwd = await temporaryFolder();
+    const cwd = await temporaryDir();
     writeFileSync(join(cwd, 'main.tf.json'), text.replaceAll(/quorate_generation\.\w+\.\w+/g, 'var.given'));
     const options = { cwd, env: { ...offerCloudProviders(cwd), CHECKPOINT_DISABLE: '1' }, reject: false };
     await execa('terraform', ['init', `-plugin-dir=${cwd}/terraform/plugins`], { ...options, reject: true });

@@ -10,7 +10,7 @@ import { HostShell } from '../../../../src/drivers/index.js';
 import { hexSha256 } from '../../../../src/lib/index.js';
 import { Sshd } from '../../../support/channel/sshd.js';
 import { HAS_ROOT_SSHD, Workstation } from '../../../support/channel/workstation.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 async function started(...settings: string[]) {
   const [sshd, station] = await Promise.all([Sshd.start('', settings), Workstation.create()]);
@@ -46,7 +46,7 @@ describe.runIf(HAS_ROOT_SSHD)('commands on a host', () => {
   });
 
   test('a user other than root goes through sudo, which must not prompt', async () => {
-    const bin = await temporaryFolder();
+    const bin = await temporaryDir();
     await writeFile(join(bin, 'id'), '#!/bin/sh\necho 1000', { mode: 0o755 });
     await writeFile(join(bin, 'sudo'), '#!/bin/sh\necho "sudo $1 $2: no password" >&2; exit 1', { mode: 0o755 });
     const { station, host } = await started(`ForceCommand PATH=${bin}:$PATH; eval "$SSH_ORIGINAL_COMMAND"`);

@@ -14,20 +14,20 @@ const never = new AbortController().signal;
 const EC2 = { type: 'ec2', region: 'eu-west-1' } as const;
 
 async function written(change: (environment: Environment) => Promise<void> = async () => undefined) {
-  const { folder: project, environment } = await deployedProject();
+  const { dir: project, environment } = await deployedProject();
   await change(environment);
-  const folder = join(project, 'monitoring');
-  const files = await writeMonitoring(environment, folder, 'https://git.example.com/docs/');
-  const read = async (file: string) => await readFile(join(folder, file), 'utf8');
+  const dir = join(project, 'monitoring');
+  const files = await writeMonitoring(environment, dir, 'https://git.example.com/docs/');
+  const read = async (file: string) => await readFile(join(dir, file), 'utf8');
   const targets = async () =>
     (JSON.parse(await read('targets.json')) as { labels: { node: string } }[]).map(({ labels }) => labels.node);
   const job = async () => parse(await read('prometheus.yml')).scrape_configs[0];
-  return { environment, folder, files, read, targets, job };
+  return { environment, dir, files, read, targets, job };
 }
 
 test('writes the files that it names, with every machine of the stack as a target', async () => {
-  const { environment, folder, files, read, job } = await written();
-  expect((await readdir(folder)).toSorted()).toEqual(files.toSorted());
+  const { environment, dir, files, read, job } = await written();
+  expect((await readdir(dir)).toSorted()).toEqual(files.toSorted());
   expect(JSON.parse(await read('targets.json'))[1]).toEqual({
     targets: ['127.64.205.2:8202'],
     labels: { node: 'b-00000002', slot: 'b', zone: 'zone-2' },
@@ -35,36 +35,36 @@ test('writes the files that it names, with every machine of the stack as a targe
   const [authority = ''] = (await environment.signer.authorities()).server;
   expect(await read('ca.pem')).toContain(authority.trim());
   expect(await job()).toMatchObject({
-    tls_config: { ca_file: join(folder, 'ca.pem') },
-    file_sd_configs: [{ files: [join(folder, 'targets.json')] }],
+    tls_config: { ca_file: join(dir, 'ca.pem') },
+    file_sd_configs: [{ files: [join(dir, 'targets.json')] }],
   });
 });
 
-test('every operation updates the targets, until somebody deletes the folder', async () => {
-  const { environment, folder, targets } = await written();
+test('every operation updates the targets, until somebody deletes the directory', async () => {
+  const { environment, dir, targets } = await written();
   const replace = (id: string) =>
     operate(environment, 'deploy', never, () => writeSpec(environment.store, spec([id, 'b-00000002', 'c-00000003'])));
   await replace('a-00000009');
   expect(await targets()).toEqual(['a-00000009', 'b-00000002', 'c-00000003']);
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
   await replace('a-00000010');
-  await expect(readdir(folder)).rejects.toThrow('ENOENT');
+  await expect(readdir(dir)).rejects.toThrow('ENOENT');
 });
 
 test('an operation succeeds although the files cannot be updated, and records why', async () => {
-  const { environment, folder } = await written();
-  await rm(join(folder, 'ca.pem'));
-  await execa('mkdir', [join(folder, 'ca.pem')]);
+  const { environment, dir } = await written();
+  await rm(join(dir, 'ca.pem'));
+  await execa('mkdir', [join(dir, 'ca.pem')]);
   expect(await operate(environment, 'deploy', never, async () => 'done')).toBe('done');
   const keys = await environment.store.list('journal/');
   const entries = await Promise.all(keys.map(async (key) => `${(await environment.store.get(key))?.body}`));
   expect(entries.join()).toMatch(/update the Prometheus targets.*EISDIR/s);
 });
 
-test('on EC2 Prometheus finds the machines by their tags, and the folder can be copied to another computer', async () => {
-  const { files, folder, read, job } = await written((environment) => environment.moveSite(EC2));
+test('on EC2 Prometheus finds the machines by their tags, and the directory can be copied to another computer', async () => {
+  const { files, dir, read, job } = await written((environment) => environment.moveSite(EC2));
   expect(files).not.toContain('targets.json');
-  expect(await read('prometheus.yml')).not.toContain(folder);
+  expect(await read('prometheus.yml')).not.toContain(dir);
   const {
     ec2_sd_configs: [{ region, port, filters }],
     relabel_configs,
@@ -89,8 +89,8 @@ test.skipIf(PROMTOOL === undefined).each([
     ({ moveSite }: Environment) => moveSite({ type: 'google', project: 'p', region: 'r', zones: ['r-a', 'r-b'] }),
   ],
 ] as const)(`the configuration for machines on %s is valid, ${WHERE}`, async (_, change) => {
-  const { folder } = await written(change);
-  const args = ['check', 'config', join(folder, 'prometheus.yml')];
+  const { dir } = await written(change);
+  const args = ['check', 'config', join(dir, 'prometheus.yml')];
   const { exitCode, all } = await execa(PROMTOOL ?? '', args, { reject: false, all: true });
   expect(exitCode, all).toBe(0);
   expect(all).toMatch(/SUCCESS: \d+ rules found/);

@@ -7,7 +7,7 @@ import { alerts } from '../../../../src/monitoring/alerts.js';
 import { alertRules } from '../../../../src/monitoring/index.js';
 import { PROMTOOL, WHERE } from '../../../support/monitoring/prometheus.js';
 import { always, FOLLOWER, inputOf, LEADER, type Metrics } from '../../../support/monitoring/series.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 /** A fault of a cluster of three nodes, and all alerts that fire after it. */
 interface Fault {
@@ -204,8 +204,8 @@ async function expectAlerts(
   expr: string,
   names: readonly string[],
 ): Promise<void> {
-  const folder = await temporaryFolder();
-  await writeFile(join(folder, 'rules.yml'), alertRules('test', 'docs'));
+  const dir = await temporaryDir();
+  await writeFile(join(dir, 'rules.yml'), alertRules('test', 'docs'));
   const samples = names.toSorted().map((name) => ({ labels: `{alertname="${name}"}`, value: 1 }));
   const tests = [
     {
@@ -216,7 +216,7 @@ async function expectAlerts(
   ];
   // A day with an evaluation a minute would take promtool half a minute.
   const every = minutes > 240 ? '10m' : '1m';
-  const file = join(folder, 'test.yml');
+  const file = join(dir, 'test.yml');
   await writeFile(file, stringify({ rule_files: ['rules.yml'], evaluation_interval: every, tests }));
   const { exitCode, all } = await execa(PROMTOOL ?? '', ['test', 'rules', file], { reject: false, all: true });
   expect(exitCode, all).toBe(0);

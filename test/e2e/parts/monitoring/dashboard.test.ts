@@ -6,7 +6,7 @@ import { stringify } from 'yaml';
 import * as z from 'zod';
 import { dashboard } from '../../../../src/monitoring/index.js';
 import { PROMTOOL, WHERE } from '../../../support/monitoring/prometheus.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 const place = z.object({ x: z.number(), y: z.number(), w: z.number(), h: z.number() });
 const model = z.object({
@@ -48,7 +48,7 @@ test.skipIf(PROMTOOL === undefined)(`has only valid queries, ${WHERE}`, async ()
     record: `query:${index}`,
     expr: query.replaceAll('$environment', 'x'),
   }));
-  const file = join(await temporaryFolder(), 'rules.yml');
+  const file = join(await temporaryDir(), 'rules.yml');
   await writeFile(file, stringify({ groups: [{ name: 'dashboard', rules }] }));
   const { exitCode, all } = await execa(PROMTOOL ?? '', ['check', 'rules', file], { reject: false, all: true });
   expect(exitCode, all).toBe(0);

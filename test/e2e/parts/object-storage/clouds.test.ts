@@ -83,16 +83,16 @@ describe.each(SERVICES)('$name', ({ name, cloud, make }) => {
   });
 
   test('becomes the store of an environment by quorate store move', async () => {
-    const [{ folder, environment }, { url }] = [await deployedProject(), make(true)];
+    const [{ dir, environment }, { url }] = [await deployedProject(), make(true)];
     const authorities = await environment.signer.authorities();
-    const refused = await call(storeCommand, folder, ['move', 'test', '--bucket', url, '--kms-key', 'alias/a']);
+    const refused = await call(storeCommand, dir, ['move', 'test', '--bucket', url, '--kms-key', 'alias/a']);
     expect(refused.stderr).toContain('none of the settings for AWS');
     const line = TYPED.find((words) => cloudBucketAt(words.at(-1) ?? '')?.service === placeAt(url).service) ?? [];
     const typed = [...line.slice(1, -1).map((word) => word.replace('prod', 'test')), url];
-    expect(await call(storeCommand, folder, typed)).toMatchObject({ exitCode: 0 });
-    expect(placesOf(folder).stores['test']).toMatchObject({ ...cloudBucketAt(url), prefix: 'quorate/test/' });
-    expect(await openEnvironment(folder, 'test').signer.authorities()).toEqual(authorities);
-    expect((await call(storeCommand, folder, ['move', 'test'])).stdout).toContain('already');
+    expect(await call(storeCommand, dir, typed)).toMatchObject({ exitCode: 0 });
+    expect(placesOf(dir).stores['test']).toMatchObject({ ...cloudBucketAt(url), prefix: 'quorate/test/' });
+    expect(await openEnvironment(dir, 'test').signer.authorities()).toEqual(authorities);
+    expect((await call(storeCommand, dir, ['move', 'test'])).stdout).toContain('already');
   });
 
   test.runIf(cloud === google)('waits when a name is written more than once a second', async () => {

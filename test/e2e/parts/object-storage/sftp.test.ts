@@ -4,28 +4,28 @@ import { buffer } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { newSshKeyPair } from '../../../../src/channel/index.js';
 import { SftpBucket } from '../../../../src/object-storage/sftp/bucket.js';
-import type { RemoteFolder } from '../../../../src/schema/index.js';
+import type { RemoteDir } from '../../../../src/schema/index.js';
 import { HAS_SSHD, Sshd } from '../../../support/channel/sshd.js';
 import { bucketContract, randomFile } from '../../../support/object-storage/bucket-contract.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 /** @param command what the server runs for the key, whatever is asked */
 async function served(command = 'internal-sftp') {
-  const [sshd, folder] = await Promise.all([Sshd.start(`restrict,command="${command}"`), temporaryFolder()]);
+  const [sshd, dir] = await Promise.all([Sshd.start(`restrict,command="${command}"`), temporaryDir()]);
   const { host, port = 22, user, hostKey, privateKey } = sshd.target;
-  const open = (other: Partial<RemoteFolder> = {}, key = privateKey, silenceMs?: number) => {
+  const open = (other: Partial<RemoteDir> = {}, key = privateKey, silenceMs?: number) => {
     const bucket = new SftpBucket(
-      { host, port, user, folder, host_key: hostKey, ...other },
+      { host, port, user, folder: dir, host_key: hostKey, ...other },
       async () => key,
       silenceMs,
     );
     onTestFinished(() => bucket.close());
     return bucket;
   };
-  return { sshd, folder, open };
+  return { sshd, dir, open };
 }
 
-describe.runIf(HAS_SSHD)('a folder on another host', () => {
+describe.runIf(HAS_SSHD)('a directory on another host', () => {
   bucketContract('SFTP', async () => (await served()).open());
 
   test('is not used when the host shows another key', async () => {
@@ -44,32 +44,32 @@ describe.runIf(HAS_SSHD)('a folder on another host', () => {
     }
   });
 
-  test('never takes a missing folder for an empty one, and does not create it', async () => {
-    const { folder, open } = await served();
-    const bucket = open({ folder: join(folder, 'unmounted') });
+  test('never takes a missing directory for an empty one, and does not create it', async () => {
+    const { dir, open } = await served();
+    const bucket = open({ folder: join(dir, 'unmounted') });
     await expect(bucket.list('a/')).rejects.toThrow('there is no directory');
     expect(bucket.refusalOf(await bucket.get('a/b').catch((error) => error))).toBeUndefined();
     await expect(bucket.put('a/b', Buffer.from('1'))).rejects.toThrow('there is no directory');
-    expect(await readdir(folder)).toEqual([]);
+    expect(await readdir(dir)).toEqual([]);
   });
 
   test('keeps nothing of a file that does not arrive with its checksum', async () => {
-    const { folder, open } = await served();
+    const { dir, open } = await served();
     const file = { ...(await randomFile(50_000)), sha256: '0'.repeat(64) };
     await expect(open().upload('file', file)).rejects.toThrow('expected the checksum');
-    expect(await readdir(folder)).toEqual([]);
+    expect(await readdir(dir)).toEqual([]);
   });
 
   test('lists no upload that broke off, deletes it an hour later, and keeps files from other users', async () => {
-    const { folder, open } = await served();
+    const { dir, open } = await served();
     const [old, young] = [`.${'a'.repeat(16)}.part`, `.${'b'.repeat(16)}.part`];
-    for (const name of [old, young]) await writeFile(join(folder, name), 'half');
-    await utimes(join(folder, old), 1, 1);
+    for (const name of [old, young]) await writeFile(join(dir, name), 'half');
+    await utimes(join(dir, old), 1, 1);
     const bucket = open();
     await bucket.put('file', Buffer.from('1'));
     expect(await bucket.list('')).toEqual(['file']);
-    expect((await readdir(folder)).toSorted()).toEqual([young, 'file']);
-    expect((await stat(join(folder, 'file'))).mode & 0o777).toBe(0o600);
+    expect((await readdir(dir)).toSorted()).toEqual([young, 'file']);
+    expect((await stat(join(dir, 'file'))).mode & 0o777).toBe(0o600);
   });
 
   test('refuses a condition on a tag, and reports what the server forbids', async () => {

@@ -84,9 +84,9 @@ for (const image of EVERYTHING ? WITH_CLOUD_INIT : (['debian-12'] as const)) {
 
     /** Overrides settings of the unit until the test ends. */
     async function override(settings: string): Promise<void> {
-      const folder = `/run/systemd/system/${UNIT}-trial.service.d`;
-      await run(`mkdir -p ${folder}; printf '[Service]\n${settings}\n' > ${folder}/a.conf; systemctl daemon-reload`);
-      onTestFinished(async () => void (await run(`rm -r ${folder}; systemctl daemon-reload`)));
+      const dir = `/run/systemd/system/${UNIT}-trial.service.d`;
+      await run(`mkdir -p ${dir}; printf '[Service]\n${settings}\n' > ${dir}/a.conf; systemctl daemon-reload`);
+      onTestFinished(async () => void (await run(`rm -r ${dir}; systemctl daemon-reload`)));
     }
 
     test("runs the image's engine as a third user without privileges, who sees none of the server's data", async () => {
@@ -139,7 +139,7 @@ for (const image of EVERYTHING ? WITH_CLOUD_INIT : (['debian-12'] as const)) {
 
     test('runs a binary that is sent in several pieces', async () => {
       const [file, content] = [
-        join(rig.folder, 'sent'),
+        join(rig.dir, 'sent'),
         `#!/bin/sh\nexec sha256sum $0\n${randomBytes(5e6).toString('hex')}`,
       ];
       writeFileSync(file, content);

@@ -30,7 +30,7 @@ const connect = () =>
     credentials: { accessKeyId: 'tests', secretAccessKey: 'of-no-use-elsewhere' },
   });
 
-/** An empty store in a folder of its own. */
+/** An empty store in a directory of its own. */
 const open = async (endpoint = server.url) => {
   count += 1;
   const place = { ...PLACE, prefix: `env-${count}/`, endpoint };

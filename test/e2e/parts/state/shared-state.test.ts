@@ -20,19 +20,19 @@ const env = { CHECKPOINT_DISABLE: '1' };
 
 /** A project whose store has CAs, and whose local state has one resource. */
 async function deployed(configuration: object = {}) {
-  const folder = await projectWith({ ...LOCAL, ...configuration });
-  await openEnvironment(folder, 'prod').signer.prepare();
+  const dir = await projectWith({ ...LOCAL, ...configuration });
+  await openEnvironment(dir, 'prod').signer.prepare();
   const instances = [{ schema_version: 0, attributes: { id: 'first' } }];
   const provider = 'provider["terraform.io/builtin/terraform"]';
   const resources = [{ mode: 'managed', type: 'terraform_data', name: 'first', provider, instances }];
   const state = { version: 4, terraform_version: '1.6.0', serial: 3, lineage: 'ours', outputs: {}, resources };
-  writeFileSync(join(folder, '.quorate/prod/terraform.tfstate'), JSON.stringify(state));
-  return { folder, move: (...args: string[]) => call(storeCommand, folder, ['move', 'prod', ...args]) };
+  writeFileSync(join(dir, '.quorate/prod/terraform.tfstate'), JSON.stringify(state));
+  return { dir, move: (...args: string[]) => call(storeCommand, dir, ['move', 'prod', ...args]) };
 }
 
 /** A clone with a module that waits in its apply until the file `go` exists. */
 async function cloneOf(project: string) {
-  const folder = await projectWith({}, JSON.parse(readFileSync(join(project, 'cdktf.json'), 'utf8')).context);
+  const dir = await projectWith({}, JSON.parse(readFileSync(join(project, 'cdktf.json'), 'utf8')).context);
   const module = `terraform {
   backend "http" {}
 }
@@ -40,15 +40,15 @@ resource "terraform_data" "first" {}
 resource "terraform_data" "second" {
   provisioner "local-exec" { command = "touch waiting; for i in $(seq 1200); do [ -e go ] || sleep 0.1; done" }
 }`;
-  writeFileSync(join(folder, 'main.tf'), module);
+  writeFileSync(join(dir, 'main.tf'), module);
   const program = process.env['TERRAFORM_BINARY_NAME'] ?? 'terraform';
   const terraform = (...args: string[]) =>
     execa(process.execPath, [QUORATE, 'store', 'exec', 'prod', '--', program, ...args], {
-      ...{ cwd: folder, env, all: true, reject: false },
+      ...{ cwd: dir, env, all: true, reject: false },
     });
   expect(await terraform('init')).toMatchObject({ exitCode: 0 });
-  const waits = () => until('the apply waits', async () => existsSync(join(folder, 'waiting')) || { not: '' }, 100_000);
-  return { folder, terraform, waits, go: () => writeFileSync(join(folder, 'go'), '') };
+  const waits = () => until('the apply waits', async () => existsSync(join(dir, 'waiting')) || { not: '' }, 100_000);
+  return { dir, terraform, waits, go: () => writeFileSync(join(dir, 'go'), '') };
 }
 
 describe.runIf(HAS_ROOT_SSHD)('store and state on a server', () => {
@@ -78,13 +78,13 @@ describe.runIf(HAS_ROOT_SSHD)('store and state on a server', () => {
   });
 
   test('two clones share the state and its lock; what a lost connection kept from being saved is sent later', async () => {
-    const [{ station, directory, sshd }, { folder, move }] = [await server(), await deployed()];
+    const [{ station, directory, sshd }, { dir, move }] = [await server(), await deployed()];
     expect(await move('--ssh', `ops:${directory}`)).toMatchObject({
       exitCode: 0,
       stderr: expect.stringMatching(/Only your account/),
     });
-    expect(readdirSync(join(folder, '.quorate/prod'))).toContain('terraform.tfstate.moved');
-    const [first, second] = [await cloneOf(folder), await cloneOf(folder)];
+    expect(readdirSync(join(dir, '.quorate/prod'))).toContain('terraform.tfstate.moved');
+    const [first, second] = [await cloneOf(dir), await cloneOf(dir)];
 
     expect(await first.terraform('plan', '-out=plan')).toMatchObject({
       exitCode: 0,
@@ -103,13 +103,13 @@ describe.runIf(HAS_ROOT_SSHD)('store and state on a server', () => {
     await storeServer(station, 'ops');
     expect((await first.terraform('plan', '-detailed-exitcode')).all).toMatch(/sent the Terraform state.*No changes/s);
     expect((await second.terraform('state', 'list')).stdout).toBe('terraform_data.first\nterraform_data.second');
-    expect(readFileSync(join(first.folder, '.terraform/terraform.tfstate'), 'utf8')).toContain('"password": null');
+    expect(readFileSync(join(first.dir, '.terraform/terraform.tfstate'), 'utf8')).toContain('"password": null');
   }, 300_000);
 
   test('Terraform is stopped when a colleague has had the lock, and what it had done is saved', async () => {
-    const [{ directory }, { folder, move }] = [await server(), await deployed()];
+    const [{ directory }, { dir, move }] = [await server(), await deployed()];
     await move('--ssh', `ops:${directory}`);
-    const clone = await cloneOf(folder);
+    const clone = await cloneOf(dir);
     const apply = clone.terraform('apply', '-auto-approve');
     onTestFinished(clone.go);
     await clone.waits();
@@ -138,25 +138,25 @@ describe.runIf(HAS_ROOT_SSHD)('store and state on a server', () => {
       [copyTo({ sftp: { host: 'OPS', host_key: 'ssh-ed25519 another' } }), 'ops receives the copies'],
       [copyTo({ bucket: 'copies', endpoint: 'https://ops:9000' }), 'ops receives the copies'],
     ] as const) {
-      const { folder, move } = await deployed(configuration);
+      const { dir, move } = await deployed(configuration);
       expect((await move('--ssh', `ops:${directory}`)).stderr).toMatch(new RegExp(`QRT-STORE-EXPOSED.*${reason}`));
-      expect([placesOf(folder).stores, readdirSync(directory)]).toEqual([{}, []]);
+      expect([placesOf(dir).stores, readdirSync(directory)]).toEqual([{}, []]);
     }
   });
 
   test('moves nothing to a missing directory or onto another state, and moves on to another server', async () => {
-    const [{ directory }, { folder, move }] = [await server(), await deployed()];
+    const [{ directory }, { dir, move }] = [await server(), await deployed()];
     expect((await move('--ssh', `ops:${directory}/typo`)).stderr).toContain('install -d -m 2770');
     mkdirSync(join(directory, 'state'));
     writeFileSync(join(directory, 'state/terraform.tfstate'), '{"lineage":"theirs","serial":1}');
     expect((await move('--ssh', `ops:${directory}`)).stderr).toContain('QRT-STORE-TAKEN');
-    expect(placesOf(folder)).toMatchObject({ stores: expect.not.objectContaining({ prod: expect.anything() }) });
+    expect(placesOf(dir)).toMatchObject({ stores: expect.not.objectContaining({ prod: expect.anything() }) });
 
     const [second, third] = [await serverDirectory(), await serverDirectory()];
-    const authorities = await openEnvironment(folder, 'prod').signer.authorities();
+    const authorities = await openEnvironment(dir, 'prod').signer.authorities();
     for (const next of [second, third]) expect(await move('--ssh', `ops:${next}`)).toMatchObject({ exitCode: 0 });
     expect((await move('--ssh', `ops:${third}`)).stdout).toMatch(/store of prod is already.*\n.*state is already/);
-    expect(await openEnvironment(folder, 'prod').signer.authorities()).toEqual(authorities);
+    expect(await openEnvironment(dir, 'prod').signer.authorities()).toEqual(authorities);
     expect(readFileSync(join(third, 'state/terraform.tfstate'), 'utf8')).toContain('"ours"');
     expect(readdirSync(join(second, 'state'))).toEqual(expect.not.arrayContaining(['terraform.tfstate']));
     expect(readFileSync(join(second, 'store/working/authorities'), 'utf8')).not.toContain('PRIVATE KEY');
@@ -185,12 +185,12 @@ describe('store and state in S3-compatible storage', () => {
     const { keys, state, list, at } = await storage(async (question, pass) =>
       question.headers['x-amz-server-side-encryption'] ? unsupported : await pass(question),
     );
-    const { folder, move } = await deployed();
+    const { dir, move } = await deployed();
     expect((await move(...at, '--state-bucket', keys)).stderr).toContain('QRT-KEYS-BESIDE-STATE');
     expect((await move(...at, '--state-bucket', state)).stderr).toContain('--no-server-side-encryption');
     expect(await move(...at, '--state-bucket', state, '--no-server-side-encryption')).toMatchObject({ exitCode: 0 });
     expect(await list(state)).toEqual(['quorate-state/prod/lock', 'quorate-state/prod/terraform.tfstate']);
-    const clone = await cloneOf(folder);
+    const clone = await cloneOf(dir);
     clone.go();
     expect(await clone.terraform('apply', '-auto-approve')).toMatchObject({
       exitCode: 0,
@@ -200,10 +200,10 @@ describe('store and state in S3-compatible storage', () => {
   }, 300_000);
 
   test('a store that moves alone says that the state stays, which can follow later', async () => {
-    const [{ state, at }, { folder, move }] = [await storage(), await deployed()];
+    const [{ state, at }, { dir, move }] = [await storage(), await deployed()];
     expect((await move(...at)).stderr).toContain('exists only on this computer');
     expect((await move('--state-bucket', state)).stdout).toMatch(/already in.*\nits Terraform state is in/);
-    expect(placesOf(folder).states['prod']).toMatchObject({ bucket: state, endpoint: at[1] });
+    expect(placesOf(dir).states['prod']).toMatchObject({ bucket: state, endpoint: at[1] });
   });
 
   test.each(['if-none-match', 'if-match'])('storage that ignores %s is refused', async (ignored) => {

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { isClosed, rotateAudit } from '../../../../src/agent/audit/rotate.js';
 import { GrowthRate } from '../../../../src/agent/audit/ship.js';
-import { folder } from '../../../support/agent/folder.js';
+import { dir } from '../../../support/agent/directory.js';
 import { Authority } from '../../../support/engine/authority.js';
 import { RunningEngine } from '../../../support/engine/running-engine.js';
 import { HAS_VAULT } from '../../../support/engine/test-engine.js';
@@ -14,7 +14,7 @@ const host = `127.97.${randomInt(256)}.${randomInt(1, 255)}`;
 const ROOM = { largest: 20_000, kept: 40 };
 
 test('a log below the limit is left alone, and so is a missing one', async () => {
-  const path = join(folder(), 'audit.log');
+  const path = join(dir(), 'audit.log');
   const never = () => Promise.reject(new Error('nothing was laid aside'));
   await rotateAudit(path, { reopen: never, room: ROOM });
   writeFileSync(path, 'x'.repeat(ROOM.largest - 1));
@@ -23,7 +23,7 @@ test('a log below the limit is left alone, and so is a missing one', async () =>
 });
 
 test('only the given number of files is kept, the newest first', async () => {
-  const path = join(folder(), 'audit.log');
+  const path = join(dir(), 'audit.log');
   for (const content of ['one', 'two', 'three', 'four']) {
     writeFileSync(path, content);
     await rotateAudit(path, { reopen: async () => undefined, room: { largest: 1, kept: 2 } });
@@ -67,7 +67,7 @@ test.runIf(HAS_VAULT)('a real engine loses no line while its log is rotated agai
 });
 
 test('while the oldest file may not be deleted, none is deleted and the log stays closed', async () => {
-  const path = join(folder(), 'audit.log');
+  const path = join(dir(), 'audit.log');
   let isShipped = false;
   let reopened = 0;
   const keeping = {

@@ -7,7 +7,7 @@ import { agentHome } from '../../../../src/agent/home.js';
 import type { SealConfiguration } from '../../../../src/schema/index.js';
 import { CONFIGURATION, IDENTITY, TEMPLATE } from '../../../support/agent/machine.js';
 import { HAS_VAULT, testEngine } from '../../../support/engine/test-engine.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 const SEALS: readonly SealConfiguration[] = [
   { type: 'awskms', region: 'eu-west-1', kms_key_id: 'alias/vault', credentials_file: '/machine/credentials' },
@@ -21,8 +21,8 @@ const SEALS: readonly SealConfiguration[] = [
  * it has read the seal and before any key is asked for.
  */
 async function said(seal: SealConfiguration, change = (text: string) => text): Promise<string> {
-  const folder = await temporaryFolder();
-  const home = agentHome(folder);
+  const dir = await temporaryDir();
+  const home = agentHome(dir);
   const configuration = { ...CONFIGURATION, seal };
   const rendered = renderEngineConfiguration(TEMPLATE, {
     home,
@@ -33,13 +33,13 @@ async function said(seal: SealConfiguration, change = (text: string) => text): P
     sealToken: undefined,
     open: null,
   });
-  const file = path.join(folder, 'engine.hcl');
+  const file = path.join(dir, 'engine.hcl');
   writeFileSync(file, change(rendered.replace('storage "raft"', 'storage "nowhere"')));
   const { all } = await execa(await testEngine(), ['server', `-config=${file}`], {
     all: true,
     reject: false,
     timeout: 60_000,
-    env: { HOME: folder, PATH: '/usr/bin:/bin' },
+    env: { HOME: dir, PATH: '/usr/bin:/bin' },
     extendEnv: false,
   });
   return all;

@@ -45,7 +45,7 @@ describe.runIf(HAS_VAULT)('the issuer of a cluster on a real engine', () => {
   const keep = async (of = wanted) => {
     const told: string[] = [];
     const all = await settingsOf(of, signer, { policies: [], auth_methods: [] });
-    // The audit device writes into a folder that only an agent makes.
+    // The audit device writes into a directory that only an agent makes.
     const settings = all.filter(({ what }) => !what.startsWith('audit device'));
     await mend(root, settings, (what) => told.push(what));
     return told;

@@ -13,7 +13,7 @@ import {
 import { replaceAssets } from '../../../support/image/assets.js';
 import { assets, RECIPIENTS, removeAssets, type Synthesised, synthesise } from '../../../support/stacks/synth.js';
 
-const folder = replaceAssets();
+const dir = replaceAssets();
 
 const BASE = { region: 'eu-west-1', operators: ['10.1.0.0/24'], breakGlassRole: 'break-glass' };
 const NETWORK = {
@@ -25,7 +25,7 @@ const NETWORK = {
 };
 
 function stackWith(change: Partial<AwsPlatformProps>, more: Partial<HaClusterProps> = {}): Synthesised {
-  return synthesise(folder.assets, (app) => {
+  return synthesise(dir.assets, (app) => {
     const stack = new TerraformStack(app, 'prod');
     new HaCluster(stack, 'vault', {
       engine: Engine.vault('1.21.1'),
@@ -40,9 +40,9 @@ function stackWith(change: Partial<AwsPlatformProps>, more: Partial<HaClusterPro
 
 describe('a cluster on AWS', () => {
   beforeAll(() => {
-    folder.assets = assets();
+    dir.assets = assets();
   });
-  afterAll(() => removeAssets(folder.assets));
+  afterAll(() => removeAssets(dir.assets));
   const valuesOf = (stack: Synthesised, address: string) => {
     const found = stack.blocks.find((block) => block.address === address);
     if (!found) throw new Error(`there is no ${address}`);

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { Custody, Engine, Entry, HaCluster, Platform, Seal } from '../../../../src/constructs/index.js';
 import { assetsWith, replaceAssets } from '../../../support/image/assets.js';
 
-const folder = replaceAssets();
+const dir = replaceAssets();
 
 type Props = Parameters<typeof Platform.machines>[0];
 
@@ -16,8 +16,8 @@ const server: Props['machine'] = (scope, { name, zone, userData }) => {
 };
 
 function synth(platform: (stack: TerraformStack) => Partial<Props> = () => ({}), cluster: object = {}) {
-  folder.assets = assetsWith({ 'provider.mjs': 'the provider' });
-  const outdir = join(folder.assets, '..', `${basename(folder.assets)}-out`);
+  dir.assets = assetsWith({ 'provider.mjs': 'the provider' });
+  const outdir = join(dir.assets, '..', `${basename(dir.assets)}-out`);
   onTestFinished(() => rmSync(outdir, { recursive: true, force: true }));
   const app = new App({ outdir });
   const stack = new TerraformStack(app, 'prod');

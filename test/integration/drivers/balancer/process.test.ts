@@ -14,23 +14,23 @@ import { client } from '../../../support/drivers/balancer/running.js';
 import { TargetServer } from '../../../support/drivers/balancer/target-server.js';
 import { eventually, exists } from '../../../support/drivers/checkout.js';
 import { processesOf } from '../../../support/drivers/processes-of.js';
-import { temporaryFolder } from '../../../support/lib/helpers.js';
+import { temporaryDir } from '../../../support/lib/helpers.js';
 
 const A = 'a-00000000';
 const B = 'b-00000000';
 
 let program: string;
 beforeAll(async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-test-'));
-  program = await balancerProgram(folder);
-  return () => rm(folder, { recursive: true });
+  const dir = await mkdtemp(join(tmpdir(), 'quorate-test-'));
+  program = await balancerProgram(dir);
+  return () => rm(dir, { recursive: true });
 });
 
 /** A checkout in which balancers can be started. They are stopped when the test ends. */
 async function checkout(overrides: Partial<BalancerSpec> = {}) {
-  const folder = await temporaryFolder();
-  vi.stubEnv('XDG_RUNTIME_DIR', folder);
-  const root = join(folder, 'checkout', '.quorate');
+  const dir = await temporaryDir();
+  vi.stubEnv('XDG_RUNTIME_DIR', dir);
+  const root = join(dir, 'checkout', '.quorate');
   const spec: BalancerSpec = {
     root,
     environment: 'lab',
@@ -39,7 +39,7 @@ async function checkout(overrides: Partial<BalancerSpec> = {}) {
     ...overrides,
   };
   onTestFinished(() => stopBalancer(root, 'lab'));
-  return { folder, root, spec, runtime: await runtimeDirectory() };
+  return { dir, root, spec, runtime: await runtimeDirectory() };
 }
 
 async function pidOf({ home }: BalancerRecord): Promise<ProcessIdentity> {
@@ -112,8 +112,8 @@ test('a killed balancer is stopped, and starts again with its targets but withou
 });
 
 test('the same environment of a second project gets another address, and keeps it', async () => {
-  const { folder, spec } = await checkout({ environment: `twice-${process.pid}`, address: undefined });
-  const other = { ...spec, root: join(folder, 'other', '.quorate') };
+  const { dir, spec } = await checkout({ environment: `twice-${process.pid}`, address: undefined });
+  const other = { ...spec, root: join(dir, 'other', '.quorate') };
   for (const { root } of [spec, other]) onTestFinished(() => stopBalancer(root, spec.environment));
   expect((await startBalancer(spec)).address).toBe(balancerAddress(spec.environment));
   const { address } = await startBalancer(other);
@@ -140,7 +140,7 @@ test('a target is drained once its last connection has ended', async () => {
 });
 
 test('an address in use is refused with the cure, and nothing is left running', async () => {
-  const { folder, root, spec } = await checkout();
+  const { dir, root, spec } = await checkout();
   const squatter = createServer();
   await new Promise<void>((listening) => squatter.listen(8200, spec.address, listening));
   onTestFinished(() => void squatter.close());
@@ -149,24 +149,24 @@ test('an address in use is refused with the cure, and nothing is left running', 
     message: expect.stringContaining(`${spec.address}:8200`),
     cure: expect.stringContaining('ss -ltnp'),
   });
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
   expect(await findBalancer(root, 'lab')).toBeNull();
 });
 
 test('a program that does not start is an error with the end of its log, and nothing is left', async () => {
-  const { folder, root, spec } = await checkout();
-  const broken = join(folder, 'broken.mjs');
+  const { dir, root, spec } = await checkout();
+  const broken = join(dir, 'broken.mjs');
   await writeFile(broken, "throw new Error('no such luck')");
   await expect(startBalancer({ ...spec, program: broken })).rejects.toMatchObject({
     code: 'QRT-BALANCER-START',
     message: expect.stringContaining('no such luck'),
   });
   expect(await exists(join(root, 'lab', 'balancer'))).toBe(false);
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
 });
 
-test('a stopped balancer leaves no process, folder or socket, and its connections end', async () => {
-  const { folder, root, runtime, spec } = await checkout();
+test('a stopped balancer leaves no process, directory or socket, and its connections end', async () => {
+  const { dir, root, runtime, spec } = await checkout();
   const target = await TargetServer.start(A);
   const record = await startBalancer(spec);
   const balancer = new BalancerClient(record.socket);
@@ -176,50 +176,50 @@ test('a stopped balancer leaves no process, folder or socket, and its connection
   await one.greeting();
   await stopBalancer(root, 'lab');
   await eventually('the connection ended', () => one.socket.destroyed);
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
   expect(await exists(record.home)).toBe(false);
   expect(await readdir(runtime)).toEqual([]);
   await stopBalancer(root, 'lab');
 });
 
 test('the state of a balancer that does not answer is unknown, and it can still be stopped', async () => {
-  const { folder, root, spec } = await checkout();
+  const { dir, root, spec } = await checkout();
   const record = await startBalancer(spec);
   const { pid } = await pidOf(record);
   process.kill(pid, 'SIGSTOP');
   expect((await findBalancer(root, 'lab'))?.state).toBe('unknown');
   await stopBalancer(root, 'lab');
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
 });
 
 test('a balancer with an invalid record can still be stopped', async () => {
-  const { folder, root, spec } = await checkout();
+  const { dir, root, spec } = await checkout();
   const record = await startBalancer(spec);
   await writeFile(join(record.home, 'balancer.json'), '{}');
   await expect(findBalancer(root, 'lab')).rejects.toMatchObject({ code: 'QRT-BALANCER-RECORD' });
   await stopBalancer(root, 'lab');
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
 });
 
 test('a copy of the environment finds the running balancer, and can stop it', async () => {
-  const { folder, root, spec } = await checkout();
+  const { dir, root, spec } = await checkout();
   const record = await startBalancer(spec);
-  const copied = join(folder, 'elsewhere', '.quorate');
+  const copied = join(dir, 'elsewhere', '.quorate');
   await cp(root, copied, { recursive: true });
   expect(await findBalancer(copied, 'lab')).toMatchObject({ state: 'running' });
   expect(await startBalancer({ ...spec, root: copied })).toEqual(record);
   await stopBalancer(copied, 'lab');
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
   expect(await findBalancer(root, 'lab')).toBeNull();
 });
 
 test('a balancer whose project was moved while it ran starts there, with its targets', async () => {
-  const { folder, spec } = await checkout();
+  const { dir, spec } = await checkout();
   const old = await pidOf(await startBalancer(spec));
   const address = randomMachineAddress();
   await (await findBalancer(spec.root, 'lab'))?.client.attach(A, address);
-  await rename(join(folder, 'checkout'), join(folder, 'moved'));
-  const root = join(folder, 'moved', '.quorate');
+  await rename(join(dir, 'checkout'), join(dir, 'moved'));
+  const root = join(dir, 'moved', '.quorate');
   onTestFinished(() => stopBalancer(root, 'lab'));
   expect(await findBalancer(root, 'lab')).toMatchObject({ state: 'stopped' });
   await startBalancer({ ...spec, root });
@@ -229,26 +229,26 @@ test('a balancer whose project was moved while it ran starts there, with its tar
   expect(await isAlive(old)).toBe(false);
 });
 
-test('a balancer whose folder was removed by hand while it ran can still be stopped', async () => {
-  const { folder, root, runtime, spec } = await checkout();
+test('a balancer whose directory was removed by hand while it ran can still be stopped', async () => {
+  const { dir, root, runtime, spec } = await checkout();
   await startBalancer(spec);
   await rm(root, { recursive: true });
   await expect(startBalancer(spec)).rejects.toMatchObject({ code: 'QRT-ADDRESS-IN-USE' });
   await stopBalancer(root, 'lab');
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
   expect(await readdir(runtime)).toEqual([]);
 });
 
 test('an aborted start returns, and the next one completes it', async () => {
-  const { folder, spec } = await checkout();
+  const { dir, spec } = await checkout();
   const controller = new AbortController();
   const starting = startBalancer(spec, controller.signal);
   starting.catch(() => {});
-  await eventually('its process is there', () => processesOf(folder).length > 0);
+  await eventually('its process is there', () => processesOf(dir).length > 0);
   controller.abort(new Error('Ctrl-C'));
   await expect(starting).rejects.toThrow('Ctrl-C');
   await startBalancer(spec);
-  expect(processesOf(folder)).toHaveLength(1);
+  expect(processesOf(dir)).toHaveLength(1);
 });
 
 test('the control API refuses invalid targets and addresses', async () => {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { subfolders } from '../../../../src/drivers/process/record-files.js';
+import { subdirs } from '../../../../src/drivers/process/record-files.js';
 import { checkout, DIGEST, eventually, exists, processes } from '../../../support/drivers/checkout.js';
 import { createElsewhere } from '../../../support/drivers/create-elsewhere.js';
 import { processesOf } from '../../../support/drivers/processes-of.js';
@@ -13,21 +13,21 @@ const MOMENTS = [
 ] as const;
 
 test.each(MOMENTS)('the next create completes one that was killed when %s', async (_, file) => {
-  const { driver, folder, root, spec } = await checkout();
+  const { driver, dir, root, spec } = await checkout();
   const machines = join(root, 'lab', 'machines');
   const killed = createElsewhere(root, await spec());
   await eventually('the moment came', async () => {
-    const [id] = await subfolders(machines);
+    const [id] = await subdirs(machines);
     return id !== undefined && (await exists(file(join(machines, id))));
   });
   await killed.kill();
-  const [begun] = await subfolders(machines);
+  const [begun] = await subdirs(machines);
 
   const machine = await driver.create(await spec());
   expect(machine.id).toBe(begun);
   expect(await driver.state(machine.id)).toBe('running');
   expect(await driver.list('lab')).toHaveLength(1);
-  expect(processesOf(join(folder, 'checkout'))).toEqual([(await processes(machine)).agent.pid]);
+  expect(processesOf(join(dir, 'checkout'))).toEqual([(await processes(machine)).agent.pid]);
 });
 
 test('if the reply of a create was lost, the next one adopts its machine and its process', async () => {

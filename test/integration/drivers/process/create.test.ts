@@ -32,7 +32,7 @@ test('the identity document says what the record says, and nothing secret', asyn
   });
 });
 
-test('folders and files of a machine are private', async () => {
+test('directories and files of a machine are private', async () => {
   const { driver, spec } = await checkout();
   const { home } = await driver.create(await spec());
   for (const name of [
@@ -82,25 +82,25 @@ test('parallel creates of the same slot make two machines', async () => {
 });
 
 test('an agent that ends at once is an error with the end of its log, and nothing is left', async () => {
-  const { driver, folder, root, runtime, spec } = await checkout();
+  const { driver, dir, root, runtime, spec } = await checkout();
   await expect(driver.create(await spec('a', 'crash'))).rejects.toMatchObject({
     code: 'QRT-MACHINE-START',
     message: expect.stringMatching(/process of its agent has exited[\s\S]*the seal is of the wrong kind/),
   });
   expect(await readdir(join(root, 'lab', 'machines'))).toEqual([]);
   expect(await readdir(join(runtime, 'addresses'))).toEqual([]);
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
 });
 
 test('an agent that never answers is stopped with its engine, and nothing is left', async () => {
-  const { driver, folder, root, runtime, spec } = await checkout({ startMs: 500, answerMs: 200 });
+  const { driver, dir, root, runtime, spec } = await checkout({ startMs: 500, answerMs: 200 });
   await expect(driver.create(await spec('a', 'mute'))).rejects.toMatchObject({
     code: 'QRT-MACHINE-START',
     message: expect.stringMatching(/did not answer within 0.5 s/),
   });
   expect(await readdir(join(root, 'lab', 'machines'))).toEqual([]);
   expect(await readdir(runtime)).toEqual(['addresses']);
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
 });
 
 test('a missing image is refused before anything is made', async () => {

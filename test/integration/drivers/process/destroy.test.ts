@@ -7,8 +7,8 @@ import { identitiesOf, identityOf, isAlive } from '../../../../src/lib/index.js'
 import { checkout, eventually, exists, processes } from '../../../support/drivers/checkout.js';
 import { processesOf } from '../../../support/drivers/processes-of.js';
 
-test('a destroyed machine leaves no process, folder, socket or reservation', async () => {
-  const { driver, folder, runtime, spec } = await checkout();
+test('a destroyed machine leaves no process, directory, socket or reservation', async () => {
+  const { driver, dir, runtime, spec } = await checkout();
   const machine = await driver.create(await spec());
   const { agent, engine } = await processes(machine);
   await driver.destroy(machine.id);
@@ -16,7 +16,7 @@ test('a destroyed machine leaves no process, folder, socket or reservation', asy
   expect(await exists(machine.home)).toBe(false);
   expect(await exists(machine.socket)).toBe(false);
   expect(await readdir(join(runtime, 'addresses'))).toEqual([]);
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
   await driver.destroy(machine.id);
 });
 
@@ -83,9 +83,9 @@ test('another process that got the pid later is not killed', async () => {
 });
 
 test('a copy of the environment in another checkout works with the same machine, and can destroy it', async () => {
-  const { driver, folder, root, runtime, spec } = await checkout();
+  const { driver, dir, root, runtime, spec } = await checkout();
   const machine = await driver.create(await spec());
-  const copied = join(folder, 'elsewhere', 'deeper', '.quorate');
+  const copied = join(dir, 'elsewhere', 'deeper', '.quorate');
   await cp(root, copied, { recursive: true });
   const copy = new ProcessDriver(copied);
   expect(await copy.get(machine.id)).toEqual(machine);
@@ -97,39 +97,39 @@ test('a copy of the environment in another checkout works with the same machine,
   expect(await copy.state(machine.id)).toBe('gone');
   expect(await driver.state(machine.id)).toBe('gone');
   expect(await exists(machine.home)).toBe(false);
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
   expect(await readdir(join(runtime, 'addresses'))).toEqual([]);
 });
 
 test('a machine restarted since its environment was copied is still found by its home', async () => {
-  const { driver, folder, root, spec } = await checkout();
+  const { driver, dir, root, spec } = await checkout();
   const machine = await driver.create(await spec());
-  const copied = join(folder, 'elsewhere', '.quorate');
+  const copied = join(dir, 'elsewhere', '.quorate');
   await cp(root, copied, { recursive: true });
   await driver.stop(machine.id);
   expect((await driver.create(await spec())).id).toBe(machine.id);
   const copy = new ProcessDriver(copied);
   expect(await copy.state(machine.id)).toBe('running');
   await copy.sweep('lab');
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
 });
 
 test('an environment that was moved while its machines ran can be removed from its new place', async () => {
-  const { folder, root, driver, spec } = await checkout();
+  const { dir, root, driver, spec } = await checkout();
   await driver.create(await spec());
-  const moved = join(folder, 'elsewhere', '.quorate');
-  await mkdir(join(folder, 'elsewhere'));
+  const moved = join(dir, 'elsewhere', '.quorate');
+  await mkdir(join(dir, 'elsewhere'));
   await rename(root, moved);
   await new ProcessDriver(moved).sweep('lab');
   expect(await readdir(join(moved, 'lab', 'machines'))).toEqual([]);
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
 });
 
-test('a folder that a record wrongly names as its home is not deleted', async () => {
-  const { driver, folder, root, spec } = await checkout();
+test('a directory that a record wrongly names as its home is not deleted', async () => {
+  const { driver, dir, root, spec } = await checkout();
   const machine = await driver.create(await spec());
   await driver.stop(machine.id);
-  const precious = join(folder, 'precious', machine.id);
+  const precious = join(dir, 'precious', machine.id);
   await mkdir(precious, { recursive: true });
   await writeFile(
     join(root, 'lab', 'machines', machine.id, 'machine.json'),
@@ -140,19 +140,19 @@ test('a folder that a record wrongly names as its home is not deleted', async ()
   expect(await exists(precious)).toBe(true);
 });
 
-test('a sweep also stops a machine whose folder was removed by hand while it ran', async () => {
-  const { driver, folder, root, runtime, spec } = await checkout();
+test('a sweep also stops a machine whose directory was removed by hand while it ran', async () => {
+  const { driver, dir, root, runtime, spec } = await checkout();
   const machine = await driver.create(await spec());
   const { agent, engine } = await processes(machine);
   await rm(root, { recursive: true });
   await driver.sweep('lab');
   expect(await Promise.all([agent, engine].map(isAlive))).toEqual([false, false]);
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
   expect(await readdir(join(runtime, 'addresses'))).toEqual([]);
 });
 
 test('a sweep removes every machine, and what killed creates have left', async () => {
-  const { driver, folder, root, runtime, spec } = await checkout();
+  const { driver, dir, root, runtime, spec } = await checkout();
   const machines = await Promise.all([driver.create(await spec('a')), driver.create(await spec('b'))]);
   const [first] = machines;
   const unreadable = await driver.create(await spec('c'));
@@ -171,7 +171,7 @@ test('a sweep removes every machine, and what killed creates have left', async (
   expect(await driver.state(String(first?.id))).toBe('gone');
   expect(await readdir(join(root, 'lab', 'machines'))).toEqual([]);
   expect(await readdir(join(runtime, 'addresses'))).toEqual(['127.64.1.2']);
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
   await driver.sweep('lab');
   await driver.sweep('never-made');
 });

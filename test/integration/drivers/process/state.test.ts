@@ -12,14 +12,14 @@ test('a machine without a record is gone', async () => {
 });
 
 test('only a valid machine id is looked up, because it becomes part of a path', async () => {
-  const { driver, folder, spec } = await checkout();
+  const { driver, dir, spec } = await checkout();
   const { id } = await driver.create(await spec());
   for (const path of [`../machines/${id}`, `${id}/`, '..', '']) {
     expect(await driver.state(path), path).toBe('gone');
     await driver.destroy(path);
   }
   expect(await driver.state(id)).toBe('running');
-  expect(await exists(folder)).toBe(true);
+  expect(await exists(dir)).toBe(true);
 });
 
 test('a machine whose agent was killed is stopped', async () => {
@@ -61,29 +61,29 @@ test('a stopped machine keeps its data', async () => {
 });
 
 test.each([false, true])('a machine starts where its project is now (moved while it ran: %s)', async (ran) => {
-  const { driver, folder, spec } = await checkout();
+  const { driver, dir, spec } = await checkout();
   const wanted = await spec();
   const machine = await driver.create(wanted);
   const { id } = machine;
   const { agent, engine } = await processes(machine);
   if (!ran) await driver.stop(id);
-  await rename(join(folder, 'checkout'), join(folder, 'moved'));
-  const moved = new ProcessDriver(join(folder, 'moved', '.quorate'));
+  await rename(join(dir, 'checkout'), join(dir, 'moved'));
+  const moved = new ProcessDriver(join(dir, 'moved', '.quorate'));
   onTestFinished(() => moved.sweep('lab'));
   expect(await moved.state(id)).toBe('stopped');
   await moved.start(id, wanted.imagePath);
   expect(await Promise.all([agent, engine].map(isAlive))).toEqual([false, false]);
   expect(await moved.state(id)).toBe('running');
-  const home = join(folder, 'moved', '.quorate', 'lab', 'machines', id);
+  const home = join(dir, 'moved', '.quorate', 'lab', 'machines', id);
   expect(await moved.get(id)).toMatchObject({ home });
   expect(JSON.parse(await readFile(join(home, 'machine.json'), 'utf8'))).toMatchObject({ home });
 });
 
 test('a copy of a project works on the machines of the original, as long as that exists', async () => {
-  const { driver, folder, spec } = await checkout();
+  const { driver, dir, spec } = await checkout();
   const { id, home } = await driver.create(await spec());
-  await cp(join(folder, 'checkout'), join(folder, 'copy'), { recursive: true });
-  expect(await new ProcessDriver(join(folder, 'copy', '.quorate')).get(id)).toMatchObject({ home });
+  await cp(join(dir, 'checkout'), join(dir, 'copy'), { recursive: true });
+  expect(await new ProcessDriver(join(dir, 'copy', '.quorate')).get(id)).toMatchObject({ home });
 });
 
 test('an invalid record is an error, not an absent machine', async () => {

@@ -25,7 +25,7 @@ describe.runIf(HAS_GO)('a build with Go', () => {
 
   afterEach(() => workspace.remove());
 
-  test('an engine built from its Go module has the checksum in the lock, in whatever folder it is built', async () => {
+  test('an engine built from its Go module has the checksum in the lock, in whatever directory it is built', async () => {
     await workspace.countedGo();
     const engine = await acquireEngine(RELEASE, workspace.options);
     expect(engine).toEqual({ path: engine.path, sha256: recipe.sha256, source: 'go-module' });
@@ -90,7 +90,7 @@ describe.runIf(HAS_GO)('a build with Go', () => {
     expect(await workspace.cached()).toEqual([]);
   });
 
-  test('without a recipe folder the error names the missing file', async () => {
+  test('without a recipe directory the error names the missing file', async () => {
     await rm(join(workspace.enginesDir, 'hello'), { recursive: true });
     await expect(acquireEngine(RELEASE, workspace.options)).rejects.toMatchObject({
       code: 'QRT-ENGINE-NO-RECIPE',

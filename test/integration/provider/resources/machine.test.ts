@@ -6,7 +6,7 @@ import { AgentClient } from '../../../../src/channel/index.js';
 import { FactsStore, NO_FACTS, writeSpec } from '../../../../src/cluster/index.js';
 import { SealedStore } from '../../../../src/custody/index.js';
 import { DEFAULT_TIMINGS } from '../../../../src/drivers/process/timings.js';
-import { imageFolder } from '../../../../src/image/index.js';
+import { imageDir } from '../../../../src/image/index.js';
 import { isAlive } from '../../../../src/lib/index.js';
 import { UNKNOWN } from '../../../../src/provider/protocol/index.js';
 import { machine } from '../../../../src/provider/resources/machine.js';
@@ -24,7 +24,7 @@ async function project() {
   const place = await checkout();
   const projectDir = path.dirname(place.root);
   const { imagePath } = await place.spec();
-  await cp(imagePath, imageFolder(path.join(place.root, 'images'), DIGEST), { recursive: true });
+  await cp(imagePath, imageDir(path.join(place.root, 'images'), DIGEST), { recursive: true });
   const resource = called(quorateMachine, machine, projectDir);
   const make = async (slot = 'a') => {
     const { state, diagnostics } = await resource.apply(null, { ...CONFIG, slot, ...NEW });

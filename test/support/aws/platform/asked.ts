@@ -11,14 +11,14 @@ export const ASKED = 'asked';
 export const JUDGED = 'judged';
 
 /** All judgements so far. */
-export async function judgements(folder: string): Promise<readonly Judged[]> {
-  const lines = (await readFile(join(folder, JUDGED), 'utf8').catch(() => '')).split('\n');
+export async function judgements(dir: string): Promise<readonly Judged[]> {
+  const lines = (await readFile(join(dir, JUDGED), 'utf8').catch(() => '')).split('\n');
   return lines.flatMap((line) => (line === '' ? [] : [JSON.parse(line) as Judged]));
 }
 
 /** The access keys with which machines used each service. */
-export async function whoAsked(folder: string): Promise<Readonly<Record<string, readonly string[]>>> {
-  const lines = (await readFile(join(folder, ASKED), 'utf8')).trim().split('\n');
+export async function whoAsked(dir: string): Promise<Readonly<Record<string, readonly string[]>>> {
+  const lines = (await readFile(join(dir, ASKED), 'utf8')).trim().split('\n');
   const asked: Record<string, string[]> = {};
   for (const line of new Set(lines)) {
     const [service = '', key = ''] = line.split(' ');

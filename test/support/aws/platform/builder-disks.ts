@@ -4,13 +4,13 @@ import { newSshKeyPair } from '../../../../src/channel/index.js';
 import { seal } from '../../../../src/image/machine/bake.js';
 
 /** Path of the disk that a builder left when it stopped. */
-export function diskOfBuilder(folder: string, instance: string): string {
-  return join(folder, 'disks', instance);
+export function diskOfBuilder(dir: string, instance: string): string {
+  return join(dir, 'disks', instance);
 }
 
 /** Path of the file that names the builder from which an image was made. */
-export function originOf(folder: string, image: string): string {
-  return join(folder, 'disks', image);
+export function originOf(dir: string, image: string): string {
+  return join(dir, 'disks', image);
 }
 
 /**
@@ -31,8 +31,8 @@ export async function letIn(root: string, console: string, userData: string): Pr
 }
 
 /** Keeps the disk of a builder that has stopped. The copy gets its name only when it is complete. */
-export async function keepDisk(root: string, folder: string, instance: string): Promise<void> {
-  const disk = diskOfBuilder(folder, instance);
+export async function keepDisk(root: string, dir: string, instance: string): Promise<void> {
+  const disk = diskOfBuilder(dir, instance);
   await mkdir(dirname(disk), { recursive: true });
   await seal(root, `${disk}.draft`);
   await rename(`${disk}.draft`, disk);

@@ -9,22 +9,22 @@ const LOOK_MS = 100;
 const ANYWAY_MS = 3_000;
 
 /** Tells all who follow the account that it has changed. */
-export function noteChange(folder: string): void {
-  appendFileSync(join(folder, CHANGES), '.');
+export function noteChange(dir: string): void {
+  appendFileSync(join(dir, CHANGES), '.');
 }
 
 /** Spares the emulator questions while nothing changes: they would take a whole processor. */
 export class Changes {
   #seen = 0;
 
-  constructor(private readonly folder: string) {}
+  constructor(private readonly dir: string) {}
 
   /** Waits until the account has changed since the last call, or for some seconds. */
   async next(): Promise<void> {
     const [before, deadline] = [this.#seen, Date.now() + ANYWAY_MS];
     while (this.#seen === before && Date.now() < deadline) {
       await delay(LOOK_MS);
-      this.#seen = statSync(join(this.folder, CHANGES), { throwIfNoEntry: false })?.size ?? 0;
+      this.#seen = statSync(join(this.dir, CHANGES), { throwIfNoEntry: false })?.size ?? 0;
     }
   }
 }

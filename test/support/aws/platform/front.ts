@@ -37,7 +37,7 @@ const WOULD_SUCCEED: Answer = {
  * that; that the same token gives the same instance; and that an image is made from its builder's disk.
  */
 export function front(
-  { url, folder, connect }: { readonly url: string; readonly folder: string; readonly connect: string },
+  { url, dir, connect }: { readonly url: string; readonly dir: string; readonly connect: string },
   ec2: EC2Client,
   balancer: NetworkBalancer,
   gate: Gate,
@@ -59,7 +59,7 @@ export function front(
       case 'GetConsoleOutput': {
         const id = asked.get('InstanceId') ?? '';
         const isSilent = Date.now() - (born.get(id) ?? 0) < SILENT_MS;
-        return answer(consoleOutput(id, isSilent ? '' : shown(join(folder, 'consoles', `${id}.log`))));
+        return answer(consoleOutput(id, isSilent ? '' : shown(join(dir, 'consoles', `${id}.log`))));
       }
       case 'DescribeTargetHealth':
         return withHealth(await pass(question), asked, balancer.states());
@@ -113,11 +113,11 @@ export function front(
         const instance = asked.get('InstanceId') ?? '';
         await until(
           'the disk of the builder is kept',
-          async () => existsSync(diskOfBuilder(folder, instance)) || { not: instance },
+          async () => existsSync(diskOfBuilder(dir, instance)) || { not: instance },
           DISK_MS,
         );
         const made = await names.make(question, pass);
-        if (made.image !== null) writeFileSync(originOf(folder, made.image), instance);
+        if (made.image !== null) writeFileSync(originOf(dir, made.image), instance);
         return made.answer;
       }
       default: {
@@ -131,8 +131,7 @@ export function front(
   };
   return new Trouble(url, async (question, pass) => {
     const answered = await gate.admit(question, false, () => answerTo(question, pass));
-    if (question.method === 'POST' && /\bAction=(?!Describe|Get|List)/.test(question.body.toString()))
-      noteChange(folder);
+    if (question.method === 'POST' && /\bAction=(?!Describe|Get|List)/.test(question.body.toString())) noteChange(dir);
     return answered;
   });
 }

@@ -22,7 +22,7 @@ const AUTHORITIES = 'etc/ssl/certs/ca-certificates.crt';
 const POWER_OFF_MS = 20_000;
 
 export interface InstancesProps {
-  readonly folder: string;
+  readonly dir: string;
   readonly network: CloudNetwork;
   /** A client of the emulator. */
   readonly client: EC2Client;
@@ -66,7 +66,7 @@ export class Instances {
   }
 
   async #run(): Promise<void> {
-    const changes = new Changes(this.props.folder);
+    const changes = new Changes(this.props.dir);
     while (!this.#end) {
       await this.#look().catch((error: unknown) => this.#failures.push(error));
       await changes.next();
@@ -97,7 +97,7 @@ export class Instances {
   }
 
   async #boot(id: string, instance: Instance): Promise<void> {
-    const { network, folder } = this.props;
+    const { network, dir } = this.props;
     const home = join(this.#machines, id);
     const address = instance.PrivateIpAddress ?? '';
     await mkdir(home, { recursive: true, mode: 0o700 });
@@ -109,12 +109,12 @@ export class Instances {
       if (isDebian) {
         this.#builders.add(id);
         await this.#knowServices(root);
-        await letIn(root, join(folder, 'consoles', `${id}.log`), userData);
+        await letIn(root, join(dir, 'consoles', `${id}.log`), userData);
       } else {
         await this.#settle(root);
         const about = { id, zone: instance.Placement?.AvailabilityZone, profile: 'node', userData };
-        await mkdir(join(folder, 'metadata'), { recursive: true });
-        await writeFile(join(folder, 'metadata', `${address}.json`), JSON.stringify(about));
+        await mkdir(join(dir, 'metadata'), { recursive: true });
+        await writeFile(join(dir, 'metadata', `${address}.json`), JSON.stringify(about));
       }
     }
     if (!(await isRunning(id))) await boot({ name: id, home, root: join(home, 'root') });
@@ -122,7 +122,7 @@ export class Instances {
 
   async #stopBuilder(id: string): Promise<void> {
     await powerOff(id, POWER_OFF_MS);
-    await keepDisk(join(this.#machines, id, 'root'), this.props.folder, id);
+    await keepDisk(join(this.#machines, id, 'root'), this.props.dir, id);
   }
 
   /** Leads names of AWS services to the emulated ones, and trusts their authority, which is not a public one. */
@@ -130,7 +130,7 @@ export class Instances {
     const { network, services, authority } = this.props;
     await writeFile(join(root, 'etc/hosts'), `127.0.0.1 localhost\n${network.endpoint} ${services.join(' ')}\n`);
     await appendFile(join(root, AUTHORITIES), authority);
-    // OpenSSL finds a certificate in a folder by the hash of its subject.
+    // OpenSSL finds a certificate in a directory by the hash of its subject.
     const hash = (await command('openssl', ['x509', '-noout', '-subject_hash'], authority)).trim();
     await writeFile(join(root, dirname(AUTHORITIES), `${hash}.0`), authority);
   }
@@ -144,9 +144,9 @@ export class Instances {
       await rm(unit, { force: true });
       await symlink('/dev/null', unit);
     }
-    const folder = join(root, 'etc/systemd/system/quorate-agent.service.d');
-    await mkdir(folder, { recursive: true });
-    await writeFile(join(folder, 'emulator.conf'), `[Service]\nEnvironment=NODE_EXTRA_CA_CERTS=/${AUTHORITIES}\n`);
+    const dir = join(root, 'etc/systemd/system/quorate-agent.service.d');
+    await mkdir(dir, { recursive: true });
+    await writeFile(join(dir, 'emulator.conf'), `[Service]\nEnvironment=NODE_EXTRA_CA_CERTS=/${AUTHORITIES}\n`);
   }
 
   /** Copies a machine's console, which only the container itself sees, to a file that the proxy can read. */
@@ -155,8 +155,8 @@ export class Instances {
     if (pid === null) return;
     const console = await readFile(`/proc/${pid}/root/dev/console`).catch(() => null);
     if (console === null) return;
-    await mkdir(join(this.props.folder, 'consoles'), { recursive: true });
-    await writeFile(join(this.props.folder, 'consoles', `${id}.log`), console);
+    await mkdir(join(this.props.dir, 'consoles'), { recursive: true });
+    await writeFile(join(this.props.dir, 'consoles', `${id}.log`), console);
   }
 
   async #userData(id: string): Promise<string> {
@@ -166,16 +166,16 @@ export class Instances {
   }
 
   async #diskOf({ ImageId = '' }: Instance): Promise<{ lower: string; isDebian: boolean }> {
-    const { folder, roots, debian } = this.props;
+    const { dir, roots, debian } = this.props;
     const { Images } = await this.#client.send(new DescribeImagesCommand({ ImageIds: [ImageId] }));
     const [image] = Images ?? [];
     if (image?.Name === debianAmi('amd64').name) return { lower: debian, isDebian: true };
     const digest = image?.Tags?.find(({ Key }) => Key === 'quorate:image')?.Value ?? '';
     const root = roots.get(digest);
     if (root !== undefined) return { lower: root, isDebian: false };
-    const builder = await readFile(originOf(folder, ImageId), 'utf8').catch(() => null);
+    const builder = await readFile(originOf(dir, ImageId), 'utf8').catch(() => null);
     if (builder === null) throw new Error(`nothing is known of the image ${ImageId} (${digest})`);
-    return { lower: diskOfBuilder(folder, builder), isDebian: false };
+    return { lower: diskOfBuilder(dir, builder), isDebian: false };
   }
 
   async #remove(id: string): Promise<void> {
@@ -187,6 +187,6 @@ export class Instances {
   }
 
   get #machines(): string {
-    return join(this.props.folder, 'machines');
+    return join(this.props.dir, 'machines');
   }
 }

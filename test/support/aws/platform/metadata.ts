@@ -10,7 +10,7 @@ export const MACHINE_KEY = 'ASIAOFNOUSEELSEWHERE';
 const HOUR_MS = 3_600_000;
 
 /** The metadata service of EC2. It knows the caller by its address, and answers only requests with a token (IMDSv2). */
-export function metadataService(folder: string): Server {
+export function metadataService(dir: string): Server {
   const tokens = new Map<string, string>();
   return createServer((request, response) => {
     const caller = request.socket.remoteAddress ?? '';
@@ -22,16 +22,14 @@ export function metadataService(folder: string): Server {
     }
     if (tokens.get(String(request.headers['x-aws-ec2-metadata-token'])) !== caller)
       return void response.writeHead(401).end();
-    const answer = answerTo(request.url ?? '', caller, folder);
+    const answer = answerTo(request.url ?? '', caller, dir);
     if (answer === undefined) response.writeHead(404).end();
     else response.end(answer);
   });
 }
 
-function answerTo(url: string, address: string, folder: string): string | undefined {
-  const { id, zone, profile, userData } = about.parse(
-    JSON.parse(readFileSync(join(folder, `${address}.json`), 'utf8')),
-  );
+function answerTo(url: string, address: string, dir: string): string | undefined {
+  const { id, zone, profile, userData } = about.parse(JSON.parse(readFileSync(join(dir, `${address}.json`), 'utf8')));
   const region = zone.slice(0, -1);
   const credentials = {
     Code: 'Success',

@@ -18,7 +18,7 @@ import { NetworkBalancer } from './network-balancer.js';
 
 /** `services.json`: settings of what runs beside the emulator. */
 export const servicesOrder = z.object({
-  folder: z.string(),
+  dir: z.string(),
   /** URL of the emulator. */
   url: z.string(),
   region: z.string(),
@@ -35,15 +35,15 @@ export const servicesOrder = z.object({
 const SPREADING_MS = 10_000;
 const METADATA = '169.254.169.254';
 const order = servicesOrder.parse(JSON.parse(readFileSync(process.argv[2] ?? '', 'utf8')));
-const { folder, url, region, certificate: cert, key } = order;
+const { dir, url, region, certificate: cert, key } = order;
 const client = { endpoint: url, region };
 const ec2 = new EC2Client(client);
 const balancer = new NetworkBalancer(order.balancer, ec2, new ElasticLoadBalancingV2Client(client));
 
-metadataService(join(folder, 'metadata')).listen(80, METADATA);
-balancer.start(new Changes(folder));
+metadataService(join(dir, 'metadata')).listen(80, METADATA);
+balancer.start(new Changes(dir));
 const account = new JudgedAccount(url, region, SPREADING_MS);
-const gate = new Gate(account, (judged) => appendFileSync(join(folder, JUDGED), `${JSON.stringify(judged)}\n`));
+const gate = new Gate(account, (judged) => appendFileSync(join(dir, JUDGED), `${JSON.stringify(judged)}\n`));
 await front(order, ec2, balancer, gate, account).listen({ port: order.frontPort, host: '0.0.0.0' });
 connectEndpoint({ gate, certificate: cert, key, outside: GATEWAY, inside: order.connect });
 const endpoints = new Trouble(url, (question, pass) => gate.admit(question, true, () => pass(question)));
@@ -64,5 +64,5 @@ process.stdout.write('services answer\n');
 /** Records whose key was used for which service. */
 function note({ host = '', authorization = '' }: IncomingHttpHeaders): void {
   const [, key = 'nobody', service = host] = /Credential=([^/]+)\/\d+\/[^/]+\/([^/]+)\//.exec(authorization) ?? [];
-  appendFileSync(join(folder, ASKED), `${service} ${key}\n`);
+  appendFileSync(join(dir, ASKED), `${service} ${key}\n`);
 }

@@ -67,7 +67,7 @@ export class World {
   readonly #programs: { readonly kill: () => boolean; readonly ended: Promise<unknown> }[] = [];
 
   private constructor(
-    readonly folder: string,
+    readonly dir: string,
     readonly network: CloudNetwork,
     private readonly props: WorldProps,
     /** Variables with which Terraform finds its provider of AWS. */
@@ -80,9 +80,9 @@ export class World {
     // Deploys cannot reach the internet from their network, so everything that a bake downloads is fetched before.
     await nodeProgram(join(cacheDirectory(), 'node'));
     await carriedPackages(join(cacheDirectory(), 'packages'), AbortSignal.timeout(START_MS));
-    const folder = await mkdtemp(join(tmpdir(), 'quorate-aws-'));
+    const dir = await mkdtemp(join(tmpdir(), 'quorate-aws-'));
     const network = await CloudNetwork.open(props.firstSubnet, [BALANCER_NAME]);
-    const world = new World(folder, network, props, await providerVariables(folder));
+    const world = new World(dir, network, props, await providerVariables(dir));
     try {
       await world.#start(packages, debian);
       return world;
@@ -140,7 +140,7 @@ export class World {
 
   /** What the account's policies have allowed and refused to a role. */
   async judgedOf(role: string): Promise<readonly Judged[]> {
-    return (await judgements(this.folder)).filter((one) => one.role === role || one.role === '');
+    return (await judgements(this.dir)).filter((one) => one.role === role || one.role === '');
   }
 
   /** Actions that the account's policies have refused to a role, and errors for which nobody could judge a call. */
@@ -159,7 +159,7 @@ export class World {
       AWS_REGION: this.props.region,
       AWS_EC2_METADATA_DISABLED: 'true',
       // Of the Instance Connect endpoint, which is reached by TLS only.
-      NODE_EXTRA_CA_CERTS: join(this.folder, CERTIFICATE),
+      NODE_EXTRA_CA_CERTS: join(this.dir, CERTIFICATE),
     };
   }
 
@@ -173,11 +173,11 @@ export class World {
   environment(lab: Lab): Environment {
     const endpoint = { AWS_ENDPOINT_URL: `http://${this.network.fromHost}:${FRONT_PORT}` };
     Object.assign(process.env, this.variables, endpoint);
-    return openEnvironment(lab.folder, lab.environment);
+    return openEnvironment(lab.dir, lab.environment);
   }
 
   quorate(lab: Lab, args: readonly string[], options: RunOptions = {}): Promise<Outcome> {
-    return this.run(lab, process.execPath, [join(lab.folder, 'bin/quorate.mjs'), ...args], options);
+    return this.run(lab, process.execPath, [join(lab.dir, 'bin/quorate.mjs'), ...args], options);
   }
 
   /** Settings of clients on this host that may do everything; they go through the same proxy as the operators' programs. */
@@ -195,7 +195,7 @@ export class World {
 
   /** Names of the machines that exist. */
   async machines(): Promise<readonly string[]> {
-    return await readdir(join(this.folder, 'machines')).catch(() => []);
+    return await readdir(join(this.dir, 'machines')).catch(() => []);
   }
 
   get ec2(): EC2Client {
@@ -219,7 +219,7 @@ export class World {
 
   /** The access keys with which machines used each service. */
   async asked() {
-    return await whoAsked(this.folder);
+    return await whoAsked(this.dir);
   }
 
   /** Names of the metrics that the nodes of an environment have published. */
@@ -276,7 +276,7 @@ export class World {
     for (const program of this.#programs) program.kill();
     await Promise.all(this.#programs.map(({ ended }) => ended));
     await this.network.close();
-    await rm(this.folder, { recursive: true, force: true });
+    await rm(this.dir, { recursive: true, force: true });
   }
 
   get #client() {
@@ -287,7 +287,7 @@ export class World {
   async #start(packages: string, debian: string): Promise<void> {
     const { region, environment } = this.props;
     const { endpoint: url } = this.#client;
-    const log = (name: string) => ({ file: join(this.folder, `${name}.log`) });
+    const log = (name: string) => ({ file: join(this.dir, `${name}.log`) });
     const begin = (name: string, args: readonly string[], env: Record<string, string>) => {
       const output = log(name);
       const inside = ['netns', 'exec', this.network.services, ...args];
@@ -318,7 +318,7 @@ export class World {
     const names = [...services, ...buckets, `${STATE_BUCKET}.s3.${region}.amazonaws.com`];
     const [certificate, key] = await this.#certificate([...names, CONNECT_NAME]);
     const order = {
-      folder: this.folder,
+      dir: this.dir,
       url,
       region,
       balancer: this.network.balancer,
@@ -328,7 +328,7 @@ export class World {
       certificate,
       key,
     };
-    const file = join(this.folder, 'services.json');
+    const file = join(this.dir, 'services.json');
     await writeFile(file, JSON.stringify(order), { mode: 0o600 });
     const program = join(import.meta.dirname, 'services.ts');
     const said = begin('services', [process.execPath, '--import', 'tsx', program, file], this.variables);
@@ -340,9 +340,9 @@ export class World {
       },
       START_MS,
     );
-    const { network, folder, roots } = this;
+    const { network, dir, roots } = this;
     this.instances = new Instances({
-      folder,
+      dir,
       network,
       client: this.ec2,
       roots,
@@ -352,11 +352,11 @@ export class World {
     });
     this.instances.start();
     this.groups = new SecurityGroups(network, this.ec2, new ElasticLoadBalancingV2Client(this.#client));
-    this.groups.start(new Changes(folder));
+    this.groups.start(new Changes(dir));
   }
 
   async #certificate(names: readonly string[]): Promise<[certificate: string, key: string]> {
-    const [cert, key] = [join(this.folder, CERTIFICATE), join(this.folder, 'tls.key')];
+    const [cert, key] = [join(this.dir, CERTIFICATE), join(this.dir, 'tls.key')];
     const subject = [
       '-subj',
       '/CN=what plays Amazon',

@@ -7,8 +7,7 @@ import { EVERYTHING } from '../../everything.js';
 /** Where bases and the Node runtime are kept from run to run. */
 export const CACHE = join(homedir(), '.cache', 'quorate');
 export const BASES = join(CACHE, 'bases');
-const onPath = (name: string) =>
-  ['/usr/bin', '/usr/sbin', '/bin', '/sbin'].some((folder) => existsSync(join(folder, name)));
+const onPath = (name: string) => ['/usr/bin', '/usr/sbin', '/bin', '/sbin'].some((dir) => existsSync(join(dir, name)));
 
 /**
  * Whether tests boot real machines here. That needs root, and the programs that `quorate doctor` asks for. Making their

@@ -24,19 +24,19 @@ export class RealMachines {
 
   private constructor(
     readonly fabric: Fabric,
-    readonly folder: string,
+    readonly dir: string,
     readonly lower: string,
   ) {}
 
   static async open(): Promise<RealMachines> {
     const { root } = await debianBase(BASES);
-    const folder = await mkdtemp(join(tmpdir(), 'quorate-machines-'));
-    return new RealMachines(await makeFabric(folder), folder, root);
+    const dir = await mkdtemp(join(tmpdir(), 'quorate-machines-'));
+    return new RealMachines(await makeFabric(dir), dir, root);
   }
 
   async boot(zone: number): Promise<RealMachine> {
     const name = `t-${Math.random().toString(36).slice(2, 10)}`;
-    const home = join(this.folder, name);
+    const home = join(this.dir, name);
     const { address } = await plugIn(this.fabric, zone, name);
     const [host, operator] = await Promise.all([newSshKeyPair('host'), newSshKeyPair('operator')]);
     const target = { host: address, user: 'root', privateKey: operator.privateKey, hostKey: host.publicKey };
@@ -69,6 +69,6 @@ export class RealMachines {
       await unplug(name);
     }
     await removeFabric(this.fabric);
-    await rm(this.folder, { recursive: true, force: true });
+    await rm(this.dir, { recursive: true, force: true });
   }
 }

@@ -94,7 +94,7 @@ export class Mirror {
   }
 
   /**
-   * Changes a package's `engines` folder to trust this mirror's key, which no variable can do.
+   * Changes a package's `engines` directory to trust this mirror's key, which no variable can do.
    *
    * @param hidden versions that the package forgets
    */

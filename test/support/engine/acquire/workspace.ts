@@ -9,7 +9,7 @@ import { type AcquireEvent, type AcquireOptions, enginePlatform } from '../../..
 /** An address at which nothing listens: port 9 of a loopback address. */
 export const NOBODY = 'http://127.64.203.9:9/vault';
 
-/** An `engines` folder, a cache and a PATH for one test. */
+/** An `engines` directory, a cache and a PATH for one test. */
 export class Workspace {
   readonly enginesDir: string;
   readonly cacheDir: string;
@@ -24,7 +24,7 @@ export class Workspace {
 
   static async create(): Promise<Workspace> {
     const workspace = new Workspace(await mkdtemp(join(tmpdir(), 'quorate-acquire-')));
-    for (const folder of [workspace.enginesDir, workspace.binDir]) await mkdir(folder);
+    for (const dir of [workspace.enginesDir, workspace.binDir]) await mkdir(dir);
     return workspace;
   }
 

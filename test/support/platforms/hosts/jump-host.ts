@@ -29,7 +29,7 @@ export async function startServers(kind: Kind, names: readonly string[], images:
   const kinds = names.map((_, index) => kindOfServer(kind, index));
   const servers = await makeServers(rig, [...names, 'jump'], images, kinds);
   const jump = servers.pop() as Server;
-  const socket = join(rig.folder, 'jump.sock');
+  const socket = join(rig.dir, 'jump.sock');
   const line = createServer((ssh) => void pipeline(ssh, connect(22, jump.address), ssh, () => undefined));
   await once(line.listen(socket), 'listening');
   return { kind, rig, jump, line, servers };
@@ -108,7 +108,7 @@ Host *
     await this.rig.stop();
     this.#line.close();
     // Its servers are gone, whether or not the cluster was destroyed.
-    for (const { folder } of this.checkouts) rmSync(dirname(folder), { recursive: true });
+    for (const { dir } of this.checkouts) rmSync(dirname(dir), { recursive: true });
   }
 
   #trust({ address, hostKey }: Server): void {

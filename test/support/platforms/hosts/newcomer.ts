@@ -23,7 +23,7 @@ export class Newcomer {
     const [installed, mirror] = [new Project(), await Mirror.start()];
     const { exitCode, text } = await installed.run('npm', ['install', '--prefer-offline', await pack(installed.root)]);
     if (exitCode !== 0) throw new Error(text);
-    await mirror.trustIn(join(installed.folder, 'node_modules/quorate/dist/assets/engines'), [VERSION]);
+    await mirror.trustIn(join(installed.dir, 'node_modules/quorate/dist/assets/engines'), [VERSION]);
     const { path } = await acquireEngine({ name: 'openbao', version: VERSION }, { policy: 'lab' });
     await mirror.openbao(VERSION, { amd64: readFileSync(path), arm64: Buffer.from('for another processor') });
     await nodeProgram(join(cacheDirectory(), 'node'));
@@ -37,7 +37,7 @@ export class Newcomer {
 
   /** An empty directory, and a home with nothing but the key for these servers. Returns what types a command there. */
   workstation(name: string, { identityFile }: Server) {
-    const { root, folder } = this.installed;
+    const { root, dir } = this.installed;
     const [home, cwd] = [join(root, name, 'home'), join(root, name, 'project')];
     for (const path of [join(home, '.ssh'), cwd]) mkdirSync(path, { recursive: true });
     copyFileSync(identityFile, join(home, '.ssh', 'id_ed25519'));
@@ -60,8 +60,7 @@ export class Newcomer {
       // Before `init` has installed the package, `npx` would look for it in the registry.
       const first = existsSync(join(cwd, 'node_modules')) ? line : line.replace('npx quorate', '"$0"');
       const words = ['--user', '--map-user=65534', '--map-group=65534', 'sh', '-ec', first];
-      return (await execa('unshare', [...words, join(folder, 'node_modules/.bin/quorate')], { cwd, env, all: true }))
-        .all;
+      return (await execa('unshare', [...words, join(dir, 'node_modules/.bin/quorate')], { cwd, env, all: true })).all;
     };
     return type;
   }

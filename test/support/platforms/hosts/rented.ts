@@ -46,7 +46,7 @@ export class RentedServers extends BehindJumpHost {
     const clients = [`${this.rig.operator}/32`];
     const hosts = servers.map(({ address }) => ({ address }));
     const settings = { hosts, networks: { clients, operators: clients }, engine, ...SPEED[this.kind], ...more };
-    writeFileSync(join(this.lab.folder, 'hosts.json'), JSON.stringify(settings));
+    writeFileSync(join(this.lab.dir, 'hosts.json'), JSON.stringify(settings));
   }
 
   /** Changes the stack, and deploys it as {@link deployed} does. */

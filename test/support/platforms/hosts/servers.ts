@@ -22,7 +22,7 @@ export async function makeServers(
   kinds: readonly Kind[] = [],
 ): Promise<Server[]> {
   const { privateKey, publicKey } = await newSshKeyPair('admin');
-  const identityFile = join(rig.folder, `key-${names.join('-')}`);
+  const identityFile = join(rig.dir, `key-${names.join('-')}`);
   await writeFile(identityFile, privateKey, { mode: 0o600 });
   const users = [{ name: 'admin', sudo: 'ALL=(ALL) NOPASSWD:ALL', ssh_authorized_keys: [publicKey] }];
   const make = async (name: string, index: number): Promise<Server> => {

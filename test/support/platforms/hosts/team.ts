@@ -71,7 +71,7 @@ export class Team extends BehindJumpHost {
 
   /** The version in the stack. */
   get version(): string {
-    return /Engine\.openbao\('(.+?)'\)/.exec(readFileSync(join(this.lab.folder, STACK), 'utf8'))?.[1] ?? '';
+    return /Engine\.openbao\('(.+?)'\)/.exec(readFileSync(join(this.lab.dir, STACK), 'utf8'))?.[1] ?? '';
   }
 
   /** Runs a shell script as root. */
@@ -105,7 +105,7 @@ export class Team extends BehindJumpHost {
 
   /** Replaces text in a file of the first operator, and returns how to change it back. */
   edit(from: string | RegExp, to: string, name = STACK): () => void {
-    const file = join(this.lab.folder, name);
+    const file = join(this.lab.dir, name);
     const before = readFileSync(file, 'utf8');
     expect(before).toMatch(from);
     writeFileSync(file, before.replace(from, to));
@@ -116,7 +116,7 @@ export class Team extends BehindJumpHost {
   commit(message: string, by = this.lab): void {
     git(by, 'add', '--all');
     git(by, 'commit', '--message', message);
-    if (this.#colleague) git(by === this.lab ? this.colleague : this.lab, 'pull', '--ff-only', by.folder);
+    if (this.#colleague) git(by === this.lab ? this.colleague : this.lab, 'pull', '--ff-only', by.dir);
   }
 
   /** `git revert` of the last commit. */
@@ -168,7 +168,7 @@ export class Team extends BehindJumpHost {
     mkdirSync(join(clone.home, '.ssh'));
     for (const name of ['config', 'known_hosts']) copyFileSync(sshFile(this.lab, name), sshFile(clone, name));
     git(clone, 'init');
-    git(clone, 'pull', this.lab.folder);
+    git(clone, 'pull', this.lab.dir);
     return clone;
   }
 
@@ -216,8 +216,8 @@ export class Team extends BehindJumpHost {
 
 const sshFile = ({ home }: Lab, name: string) => join(home, '.ssh', name);
 
-function git({ folder, home }: Lab, ...args: string[]): void {
+function git({ dir, home }: Lab, ...args: string[]): void {
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com'];
   const env = { PATH: process.env['PATH'], HOME: home };
-  execFileSync('git', [...author, ...args], { cwd: folder, env, stdio: 'pipe' });
+  execFileSync('git', [...author, ...args], { cwd: dir, env, stdio: 'pipe' });
 }

@@ -3,7 +3,7 @@ import { type BuildOptions, build } from 'esbuild';
 // @ts-expect-error -- scripts run before anything is installed, so they are plain JavaScript without types
 import { pureSources } from '../../../../scripts/setup/pure-sources.mjs';
 
-const folder = import.meta.dirname;
+const dir = import.meta.dirname;
 
 const common: BuildOptions = {
   bundle: true,
@@ -24,11 +24,11 @@ export async function bundleToyProvider(assets: string): Promise<void> {
     format: 'esm',
     plugins: [pureSources],
   });
-  const provider = path.join(folder, 'provider.ts');
+  const provider = path.join(dir, 'provider.ts');
   await build({ ...common, entryPoints: [provider], outfile: path.join(assets, 'provider.cjs'), format: 'cjs' });
 }
 
-/** Bundles the toy's cdktf app, so that it runs in a folder without node_modules. */
+/** Bundles the toy's cdktf app, so that it runs in a directory without node_modules. */
 export async function bundleToyApp(outfile: string): Promise<void> {
-  await build({ ...common, entryPoints: [path.join(folder, 'app.ts')], outfile, format: 'cjs' });
+  await build({ ...common, entryPoints: [path.join(dir, 'app.ts')], outfile, format: 'cjs' });
 }

@@ -9,7 +9,7 @@ import { resourceDefiner, type Work } from '../../../../src/provider/framework/i
 import { isUnknown } from '../../../../src/provider/protocol/index.js';
 import { toyGroup, toyThing } from './schemas.js';
 
-/** The toy world is a folder: `things/`, `groups/`, `log`, and `control/`, whose files make handlers misbehave. */
+/** The toy world is a directory: `things/`, `groups/`, `log`, and `control/`, whose files make handlers misbehave. */
 export interface ToyWorld {
   readonly root: string;
 }

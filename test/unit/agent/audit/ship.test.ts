@@ -5,8 +5,8 @@ import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { isClosed, rotateAudit } from '../../../../src/agent/audit/rotate.js';
 import { AuditShipper } from '../../../../src/agent/audit/ship.js';
+import { dir } from '../../../support/agent/directory.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
-import { folder } from '../../../support/agent/folder.js';
 import { CONFIGURATION } from '../../../support/agent/machine.js';
 
 const ROOM = { largest: 1, kept: 8 };
@@ -54,7 +54,7 @@ async function collector(end: (socket: Socket) => void = (socket) => socket.end(
 }
 
 test('every line is shipped once and in order, however often the log is rotated meanwhile', async () => {
-  const to = folder();
+  const to = dir();
   const { node, log, shipper, write } = shipping(pathToFileURL(to).href);
   for (let number = 0; number < 40; number += 1) {
     write(number);
@@ -68,7 +68,7 @@ test('every line is shipped once and in order, however often the log is rotated 
 });
 
 test('after a restart the agent continues where it stopped', async () => {
-  const to = folder();
+  const to = dir();
   const { node, shipper, write } = shipping(pathToFileURL(to).href);
   write(1);
   await shipper.ship();

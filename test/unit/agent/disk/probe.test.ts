@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { DiskProbe } from '../../../../src/agent/disk/probe.js';
-import { folder } from '../../../support/agent/folder.js';
+import { dir } from '../../../support/agent/directory.js';
 import { until } from '../../../support/until.js';
 
 function probing(file: string): DiskProbe {
@@ -16,7 +16,7 @@ const answered = (probe: DiskProbe) =>
   until('the disk answers', async () => probe.silentFor(1) === 0 || { not: 'silent' });
 
 test('a disk that takes what is written to it answers, again and again', async () => {
-  const file = join(folder(), 'disk-check');
+  const file = join(dir(), 'disk-check');
   const probe = probing(file);
   for (let turn = 0; turn < 3; turn += 1) {
     probe.ask(0);
@@ -27,14 +27,14 @@ test('a disk that takes what is written to it answers, again and again', async (
 });
 
 test('a file that may not be written is no disk that hangs', async () => {
-  const probe = probing(join(folder(), 'missing', 'disk-check'));
+  const probe = probing(join(dir(), 'missing', 'disk-check'));
   probe.ask(0);
   await answered(probe);
 });
 
 test('a disk owes an answer for as long as a write hangs, and this process does not', async () => {
   // Nobody reads from this pipe: to open it for writing hangs, as on a disk that does not answer.
-  const pipe = join(folder(), 'pipe');
+  const pipe = join(dir(), 'pipe');
   execFileSync('mkfifo', [pipe]);
   const probe = probing(pipe);
   probe.ask(0);

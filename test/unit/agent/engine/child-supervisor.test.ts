@@ -10,7 +10,7 @@ import {
   spawnDetached,
   terminateProcess,
 } from '../../../../src/lib/index.js';
-import { home } from '../../../support/agent/folder.js';
+import { home } from '../../../support/agent/directory.js';
 import { silent } from '../../../support/agent/silent.js';
 import { until } from '../../../support/until.js';
 

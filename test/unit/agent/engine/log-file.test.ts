@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { lastErrorLine, rotateLog, tailOf } from '../../../../src/agent/engine/log-file.js';
 import { dataDamage } from '../../../../src/agent/watch/data-watch.js';
-import { folder } from '../../../support/agent/folder.js';
+import { dir } from '../../../support/agent/directory.js';
 
 const LIMIT = 16 * 1024 * 1024;
 
 /** A log of this size that needs no space on the disk. */
 function log(size: number): string {
-  const path = join(folder(), 'engine.log');
+  const path = join(dir(), 'engine.log');
   const file = openSync(path, 'w');
   ftruncateSync(file, size);
   closeSync(file);
@@ -21,7 +21,7 @@ describe('a log with other options', () => {
   const json = (level: string) =>
     `{"@level":"${level}","@message":"failed","@module":"core","@timestamp":"2026-12-25T22:01:17.717634Z","error":"no key"}`;
   const having = (...lines: readonly string[]) => {
-    const path = join(folder(), 'engine.log');
+    const path = join(dir(), 'engine.log');
     writeFileSync(path, lines.join('\n'));
     return path;
   };
@@ -60,13 +60,13 @@ describe('rotation', () => {
 
 describe('the last error line', () => {
   const last = (content: string) => {
-    const path = join(folder(), 'engine.log');
+    const path = join(dir(), 'engine.log');
     writeFileSync(path, content);
     return lastErrorLine(path);
   };
 
   it('is null without a log, in an empty one and in one without errors', () => {
-    expect(lastErrorLine(join(folder(), 'none'))).toBeNull();
+    expect(lastErrorLine(join(dir(), 'none'))).toBeNull();
     expect(last('')).toBeNull();
     expect(last('2026-01-01 [INFO]  core: no [WARN] either\n')).toBeNull();
   });

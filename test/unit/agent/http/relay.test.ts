@@ -9,7 +9,7 @@ import { throughAgent } from '../../../../src/channel/relay.js';
 import { selfSigned } from '../../../../src/custody/index.js';
 import { EngineClient } from '../../../../src/engine/index.js';
 import { PORTS } from '../../../../src/schema/index.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 /** The machine's address; no other test listens there. */
 const ADDRESS = '127.64.207.1';
@@ -17,7 +17,7 @@ const SNAPSHOT = 'x'.repeat(3_000_000);
 
 /** An agent on a socket of its own. One that does not relay is of an earlier version. */
 async function agent(relays: boolean): Promise<string> {
-  const path = join(await temporaryFolder(), 'agent.sock');
+  const path = join(await temporaryDir(), 'agent.sock');
   const api = createServer((_, response) => response.end());
   if (relays) relayToEngine(api, ADDRESS);
   await new Promise<void>((listening) => api.listen(path, listening));

@@ -10,7 +10,7 @@ import {
 } from '@peculiar/x509';
 import { describe, expect, it } from 'vitest';
 import { certificateRequest, ensureKeys } from '../../../../src/agent/keys/keys.js';
-import { home } from '../../../support/agent/folder.js';
+import { home } from '../../../support/agent/directory.js';
 
 const ID = 'a-1a2b3c4d';
 

@@ -14,8 +14,8 @@ import { open, restart } from '../../../../src/agent/verbs/lifecycle.js';
 import { keysOf } from '../../../../src/cluster/index.js';
 import { bundle, FileSigner, MasterKey, WorkingStore } from '../../../../src/custody/index.js';
 import { PORTS } from '../../../../src/schema/index.js';
+import { dir } from '../../../support/agent/directory.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
-import { folder } from '../../../support/agent/folder.js';
 import { CONFIGURATION, IDENTITY } from '../../../support/agent/machine.js';
 import { filesWith } from '../../../support/labs/peer-seal.js';
 import { MemoryStore } from '../../../support/state/memory-store.js';
@@ -168,7 +168,7 @@ describe('a node with a peer seal', () => {
     expect(calls).toEqual(['start', 'asked', 'asked', 'asked', 'restart']);
   });
 
-  test('takes no key into a folder that is not a ramfs', () => {
-    expect(() => new RamfsMemory(folder()).write(keysFor([], 1))).toThrow(/is not a ramfs/);
+  test('takes no key into a directory that is not a ramfs', () => {
+    expect(() => new RamfsMemory(dir()).write(keysFor([], 1))).toThrow(/is not a ramfs/);
   });
 });

@@ -5,7 +5,7 @@ import { keepCopying } from '../../../../src/agent/snapshots/keep-copying.js';
 import { keepTaking } from '../../../../src/agent/snapshots/keep-taking.js';
 import type { Duty } from '../../../../src/agent/snapshots/schedule.js';
 import type { SnapshotManifest } from '../../../../src/protocol/snapshots.js';
-import { type SnapshotCopies, SnapshotFolder } from '../../../../src/snapshots/index.js';
+import { type SnapshotCopies, SnapshotDir } from '../../../../src/snapshots/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 import { CONFIGURATION } from '../../../support/agent/machine.js';
 import { archiveOf } from '../../../support/snapshots/archive.js';
@@ -60,10 +60,10 @@ class Storage implements SnapshotCopies {
   }
 }
 
-/** A node with its two loops. It leads, or it stands by and uses the folder of another node. */
+/** A node with its two loops. It leads, or it stands by and uses the directory of another node. */
 function member(storage: Storage, beside?: { readonly node: Node }) {
   const { node } = fakeNode({}, beside ? { home: beside.node.home } : {});
-  const folder = new SnapshotFolder(node.home.snapshots);
+  const dir = new SnapshotDir(node.home.snapshots);
   const state = { leads: beside === undefined, cut: false, room: Number.POSITIVE_INFINITY };
   const duty: Duty = {
     configuration: CONFIGURATION,
@@ -88,12 +88,12 @@ function member(storage: Storage, beside?: { readonly node: Node }) {
     const whole = await archiveOf(Math.floor((Date.now() - BEGINNING) / 1000) + 1);
     const archive = state.cut ? interrupted(whole) : Readable.from([whole]);
     if (state.cut) state.leads = false;
-    return await folder.keep(archive, { ...ORIGIN, kind: 'scheduled' });
+    return await dir.keep(archive, { ...ORIGIN, kind: 'scheduled' });
   };
-  const lacksRoom = async () => (await folder.list()).length > state.room;
+  const lacksRoom = async () => (await dir.list()).length > state.room;
   keepTaking(node, { dutyOf, take, lacksRoom });
   keepCopying(node, dutyOf);
-  return { node, folder, state };
+  return { node, dir, state };
 }
 
 /** The part of an archive that arrives when the node stops leading in the middle. */
@@ -145,12 +145,12 @@ test.each<Mood>(['away', '503', 'full', 'silent'])(
   'while storage is %s for ten minutes, a snapshot a minute is taken and kept; afterwards all are copied',
   async (mood) => {
     const storage = new Storage();
-    const { node, folder } = member(storage);
+    const { node, dir } = member(storage);
     await pass(MINUTE / 2, storage);
     expect(storage.kept).toHaveLength(1);
     storage.mood = mood;
     await pass(10 * MINUTE, storage);
-    const kept = await folder.list();
+    const kept = await dir.list();
     // The first one has a copy, so that it may expire here.
     const first = mood === 'silent' ? 1 : 0;
     expect(perMinute(kept)).toEqual([first, ...Array.from({ length: 10 }, () => 1)]);
@@ -163,19 +163,19 @@ test.each<Mood>(['away', '503', 'full', 'silent'])(
     await pass(MINUTE / 2, storage);
     expect(node.snapshots).toMatchObject({ uncopied: 0, copy_failure: null });
     // This retention keeps only the newest snapshot of the hour, in both places.
-    expect(await folder.list()).toHaveLength(1);
+    expect(await dir.list()).toHaveLength(1);
     expect(storage.kept).toHaveLength(1);
-    expect((await folder.list())[0]?.id).toBe(storage.kept[0]?.id);
+    expect((await dir.list())[0]?.id).toBe(storage.kept[0]?.id);
   },
 );
 
 test('while storage is away and the disk lacks room, the oldest snapshots go', async () => {
   const storage = new Storage();
   storage.mood = 'away';
-  const { folder, state } = member(storage);
+  const { dir, state } = member(storage);
   state.room = 1;
   await pass(3.5 * MINUTE, storage);
-  expect(perMinute(await folder.list())).toEqual([0, 0, 1, 1]);
+  expect(perMinute(await dir.list())).toEqual([0, 0, 1, 1]);
 });
 
 test('a leader that fails during a snapshot leaves no broken file, and the next one takes a snapshot', async () => {
@@ -186,10 +186,10 @@ test('a leader that fails during a snapshot leaves no broken file, and the next 
   await pass(MINUTE / 2, storage, 2);
   old.state.cut = true;
   await pass(MINUTE, storage, 2);
-  expect(perMinute(await old.folder.list())).toEqual([1]);
+  expect(perMinute(await old.dir.list())).toEqual([1]);
   expect(old.state.leads).toBe(false);
   next.state.leads = true;
   await pass(MINUTE / 2, storage, 2);
-  expect(perMinute(await next.folder.list())).toEqual([1, 1]);
-  for (const manifest of await next.folder.list()) await next.folder.verify(manifest);
+  expect(perMinute(await next.dir.list())).toEqual([1, 1]);
+  for (const manifest of await next.dir.list()) await next.dir.verify(manifest);
 });

@@ -11,7 +11,7 @@ import { localHost } from '../../../../src/operations/store/local-host.js';
 import type { DataLocations, Server } from '../../../../src/operations/store/stack.js';
 import type { SynthesisedStack } from '../../../../src/terraform/synthesis.js';
 import { spec } from '../../../support/cluster/spec/example.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 const KEY = 'ssh-ed25519 AAAAown';
 const OWN = { address: '192.0.2.9', hostKey: KEY };
@@ -20,7 +20,7 @@ const EXPOSED = { code: 'QRT-STORE-EXPOSED' };
 
 /** A project on a host with the address 192.0.2.1. */
 async function project() {
-  const projectDir = await temporaryFolder();
+  const projectDir = await temporaryDir();
   const write = (file: string, text = '') => {
     mkdirSync(dirname(join(projectDir, file)), { recursive: true });
     writeFileSync(join(projectDir, file), text);
@@ -36,10 +36,10 @@ async function project() {
 }
 
 test('a deploy checks a local store too', async () => {
-  const { projectDir: folder, write } = await project();
+  const { projectDir: dir, write } = await project();
   write('stack.json', JSON.stringify({ locals: { quorate_hosts: [{ address: '127.0.0.1', login: { port: 22 } }] } }));
-  const stack = { name: 'prod', folder, configurationFile: join(folder, 'stack.json') } as SynthesisedStack;
-  await expect(checkSharedStore({ ...processShell, cwd: folder }, stack)).rejects.toMatchObject(EXPOSED);
+  const stack = { name: 'prod', dir, configurationFile: join(dir, 'stack.json') } as SynthesisedStack;
+  await expect(checkSharedStore({ ...processShell, cwd: dir }, stack)).rejects.toMatchObject(EXPOSED);
 });
 
 test('a first deploy is refused on a host of the cluster, found by host key, address or unit', async () => {

@@ -18,21 +18,21 @@ import { openEnvironment } from '../../../../src/environment/index.js';
 import { encodeJson } from '../../../../src/state/index.js';
 import { call } from '../../../support/cli/called.js';
 import { emptyProject, projectWith } from '../../../support/cli/project.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 /** A computer that has only these programs on PATH; each is the text of a shell script. */
 async function computer(
   programs: Readonly<Record<string, string>>,
   env: Surroundings['env'] = {},
 ): Promise<Surroundings> {
-  const folder = await temporaryFolder();
-  const bin = join(folder, 'bin');
+  const dir = await temporaryDir();
+  const bin = join(dir, 'bin');
   await mkdir(bin);
   for (const [name, script] of Object.entries(programs)) {
     await writeFile(join(bin, name), `#!/bin/sh\n${script}\n`);
     await chmod(join(bin, name), 0o755);
   }
-  return { project: folder, environment: null, env: { HOME: folder, ...env, PATH: bin } };
+  return { project: dir, environment: null, env: { HOME: dir, ...env, PATH: bin } };
 }
 
 const version = (text: string) => `echo '{"terraform_version":"${text}"}'`;
@@ -196,12 +196,12 @@ describe('quorate doctor', () => {
   });
   test('looks into the stack of an environment as it is now, and says why where it cannot', async () => {
     const engine = { name: 'vault', version: '1.21.1' };
-    const folder = await projectWith({ resource: { quorate_cluster: { cluster: { engine } } } });
-    const { stdout } = await call(doctorCommand, folder, ['prod', '--json'], process.env);
+    const dir = await projectWith({ resource: { quorate_cluster: { cluster: { engine } } } });
+    const { stdout } = await call(doctorCommand, dir, ['prod', '--json'], process.env);
     const found = (check: string, text: string) =>
       expect(JSON.parse(text).checks).toContainEqual(expect.objectContaining({ check, result: 'warn' }));
     found('engine support', stdout);
-    const none = await call(doctorCommand, folder, ['staging', '--quiet'], process.env);
+    const none = await call(doctorCommand, dir, ['staging', '--quiet'], process.env);
     expect(none).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('the project has no stack staging') });
   });
   test('with --quiet prints only what is missing or wrong', async () => {

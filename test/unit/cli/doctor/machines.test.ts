@@ -3,10 +3,10 @@ import { TerraformStack, Testing } from 'cdktf';
 import { describe, expect, it } from 'vitest';
 import { checkMachines } from '../../../../src/cli/doctor/namespaces.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
-import { imageFolder } from '../../../../src/image/index.js';
+import { imageDir } from '../../../../src/image/index.js';
 import { Custody, Engine, Entry, HaCluster, Platform } from '../../../../src/index.js';
 import { Pins } from '../../../../src/platforms/pins.js';
-import { temporaryFolder } from '../../../support/lib/helpers.js';
+import { temporaryDir } from '../../../support/lib/helpers.js';
 
 const LACKED = { lacks: 'only root can', cure: 'Be root.' };
 
@@ -17,7 +17,7 @@ function stackOn(platform: Platform) {
 }
 
 it('only warns without a stack, because nspawn machines are optional', async () => {
-  const nothing = { project: await temporaryFolder(), environment: null };
+  const nothing = { project: await temporaryDir(), environment: null };
   expect(await checkMachines(nothing, LACKED)).toMatchObject({
     result: 'warn',
     message: LACKED.lacks,
@@ -31,7 +31,7 @@ it.each([
   ['ok', Platform.local()],
   ['ok', Platform.hosts([{ address: '10.0.0.11' }])],
 ])('without root, says %s for a stack, by whether its deploy needs root', async (result, platform) => {
-  const surroundings = { project: await temporaryFolder(), environment: 'prod', configuration: stackOn(platform) };
+  const surroundings = { project: await temporaryDir(), environment: 'prod', configuration: stackOn(platform) };
   expect((await checkMachines(surroundings, LACKED)).result).toBe(result);
 });
 
@@ -52,11 +52,11 @@ describe('for containers on hosts, without root', () => {
     ['warn', 'a deploy that bakes an image would fail', { ...machine, instance: '10.0.0.12' }, true],
     ['warn', 'a deploy that bakes an image would fail', machine, false],
   ])('says %s: %s', async (result, message, pin, hasImage) => {
-    const project = await temporaryFolder();
+    const project = await temporaryDir();
     const { store, paths } = openEnvironment(project, 'prod');
     const about = { id: 'a-12345678', slot: 'a', zone: 'a', address: '10.0.0.21', host_key: '', pinned_at: '' };
     if (pin) await new Pins(store).add({ ...about, ...pin, claimed: true, released: false });
-    if (hasImage) mkdirSync(imageFolder(paths.images, digest), { recursive: true });
+    if (hasImage) mkdirSync(imageDir(paths.images, digest), { recursive: true });
     const found = await checkMachines({ project, environment: 'prod', configuration }, LACKED);
     expect(found).toMatchObject({ result, message: expect.stringContaining(message) });
   });

@@ -15,7 +15,7 @@ import { HOURLY, initialize, sharesFor } from '../../../support/cli/recoverable.
 import { spec as exampleSpec } from '../../../support/cluster/spec/example.js';
 import { archiveOf } from '../../../support/snapshots/archive.js';
 import { ORIGIN } from '../../../support/snapshots/kept.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 const TEAM = ['a1', 'b2', 'c3'];
 /** A storage whose only entry says that it has the initial shares. */
@@ -24,22 +24,22 @@ const sized = (text: string) => String.fromCharCode(text.length) + text;
 const STORAGE = sized(`\n${sized('core/seal-config')}\x12${sized(CONFIG)}`);
 
 async function project(holders = TEAM, change: Partial<ClusterSpec> = {}) {
-  const { folder, environment } = await deployedProject();
+  const { dir, environment } = await deployedProject();
   const { spec, sealed } = await initialize(environment, holders, change);
-  const doctor = (env = {}) => checkRecovery({ project: folder, environment: 'test', env: { HOME: folder, ...env } });
+  const doctor = (env = {}) => checkRecovery({ project: dir, environment: 'test', env: { HOME: dir, ...env } });
   const risks = async () => (await doctor()).recovery?.risks.map(({ id }) => id);
   const snapshot = async (cluster_id = ORIGIN.cluster_id, index = 42) => {
     const archive = Readable.from([await archiveOf(index, STORAGE)]);
     const manifest = await environment.snapshots.keep(archive, { ...ORIGIN, cluster_id });
     return { manifest, path: environment.snapshots.archiveOf(manifest.id), seal: 'shamir', fingerprint: null } as const;
   };
-  return { folder, environment, spec, sealed, doctor, risks, snapshot };
+  return { dir, environment, spec, sealed, doctor, risks, snapshot };
 }
 
 test('a sole operator is told what each loss would mean, by warnings only, and status reminds them in one line', async () => {
-  const env = { HOME: await temporaryFolder() };
+  const env = { HOME: await temporaryDir() };
   const { fingerprint } = await readPersonalKey((await createPersonalKey(env, 'me')).file);
-  const { folder, doctor } = await project([fingerprint]);
+  const { dir, doctor } = await project([fingerprint]);
   const { findings, recovery } = await doctor(env);
   expect(findings.map(({ result, check, message }) => `${result} ${check}: ${message}`)).toEqual([
     expect.stringMatching(/^warn if computer lost: .*the store and the private key/),
@@ -50,19 +50,19 @@ test('a sole operator is told what each loss would mean, by warnings only, and s
     'warn recovery risk: shares not exported',
     'warn recovery risk: no backup verified',
   ]);
-  const { stdout } = await call(statusCommand, folder, ['test']);
+  const { stdout } = await call(statusCommand, dir, ['test']);
   expect(stdout).toMatch(/^recovery risks: no snapshot copy outside the cluster, store only .*doctor test`$/m);
-  expect(JSON.parse((await call(statusCommand, folder, ['test', '--json'])).stdout).recovery.risks).toEqual(
+  expect(JSON.parse((await call(statusCommand, dir, ['test', '--json'])).stdout).recovery.risks).toEqual(
     recovery?.risks,
   );
 });
 
 test('each fix closes its risk, and a rekey opens those of the shares again', async () => {
-  const { folder, environment, spec, sealed, risks, snapshot } = await project();
+  const { dir, environment, spec, sealed, risks, snapshot } = await project();
   const file = await snapshot();
-  await call(keysCommand, folder, ['export', 'test', '--to', await temporaryFolder()]);
+  await call(keysCommand, dir, ['export', 'test', '--to', await temporaryDir()]);
   expect(await risks()).toEqual(['no-snapshot-copy', 'local-store', 'backup-not-verified']);
-  await call(snapshotCommand, folder, ['pull', 'test', 'latest', '--to', await temporaryFolder()]);
+  await call(snapshotCommand, dir, ['pull', 'test', 'latest', '--to', await temporaryDir()]);
   expect(await risks()).toEqual(['local-store', 'backup-not-verified']);
   await expect(recordSnapshotCheck(environment, spec, await snapshot('other', 43))).rejects.toThrow('another cluster');
   await recordSnapshotCheck(environment, spec, file);

@@ -6,18 +6,18 @@ import { decryptCommand } from '../../../../src/cli/keys/decrypt.js';
 import { encryptMessage } from '../../../../src/custody/index.js';
 import { call } from '../../../support/cli/called.js';
 import { person } from '../../../support/labs/people.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 const SHARE = 'ab'.repeat(33);
 
 async function exported(): Promise<string> {
-  const folder = await temporaryFolder();
+  const dir = await temporaryDir();
   const [alice, bob] = await Promise.all([person('alice'), person('bob')]);
   const locked = await generateKey({ userIDs: [{ name: 'carol' }], passphrase: 'secret' });
   const files = { alice: alice.pair.private, bob: bob.pair.private, public: alice.armored, locked: locked.privateKey };
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-  writeFileSync(join(folder, 'share'), await encryptMessage(SHARE, alice.pair), 'base64');
-  return folder;
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
+  writeFileSync(join(dir, 'share'), await encryptMessage(SHARE, alice.pair), 'base64');
+  return dir;
 }
 
 test.each([
@@ -32,8 +32,8 @@ test.each([
 });
 
 test('a share is printed to a pipe, and not to a terminal', async () => {
-  const [folder, args] = [await exported(), ['--key', 'alice', '--file', 'share']];
-  expect(await call(decryptCommand, folder, args)).toEqual({ exitCode: 0, stdout: `${SHARE}\n`, stderr: '' });
-  const shown = await call((shell) => decryptCommand({ ...shell, interactive: true }), folder, args);
+  const [dir, args] = [await exported(), ['--key', 'alice', '--file', 'share']];
+  expect(await call(decryptCommand, dir, args)).toEqual({ exitCode: 0, stdout: `${SHARE}\n`, stderr: '' });
+  const shown = await call((shell) => decryptCommand({ ...shell, interactive: true }), dir, args);
   expect(shown).toMatchObject({ exitCode: 1, stdout: '', stderr: expect.stringContaining('QRT-SHARE-SHOWN') });
 });

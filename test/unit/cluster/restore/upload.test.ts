@@ -3,10 +3,10 @@ import { sendAhead, upload } from '../../../../src/cluster/restore/upload.js';
 import type { StepContext } from '../../../../src/cluster/steps/context.js';
 import type { EngineClient } from '../../../../src/engine/index.js';
 import { QuorateError, type SnapshotManifest } from '../../../../src/schema/index.js';
-import { fetchCopy, SnapshotFolder } from '../../../../src/snapshots/index.js';
+import { fetchCopy, SnapshotDir } from '../../../../src/snapshots/index.js';
 import { THREE } from '../../../support/cluster/spec/example.js';
 import { MemoryCopies } from '../../../support/snapshots/copies.js';
-import { folder, kept } from '../../../support/snapshots/kept.js';
+import { dir, kept } from '../../../support/snapshots/kept.js';
 import { context } from '../steps/support/context.js';
 
 const [NODE] = THREE;
@@ -15,7 +15,7 @@ const [NODE] = THREE;
 async function way(agent: object = {}) {
   const { snapshots, manifest } = await kept();
   const storage = new MemoryCopies();
-  const disk = new SnapshotFolder(folder());
+  const disk = new SnapshotDir(dir());
   const fetchSnapshot = async (wanted: SnapshotManifest) => {
     await fetchCopy(disk, storage, wanted);
     return true;

@@ -16,17 +16,17 @@ import {
   storedSnapshots,
   verifyStored,
 } from '../../../../src/cluster/snapshots/stored.js';
-import { type SnapshotCopies, SnapshotFolder } from '../../../../src/snapshots/index.js';
+import { type SnapshotCopies, SnapshotDir } from '../../../../src/snapshots/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 import { serve } from '../../../support/agent/socket-server.js';
 import { archiveOf } from '../../../support/snapshots/archive.js';
 import { MemoryCopies } from '../../../support/snapshots/copies.js';
-import { folder, ORIGIN } from '../../../support/snapshots/kept.js';
+import { dir, ORIGIN } from '../../../support/snapshots/kept.js';
 
 /** More than an agent sends in one answer. */
 const LARGE = randomBytes(3 * 1024 * 1024).toString('base64');
 
-async function keepIn(disk: SnapshotFolder, index: number, state?: string) {
+async function keepIn(disk: SnapshotDir, index: number, state?: string) {
   return await disk.keep(Readable.from([await archiveOf(index, state)]), ORIGIN);
 }
 
@@ -35,10 +35,10 @@ async function machine() {
   const { node } = fakeNode();
   const routes = verbs(node);
   const socket = await serve((request, response) => void dispatch(routes, request, response));
-  return { disk: new SnapshotFolder(node.home.snapshots), agent: new AgentClient(unixChannel(socket)) };
+  return { disk: new SnapshotDir(node.home.snapshots), agent: new AgentClient(unixChannel(socket)) };
 }
 
-/** The environment's folder and these machines; one without an agent does not answer. */
+/** The environment's directory and these machines; one without an agent does not answer. */
 function access(
   machines: Readonly<Record<string, { agent: AgentClient } | null>>,
   storage: SnapshotCopies | null = null,
@@ -55,10 +55,10 @@ function access(
     agent,
     snapshotStorage: async () => storage,
   } as unknown as ClusterPlatform;
-  return { platform, snapshots: new SnapshotFolder(folder()) };
+  return { platform, snapshots: new SnapshotDir(dir()) };
 }
 
-test('snapshots on machines and in the environment’s folder are listed together, newest first, each once', async () => {
+test('snapshots on machines and in the environment’s directory are listed together, newest first, each once', async () => {
   const [a, b] = [await machine(), await machine()];
   const all = access({ 'a-1': a, 'b-1': b });
   const oldest = await keepIn(all.snapshots, 10);
@@ -100,14 +100,14 @@ test('a snapshot of many pieces arrives complete, and is not deleted while it is
   const a = await machine();
   const all = access({ 'a-1': a });
   const manifest = await keepIn(a.disk, 20, LARGE);
-  const copies = new SnapshotFolder(folder());
+  const copies = new SnapshotDir(dir());
   await copyStored(all, { manifest, machine: 'a-1', machines: ['a-1'] }, copies);
   await copies.verify(manifest);
   expect(await copies.list()).toEqual([manifest]);
   expect(await a.disk.isHeld(manifest.id, Date.now())).toBe(true);
 });
 
-test('a snapshot is copied to the environment’s folder only once', async () => {
+test('a snapshot is copied to the environment’s directory only once', async () => {
   const a = await machine();
   const all = access({ 'a-1': a });
   const manifest = await keepIn(a.disk, 20);

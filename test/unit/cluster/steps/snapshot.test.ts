@@ -2,11 +2,11 @@ import { Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
 import { snapshot } from '../../../../src/cluster/steps/snapshot.js';
 import { QuorateError, type SnapshotOrder } from '../../../../src/schema/index.js';
-import { type SnapshotCopies, SnapshotFolder } from '../../../../src/snapshots/index.js';
+import { type SnapshotCopies, SnapshotDir } from '../../../../src/snapshots/index.js';
 import { THREE } from '../../../support/cluster/spec/example.js';
 import { archiveOf } from '../../../support/snapshots/archive.js';
 import { MemoryCopies } from '../../../support/snapshots/copies.js';
-import { folder, ORIGIN } from '../../../support/snapshots/kept.js';
+import { dir, ORIGIN } from '../../../support/snapshots/kept.js';
 import { context, engine } from './support/context.js';
 
 const [A] = THREE;
@@ -31,7 +31,7 @@ function leaderSending(archives: readonly Buffer[], { agent = {}, storage }: Exc
     agents: { [A]: { status, ...agent } },
     ...(storage && { storage }),
   });
-  const snapshots = new SnapshotFolder(folder());
+  const snapshots = new SnapshotDir(dir());
   return {
     steps: { ...steps, access: { ...steps.access, snapshots }, progress: (line: string) => lines.push(line) },
     lines,
@@ -61,7 +61,7 @@ describe('where snapshots go through object storage', () => {
   /** An agent that takes a snapshot into the storage. */
   async function exchange(): Promise<Required<Exchange> & { readonly orders: SnapshotOrder[] }> {
     const storage = new MemoryCopies();
-    const disk = new SnapshotFolder(folder());
+    const disk = new SnapshotDir(dir());
     const orders: SnapshotOrder[] = [];
     const takeSnapshot = async (order: SnapshotOrder) => {
       orders.push(order);

@@ -5,11 +5,11 @@ import { Custody, Engine, HaCluster, Platform } from '../../../../src/constructs
 import { replaceAssets } from '../../../support/image/assets.js';
 import { assets, RECIPIENTS, removeAssets } from '../../../support/stacks/synth.js';
 
-const folder = replaceAssets();
+const dir = replaceAssets();
 beforeAll(() => {
-  folder.assets = assets();
+  dir.assets = assets();
 });
-afterAll(() => removeAssets(folder.assets));
+afterAll(() => removeAssets(dir.assets));
 
 /** The `provider.aws` blocks of a stack that declares an AwsProvider, before or after the cluster. */
 function providers(own: AwsProviderConfig, order: 'before' | 'after' = 'before'): unknown {

@@ -18,12 +18,12 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(project, { recursive: true }));
 
-const folder = () => path.join(project, 'cdktf.out/stacks/lab');
-const versions = () => readdirSync(path.join(folder(), 'terraform.d/plugins', PROVIDER.source));
-const lock = () => readFileSync(path.join(folder(), '.terraform.lock.hcl'), 'utf8');
-const files = (version: string) => path.join(folder(), 'terraform.d/plugins', PROVIDER.source, version);
+const dir = () => path.join(project, 'cdktf.out/stacks/lab');
+const versions = () => readdirSync(path.join(dir(), 'terraform.d/plugins', PROVIDER.source));
+const lock = () => readFileSync(path.join(dir(), '.terraform.lock.hcl'), 'utf8');
+const files = (version: string) => path.join(dir(), 'terraform.d/plugins', PROVIDER.source, version);
 
-/** The platform whose folder contains the package. The folders of the other platforms are links to it. */
+/** The platform whose directory contains the package. The directories of the other platforms are links to it. */
 const ownPlatform = (version: string): string =>
   readdirSync(files(version)).find((name) => !lstatSync(path.join(files(version), name)).isSymbolicLink()) ?? '';
 
@@ -39,7 +39,7 @@ function synth(...others: string[]): Record<string, unknown> {
     new OtherProvider(stack, type, { terraformResourceType: type, terraformProviderSource: source });
   }
   app.synth();
-  return JSON.parse(readFileSync(path.join(folder(), 'cdk.tf.json'), 'utf8'));
+  return JSON.parse(readFileSync(path.join(dir(), 'cdk.tf.json'), 'utf8'));
 }
 
 function build(text: string): string {

@@ -6,20 +6,20 @@ import { WorkingStore } from '../../../../src/custody/index.js';
 import { DiskStore } from '../../../../src/state/index.js';
 import { FaultyStore } from '../../../support/state/faulty-store.js';
 import { MemoryStore } from '../../../support/state/memory-store.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 test('a check tries the store and leaves nothing in it', async () => {
-  const store = new DiskStore(await temporaryFolder());
+  const store = new DiskStore(await temporaryDir());
   await new WorkingStore(store).check();
   expect(await store.list('')).toEqual([]);
 });
 
-test('a check refuses a folder that is not writable, with the reason and the cure', async () => {
-  const folder = await temporaryFolder();
-  await writeFile(join(folder, 'lab'), 'a file where the folder should be');
-  await expect(new WorkingStore(new DiskStore(join(folder, 'lab'))).check()).rejects.toMatchObject({
+test('a check refuses a directory that is not writable, with the reason and the cure', async () => {
+  const dir = await temporaryDir();
+  await writeFile(join(dir, 'lab'), 'a file where the folder should be');
+  await expect(new WorkingStore(new DiskStore(join(dir, 'lab'))).check()).rejects.toMatchObject({
     code: 'QRT-WORKING-STORE',
-    message: expect.stringContaining(join(folder, 'lab')),
+    message: expect.stringContaining(join(dir, 'lab')),
     cure: expect.stringContaining('Nothing was changed'),
   });
 });

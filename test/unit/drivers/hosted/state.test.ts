@@ -4,7 +4,7 @@ import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import { ServicesNode } from '../../../../src/drivers/hosted/services.js';
 import type { HostShell } from '../../../../src/drivers/index.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 const HOME = 'var/lib/quorate-services/prod-a-00000001/';
 const UNIT = 'etc/systemd/system/quorate-prod-a-00000001.service';
@@ -15,7 +15,7 @@ test.each([
   ['QRT-HOST-DISK', [UNIT, HOME]],
   ['gone', []],
 ])('a node is %s on a host with %j', async (expected, paths) => {
-  const root = await temporaryFolder();
+  const root = await temporaryDir();
   for (const path of paths) {
     mkdirSync(join(root, path.replace(/[^/]*$/, '')), { recursive: true });
     if (!path.endsWith('/')) writeFileSync(join(root, path), '');

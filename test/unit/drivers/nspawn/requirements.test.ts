@@ -6,29 +6,29 @@ import { assertMachinesPossible, lackedForMachines } from '../../../../src/drive
 
 const ALL = ['ip', 'nft', 'mmdebstrap', 'mksquashfs', 'systemd-nspawn'];
 
-function folderWith(...programs: readonly string[]): string {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-programs-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  for (const name of programs) writeFileSync(join(folder, name), '');
-  return folder;
+function dirWith(...programs: readonly string[]): string {
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-programs-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  for (const name of programs) writeFileSync(join(dir, name), '');
+  return dir;
 }
 
 it('names the Debian packages that are missing for real machines', () => {
-  expect(lackedForMachines([folderWith('ip', 'nft', 'mmdebstrap')], 0)).toEqual({
+  expect(lackedForMachines([dirWith('ip', 'nft', 'mmdebstrap')], 0)).toEqual({
     lacks: expect.stringContaining('systemd-nspawn, mksquashfs'),
     cure: 'As root: apt-get install systemd-container squashfs-tools',
   });
 });
 
 it('says that only root can create real machines', () => {
-  const all = [folderWith(...ALL)];
+  const all = [dirWith(...ALL)];
   expect(lackedForMachines(all, 1000)).toMatchObject({ lacks: expect.stringContaining('root') });
   expect(lackedForMachines(all, 0)).toBeNull();
 });
 
 it('refuses what would stop a deploy half-way, with the same cure', () => {
   expect(() => assertMachinesPossible(null)).not.toThrow();
-  const lacked = lackedForMachines([folderWith()], 0);
+  const lacked = lackedForMachines([dirWith()], 0);
   expect(() => assertMachinesPossible(lacked)).toThrow(
     expect.objectContaining({ code: 'QRT-MACHINES-HERE', cure: lacked?.cure }),
   );

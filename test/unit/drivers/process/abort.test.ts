@@ -30,20 +30,20 @@ test('a create that is aborted before it starts makes nothing', async () => {
 });
 
 test('a sweep removes what an aborted create has begun', async () => {
-  const { driver, folder, runtime, spec } = await checkout();
+  const { driver, dir, runtime, spec } = await checkout();
   const controller = new AbortController();
   const create = driver.create(await spec(), controller.signal);
   create.catch(() => {});
-  await eventually('the agent is started', () => processesOf(folder).length > 0);
+  await eventually('the agent is started', () => processesOf(dir).length > 0);
   controller.abort(new Error('Ctrl-C'));
   await expect(create).rejects.toThrow('Ctrl-C');
   await driver.sweep('lab');
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
   expect(await readdir(`${runtime}/addresses`)).toEqual([]);
 });
 
 test('an aborted destroy returns at once, and the next one completes it', async () => {
-  const { driver, folder, root, spec } = await checkout({ wipeGraceMs: 60_000 });
+  const { driver, dir, root, spec } = await checkout({ wipeGraceMs: 60_000 });
   const { id } = await driver.create(await spec('a', 'stubborn'));
   const controller = new AbortController();
   const destroy = driver.destroy(id, controller.signal);
@@ -54,5 +54,5 @@ test('an aborted destroy returns at once, and the next one completes it', async 
   expect(await driver.get(id)).not.toBeNull();
   await new ProcessDriver(root, { wipeGraceMs: 0 }).destroy(id);
   expect(await driver.state(id)).toBe('gone');
-  expect(processesOf(folder)).toEqual([]);
+  expect(processesOf(dir)).toEqual([]);
 });

@@ -8,7 +8,7 @@ import { checkout } from '../../../support/drivers/checkout.js';
 const ADDRESS = '127.64.1.1';
 const BEGUN = 'a-00000000';
 
-/** The folder and the address of a machine whose create was killed right before it wrote the record. */
+/** The directory and the address of a machine whose create was killed right before it wrote the record. */
 async function halfMade(creator: ProcessIdentity | null) {
   const project = await checkout();
   const machines = join(project.root, 'lab', 'machines');
@@ -35,7 +35,7 @@ test('nothing of a create that still runs is removed', async () => {
   expect(await left()).toEqual([BEGUN, ADDRESS]);
 });
 
-test('a folder without record and address, and an address without folder, are both removed', async () => {
+test('a directory without record and address, and an address without directory, are both removed', async () => {
   const { machines, runtime, left } = await halfMade(dead);
   await mkdir(join(machines, 'b-00000000'));
   const reservation = { machine: 'c-00000000', home: join(machines, 'c-00000000'), creator: dead };

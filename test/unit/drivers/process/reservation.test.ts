@@ -6,10 +6,10 @@ import { randomMachineAddress } from '../../../../src/drivers/loopback.js';
 import { releaseAddress, reservationsOf, reserveAddress } from '../../../../src/drivers/process/reservation.js';
 import { runtimeDirectory } from '../../../../src/lib/index.js';
 import { hostPortOf, nodeAt } from '../../../../src/schema/index.js';
-import { temporaryFolder } from '../../../support/lib/helpers.js';
+import { temporaryDir } from '../../../support/lib/helpers.js';
 
 async function setUp() {
-  vi.stubEnv('XDG_RUNTIME_DIR', await temporaryFolder());
+  vi.stubEnv('XDG_RUNTIME_DIR', await temporaryDir());
   const runtime = await runtimeDirectory();
   const request = {
     machine: 'a-00000000',
@@ -84,7 +84,7 @@ test('an address is only released for the machine that has it', async () => {
 test('reservations are found by the environment of their machines', async () => {
   const { request } = await setUp();
   await reserveAddress(request);
-  const machines = async (folder: string) => (await reservationsOf(folder)).map(({ machine }) => machine);
+  const machines = async (dir: string) => (await reservationsOf(dir)).map(({ machine }) => machine);
   expect(await machines('/project/.quorate/lab/machines')).toEqual(['a-00000000']);
   expect(await machines('/project/.quorate/la')).toEqual([]);
 });

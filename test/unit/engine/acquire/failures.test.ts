@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { orDiskFull } from '../../../../src/engine/acquire/failures.js';
 
-test.for(['ENOSPC', 'EDQUOT'])('%s is reported as a full disk, with the folder and what to move', (code) => {
+test.for(['ENOSPC', 'EDQUOT'])('%s is reported as a full disk, with the directory and what to move', (code) => {
   const error = Object.assign(new Error(`${code}: write`), { code });
   expect(orDiskFull(error, '/cache')).toMatchObject({
     code: 'QRT-DISK-FULL',

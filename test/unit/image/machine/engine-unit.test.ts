@@ -6,7 +6,7 @@ import { installedFiles } from '../../../../src/image/machine/installed-files.js
 import { MACHINE_HOME, MACHINE_PROGRAM, MACHINE_RUN } from '../../../../src/schema/index.js';
 import { assetsWith } from '../../../support/image/assets.js';
 import { MACHINE_TEMPLATES } from '../../../support/image/machine-templates.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 let units: readonly { readonly path: string; readonly content: string }[];
 beforeEach(async () => {
@@ -26,20 +26,20 @@ describe('a unit of a machine', () => {
 describe('the engine of a machine', () => {
   /** Starts a stand-in for the engine as the unit does; it prints its arguments and variables. */
   async function start(variables?: string): Promise<string> {
-    const folder = await temporaryFolder();
-    for (const name of ['engine', 'logs', 'program']) mkdirSync(join(folder, name));
-    writeFileSync(join(folder, 'program/engine'), '#!/bin/sh\necho "$@"\nenv\n');
-    chmodSync(join(folder, 'program/engine'), 0o755);
-    if (variables !== undefined) writeFileSync(join(folder, 'engine/variables'), variables);
+    const dir = await temporaryDir();
+    for (const name of ['engine', 'logs', 'program']) mkdirSync(join(dir, name));
+    writeFileSync(join(dir, 'program/engine'), '#!/bin/sh\necho "$@"\nenv\n');
+    chmodSync(join(dir, 'program/engine'), 0o755);
+    if (variables !== undefined) writeFileSync(join(dir, 'engine/variables'), variables);
     // A file that a star in a variable must not become.
-    writeFileSync(join(folder, 'NO_PROXY=a.example'), '');
+    writeFileSync(join(dir, 'NO_PROXY=a.example'), '');
     const [, line = ''] = /^ExecStart=\/bin\/sh -c '(.*)'$/m.exec(engineUnit()) ?? [];
     const script = line
       .replaceAll('$$', '$')
-      .replaceAll(MACHINE_HOME, folder)
-      .replaceAll(MACHINE_PROGRAM, join(folder, 'program'));
-    await execa('/bin/sh', ['-c', script], { cwd: folder, extendEnv: false, env: { PATH: '/usr/bin:/bin' } });
-    return (await execa('cat', [join(folder, 'logs/engine.log')])).stdout;
+      .replaceAll(MACHINE_HOME, dir)
+      .replaceAll(MACHINE_PROGRAM, join(dir, 'program'));
+    await execa('/bin/sh', ['-c', script], { cwd: dir, extendEnv: false, env: { PATH: '/usr/bin:/bin' } });
+    return (await execa('cat', [join(dir, 'logs/engine.log')])).stdout;
   }
 
   test('starts with the proxy that its agent laid down', async () => {

@@ -8,24 +8,24 @@ import { sha256Of } from '../../../../src/lib/checksum.js';
 /** Longer than one piece of a stream, and no multiple of tar's blocks. */
 const LARGE = Buffer.alloc(300_001, 'engine');
 const BLOCK = 512;
-let folder: string;
+let dir: string;
 let archive: string;
 let files: CarriedFile[];
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'quorate-archive-'));
-  archive = join(folder, 'offline.tar');
+  dir = await mkdtemp(join(tmpdir(), 'quorate-archive-'));
+  archive = join(dir, 'offline.tar');
   files = [
-    { name: 'engines/large', path: join(folder, 'large') },
-    { name: 'packages/small', path: join(folder, 'small') },
+    { name: 'engines/large', path: join(dir, 'large') },
+    { name: 'packages/small', path: join(dir, 'small') },
   ];
-  await writeFile(join(folder, 'large'), LARGE);
-  await writeFile(join(folder, 'small'), 'small');
+  await writeFile(join(dir, 'large'), LARGE);
+  await writeFile(join(dir, 'small'), 'small');
 });
 
-afterEach(() => rm(folder, { recursive: true, force: true }));
+afterEach(() => rm(dir, { recursive: true, force: true }));
 
-const read = () => mkdtemp(join(folder, 'in-')).then((target) => readArchive(archive, target));
+const read = () => mkdtemp(join(dir, 'in-')).then((target) => readArchive(archive, target));
 
 test('gives back every file, and the same files give the same archive', async () => {
   const sha256 = await writeArchive(archive, files);

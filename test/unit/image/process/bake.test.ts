@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import {
   bakeProcessImage,
-  imageFolder,
+  imageDir,
   inspectImage,
   readImageInputs,
   readManifest,
@@ -23,7 +23,7 @@ function kitchen(source = 'test') {
   mkdirSync(images);
   writeFileSync(engine, ENGINE_BYTES);
   const inputs = readImageInputs(assets, 'process', { name: 'vault', version: '1.21.1', sha256: null });
-  const path = imageFolder(images, imageDigestOf(inputs));
+  const path = imageDir(images, imageDigestOf(inputs));
   const plugins: ImagePlugin[] = [];
   let acquired = 0;
   const acquire = async () => {
@@ -50,7 +50,7 @@ describe('a bake', () => {
     expect(statSync(join(path, 'engine/vault')).mode & 0o111).not.toBe(0);
   });
 
-  it('puts plugins for the seal into one folder, where the engine can run them', async () => {
+  it('puts plugins for the seal into one directory, where the engine can run them', async () => {
     const { bake, path, plugins } = kitchen();
     const file = join(path, '..', 'plugin');
     writeFileSync(file, 'the plugin', { mode: 0o600 });
@@ -97,9 +97,9 @@ describe('a bake', () => {
     const killed = `${path}.draft-${pid}-${startTime - 1}-${bootId}-0a1b2c3d`;
     const ofAnotherBoot = `${path}.draft-${pid}-${startTime}-${randomUUID()}-0a1b2c3d`;
     const inHand = `${path}.draft-${pid}-${startTime}-${bootId}-0a1b2c3d`;
-    for (const folder of [killed, ofAnotherBoot, inHand]) {
-      mkdirSync(join(folder, 'engine'), { recursive: true });
-      writeFileSync(join(folder, 'engine/vault'), 'half');
+    for (const dir of [killed, ofAnotherBoot, inHand]) {
+      mkdirSync(join(dir, 'engine'), { recursive: true });
+      writeFileSync(join(dir, 'engine/vault'), 'half');
     }
     await bake();
     expect(readdirSync(images).sort()).toEqual([basename(path), basename(inHand)].sort());

@@ -6,10 +6,10 @@ import type { ImageManifest } from '../../../../src/schema/index.js';
 import { assetsWith, sha256 } from '../../../support/image/assets.js';
 
 function image(files: Readonly<Record<string, string>>): string {
-  const folder = join(assetsWith(), 'image');
-  mkdirSync(folder);
-  writeFileSync(join(folder, 'one'), 'content of one');
-  writeFileSync(join(folder, 'two'), 'content of two');
+  const dir = join(assetsWith(), 'image');
+  mkdirSync(dir);
+  writeFileSync(join(dir, 'one'), 'content of one');
+  writeFileSync(join(dir, 'two'), 'content of two');
   const manifest: ImageManifest = {
     schema: 1,
     digest: `sha256:${'0'.repeat(64)}`,
@@ -18,8 +18,8 @@ function image(files: Readonly<Record<string, string>>): string {
     agent: { file: 'two', sha256: 'x' },
     files,
   };
-  writeFileSync(join(folder, 'manifest.json'), JSON.stringify(manifest));
-  return folder;
+  writeFileSync(join(dir, 'manifest.json'), JSON.stringify(manifest));
+  return dir;
 }
 
 const SUMS = { one: sha256('content of one'), two: sha256('content of two') };
@@ -29,7 +29,7 @@ describe('an inspection', () => {
     expect(await inspectImage(image(SUMS))).toMatchObject({ condition: 'intact', manifest: { files: SUMS } });
   });
 
-  it('finds an image damaged that lies in the folder of another one', async () => {
+  it('finds an image damaged that lies in the directory of another one', async () => {
     const own = image(SUMS);
     const [place, another] = ['0', 'f'].map((digit) => join(dirname(own), digit.repeat(64)));
     renameSync(own, place ?? '');
@@ -65,20 +65,20 @@ describe('an inspection', () => {
   });
 
   it('hashes files that look unchanged only when it has to be thorough', async () => {
-    const folder = image(SUMS);
-    const two = join(folder, 'two');
+    const dir = image(SUMS);
+    const two = join(dir, 'two');
     const time = new Date('2026-01-01T00:00:00Z');
     utimesSync(two, time, time);
-    await inspectImage(folder);
+    await inspectImage(dir);
     writeFileSync(two, 'content of 222'.slice(0, statSync(two).size));
     utimesSync(two, time, time);
-    expect(await inspectImage(folder, { thorough: false })).toMatchObject({ condition: 'intact' });
-    expect(await inspectImage(folder)).toMatchObject({ condition: 'damaged' });
+    expect(await inspectImage(dir, { thorough: false })).toMatchObject({ condition: 'intact' });
+    expect(await inspectImage(dir)).toMatchObject({ condition: 'damaged' });
   });
 
-  it('distinguishes a folder that is no image from one that does not exist', async () => {
-    const folder = join(assetsWith(), 'templates');
-    expect(await inspectImage(folder)).toMatchObject({ condition: 'damaged' });
-    expect(await inspectImage(join(folder, 'none'))).toEqual({ condition: 'absent' });
+  it('distinguishes a directory that is no image from one that does not exist', async () => {
+    const dir = join(assetsWith(), 'templates');
+    expect(await inspectImage(dir)).toMatchObject({ condition: 'damaged' });
+    expect(await inspectImage(join(dir, 'none'))).toEqual({ condition: 'absent' });
   });
 });

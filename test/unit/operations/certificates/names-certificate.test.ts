@@ -16,11 +16,11 @@ const DAY_MS = 24 * 3600_000;
 const SAN = 'subjectAltName=DNS:vault.example.com';
 const names = ['vault.example.com'];
 
-let folder: string;
+let dir: string;
 let environment: Environment;
 let told: string[];
 beforeEach(async () => {
-  ({ folder, environment } = await deployedProject());
+  ({ dir, environment } = await deployedProject());
   told = [];
   vi.useFakeTimers({ toFake: ['Date'] });
 });
@@ -36,7 +36,7 @@ const due = (names_certificate: ReturnType<typeof source>) =>
   namesCertificateDue(environment, spec(THREE, { names, names_certificate }));
 
 test('a command is asked again when two thirds of the lifetime are over, or somebody says so', async () => {
-  const { sign } = corporateAuthority(folder, [SAN], 90);
+  const { sign } = corporateAuthority(dir, [SAN], 90);
   const command = source({ command: [...sign] });
   await renew(command);
   const first = await serial();
@@ -50,7 +50,7 @@ test('a command is asked again when two thirds of the lifetime are over, or some
 });
 
 test('a command that fails stops nothing while the present certificate is good, and everything after that', async () => {
-  const { sign } = corporateAuthority(folder, [SAN], 90);
+  const { sign } = corporateAuthority(dir, [SAN], 90);
   await renew(source({ command: [...sign] }));
   const first = await serial();
   later(61);
@@ -63,11 +63,11 @@ test('a command that fails stops nothing while the present certificate is good, 
 });
 
 test('files are taken when they hold another certificate; where they are not, the present one stays', async () => {
-  const corporate = corporateAuthority(folder);
+  const corporate = corporateAuthority(dir);
   const write = async () => {
     const { key, request } = await requestForNames(names);
-    writeFileSync(path.join(folder, 'leaf.key'), key);
-    writeFileSync(path.join(folder, 'leaf.pem'), corporate.issue(request, [SAN]));
+    writeFileSync(path.join(dir, 'leaf.key'), key);
+    writeFileSync(path.join(dir, 'leaf.pem'), corporate.issue(request, [SAN]));
   };
   const files = source({ certificate: 'leaf.pem', key: 'leaf.key' });
   await expect(renew(files)).rejects.toThrow('leaf.pem');
@@ -84,14 +84,14 @@ test('files are taken when they hold another certificate; where they are not, th
   await renew(elsewhere);
   expect([await serial(), await due(elsewhere)]).toEqual([second, null]);
   expect(told).toEqual([]);
-  writeFileSync(path.join(folder, 'leaf.pem'), 'no certificate');
+  writeFileSync(path.join(dir, 'leaf.pem'), 'no certificate');
   const onFailure = vi.fn();
   await renewNamesCertificate(environment, spec(THREE, { names, names_certificate: files }), vi.fn(), false, onFailure);
   expect([await serial(), onFailure.mock.calls]).toMatchObject([second, [[{ code: 'QRT-NAMES-CERTIFICATE' }]]]);
 });
 
 test('nothing of it is kept once the stack names no source', async () => {
-  const { sign } = corporateAuthority(folder, [SAN], 90);
+  const { sign } = corporateAuthority(dir, [SAN], 90);
   await renew(source({ command: [...sign] }));
   expect(await renew(null)).toBeUndefined();
   expect(await namesCertificate(environment.working)).toBeUndefined();

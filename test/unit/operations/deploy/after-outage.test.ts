@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { FactsStore, NO_FACTS } from '../../../../src/cluster/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
-import { imageFolder } from '../../../../src/image/index.js';
+import { imageDir } from '../../../../src/image/index.js';
 import { startAfterOutage } from '../../../../src/operations/deploy/converge.js';
 import { checkout, DIGEST } from '../../../support/drivers/checkout.js';
 
@@ -11,7 +11,7 @@ import { checkout, DIGEST } from '../../../support/drivers/checkout.js';
 async function outage(stopped: number, lost: readonly number[] = [], movedTo: string | null = null) {
   const { root, driver, spec } = await checkout();
   const machines = await Promise.all(['a', 'b', 'c'].map(async (slot) => driver.create(await spec(slot))));
-  await cp((await spec()).imagePath, imageFolder(join(root, 'images'), DIGEST), { recursive: true });
+  await cp((await spec()).imagePath, imageDir(join(root, 'images'), DIGEST), { recursive: true });
   const environment = openEnvironment(dirname(root), 'lab');
   const ids = machines.map(({ id }) => id);
   const lastServers = ids.map((id) => ({ id, address: '', voter: true, healthy: null }));

@@ -8,7 +8,7 @@ import { checkStoreIsDurable, stateBackend } from '../../../../src/operations/de
 import { writePlace } from '../../../../src/platforms/index.js';
 import { spec } from '../../../support/cluster/spec/example.js';
 import { intent } from '../../../support/custody/initialization.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 const LOCAL = { type: 'local', bucket: null };
 const S3 = { type: 's3', bucket: 'acme-terraform-state' };
@@ -16,9 +16,9 @@ const AWS = { elsewhere: true, known: false };
 const store = (place?: object) => JSON.stringify({ context: { quorate: { stores: place ? { prod: place } : {} } } });
 
 async function environment(configuration = store()) {
-  const folder = await temporaryFolder();
-  writeFileSync(path.join(folder, 'cdktf.json'), configuration);
-  return openEnvironment(folder, 'prod');
+  const dir = await temporaryDir();
+  writeFileSync(path.join(dir, 'cdktf.json'), configuration);
+  return openEnvironment(dir, 'prod');
 }
 
 describe('the first deploy', () => {
@@ -27,7 +27,7 @@ describe('the first deploy', () => {
     ['a computer of HCP Terraform', LOCAL, { TFC_RUN_ID: 'run-1' }],
     ['a computer whose Terraform state is elsewhere', S3, {}],
     ['one whose state is with HCP Terraform', { type: 'cloud', bucket: null }, {}],
-  ])('on %s is refused while its store is a folder', async (_, backend, env) => {
+  ])('on %s is refused while its store is a directory', async (_, backend, env) => {
     const refused = { code: 'QRT-STORE-FOLDER', cure: expect.stringContaining('quorate store move prod') };
     await expect(checkStoreIsDurable(await environment(), AWS, { backend, env })).rejects.toMatchObject(refused);
   });
@@ -65,16 +65,16 @@ test('an existing cluster only causes a warning, whether the caller or the store
   expect(await checkStoreIsDurable(one, { elsewhere: false, known: false }, surroundings)).toMatchObject(warned);
 });
 
-test('the backend is the one that the folder was initialised with', async () => {
-  const folder = await temporaryFolder();
-  expect(stateBackend(folder, {})).toEqual(LOCAL);
+test('the backend is the one that the directory was initialised with', async () => {
+  const dir = await temporaryDir();
+  expect(stateBackend(dir, {})).toEqual(LOCAL);
   for (const [data, env] of [
     ['.terraform', {}],
     ['elsewhere', { TF_DATA_DIR: 'elsewhere' }],
   ] as const) {
-    mkdirSync(path.join(folder, data));
+    mkdirSync(path.join(dir, data));
     const backend = { type: 's3', config: { bucket: S3.bucket, key: 'prod', kms_key_id: null }, hash: 1 };
-    writeFileSync(path.join(folder, data, 'terraform.tfstate'), JSON.stringify({ version: 3, backend }));
-    expect(stateBackend(folder, env)).toEqual(S3);
+    writeFileSync(path.join(dir, data, 'terraform.tfstate'), JSON.stringify({ version: 3, backend }));
+    expect(stateBackend(dir, env)).toEqual(S3);
   }
 });

@@ -11,9 +11,9 @@ import { CLUSTER_ID, intent, reply } from '../../../support/custody/initializati
 
 /** An environment whose last stack called its cluster `vault`, and the custody of its keys. */
 async function deployed() {
-  const folder = await mkdtemp(path.join(tmpdir(), 'same-name-'));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }));
-  const environment = openEnvironment(folder, 'lab');
+  const dir = await mkdtemp(path.join(tmpdir(), 'same-name-'));
+  onTestFinished(() => rm(dir, { recursive: true, force: true }));
+  const environment = openEnvironment(dir, 'lab');
   await writeSpec(environment.store, spec(['a-1a2b3c4d']));
   return { environment, keys: new SealedStore(environment.store, 'vault') };
 }

@@ -3,11 +3,11 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { serviceOf, writeService } from '../../../../src/operations/heal/service.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 const ORDER = {
   environment: 'prod',
-  folder: '/srv/100% ours',
+  dir: '/srv/100% ours',
   command: ['/bin/echo', 'it is $5 and 20%', 'a "word"'],
   env: { HOME: '/home/ada', PATH: '/opt/terraform bin:/usr/bin', SUDO_USER: 'ada' },
 };
@@ -22,7 +22,7 @@ test('root gets a service of the computer, which runs as the person who asked fo
 });
 
 test('others get a service of their own, and keep what was there', async () => {
-  const home = await temporaryFolder();
+  const home = await temporaryDir();
   const service = serviceOf({ ...ORDER, env: { HOME: home }, isRoot: false });
   expect(service.file).toBe(join(home, '.config/systemd/user/quorate-heal-prod.service'));
   expect(writeService(service)).toBeNull();
@@ -36,8 +36,8 @@ test('others get a service of their own, and keep what was there', async () => {
 const ANALYZE = '/usr/bin/systemd-analyze';
 
 test.skipIf(!existsSync(ANALYZE))('systemd takes the unit', async () => {
-  const folder = await temporaryFolder();
-  const unit = join(folder, 'quorate-heal-prod.service');
-  writeFileSync(unit, serviceOf({ ...ORDER, folder: '/', isRoot: true, env: { PATH: '/usr/bin' } }).text);
+  const dir = await temporaryDir();
+  const unit = join(dir, 'quorate-heal-prod.service');
+  writeFileSync(unit, serviceOf({ ...ORDER, dir: '/', isRoot: true, env: { PATH: '/usr/bin' } }).text);
   expect(execFileSync(ANALYZE, ['verify', unit], { stdio: 'pipe' }).toString()).toBe('');
 });

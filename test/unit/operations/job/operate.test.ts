@@ -2,15 +2,15 @@ import { beforeEach, expect, it, vi } from 'vitest';
 import { type Environment, openEnvironment } from '../../../../src/environment/index.js';
 import { operate } from '../../../../src/operations/job/operate.js';
 import { currentHolder, OperationLock, readJournal } from '../../../../src/state/index.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 let environment: Environment;
 const never = new AbortController().signal;
 
 beforeEach(async () => {
-  const folder = await temporaryFolder();
-  vi.stubEnv('XDG_RUNTIME_DIR', folder);
-  environment = openEnvironment(folder, 'lab');
+  const dir = await temporaryDir();
+  vi.stubEnv('XDG_RUNTIME_DIR', dir);
+  environment = openEnvironment(dir, 'lab');
 });
 
 /** Every record of the journal, as `state step`. */

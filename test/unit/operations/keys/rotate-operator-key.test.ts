@@ -5,7 +5,7 @@ import { type Environment, openEnvironment } from '../../../../src/environment/i
 import { runJob } from '../../../../src/operations/job/job.js';
 import { operate } from '../../../../src/operations/job/operate.js';
 import { operatorKeyJob } from '../../../../src/operations/keys/rotate-operator-key.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 const IDS = ['a-00000001', 'b-00000002', 'seal-00000003'];
 const never = new AbortController().signal;
@@ -18,11 +18,11 @@ let told: [id: string, keys: readonly string[]][];
 let silent: string | null;
 
 beforeEach(async () => {
-  const folder = await temporaryFolder();
-  vi.stubEnv('XDG_RUNTIME_DIR', folder);
+  const dir = await temporaryDir();
+  vi.stubEnv('XDG_RUNTIME_DIR', dir);
   told = [];
   silent = null;
-  const real = openEnvironment(folder, 'lab');
+  const real = openEnvironment(dir, 'lab');
   environment = {
     ...real,
     site: async () =>

@@ -9,11 +9,11 @@ import { measured } from '../../../../src/operations/measure/measured.js';
 import { clusterSettings } from '../../../../src/schema/resources/index.js';
 import type { Step } from '../../../../src/schema/steps/convergence.js';
 
-let folder: string;
+let dir: string;
 beforeEach(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'measured-'));
+  dir = await mkdtemp(path.join(tmpdir(), 'measured-'));
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
+afterEach(() => rm(dir, { recursive: true, force: true }));
 
 const member = (id: string) => ({ machine_id: id, slot: 'a', zone: 'z', address: '127.64.206.9', image: 'sha256:0' });
 const settings = clusterSettings.parse({});
@@ -41,7 +41,7 @@ function accessCounting(uses: string[]): ClusterAccess {
 const JOIN: Step = { type: 'join', node: 'a-new', leader: 'a-old', nonVoter: false };
 
 async function deploy(id: string, convergence: (follow: (step: Step) => void, abort: () => void) => Promise<void>) {
-  const environment = openEnvironment(folder, 'lab');
+  const environment = openEnvironment(dir, 'lab');
   await new FactsStore(environment.store).write({ ...NO_FACTS, established: ['a-old'] });
   const abort = new AbortController();
   const uses: string[] = [];

@@ -8,8 +8,8 @@ import { relocated } from '../../../../src/operations/rehearse/configuration-che
 import { withoutSecretPaths } from '../../../../src/operations/rehearse/logged-errors.js';
 import { Api } from '../../../../src/sandbox/index.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'quorate-audit-log-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), 'quorate-audit-log-'));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 const write = { requestBody: { content: { json: { schema: { properties: { password: {} } } } } } };
 const api = Api.from({
@@ -27,9 +27,9 @@ function entry(path: string, more: object = {}, request: object = {}): string {
 }
 
 async function read(name: string, content: string | Buffer): Promise<Traffic> {
-  writeFileSync(join(folder, name), content);
+  writeFileSync(join(dir, name), content);
   const traffic = new Traffic((_, operation, path) => api.routeOf(operation, path));
-  await traffic.read(join(folder, name), new AbortController().signal);
+  await traffic.read(join(dir, name), new AbortController().signal);
   return traffic;
 }
 

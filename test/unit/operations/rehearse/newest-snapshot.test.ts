@@ -3,15 +3,15 @@ import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { newestSnapshot } from '../../../../src/operations/rehearse/newest-snapshot.js';
 import { archiveOf } from '../../../support/snapshots/archive.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 async function newestOf(snapshots: Record<string, { second: number; index: number }>) {
-  const folder = await temporaryFolder();
+  const dir = await temporaryDir();
   for (const [name, { second, index }] of Object.entries(snapshots)) {
-    writeFileSync(join(folder, name), await archiveOf(index, undefined, new Date(second * 1000)));
+    writeFileSync(join(dir, name), await archiveOf(index, undefined, new Date(second * 1000)));
   }
   const order = { env: {}, progress: () => {}, signal: new AbortController().signal };
-  return basename((await newestSnapshot(folder, folder, order)).file);
+  return basename((await newestSnapshot(dir, dir, order)).file);
 }
 
 test('the later snapshot is the newest, even with a lower Raft index', async () => {

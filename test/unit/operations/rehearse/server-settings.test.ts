@@ -8,12 +8,12 @@ import { hclString, parseHcl } from '../../../../src/engine/index.js';
 import { readLogins } from '../../../../src/operations/rehearse/logins.js';
 import { serverSettings } from '../../../../src/operations/rehearse/server-settings.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'quorate-settings-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), 'quorate-settings-'));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 function file(name: string, content: string | Buffer): string {
-  writeFileSync(join(folder, name), content);
-  return join(folder, name);
+  writeFileSync(join(dir, name), content);
+  return join(dir, name);
 }
 
 const SERVER = `# production
@@ -45,7 +45,7 @@ test.each([
     seal: 'transit',
     endpoints: [{ address: 'seal.example.com', port: 8200 }],
     files: new Map([['/copy/tls_ca_cert', Buffer.from('the authority')]]),
-    plugins: join(folder, 'plugins'),
+    plugins: join(dir, 'plugins'),
     traits: { lacksMlock: true, setTwice: null },
     hcl: `seal "transit" {
 address = "https://seal.example.com:8200"

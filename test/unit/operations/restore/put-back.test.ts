@@ -13,9 +13,9 @@ import { context } from '../../cluster/steps/support/context.js';
 
 const [LEADER = ''] = THREE;
 const MANIFEST = { ...ORIGIN, id: 'one' } as Parameters<typeof putBack>[2];
-const folder = mkdtempSync(path.join(tmpdir(), 'put-back-'));
-writeFileSync(path.join(folder, 'one.snap'), 'an archive');
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(path.join(tmpdir(), 'put-back-'));
+writeFileSync(path.join(dir, 'one.snap'), 'an archive');
+afterAll(() => rmSync(dir, { recursive: true }));
 
 const LOOKUP = 'auth/token/lookup-self';
 
@@ -38,7 +38,7 @@ function engineThat(...answers: readonly Answer[]) {
     engines: { [LEADER]: engine },
     agents: { [LEADER]: { restart: async () => restarted.push(LEADER) } },
   });
-  const snapshots = { archiveOf: (id: string) => path.join(folder, `${id}.snap`) };
+  const snapshots = { archiveOf: (id: string) => path.join(dir, `${id}.snap`) };
   const logins = { ...work.access.logins, forget: () => undefined };
   return { work: { ...work, access: { ...work.access, snapshots, logins } } as unknown as StepContext, restarted };
 }

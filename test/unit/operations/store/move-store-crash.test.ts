@@ -15,7 +15,7 @@ import {
 } from '../../../../src/state/index.js';
 import { EVERYTHING } from '../../../support/everything.js';
 import { MemoryStore } from '../../../support/state/memory-store.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 /** Number of writes that the process can still make before it is killed. */
 let left = Number.POSITIVE_INFINITY;
@@ -89,7 +89,7 @@ test.each([
   for (let effects = 1; !ended; effects += STEP) {
     stores.clear();
     buckets.clear();
-    const projectDir = await temporaryFolder();
+    const projectDir = await temporaryDir();
     const home = path.join(projectDir, '.quorate', NAME);
     const file = path.join(projectDir, 'cdktf.json');
     writeFileSync(file, JSON.stringify({ context: { quorate: { stores: from ? { [NAME]: from } : {} } } }));
@@ -137,7 +137,7 @@ const TAKEN = { code: 'QRT-STORE-TAKEN' };
 const keyIn = async (store: EnvironmentStore) => Buffer.from((await store.get(KEY))?.body ?? []).toString();
 
 async function checkout(key?: string) {
-  const projectDir = await temporaryFolder();
+  const projectDir = await temporaryDir();
   const store = opened(undefined, path.join(projectDir, '.quorate', NAME));
   if (key) await store.put(KEY, Buffer.from(key));
   const move = (progress: (line: string) => void = () => undefined) =>

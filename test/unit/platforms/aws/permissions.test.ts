@@ -11,7 +11,7 @@ import { judge } from '../../../support/aws/judge/judge.js';
 import { replaceAssets } from '../../../support/image/assets.js';
 import { assets, RECIPIENTS, removeAssets, synthesise } from '../../../support/stacks/synth.js';
 
-const folder = replaceAssets();
+const dir = replaceAssets();
 
 const PROD: object = JSON.parse(readFileSync(new URL('../../stacks/golden/prod.json', import.meta.url), 'utf8'));
 const STORE = storePlace.parse({
@@ -97,7 +97,7 @@ describe('who deploys', () => {
   });
 });
 
-/** Keys of others that a bucket may hold as well, some of them in folders of the same name. */
+/** Keys of others that a bucket may hold as well, some of them in directories of the same name. */
 const OTHERS = [
   'env:/prod/terraform.tfstate',
   'terraform.tfstate',
@@ -194,12 +194,12 @@ describe('the policies', () => {
 
 describe('a stack', () => {
   beforeAll(() => {
-    folder.assets = assets();
+    dir.assets = assets();
   });
-  afterAll(() => removeAssets(folder.assets));
+  afterAll(() => removeAssets(dir.assets));
 
   test('with every option has no resource whose permissions are not known', () => {
-    const { text } = synthesise(folder.assets, (app) => {
+    const { text } = synthesise(dir.assets, (app) => {
       const stack = new TerraformStack(app, 'prod');
       new HaCluster(stack, 'vault', {
         engine: Engine.vault('1.21.1'),

@@ -10,10 +10,10 @@ import { playAzure } from '../../../support/clouds/azure/azure.js';
 import { DEPLOYER, SUBSCRIPTION, TENANT } from '../../../support/clouds/azure/world.js';
 import { playGoogle } from '../../../support/clouds/google/google.js';
 import { reachedHere } from '../../../support/clouds/here.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 async function fileWith(content: string, name = 'file'): Promise<string> {
-  const file = join(await temporaryFolder(), name);
+  const file = join(await temporaryDir(), name);
   writeFileSync(file, content, { mode: 0o700 });
   return file;
 }
@@ -77,7 +77,7 @@ describe('signing in to Azure as Terraform does', () => {
       token: expect.stringContaining(`--subscription ${SUBSCRIPTION}`),
       expires: 7_000,
     });
-    vi.stubEnv('PATH', await temporaryFolder());
+    vi.stubEnv('PATH', await temporaryDir());
     await expect(signIn({})).rejects.toMatchObject({
       code: 'QRT-CLOUD-SIGN-IN',
       message: expect.stringContaining('not installed'),

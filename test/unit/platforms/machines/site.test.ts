@@ -18,7 +18,7 @@ import { machines } from '../../../../src/platforms/machines/platform.js';
 import { Generations } from '../../../../src/platforms/machines/records.js';
 import { PORTS } from '../../../../src/schema/index.js';
 import { platformContract } from '../../../support/platforms/contract.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 const image = `sha256:${'a'.repeat(64)}`;
 const declared = { environment: 'lab', zone: 'rack-1', image, settings: '', resources: null };
@@ -41,7 +41,7 @@ async function setUp(environment: Environment, slot: string): Promise<string> {
 }
 
 platformContract('of any provider', async () => {
-  const project = await temporaryFolder();
+  const project = await temporaryDir();
   const tell = (id: string, state: string) => writeFileSync(join(project, `server-${id}`), state);
   return {
     platform: machines,
@@ -58,7 +58,7 @@ platformContract('of any provider', async () => {
 });
 
 async function environmentWith(commands: object = {}): Promise<Environment> {
-  const environment = openEnvironment(await temporaryFolder(), 'lab');
+  const environment = openEnvironment(await temporaryDir(), 'lab');
   await environment.moveSite({ type: 'machines', ...commands });
   return environment;
 }

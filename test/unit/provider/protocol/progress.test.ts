@@ -4,15 +4,15 @@ import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Terminal } from '../../../../src/provider/protocol/progress.js';
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-  folder = mkdtempSync(path.join(tmpdir(), 'terminal-'));
+  dir = mkdtempSync(path.join(tmpdir(), 'terminal-'));
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(dir, { recursive: true }));
 
 describe('progress', () => {
   it('is one line per call, with the line ending of terminals', () => {
-    const file = path.join(folder, 'tty');
+    const file = path.join(dir, 'tty');
     writeFileSync(file, '');
     const terminal = new Terminal(() => file);
     terminal.progress('node a joined');
@@ -22,7 +22,7 @@ describe('progress', () => {
   });
 
   it('is dropped if there is no terminal, and after it was closed', () => {
-    const terminal = new Terminal(() => path.join(folder, 'none'));
+    const terminal = new Terminal(() => path.join(dir, 'none'));
     expect(() => terminal.progress('unseen')).not.toThrow();
     terminal.close();
     expect(() => terminal.progress('unseen')).not.toThrow();

@@ -39,9 +39,9 @@ const STATE: Values = {
 };
 
 function project() {
-  const folder = mkdtempSync(path.join(tmpdir(), 'cluster-resource-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return { ...called(quorateCluster, cluster, folder), folder };
+  const dir = mkdtempSync(path.join(tmpdir(), 'cluster-resource-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  return { ...called(quorateCluster, cluster, dir), dir };
 }
 
 const stepsOf = (planned: unknown) =>
@@ -87,14 +87,14 @@ describe('the plan of a cluster', () => {
 
   test('of a first deploy is refused while the credentials of its seal are not stored', async () => {
     const options = { project: 'p', region: 'r', key_ring: 'ring', crypto_key: 'key', credentials_id: '1' };
-    const { plan, folder } = project();
+    const { plan, dir } = project();
     const config = { ...CONFIG, seal: { type: 'gcpckms', options } };
     const refusals = async () => {
       const { diagnostics } = await plan(null, config);
       return diagnostics.filter(({ severity }) => severity === 'ERROR').map(({ summary }) => summary);
     };
     expect(await refusals()).toEqual([expect.stringContaining('QRT-SEAL-CREDENTIALS')]);
-    await keepSealCredentials(openEnvironment(folder, 'lab').working, '1', '{"type":"service_account"}');
+    await keepSealCredentials(openEnvironment(dir, 'lab').working, '1', '{"type":"service_account"}');
     expect(await refusals()).toEqual([]);
   });
 
@@ -159,8 +159,8 @@ describe('the plan of a cluster', () => {
   });
 
   test('stops, and names the recovery, if the machines of most voters are gone', async () => {
-    const { plan, folder } = project();
-    const { store, driver } = openEnvironment(folder, 'lab');
+    const { plan, dir } = project();
+    const { store, driver } = openEnvironment(dir, 'lab');
     const lastServers = THREE.map((id) => ({ id, address: id, voter: true, healthy: true }));
     await new FactsStore(store).write({ ...NO_FACTS, lastServers });
     vi.spyOn(Object.getPrototypeOf(driver), 'state').mockImplementation(async (id) =>

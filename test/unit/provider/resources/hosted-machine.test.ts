@@ -20,8 +20,8 @@ test.each([
   [2, ['QRT-NO-ADDRESS']],
   [1, []],
 ])('the plan of a third node on a server with %i members reports %j', async (members, codes) => {
-  const folder = await emptyProject();
-  const { store } = openEnvironment(folder, 'test');
+  const dir = await emptyProject();
+  const { store } = openEnvironment(dir, 'test');
   await writeSpec(store, spec(THREE));
   await writePlace(store, { type: 'hosts' });
   const recorded = {
@@ -35,7 +35,7 @@ test.each([
   for (const node of NODES) await new Pins(store).add({ ...recorded, ...node });
   const lastServers = NODES.slice(0, members).map((node) => ({ ...node, voter: true, healthy: true }));
   await new FactsStore(store).write({ ...NO_FACTS, lastServers });
-  const { diagnostics } = await called(quorateHostedMachine, hostedMachine, folder).plan(null, {
+  const { diagnostics } = await called(quorateHostedMachine, hostedMachine, dir).plan(null, {
     ...{ ...MACHINE, environment: 'test', host: '127.64.205.1', login: UNKNOWN, seed: UNKNOWN },
     node_addresses: NODES.map(({ address }) => address),
   });

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { image } from '../../../../src/provider/resources/image.js';
 import { quorateImage } from '../../../../src/schema/resources/index.js';
 import { assetsWith } from '../../../support/image/assets.js';
-import { temporaryFolder } from '../../../support/lib/helpers.js';
+import { temporaryDir } from '../../../support/lib/helpers.js';
 import { called } from '../../../support/provider/resources/harness.js';
 
 const DIGEST = `sha256:${'0'.repeat(64)}`;
@@ -18,7 +18,7 @@ const CONFIG = {
 
 /** A project in which the environment `lab` has a machine of this kind. */
 async function projectWith(driver: 'process' | 'nspawn') {
-  const project = await temporaryFolder();
+  const project = await temporaryDir();
   const home = path.join(project, '.quorate/lab/machines/a-aaaaaaaa');
   mkdirSync(home, { recursive: true });
   const record = {
@@ -46,7 +46,7 @@ const kindsRefusedBy = ({ diagnostics = [] }: { diagnostics?: readonly { summary
 
 test('a state of an earlier release with the plugin of a seal is read as the same stack writes it today', async () => {
   const plugin = { name: 'awskms', file: 'plugins/kms', sha256: 'a'.repeat(64) };
-  const stored = await called(quorateImage, image, await temporaryFolder()).upgrade({ ...CONFIG, plugins: [plugin] });
+  const stored = await called(quorateImage, image, await temporaryDir()).upgrade({ ...CONFIG, plugins: [plugin] });
   expect(stored).toMatchObject({ plugins: [{ ...plugin, type: null, version: null, command: null }] });
 });
 
@@ -88,7 +88,7 @@ test.each(KINDS)('with $driver machines, an image of the form $other is refused 
 });
 
 test('an environment without machines accepts images of both kinds', async () => {
-  const resource = called(quorateImage, image, await temporaryFolder());
+  const resource = called(quorateImage, image, await temporaryDir());
   for (const form of ['process', 'machine']) {
     expect(kindsRefusedBy(await resource.plan(null, { ...CONFIG, form }))).toEqual([]);
   }

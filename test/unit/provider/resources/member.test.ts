@@ -34,15 +34,15 @@ const enrolment = (machine_id: string) => ({
 
 /** A deployed cluster whose nodes do not answer, and the resource that enrols its members. */
 async function deployed() {
-  const folder = await mkdtemp(path.join(tmpdir(), 'member-'));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }));
-  const store = new DiskStore(path.join(folder, '.quorate', 'lab'));
+  const dir = await mkdtemp(path.join(tmpdir(), 'member-'));
+  onTestFinished(() => rm(dir, { recursive: true, force: true }));
+  const store = new DiskStore(path.join(dir, '.quorate', 'lab'));
   await writeSpec(store, spec([WANTED]));
   const sealed = new SealedStore(store, 'vault');
   await sealed.apply({ event: 'intend', intent });
   await sealed.apply({ event: 'reply', reply });
   await sealed.apply({ event: 'confirm', cluster_id: CLUSTER_ID });
-  return { ...called(quorateMember, member, folder), store };
+  return { ...called(quorateMember, member, dir), store };
 }
 
 /** Has the machines be on a site that starts stopped ones, and notes what is asked of it. */

@@ -25,9 +25,9 @@ const SERVER = {
 
 /** A project with a deployed cluster whose nodes do not answer, and the resource of its seal server. */
 async function project() {
-  const folder = await mkdtemp(path.join(tmpdir(), 'seal-'));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }));
-  const store = new DiskStore(path.join(folder, '.quorate', 'lab'));
+  const dir = await mkdtemp(path.join(tmpdir(), 'seal-'));
+  onTestFinished(() => rm(dir, { recursive: true, force: true }));
+  const store = new DiskStore(path.join(dir, '.quorate', 'lab'));
   await writeSpec(store, spec(['a-1a2b3c4d']));
   const sealed = new SealedStore(store, 'vault');
   await sealed.apply({ event: 'intend', intent });
@@ -35,7 +35,7 @@ async function project() {
     await sealed.apply({ event: 'reply', reply });
     await sealed.apply({ event: 'confirm', cluster_id: CLUSTER_ID });
   };
-  return { resource: called(quorateSeal, seal, folder), facts: new FactsStore(store), confirm };
+  return { resource: called(quorateSeal, seal, dir), facts: new FactsStore(store), confirm };
 }
 
 test('a seal server that may unseal a cluster is kept, and the message says what to do', async () => {

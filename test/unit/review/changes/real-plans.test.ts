@@ -51,9 +51,9 @@ describe.each(['terraform', 'opentofu'] as const)('plans of every kind, made by 
   const cases = CASES.filter((one) => one.tool === undefined || one.tool === tool);
 
   it('are stored with the version that made them', () => {
-    const folder = tool === 'opentofu' ? 'plans-opentofu' : 'plans';
+    const dir = tool === 'opentofu' ? 'plans-opentofu' : 'plans';
     const version = readFileSync(
-      join(import.meta.dirname, '../../../support/review/fixtures', folder, 'TERRAFORM_VERSION'),
+      join(import.meta.dirname, '../../../support/review/fixtures', dir, 'TERRAFORM_VERSION'),
       'utf8',
     ).trim();
     expect(reviewed('create').plan).toMatchObject({ tool, tool_version: version });

@@ -13,7 +13,7 @@ import { GitHubStandIn } from '../../../support/review/github.js';
 import { create, reviewReal, reviewSynthetic } from '../../../support/review/review.js';
 
 let github: GitHubStandIn;
-let folder: string;
+let dir: string;
 const waits: number[] = [];
 const options: PostOptions = { wait: async (ms) => void waits.push(ms) };
 const changed = (environment = 'lab'): Review => reviewSynthetic(blueGreen(), { environment });
@@ -24,13 +24,13 @@ const empty = (environment = 'lab'): Review => ({
 
 beforeEach(async () => {
   github = await GitHubStandIn.start();
-  folder = mkdtempSync(join(tmpdir(), 'review-github-'));
+  dir = mkdtempSync(join(tmpdir(), 'review-github-'));
   waits.length = 0;
 });
 
 afterEach(async () => {
   await github.stop();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 });
 
 describe('the comment on a pull request', () => {
@@ -217,13 +217,13 @@ describe('a GitHub API with errors', () => {
 
 describe('the summary of a step', () => {
   it('contains the review, even if there is no pull request', async () => {
-    const summaryFile = join(folder, 'summary');
+    const summaryFile = join(dir, 'summary');
     await postReview(changed(), github.context({ summaryFile, event: null }), options);
     expect(problemsOf(readFileSync(summaryFile, 'utf8'))).toEqual([]);
   });
 
   it('fits into the space that is left, and never exceeds the limit', async () => {
-    const summaryFile = join(folder, 'summary');
+    const summaryFile = join(dir, 'summary');
     writeFileSync(summaryFile, 'x'.repeat(970_000));
     const large = reviewSynthetic(
       Array.from({ length: 2_000 }, (_, index) => create(`a.b["${index}"]`, { x: 'y'.repeat(300) })),
@@ -263,7 +263,7 @@ describe('the result of an apply', () => {
 
 describe('what a job knows about itself', () => {
   it('comes from the variables of GitHub Actions', () => {
-    const event = join(folder, 'event.json');
+    const event = join(dir, 'event.json');
     writeFileSync(event, '{"pull_request":{"number":12}}');
     const context = githubContext({
       GITHUB_API_URL: 'https://github.example/api/v3/',
@@ -283,7 +283,7 @@ describe('what a job knows about itself', () => {
   });
 
   it('passes results to later steps, each on one line', () => {
-    const outputFile = join(folder, 'output');
+    const outputFile = join(dir, 'output');
     setOutputs(github.context({ outputFile }), { decision: 'changes', headline: 'two\nlines=x' });
     expect(readFileSync(outputFile, 'utf8')).toBe('decision=changes\nheadline=two lines=x\n');
   });

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { openNetwork } from '../../../../src/sandbox/network/network.js';
-import { temporaryFolder } from '../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 // As on a busy computer, `unshare` has exited before its pid file is written.
 vi.mock('../../../../src/lib/index.js', async () => {
@@ -19,10 +19,10 @@ vi.mock('../../../../src/lib/index.js', async () => {
 });
 
 test('a denied namespace is reported, however soon `unshare` exits', async () => {
-  const folder = await temporaryFolder();
-  writeFileSync(join(folder, 'unshare'), '#!/bin/sh\necho not permitted >&2\nexit 1\n', { mode: 0o755 });
-  vi.stubEnv('PATH', folder);
-  const places = { program: 'fence.mjs', sockets: folder, home: folder, log: join(folder, 'log'), leftovers: [] };
+  const dir = await temporaryDir();
+  writeFileSync(join(dir, 'unshare'), '#!/bin/sh\necho not permitted >&2\nexit 1\n', { mode: 0o755 });
+  vi.stubEnv('PATH', dir);
+  const places = { program: 'fence.mjs', sockets: dir, home: dir, log: join(dir, 'log'), leftovers: [] };
   const order = { command: ['true'], seal: [], engine: { address: '127.0.0.1', port: 8200 }, forbidden: [] };
   await expect(openNetwork({ ...places, ...order })).rejects.toMatchObject({
     code: 'QRT-FENCE',

@@ -34,8 +34,8 @@ async function ask(fence: IsolatedNetwork): Promise<string> {
 }
 
 describe.runIf(ROOT)('a fence', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-fence-'));
-  const program = join(folder, 'fence.mjs');
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-fence-'));
+  const program = join(dir, 'fence.mjs');
   const answering = async (text: string) => {
     const server = createServer((_, answer) => void answer.end(text)).listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -59,10 +59,10 @@ describe.runIf(ROOT)('a fence', () => {
     command = [process.execPath, '-e', script];
     fence = await openNetwork({
       program,
-      sockets: folder,
+      sockets: dir,
       command,
-      home: folder,
-      log: join(folder, 'log'),
+      home: dir,
+      log: join(dir, 'log'),
       seal: [{ address: '127.0.0.1', port: portOf(seal) }],
       engine: { address: '127.0.0.1', port: 8200 },
       leftovers: [],
@@ -73,7 +73,7 @@ describe.runIf(ROOT)('a fence', () => {
     await fence.close();
     seal.close();
     outside.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   });
 
   test('is verified from inside: there is only loopback, and forbidden addresses cannot be reached', () => {
@@ -81,10 +81,10 @@ describe.runIf(ROOT)('a fence', () => {
   });
 
   test('accepts interfaces that are down, as in kernels with tunnel modules, and none that is up', async () => {
-    const order = { ...JSON.parse(readFileSync(join(folder, 'order.json'), 'utf8')), command: ['true'], seal: [] };
+    const order = { ...JSON.parse(readFileSync(join(dir, 'order.json'), 'utf8')), command: ['true'], seal: [] };
     const runWith = (state: string) => {
-      const file = join(folder, `${state}.json`);
-      writeFileSync(file, JSON.stringify({ ...order, engine: { ...order.engine, socket: join(folder, state) } }));
+      const file = join(dir, `${state}.json`);
+      writeFileSync(file, JSON.stringify({ ...order, engine: { ...order.engine, socket: join(dir, state) } }));
       const script = `ip link set lo up; ip link add one type veth peer two; ip link set one ${state}; exec "$@"`;
       const words = ['--net', 'sh', '-ec', script, 'sh', process.execPath, program, file];
       return execa('unshare', words, { input: '', reject: false, all: true });
@@ -101,13 +101,13 @@ describe.runIf(ROOT)('a fence', () => {
 
   test('lets the program behind it reach the seal and nothing else', async () => {
     const said = await until('what is behind the fence answers', () =>
-      ask(fence).catch((error: unknown) => ({ not: `${error}; ${readFileSync(join(folder, 'log'), 'utf8')}` })),
+      ask(fence).catch((error: unknown) => ({ not: `${error}; ${readFileSync(join(dir, 'log'), 'utf8')}` })),
     );
     expect(said).toBe('the seal, nothing');
   });
 
   test('lets it reach a seal that has a name', async () => {
-    const sockets = join(folder, 'named');
+    const sockets = join(dir, 'named');
     mkdirSync(sockets);
     const script = [
       "require('node:http').createServer(async (_, answer) => answer.end(",
@@ -136,16 +136,16 @@ describe.runIf(ROOT)('a fence', () => {
     expect(await fence.run({ command: ['sh', '-c', 'exit 7'], graceMs: 5_000, forbidden })).toMatchObject({
       refused: 2,
     });
-    await expect.poll(() => readFileSync(join(folder, 'log'), 'utf8')).toContain(`${ENDED}7`);
+    await expect.poll(() => readFileSync(join(dir, 'log'), 'utf8')).toContain(`${ENDED}7`);
     const open = [{ address: '127.0.0.1', port: portOf(seal) }];
     await expect(fence.run({ command: ['true'], graceMs: 0, forbidden: open })).rejects.toThrow('can be reached');
   });
 
   test('deletes what is left when the process that started it is killed, and ends', async () => {
-    const home = join(folder, 'home');
-    const sockets = join(folder, 'sockets');
+    const home = join(dir, 'home');
+    const sockets = join(dir, 'sockets');
     for (const path of [home, sockets]) mkdirSync(path);
-    const starter = join(folder, 'starter.mjs');
+    const starter = join(dir, 'starter.mjs');
     await bundled('test/unit/sandbox/network/fixtures/starter.ts', starter);
     const spec: Parameters<typeof openNetwork>[0] = {
       program,
@@ -170,16 +170,16 @@ describe.runIf(ROOT)('a fence', () => {
 });
 
 test('nothing is started when no fence is possible', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-fence-'));
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-fence-'));
   const path = process.env['PATH'];
   process.env['PATH'] = '/nonexistent';
   try {
     const opened = openNetwork({
-      program: join(folder, 'none.mjs'),
-      sockets: folder,
+      program: join(dir, 'none.mjs'),
+      sockets: dir,
       command: ['none'],
-      home: folder,
-      log: join(folder, 'log'),
+      home: dir,
+      log: join(dir, 'log'),
       seal: [],
       engine: { address: '127.0.0.1', port: 8200 },
       leftovers: [],
@@ -188,6 +188,6 @@ test('nothing is started when no fence is possible', async () => {
     await expect(opened).rejects.toMatchObject({ code: 'QRT-FENCE' });
   } finally {
     process.env['PATH'] = path;
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   }
 });

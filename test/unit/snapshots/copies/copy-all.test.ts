@@ -6,14 +6,14 @@ import {
   copyAll,
   fetchCopy,
   type SnapshotCopies,
-  SnapshotFolder,
+  SnapshotDir,
   thinOut,
   thinOutCopies,
   uncopied,
 } from '../../../../src/snapshots/index.js';
 import { archiveOf } from '../../../support/snapshots/archive.js';
 import { MemoryCopies } from '../../../support/snapshots/copies.js';
-import { folder, kept, ORIGIN } from '../../../support/snapshots/kept.js';
+import { dir, kept, ORIGIN } from '../../../support/snapshots/kept.js';
 
 const NONE = { hourly: 0, daily: 0, weekly: 0 };
 const CLUSTER = ORIGIN.cluster_id;
@@ -39,8 +39,8 @@ function place(): SnapshotCopies & { away: boolean; readonly put: SnapshotCopies
   return self;
 }
 
-async function folderOf(count: number): Promise<{ snapshots: SnapshotFolder; ids: string[] }> {
-  const snapshots = new SnapshotFolder(folder());
+async function dirOf(count: number): Promise<{ snapshots: SnapshotDir; ids: string[] }> {
+  const snapshots = new SnapshotDir(dir());
   const ids: string[] = [];
   for (let index = 1; index <= count; index++) {
     const archive = Readable.from([await archiveOf(index)]);
@@ -50,7 +50,7 @@ async function folderOf(count: number): Promise<{ snapshots: SnapshotFolder; ids
 }
 
 test('nothing is deleted while the storage is down; later everything is copied, then thinned out', async () => {
-  const { snapshots, ids } = await folderOf(3);
+  const { snapshots, ids } = await dirOf(3);
   const copies = place();
   copies.away = true;
   await expect(copyAll(snapshots, copies, CLUSTER)).rejects.toThrow('503');
@@ -64,7 +64,7 @@ test('nothing is deleted while the storage is down; later everything is copied, 
 });
 
 test('a snapshot is copied once to each place', async () => {
-  const { snapshots } = await folderOf(2);
+  const { snapshots } = await dirOf(2);
   const copies = place();
   await copyAll(snapshots, copies, CLUSTER);
   await copyAll(snapshots, copies, CLUSTER);
@@ -73,7 +73,7 @@ test('a snapshot is copied once to each place', async () => {
 });
 
 test('a snapshot in escrow is copied nowhere, and an older one is deleted without a copy', async () => {
-  const { snapshots } = await folderOf(1);
+  const { snapshots } = await dirOf(1);
   const escrow = { ...ORIGIN, kind: 'escrow' } as const;
   await snapshots.keep(Readable.from([await archiveOf(2)]), escrow);
   const newest = await snapshots.keep(Readable.from([await archiveOf(3)]), escrow);
@@ -85,7 +85,7 @@ test('a snapshot in escrow is copied nowhere, and an older one is deleted withou
 });
 
 test('a broken archive is reported and not copied, but the others are', async () => {
-  const { snapshots, ids } = await folderOf(3);
+  const { snapshots, ids } = await dirOf(3);
   const [, broken = ''] = ids;
   truncateSync(snapshots.archiveOf(broken), 100);
   const copies = place();
@@ -94,7 +94,7 @@ test('a broken archive is reported and not copied, but the others are', async ()
 });
 
 test('a snapshot of another cluster is not copied to the place of this one', async () => {
-  const { snapshots } = await folderOf(1);
+  const { snapshots } = await dirOf(1);
   await snapshots.keep(Readable.from([await archiveOf(9)]), { ...ORIGIN, cluster_id: 'another' });
   const copies = place();
   await copyAll(snapshots, copies, CLUSTER);
@@ -102,7 +102,7 @@ test('a snapshot of another cluster is not copied to the place of this one', asy
 });
 
 test('a snapshot that is being restored is kept in spite of the schedule, for a day and no longer', async () => {
-  const { snapshots, ids } = await folderOf(3);
+  const { snapshots, ids } = await dirOf(3);
   const [oldest = '', middle = '', newest = ''] = ids;
   await snapshots.hold({ id: oldest });
   await thinOut(snapshots, null, NONE, Date.now());
@@ -113,7 +113,7 @@ test('a snapshot that is being restored is kept in spite of the schedule, for a 
 });
 
 test('the copy of a snapshot that an operator is to fetch is kept in spite of the schedule', async () => {
-  const { snapshots, ids } = await folderOf(3);
+  const { snapshots, ids } = await dirOf(3);
   const [oldest = '', , newest = ''] = ids;
   const copies = new MemoryCopies();
   await copyAll(snapshots, copies, CLUSTER);
@@ -126,7 +126,7 @@ test('a snapshot that was fetched to be restored is held, also if it was there',
   const { snapshots, manifest, file } = await kept();
   const copies = new MemoryCopies();
   await copies.put(manifest, file);
-  const elsewhere = new SnapshotFolder(folder());
+  const elsewhere = new SnapshotDir(dir());
   for (const to of [snapshots, elsewhere]) {
     await fetchCopy(to, copies, manifest);
     expect(await to.isHeld(manifest.id, Date.now())).toBe(true);

@@ -12,11 +12,11 @@ import {
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { ObjectStorage } from '../../../../src/schema/index.js';
 import { keyOf } from '../../../../src/snapshots/copies/object-copies.js';
-import { ObjectCopies, SnapshotFolder } from '../../../../src/snapshots/index.js';
+import { ObjectCopies, SnapshotDir } from '../../../../src/snapshots/index.js';
 import { freePort, startAws } from '../../../support/aws/aws-server.js';
 import { SLOW_DOWN, Trouble } from '../../../support/aws/trouble.js';
 import { EVERYTHING } from '../../../support/everything.js';
-import { folder, kept, ORIGIN } from '../../../support/snapshots/kept.js';
+import { dir, kept, ORIGIN } from '../../../support/snapshots/kept.js';
 
 const root = mkdtempSync(path.join(tmpdir(), 's3-'));
 const credentials = path.join(root, 'credentials');
@@ -108,7 +108,7 @@ describe.runIf(EVERYTHING)('on a real server', () => {
     expect(copy).toMatchObject({ id: manifest.id, kind: 'manual' });
     if (!copy) throw new Error('nothing is listed');
     expect(await copies.manifest(copy)).toEqual(manifest);
-    const elsewhere = new SnapshotFolder(folder());
+    const elsewhere = new SnapshotDir(dir());
     await elsewhere.adopt(manifest, await copies.archive(copy));
     expect(readFileSync(elsewhere.archiveOf(manifest.id))).toEqual(readFileSync(file));
     await copies.remove(copy);
@@ -162,7 +162,7 @@ describe.runIf(EVERYTHING)('on a real server', () => {
     const Key = keyOf(`prod/${CLUSTER}/`, manifest);
     const altered = Buffer.from(readFileSync(file)).fill(0, 40, 41);
     await client.send(new PutObjectCommand({ Bucket: 'snapshots', Key, Body: altered }));
-    const elsewhere = new SnapshotFolder(folder());
+    const elsewhere = new SnapshotDir(dir());
     const adopting = elsewhere.adopt(manifest, await copies.archive(manifest));
     await expect(adopting).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-ALTERED' });
     expect(await elsewhere.list()).toEqual([]);

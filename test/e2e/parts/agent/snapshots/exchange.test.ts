@@ -7,7 +7,7 @@ import { verbs } from '../../../../../src/agent/http/verbs.js';
 import type { Node } from '../../../../../src/agent/node.js';
 import { AgentClient, unixChannel } from '../../../../../src/channel/index.js';
 import type { RuntimeConfiguration } from '../../../../../src/schema/index.js';
-import { ObjectCopies, SnapshotFolder } from '../../../../../src/snapshots/index.js';
+import { ObjectCopies, SnapshotDir } from '../../../../../src/snapshots/index.js';
 import { fakeNode } from '../../../../support/agent/fake-node.js';
 import { founded } from '../../../../support/agent/founded.js';
 import { CONFIGURATION } from '../../../../support/agent/machine.js';
@@ -15,7 +15,7 @@ import { serve } from '../../../../support/agent/socket-server.js';
 import { HAS_VAULT, testEngine } from '../../../../support/engine/test-engine.js';
 import { archiveOf } from '../../../../support/snapshots/archive.js';
 import { type Bucket, bucket } from '../../../../support/snapshots/bucket.js';
-import { folder, kept, ORIGIN } from '../../../../support/snapshots/kept.js';
+import { dir, kept, ORIGIN } from '../../../../support/snapshots/kept.js';
 import { until } from '../../../../support/until.js';
 
 const WHY = { kind: 'upgrade', reason: 'a test', taken_by: 'somebody@here' } as const;
@@ -34,7 +34,7 @@ async function machine(engine: object, place: Bucket) {
   there.memory.update({ configuration: copyingTo(place) });
   const routes = verbs(there);
   const socket = await serve((request, response) => void dispatch(routes, request, response));
-  return { agent: new AgentClient(unixChannel(socket)), disk: new SnapshotFolder(node.home.snapshots) };
+  return { agent: new AgentClient(unixChannel(socket)), disk: new SnapshotDir(node.home.snapshots) };
 }
 
 /** Puts a snapshot into the bucket, as an operator does. */
@@ -59,7 +59,7 @@ test('a snapshot is taken for an operator, is in the storage when the answer com
   expect(taken).toMatchObject({ ...WHY, index: 70, cluster_id: ORIGIN.cluster_id });
   const copies = new ObjectCopies(place.storage, taken.cluster_id);
   expect(await copies.manifest(taken)).toEqual(taken);
-  await new SnapshotFolder(folder()).adopt(taken, await copies.archive(taken));
+  await new SnapshotDir(dir()).adopt(taken, await copies.archive(taken));
   await copies.close();
   expect(await disk.isHeld(taken.id, Date.now())).toBe(true);
 });
@@ -112,7 +112,7 @@ describe.runIf(HAS_VAULT)('a real engine', () => {
       const configuration = { ...copyingTo(place), engine: release, peers: [] };
       await own.agent.configure({ configuration });
       const { cluster_id = '' } = await root.sealStatus();
-      const snapshots = new SnapshotFolder(folder());
+      const snapshots = new SnapshotDir(dir());
       const copies = new ObjectCopies(place.storage, cluster_id);
       const sent = async ({ root: from }: typeof cluster) => {
         const archive = Readable.from([await buffer(await from.raft.snapshot())]);

@@ -13,7 +13,7 @@ import { Connections } from '../../../../../src/engine/client/connections.js';
 import { tunnelServer } from '../../../../support/aws/tunnel-server.js';
 import { HAS_SSHD, Sshd } from '../../../../support/channel/sshd.js';
 import { Authority } from '../../../../support/engine/authority.js';
-import { temporaryFolder } from '../../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../../support/state/temporary-dir.js';
 
 const request = fc.record({
   to: fc.constantFrom('agent', 'engine', 'engine', 'untrusted engine'),
@@ -26,8 +26,8 @@ const request = fc.record({
 test.runIf(HAS_SSHD)(
   'requests through a tunnel that end at any moment crash nothing and leave nothing open',
   async () => {
-    const [sshd, folder, ca] = [await Sshd.start(), await temporaryFolder(), await Authority.create('test')];
-    const [agentSocket, engineSocket] = [join(folder, 'agent.sock'), join(folder, 'engine.sock')];
+    const [sshd, dir, ca] = [await Sshd.start(), await temporaryDir(), await Authority.create('test')];
+    const [agentSocket, engineSocket] = [join(dir, 'agent.sock'), join(dir, 'engine.sock')];
     const answer: RequestListener = ({ url, socket }, response) => {
       if (url === '/reset') return void socket.destroy();
       if (url === '/close') response.setHeader('connection', 'close');

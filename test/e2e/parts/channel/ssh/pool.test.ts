@@ -15,14 +15,14 @@ import {
 import { Connections } from '../../../../../src/engine/client/connections.js';
 import { QuorateError, reasonOf } from '../../../../../src/schema/index.js';
 import { HAS_SSHD, Sshd } from '../../../../support/channel/sshd.js';
-import { temporaryFolder } from '../../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../../support/state/temporary-dir.js';
 
 /**
  * An agent that answers with the requested path; /silence gets no answer, and /held gets one after a request for
  * /release.
  */
 async function agentSocket(): Promise<{ path: string; asked: string[] }> {
-  const path = join(await temporaryFolder(), 'agent.sock');
+  const path = join(await temporaryDir(), 'agent.sock');
   const asked: string[] = [];
   const held: (() => void)[] = [];
   const server = createHttpServer((request, response) => {
@@ -58,7 +58,7 @@ const failure = (work: Promise<unknown>) =>
 describe.skipIf(!HAS_SSHD)('an agent behind a real SSH server', () => {
   it('tells the end of a connection to the engine that is given up with something unread', async () => {
     const sshd = await Sshd.start();
-    const path = join(await temporaryFolder(), 'agent.sock');
+    const path = join(await temporaryDir(), 'agent.sock');
     const agent = createHttpServer().on('connect', (_, engine) => engine.end('HTTP/1.1 200 OK\r\n\r\nunread'));
     await new Promise<void>((listening) => agent.listen(path, listening));
     onTestFinished(() => void agent.close());
@@ -155,7 +155,7 @@ describe.skipIf(!HAS_SSHD)('a connection that would keep the process alive is cl
   /** A machine behind a tunnel, as with Instance Connect. Its agent relays to an engine that never answers by itself. */
   async function tunneled() {
     const sshd = await Sshd.start();
-    const path = join(await temporaryFolder(), 'agent.sock');
+    const path = join(await temporaryDir(), 'agent.sock');
     const agent = createHttpServer((_, response) => response.end());
     agent.on('connect', (_, engine) => engine.on('error', () => undefined).write('HTTP/1.1 200 OK\r\n\r\n'));
     await once(agent.listen(path), 'listening');

@@ -7,7 +7,7 @@ import { newSshKeyPair, SshPool } from '../../../../../src/channel/index.js';
 import { tunnelAddress, webSocketStream } from '../../../../../src/cloud-clients/aws/sdk-tunnel.js';
 import { tunnelServer } from '../../../../support/aws/tunnel-server.js';
 import { HAS_SSHD, Sshd } from '../../../../support/channel/sshd.js';
-import { temporaryFolder } from '../../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../../support/state/temporary-dir.js';
 
 const ENDPOINT = {
   id: 'eice-0123456789abcdef0',
@@ -42,7 +42,7 @@ describe('a tunnel through an Instance Connect endpoint', () => {
     'leads to the agent, still checks the pinned host key, and keeps no process alive when it is idle',
     async () => {
       const sshd = await Sshd.start();
-      const path = join(await temporaryFolder(), 'agent.sock');
+      const path = join(await temporaryDir(), 'agent.sock');
       const agent = createServer((_, response) => response.end(JSON.stringify({ said: 'x'.repeat(100_000) })));
       await new Promise<void>((listening) => agent.listen(path, listening));
       const tunnels = await tunnelServer(sshd.target.port ?? 0);

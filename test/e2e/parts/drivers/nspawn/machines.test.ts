@@ -44,7 +44,7 @@ describe.skipIf(!HAS_MACHINES)('real machines', () => {
     const names = machines.machines.map(({ name }) => name);
     expect(names.filter((name) => namespaces().some((each) => each.endsWith(name)))).toEqual([]);
     expect(names.flatMap(controlGroupsOf).filter((group) => existsSync(group))).toEqual([]);
-    expect(await mountsBelow(machines.folder)).toEqual([]);
+    expect(await mountsBelow(machines.dir)).toEqual([]);
     expect(links()).not.toContain(`quorate${machines.fabric.index}`);
   }, 60_000);
 
@@ -66,8 +66,8 @@ describe.skipIf(!HAS_MACHINES)('real machines', () => {
     await machines.answers(a, 'journalctl --relinquish-var; rm -r /var/log/journal');
     await machines.answers(a, 'systemd-run --wait --unit quorate-agent echo in memory');
     await expect.poll(async () => (await logs())['agent'], { timeout: 10_000 }).toMatch(/^in memory$/m);
-    writeFileSync(join(machines.folder, 'engine.log'), 'a file of the host\n');
-    await machines.answers(a, `rm -r ${directory}; ln -s ${machines.folder} ${directory}`);
+    writeFileSync(join(machines.dir, 'engine.log'), 'a file of the host\n');
+    await machines.answers(a, `rm -r ${directory}; ln -s ${machines.dir} ${directory}`);
     expect(await logs()).not.toHaveProperty('engine');
   });
 

@@ -11,7 +11,7 @@ import {
 } from '../../../../../src/drivers/nspawn/fabric.js';
 import { EnvironmentNetwork } from '../../../../../src/drivers/nspawn/network.js';
 import { HAS_MACHINES } from '../../../../support/drivers/nspawn/has-machines.js';
-import { temporaryFolder } from '../../../../support/lib/helpers.js';
+import { temporaryDir } from '../../../../support/lib/helpers.js';
 
 const LAST_BLOCK = 31;
 const MACHINE = `t-${Math.random().toString(36).slice(2, 10)}`;
@@ -28,7 +28,7 @@ async function fabricOf(owner: string): Promise<Fabric> {
 
 /** An environment that had this fabric before a reboot of this computer. */
 async function rebooted(made: (owner: string) => Promise<Fabric>) {
-  const environment = await temporaryFolder();
+  const environment = await temporaryDir();
   const owner = join(environment, 'network');
   const fabric = await made(owner);
   await mkdir(owner);
@@ -53,9 +53,9 @@ describe.skipIf(!HAS_MACHINES)('the network of an environment, after a reboot of
     expect(existsSync(`/run/netns/${namespaceOf(fabric)}`)).toBe(true);
   });
 
-  it('also belongs to a copy of the environment’s folder', async () => {
+  it('also belongs to a copy of the environment’s directory', async () => {
     const { environment } = await rebooted(fabricOf);
-    const copy = await temporaryFolder();
+    const copy = await temporaryDir();
     await cp(join(environment, 'network'), join(copy, 'network'), { recursive: true });
     onTestFinished(() => unplug(MACHINE));
     expect(await new EnvironmentNetwork(copy).plug(MACHINE, 'zone-1')).toMatch(/^198\.1[89]\./);

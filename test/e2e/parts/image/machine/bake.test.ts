@@ -44,8 +44,8 @@ const STEPS = [
 ];
 
 describe.skipIf(!HAS_MACHINES)('a baked machine', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-bake-'));
-  const engine = join(folder, 'engine');
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-bake-'));
+  const engine = join(dir, 'engine');
   const templates = readdirSync(TEMPLATES, { recursive: true, encoding: 'utf8' }).filter((name) =>
     name.endsWith('.hbs'),
   );
@@ -63,7 +63,7 @@ describe.skipIf(!HAS_MACHINES)('a baked machine', () => {
     progress = (_: string): void => undefined,
     custom: Customization = { base: null, provision: [] },
   ) => {
-    const images = join(folder, store);
+    const images = join(dir, store);
     mkdirSync(images, { recursive: true });
     const inputs = readImageInputs(assets, 'machine', { name: 'vault', version: '1.21.1', sha256: null }, custom);
     const acquire = async () => ({ path: engine, sha256: sha256(ENGINE), source: 'test' });
@@ -81,7 +81,7 @@ describe.skipIf(!HAS_MACHINES)('a baked machine', () => {
   };
   /** The files of the packed root file system. */
   const unpacked = () => {
-    const root = join(folder, 'unpacked');
+    const root = join(dir, 'unpacked');
     rmSync(root, { recursive: true, force: true });
     execFileSync('unsquashfs', ['-quiet', '-no-progress', '-dest', root, join(image.path, ROOT_FILE)]);
     return root;
@@ -90,10 +90,10 @@ describe.skipIf(!HAS_MACHINES)('a baked machine', () => {
   beforeAll(async () => {
     writeFileSync(engine, ENGINE);
     chmodSync(engine, 0o755);
-    assets = assetsInto(join(folder, 'assets'), contents);
+    assets = assetsInto(join(dir, 'assets'), contents);
     image = await bake('first');
   }, 300_000);
-  afterAll(() => rmSync(folder, { recursive: true, force: true }), 60_000);
+  afterAll(() => rmSync(dir, { recursive: true, force: true }), 60_000);
 
   it('is intact, and a second bake of the same inputs makes nothing', async () => {
     expect(await inspectImage(image.path)).toMatchObject({ condition: 'intact' });
@@ -141,8 +141,8 @@ describe.skipIf(!HAS_MACHINES)('a baked machine', () => {
         if (line === step) caller.abort(new Error('the deploy was interrupted'));
       };
       await expect(bake('broken', caller.signal, giveUp)).rejects.toThrow('the deploy was interrupted');
-      expect(readdirSync(join(folder, 'broken'))).toEqual([]);
-      expect(await mountsBelow(folder)).toEqual([]);
+      expect(readdirSync(join(dir, 'broken'))).toEqual([]);
+      expect(await mountsBelow(dir)).toEqual([]);
       expect(namespaces()).toEqual(before);
     },
   );
@@ -156,14 +156,14 @@ describe.skipIf(!HAS_MACHINES)('a baked machine', () => {
     const { path, baked } = await bake('last', caller.signal, last);
     expect(baked).toBe(true);
     expect(await inspectImage(path)).toMatchObject({ condition: 'intact' });
-    expect(readdirSync(join(folder, 'last'))).toEqual([path.slice(join(folder, 'last').length + 1)]);
-    expect(await mountsBelow(folder)).toEqual([]);
+    expect(readdirSync(join(dir, 'last'))).toEqual([path.slice(join(dir, 'last').length + 1)]);
+    expect(await mountsBelow(dir)).toEqual([]);
     expect(namespaces()).toEqual(before);
   });
 
   it.runIf(EVERYTHING)('is baked after a killed bake, of which nothing is left then', async () => {
     const before = namespaces();
-    const images = join(folder, 'killed');
+    const images = join(dir, 'killed');
     mkdirSync(images);
     const fixture = fileURLToPath(new URL('../../../../support/image/machine/fixtures/bake.ts', import.meta.url));
     const killed = execa('node', ['--import', 'tsx', fixture, images, CACHE, assets, engine, sha256(ENGINE)], {
@@ -175,7 +175,7 @@ describe.skipIf(!HAS_MACHINES)('a baked machine', () => {
     const { path, baked } = await bake('killed');
     expect(baked).toBe(true);
     expect(readdirSync(images)).toEqual([path.slice(images.length + 1)]);
-    expect(await mountsBelow(folder)).toEqual([]);
+    expect(await mountsBelow(dir)).toEqual([]);
     expect(namespaces()).toEqual(before);
   });
 
@@ -207,11 +207,11 @@ describe.skipIf(!HAS_MACHINES)('a baked machine', () => {
         code: 'QRT-IMAGE-UNCLEAN',
         message: expect.stringContaining('etc/token'),
       });
-      expect(await mountsBelow(folder)).toEqual([]);
+      expect(await mountsBelow(dir)).toEqual([]);
     });
 
     it('is made from the user’s own base, and from no other file', async () => {
-      const file = join(folder, 'base.tar');
+      const file = join(dir, 'base.tar');
       const { root } = await debianBase(join(CACHE, 'bases'));
       execFileSync('tar', ['-cf', file, '-C', root, '--numeric-owner', '.']);
       const sum = await sha256Of(file);

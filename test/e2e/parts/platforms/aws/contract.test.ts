@@ -6,7 +6,7 @@ import { Pins } from '../../../../../src/platforms/pins.js';
 import { nodeIdOf } from '../../../../../src/schema/index.js';
 import { withAws } from '../../../../support/aws/aws-server.js';
 import { LAUNCH } from '../../../../support/aws/launch-order.js';
-import { temporaryFolder } from '../../../../support/lib/helpers.js';
+import { temporaryDir } from '../../../../support/lib/helpers.js';
 import { PIN } from '../../../../support/platforms/aws/site/told-ec2.js';
 import { platformContract } from '../../../../support/platforms/contract.js';
 
@@ -19,7 +19,7 @@ platformContract('AWS, on an emulator', async () => {
   const instances = new Map<string, string>();
   return {
     platform: aws,
-    project: await temporaryFolder(),
+    project: await temporaryDir(),
     place,
     create: async ({ name, store }, slot) => {
       const tags = { 'quorate:environment': name, 'quorate:slot': slot, 'quorate:image': PIN.image };

@@ -12,7 +12,7 @@ import { playGoogle } from '../../../../support/clouds/google/google.js';
 import * as Google from '../../../../support/clouds/google/world.js';
 import { reachedHere } from '../../../../support/clouds/here.js';
 import { platformContract } from '../../../../support/platforms/contract.js';
-import { temporaryFolder } from '../../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../../support/state/temporary-dir.js';
 import type { Rig } from '../../../../support/stock/rig.js';
 
 /** These machines are only records: no agent answers, so that the cloud is asked. */
@@ -69,13 +69,13 @@ describe.each(CLOUDS)('$place.type', ({ cloud, platform, place, elsewhere, idOf 
   }
 
   async function withMachine() {
-    const environment = openEnvironment(await temporaryFolder(), 'lab');
+    const environment = openEnvironment(await temporaryDir(), 'lab');
     await environment.moveSite(place);
     return { environment, id: await create(environment, 'a') };
   }
 
   platformContract(place.type, async () => ({
-    ...{ platform, place, create, isStock: true, project: await temporaryFolder() },
+    ...{ platform, place, create, isStock: true, project: await temporaryDir() },
     stop: async (id) => void off.add(`lab-${id}`),
     lose: async (id) => void cloud.world.objects.delete(idOf(`lab-${id}`)),
   }));

@@ -7,7 +7,7 @@ import { REGION, ROOT, SUBSCRIPTION } from '../../../../support/clouds/azure/wor
 import type { Json } from '../../../../support/clouds/front.js';
 import { reachedHere } from '../../../../support/clouds/here.js';
 import { called } from '../../../../support/provider/resources/harness.js';
-import { temporaryFolder } from '../../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../../support/state/temporary-dir.js';
 
 const cloud = playAzure();
 const { world } = cloud;
@@ -28,7 +28,7 @@ describe('the lock on snapshots', () => {
 
   test('is locked, extended five times, never lowered, and left alone by a destroy', async () => {
     deploys({ quorate_storage_lock: { snapshots: {} } });
-    const resource = called(quorateStorageLock, storageLock, await temporaryFolder());
+    const resource = called(quorateStorageLock, storageLock, await temporaryDir());
     const declared = (days: number) => ({ environment: 'prod', site, container, days });
     const deploy = async (prior: Json, days: number): Promise<Json> =>
       await resource.apply(prior, (await resource.plan(prior, declared(days))).planned as Json);

@@ -17,7 +17,7 @@ describe.runIf(HAS_RIG)('the first meeting with a stock server', { timeout: 600_
     rig = await startRig({ kind: 'nspawn' });
     const { publicKey, privateKey } = await newSshKeyPair('');
     const { address } = await rig.create({ name: 'new', userData: userData(publicKey, WORD) });
-    const { console } = askedBy({ console_command: `${rig.command} console "$QUORATE_MACHINE_NAME"` }, rig.folder);
+    const { console } = askedBy({ console_command: `${rig.command} console "$QUORATE_MACHINE_NAME"` }, rig.dir);
     meet = (word, more) => {
       const generation = { name: 'new', zone: '', server: null, word } as Generation;
       return verifiedHostKey({
@@ -42,7 +42,7 @@ describe.runIf(HAS_RIG)('the first meeting with a stock server', { timeout: 600_
   });
 
   it('says why a console shows no key', async () => {
-    const { console } = askedBy({ console_command: 'echo no token >&2; false' }, rig.folder);
+    const { console } = askedBy({ console_command: 'echo no token >&2; false' }, rig.dir);
     await expect(meet(null, { console, deadlineMs: 1 })).rejects.toThrow(/consoleCommand failed: .*no token/);
   });
 

@@ -24,7 +24,7 @@ describe.runIf(HAS_RIG)('a stock server', { timeout }, () => {
 
   beforeAll(async () => {
     rig = await startRig({ kind: 'nspawn' });
-    const projectDir = join(rig.folder, 'project');
+    const projectDir = join(rig.dir, 'project');
     environment = openEnvironment(projectDir, 'lab');
     await environment.moveSite({ type: 'machines' });
     const none = { architecture: null, base: null, base_image_id: null, packages: null, plugins: null };
@@ -81,7 +81,7 @@ printf '[Service]\\nRestartSec=100ms\\nExecStartPre=/bin/sh -c "echo >> /run/${u
     await sleep(DHCP_LATE_SECONDS * 1_000);
     expect(await rig.run(name, 'ip -4 -oneline address show eth0')).toBe('');
     await nft('delete table ip late');
-    await (await openEnvironment(join(rig.folder, 'project'), 'lab').site()).meet(id, signal);
+    await (await openEnvironment(join(rig.dir, 'project'), 'lab').site()).meet(id, signal);
     expect(await rig.run(name, "systemctl list-units --failed --no-legend 'quorate-*' 'ssh*'")).toBe('');
     await rig.destroy(name);
   });

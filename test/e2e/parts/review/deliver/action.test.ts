@@ -10,17 +10,17 @@ import { realPlanText } from '../../../../support/review/plans.js';
 const ROOT = join(import.meta.dirname, '../../../../..');
 
 let github: GitHubStandIn;
-let folder: string;
+let dir: string;
 
 beforeEach(async () => {
   github = await GitHubStandIn.start();
-  folder = mkdtempSync(join(tmpdir(), 'review-action-'));
+  dir = mkdtempSync(join(tmpdir(), 'review-action-'));
   const event = { pull_request: { number: 7, head: { sha: HEAD } } };
-  writeFileSync(join(folder, 'event.json'), JSON.stringify(event));
+  writeFileSync(join(dir, 'event.json'), JSON.stringify(event));
 });
 afterEach(async () => {
   await github.stop();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 });
 
 /** Runs a step like GitHub's runner. Expressions are filled in only in `env`. */
@@ -29,17 +29,17 @@ async function run(
   inputs: Readonly<Record<string, string>>,
   outputs: Readonly<Record<string, string>> = {},
 ) {
-  const { script, env } = scriptOf(name, { inputs, outputs, actionPath: ROOT, temp: folder });
+  const { script, env } = scriptOf(name, { inputs, outputs, actionPath: ROOT, temp: dir });
   return execa('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', script], {
-    cwd: folder,
+    cwd: dir,
     reject: false,
     env: {
       GITHUB_API_URL: github.url,
       GITHUB_REPOSITORY: 'owner/name',
       GITHUB_RUN_ID: '100',
-      GITHUB_EVENT_PATH: join(folder, 'event.json'),
-      GITHUB_OUTPUT: join(folder, 'output'),
-      GITHUB_STEP_SUMMARY: join(folder, 'summary'),
+      GITHUB_EVENT_PATH: join(dir, 'event.json'),
+      GITHUB_OUTPUT: join(dir, 'output'),
+      GITHUB_STEP_SUMMARY: join(dir, 'summary'),
       ...env,
     },
   });
@@ -47,9 +47,9 @@ async function run(
 
 /** Reviews a plan that real Terraform made, with the inputs of a workflow. */
 async function review(plan: string, inputs: Readonly<Record<string, string>> = {}) {
-  writeFileSync(join(folder, 'plan.json'), realPlanText(plan));
+  writeFileSync(join(dir, 'plan.json'), realPlanText(plan));
   const outcome = await run('review', { plan: 'plan.json', environment: 'lab', token: 'a-token', ...inputs });
-  const text = existsSync(join(folder, 'output')) ? readFileSync(join(folder, 'output'), 'utf8') : '';
+  const text = existsSync(join(dir, 'output')) ? readFileSync(join(dir, 'output'), 'utf8') : '';
   return { ...outcome, outputs: outputsIn(text) };
 }
 
@@ -58,15 +58,15 @@ describe('the composite action', () => {
     const { exitCode, outputs, stderr } = await review('lab-upgrade');
     expect(exitCode, stderr).toBe(0);
     expect(github.comments[0]?.body).toContain('3 machines replaced, quorum kept');
-    expect(readdirSync(join(folder, 'quorate-review')).sort()).toEqual(['review.html', 'review.json', 'review.sarif']);
-    expect(readFileSync(join(folder, 'summary'), 'utf8')).toContain('3 machines replaced, quorum kept');
+    expect(readdirSync(join(dir, 'quorate-review')).sort()).toEqual(['review.html', 'review.json', 'review.sarif']);
+    expect(readFileSync(join(dir, 'summary'), 'utf8')).toContain('3 machines replaced, quorum kept');
     expect(outputs).toMatchObject({ decision: 'changes', exit_code: '2', comment: 'created', posted: 'true' });
     const promised = Object.values(action.outputs).map(({ value }) => /outputs\.(\w+)/.exec(value)?.[1]);
     expect(promised.filter((name) => name !== undefined && outputs[name] === undefined)).toEqual([]);
   });
 
   it('posts one comment for several plans', async () => {
-    writeFileSync(join(folder, 'other one.json'), realPlanText('update'));
+    writeFileSync(join(dir, 'other one.json'), realPlanText('update'));
     const { outputs, stderr } = await review('lab-upgrade', { plan: 'plan.json\nother one.json\n' });
     expect(outputs['decision'], stderr).toBe('changes');
     expect(github.comments).toHaveLength(1);
@@ -79,7 +79,7 @@ describe('the composite action', () => {
     const { exitCode, outputs } = await review('lab-upgrade');
     expect(exitCode).toBe(0);
     expect(outputs).toMatchObject({ posted: 'false', decision: 'changes' });
-    expect(readdirSync(join(folder, 'quorate-review'))).toContain('comment.md');
+    expect(readdirSync(join(dir, 'quorate-review'))).toContain('comment.md');
     expect(github.comments).toEqual([]);
 
     // The second workflow has a token that may write. It gets only `review.json`.
@@ -88,7 +88,7 @@ describe('the composite action', () => {
     const event = {
       workflow_run: { head_branch: 'topic', head_sha: HEAD, head_repository: { owner: { login: 'stranger' } } },
     };
-    writeFileSync(join(folder, 'event.json'), JSON.stringify(event));
+    writeFileSync(join(dir, 'event.json'), JSON.stringify(event));
     const posted = await run('review', { plan: 'quorate-review/review.json', token: 'a-token' });
     expect(posted.exitCode, posted.stderr).toBe(0);
     expect(posted.stderr).toContain('pull request 9: comment created');
@@ -105,8 +105,8 @@ describe('the composite action', () => {
 
   it('compares configurations also for a plan that is given as JSON', async () => {
     const store = (lifecycle: object) => JSON.stringify({ resource: { aws_s3_bucket: { logs: { lifecycle } } } });
-    writeFileSync(join(folder, 'base.json'), store({ prevent_destroy: true }));
-    writeFileSync(join(folder, 'now.json'), store({}));
+    writeFileSync(join(dir, 'base.json'), store({ prevent_destroy: true }));
+    writeFileSync(join(dir, 'now.json'), store({}));
     const { exitCode, stderr } = await review('update', { 'base-config': 'base.json', config: 'now.json' });
     expect(exitCode, stderr).toBe(0);
     expect(github.comments[0]?.body).toContain('prevent_destroy is removed');
@@ -121,12 +121,12 @@ describe('the composite action', () => {
 
   it('is part of the package, where it installs nothing', async () => {
     expect(JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).files).toContain('action.yml');
-    const { script, env } = scriptOf('install', { inputs: {}, actionPath: folder, temp: folder });
+    const { script, env } = scriptOf('install', { inputs: {}, actionPath: dir, temp: dir });
     expect(await execa('bash', ['-ec', script], { env, reject: false })).toMatchObject({ exitCode: 0 });
   });
 
   it('never executes text from an input', async () => {
-    const trap = join(folder, 'trap');
+    const trap = join(dir, 'trap');
     await review('update', { environment: `$(touch ${trap})\`touch ${trap}\`"; touch ${trap}; "` });
     expect(existsSync(trap)).toBe(false);
     for (const { run: script } of action.runs.steps) expect(script ?? '').not.toContain('${{');
@@ -200,11 +200,10 @@ describe('the example workflow', () => {
     expect(steps[at]?.env).toEqual({ FINGERPRINT: '${{ inputs.fingerprint }}' });
     expect(steps.findIndex(({ uses }) => uses?.startsWith('aws-actions/'))).toBeGreaterThan(at);
     const { fingerprint = '' } = (await review('lab-upgrade')).outputs;
-    mkdirSync(join(folder, 'approved'));
-    writeFileSync(join(folder, 'approved/review.json'), readFileSync(join(folder, 'quorate-review/review.json')));
+    mkdirSync(join(dir, 'approved'));
+    writeFileSync(join(dir, 'approved/review.json'), readFileSync(join(dir, 'quorate-review/review.json')));
     const approve = async (FINGERPRINT: string) =>
-      (await execa('bash', ['-ec', steps[at]?.run ?? ''], { cwd: folder, env: { FINGERPRINT }, reject: false }))
-        .exitCode;
+      (await execa('bash', ['-ec', steps[at]?.run ?? ''], { cwd: dir, env: { FINGERPRINT }, reject: false })).exitCode;
     expect(await approve(fingerprint)).toBe(0);
     for (const other of ['', '*', fingerprint.slice(0, -1)]) expect(await approve(other)).toBe(1);
   });

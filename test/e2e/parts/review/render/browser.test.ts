@@ -16,17 +16,17 @@ const where = path === undefined ? 'skipped: no Chromium on the path (apt-get in
 
 describe.skipIf(path === undefined)(`the page, ${where}`, () => {
   let browser: Browser;
-  let folder: string;
+  let dir: string;
   let page: Page;
   const complaints: string[] = [];
 
   beforeAll(async () => {
     browser = await startBrowser(path ?? '');
-    folder = mkdtempSync(join(tmpdir(), 'review-page-'));
+    dir = mkdtempSync(join(tmpdir(), 'review-page-'));
   });
   afterAll(async () => {
     await browser.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   });
   afterEach(async () => {
     await page.close();
@@ -35,8 +35,8 @@ describe.skipIf(path === undefined)(`the page, ${where}`, () => {
 
   /** Opens a review, and records messages of the console, errors and requests for anything else as complaints. */
   async function open(review: Review, colorScheme: 'light' | 'dark' = 'light'): Promise<void> {
-    const url = pathToFileURL(join(folder, 'page.html')).href;
-    writeFileSync(join(folder, 'page.html'), await render(review, 'html'));
+    const url = pathToFileURL(join(dir, 'page.html')).href;
+    writeFileSync(join(dir, 'page.html'), await render(review, 'html'));
     page = await browser.newPage({ viewport: { width: 1280, height: 900 }, colorScheme });
     page.on('console', (message) => complaints.push(`console: ${message.text()}`));
     page.on('pageerror', (error) => complaints.push(`error: ${error.message}`));

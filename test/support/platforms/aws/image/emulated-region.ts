@@ -40,7 +40,7 @@ export class EmulatedRegion {
 
   constructor(
     emulator: string,
-    private readonly folder: string,
+    private readonly dir: string,
     private readonly base: string,
   ) {
     this.#front = new Trouble(emulator, (question, pass) => this.#answer(question, pass));
@@ -95,7 +95,7 @@ export class EmulatedRegion {
     const known = this.#launched.get(token);
     if (known) return known.data === data ? known.answer : refusal('IdempotentParameterMismatch');
     const hostKey = await newSshKeyPair('');
-    const home = join(this.folder, `builder-${this.#launched.size}`);
+    const home = join(this.dir, `builder-${this.#launched.size}`);
     mkdirSync(home);
     const authorizedKey = /"ssh_authorized_keys":\["([^"]+)"\]/.exec(Buffer.from(data, 'base64').toString())?.[1] ?? '';
     const order = { lower: this.base, home, hostKey: hostKey.privateKey, authorizedKey };

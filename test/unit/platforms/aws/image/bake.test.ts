@@ -51,13 +51,11 @@ beforeEach(() => {
   machine.ran.length = 0;
   machine.answer = (script) => (script.includes("-f='${Package}") ? { stdout: 'systemd\t252.39\n' } : {});
 });
-afterEach(() =>
-  expect(existsSync(folder()) ? readdirSync(folder()).filter((name) => !alive.has(name)) : []).toEqual([]),
-);
+afterEach(() => expect(existsSync(dir()) ? readdirSync(dir()).filter((name) => !alive.has(name)) : []).toEqual([]));
 
 /** Drafts of runs that tests left hanging. They are kept, because their process, this one, is still alive. */
 const alive = new Set<string>();
-const folder = () => join(root, `images-${count}`);
+const dir = () => join(root, `images-${count}`);
 const regionOf = (name: string) => {
   const region = new ModelEc2(name, time);
   region.console = () => machine.console();
@@ -76,7 +74,7 @@ const bake = (change: Partial<Ec2Bake> = {}) =>
       tags: { owner: 'platform' },
     },
     base: PINNED,
-    images: folder(),
+    images: dir(),
     cache: join(root, 'cache'),
     assets,
     inputs: inputs(),
@@ -345,7 +343,7 @@ async function expectOnlyTheImageAfterDeath(call: number, effect: boolean): Prom
   });
   void bake({ ec2: doomed }).catch(() => undefined);
   await killed;
-  for (const name of existsSync(folder()) ? readdirSync(folder()) : []) alive.add(name);
+  for (const name of existsSync(dir()) ? readdirSync(dir()) : []) alive.add(name);
   await bake();
   expect(ec2.alive(), `killed at call ${call}, effect ${effect}`).toEqual([]);
   expect(ec2.ours(), `killed at call ${call}, effect ${effect}`).toHaveLength(1);

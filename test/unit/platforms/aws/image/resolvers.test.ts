@@ -18,9 +18,9 @@ test.each([
     'nameserver 10.9.0.2\nnameserver 10.9.0.3\nnameserver 169.254.169.253\n',
   ],
 ])("Amazon's resolver is the last of three at most when DHCP names %s", (_, named, expected) => {
-  const folder = mkdtempSync(join(tmpdir(), 'resolvers-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const [state, written] = [join(folder, 'state'), join(folder, 'resolv.conf')];
+  const dir = mkdtempSync(join(tmpdir(), 'resolvers-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const [state, written] = [join(dir, 'state'), join(dir, 'resolv.conf')];
   writeFileSync(state, `OPER_STATE=routable\n${named}`);
   writeFileSync(written, 'nameserver 10.0.0.99\n');
   execFileSync('sh', ['-c', WRITE_RESOLVERS, 'resolvers', state, written]);

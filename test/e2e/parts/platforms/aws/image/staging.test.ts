@@ -8,7 +8,7 @@ import { SshSession } from '../../../../../../src/channel/index.js';
 import { StagedFiles } from '../../../../../../src/platforms/aws/image/staging.js';
 import { HAS_SSHD, Sshd } from '../../../../../support/channel/sshd.js';
 import { sha256 } from '../../../../../support/image/assets.js';
-import { temporaryFolder } from '../../../../../support/state/temporary-folder.js';
+import { temporaryDir } from '../../../../../support/state/temporary-dir.js';
 
 const SECRET = 'X-Amz-Signature=5ec2e7';
 const LARGE = randomBytes(750_000).toString('hex');
@@ -16,7 +16,7 @@ const LARGE = randomBytes(750_000).toString('hex');
 /** A builder, and a bucket that gives out this content with this status, whatever was uploaded. */
 async function builderAnd({ status = 200, served = LARGE } = {}) {
   const sshd = await Sshd.start();
-  const folder = await temporaryFolder();
+  const dir = await temporaryDir();
   const asked: string[] = [];
   const server = createServer(({ url = '' }, response) => {
     asked.push(url);
@@ -35,13 +35,13 @@ async function builderAnd({ status = 200, served = LARGE } = {}) {
     urlOf: async (sum: string) => `http://127.0.0.1:${port}/${sum}?${SECRET}`,
     clear: vi.fn(async () => undefined),
   };
-  const from = join(folder, 'engine');
+  const from = join(dir, 'engine');
   writeFileSync(from, LARGE);
-  const file = { path: join(folder, 'arrived/engine'), mode: 0o755, sha256: sha256(LARGE), content: { from } };
+  const file = { path: join(dir, 'arrived/engine'), mode: 0o755, sha256: sha256(LARGE), content: { from } };
   const told: string[] = [];
   const staged = new StagedFiles(bucket, (line) => void told.push(line));
   const upload = (files = [{ from, sha256: file.sha256 }]) => staged.upload(files, new AbortController().signal);
-  return { asked, bucket, file, folder, session, staged, told, upload };
+  return { asked, bucket, file, dir, session, staged, told, upload };
 }
 
 describe.runIf(HAS_SSHD)('a large file for a builder', () => {
@@ -87,8 +87,8 @@ describe.runIf(HAS_SSHD)('a large file for a builder', () => {
   });
 
   it('is one of a megabyte and more; others go over SSH', async () => {
-    const { bucket, file, folder, session, staged, upload } = await builderAnd();
-    const from = join(folder, 'small');
+    const { bucket, file, dir, session, staged, upload } = await builderAnd();
+    const from = join(dir, 'small');
     writeFileSync(from, 'small');
     const small = { from, sha256: sha256('small') };
     await upload([small]);

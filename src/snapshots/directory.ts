@@ -26,8 +26,8 @@ const DRAFT = '.draft-';
 const REPLICA = '.replica';
 
 /** Snapshots of one environment on disk: an archive and its manifest each. A broken one is never listed. */
-export class SnapshotFolder {
-  constructor(private readonly folder: string) {}
+export class SnapshotDir {
+  constructor(private readonly dir: string) {}
 
   /**
    * Streams the archive to disk, verifies both the stream and the written file, and only then gives the file its name.
@@ -40,7 +40,7 @@ export class SnapshotFolder {
     // one.
     const begun = await readFile(this.beginning(), 'utf8').catch(() => '');
     // A replica may be from before a restore that this disk has not seen.
-    const names = new Set(await readdir(this.folder));
+    const names = new Set(await readdir(this.dir));
     const newest = (await this.list())
       .filter(({ id }) => !names.has(`${id}${REPLICA}`))
       .find((one) => isOrdinary(one) && one.cluster_id === origin.cluster_id && one.taken > begun);
@@ -81,7 +81,7 @@ export class SnapshotFolder {
 
   /** Newest first. Unreadable ones are left out, because one bad file must not stop an emergency restore. */
   async list(): Promise<readonly SnapshotManifest[]> {
-    const names = await readdir(this.folder).catch(() => []);
+    const names = await readdir(this.dir).catch(() => []);
     const found = await Promise.all(
       names.filter((name) => name.endsWith('.json')).map((name) => this.read(name.slice(0, -'.json'.length))),
     );
@@ -112,8 +112,8 @@ export class SnapshotFolder {
    * @param hold whether to {@link hold} it from the first moment: it may be older than what retention keeps. @default no
    */
   async adopt(manifest: SnapshotManifest, archive: Readable, { hold = false } = {}): Promise<void> {
-    await mkdir(this.folder, { recursive: true, mode: 0o700 });
-    ignoreDotQuorate(this.folder);
+    await mkdir(this.dir, { recursive: true, mode: 0o700 });
+    ignoreDotQuorate(this.dir);
     const draft = this.draft();
     try {
       await pipeline(archive, createWriteStream(draft, { mode: 0o600, flush: true }));
@@ -138,7 +138,7 @@ export class SnapshotFolder {
   /** Like {@link addReplica}, for an archive that arrives in pieces. @param offset bytes; 0 begins again */
   async addReplicaPiece(manifest: SnapshotManifest, offset: number, piece: Buffer): Promise<void> {
     if (offset === 0) await this.#prepare();
-    const draft = join(this.folder, `${DRAFT}${manifest.id}`);
+    const draft = join(this.dir, `${DRAFT}${manifest.id}`);
     await appendFile(draft, piece, { flag: offset === 0 ? 'w' : 'a', mode: 0o600, flush: true });
     if (offset + piece.byteLength < manifest.size) return;
     await this.#publish(draft, manifest, { replica: true }).finally(() => rm(draft, { force: true }));
@@ -208,32 +208,32 @@ export class SnapshotFolder {
    * outlives this one, can delete what a killed run has left: nobody may have such an archive without knowing of it.
    */
   get escrowDraft(): string {
-    return join(this.folder, '.draft-escrow');
+    return join(this.dir, '.draft-escrow');
   }
 
   /** Path of a snapshot's archive. */
   archiveOf(id: string): string {
-    return join(this.folder, `${id}.snap`);
+    return join(this.dir, `${id}.snap`);
   }
 
   private beginning(): string {
-    return join(this.folder, 'begun-anew');
+    return join(this.dir, 'begun-anew');
   }
 
   private manifestOf(id: string): string {
-    return join(this.folder, `${id}.json`);
+    return join(this.dir, `${id}.json`);
   }
 
   private holdOf(id: string): string {
-    return join(this.folder, `${id}.held`);
+    return join(this.dir, `${id}.held`);
   }
 
   private replicaMarkOf(id: string): string {
-    return join(this.folder, `${id}${REPLICA}`);
+    return join(this.dir, `${id}${REPLICA}`);
   }
 
   private markOf(id: string): string {
-    return join(this.folder, `${id}.copied`);
+    return join(this.dir, `${id}.copied`);
   }
 
   /**
@@ -254,15 +254,15 @@ export class SnapshotFolder {
   }
 
   private draft(): string {
-    return join(this.folder, `${DRAFT}${randomUUID()}`);
+    return join(this.dir, `${DRAFT}${randomUUID()}`);
   }
 
   /** Creates the directory, and deletes what killed runs have left: no archive takes that long to arrive. */
   async #prepare(): Promise<void> {
-    await mkdir(this.folder, { recursive: true, mode: 0o700 });
-    ignoreDotQuorate(this.folder);
-    const names = (await readdir(this.folder)).filter((name) => name.startsWith(DRAFT));
-    for (const file of names.map((name) => join(this.folder, name))) {
+    await mkdir(this.dir, { recursive: true, mode: 0o700 });
+    ignoreDotQuorate(this.dir);
+    const names = (await readdir(this.dir)).filter((name) => name.startsWith(DRAFT));
+    for (const file of names.map((name) => join(this.dir, name))) {
       const { mtimeMs = Date.now() } = (await stat(file).catch(() => null)) ?? {};
       if (Date.now() - mtimeMs > HELD_MS) await rm(file, { force: true });
     }

@@ -9,18 +9,18 @@ import { killMachine } from '../support/labs/machines.js';
 import { mainOf } from '../support/labs/main-of.js';
 import { engineOf } from '../support/labs/openbao.js';
 import { leaks, placesBelow } from '../support/labs/secrets.js';
-import { temporaryFolder } from '../support/state/temporary-folder.js';
+import { temporaryDir } from '../support/state/temporary-dir.js';
 import { until as untilSoon } from '../support/until.js';
 
 /** A node tries storage that failed again after 15 s. */
 const until = <T>(what: string, look: () => Promise<T>) => untilSoon(what, look, 90_000);
 const listed = z.array(z.object({ id: z.string(), taken: z.string(), taken_by: z.string() }));
 
-describe.runIf(HAS_SSHD)('copies of snapshots in a folder on another host', () => {
+describe.runIf(HAS_SSHD)('copies of snapshots in a directory on another host', () => {
   test('are made, thinned out, restored, and taken over by a standby', { timeout: 900_000 }, async () => {
-    const [sshd, folder] = await Promise.all([Sshd.start('restrict,command="internal-sftp"'), temporaryFolder()]);
+    const [sshd, dir] = await Promise.all([Sshd.start('restrict,command="internal-sftp"'), temporaryDir()]);
     const { host, port, user, hostKey, privateKey } = sshd.target;
-    const place = JSON.stringify({ host, port, user, folder, hostKey, credentialsId: 'backup' });
+    const place = JSON.stringify({ host, port, user, folder: dir, hostKey, credentialsId: 'backup' });
     const main = (name: string) =>
       mainOf([{ environment: name }, { environment: `${name}-b`, standbyOf: `'${name}'` }], {
         engine: engineOf('openbao'),
@@ -58,16 +58,16 @@ describe.runIf(HAS_SSHD)('copies of snapshots in a folder on another host', () =
 
     const first = await until('there is a copy', async () => (await copies())[0] ?? { not: await problems() });
     await until('newer ones have taken its place', async () => {
-      const files = readdirSync(folder, { recursive: true }).join();
+      const files = readdirSync(dir, { recursive: true }).join();
       return (files.includes('.snap') && !files.includes(first.id)) || { not: files };
     });
 
-    renameSync(folder, `${folder}-away`);
+    renameSync(dir, `${dir}-away`);
     const missing = async () => (await problems()).find(({ code }) => code === 'QRT-SNAPSHOT-UNCOPIED');
     const problem = await until('status tells', async () => (await missing()) ?? { not: null }).finally(() =>
-      renameSync(`${folder}-away`, folder),
+      renameSync(`${dir}-away`, dir),
     );
-    expect(problem.message).toContain(`there is no directory ${folder}`);
+    expect(problem.message).toContain(`there is no directory ${dir}`);
     await until('status is content', async () => (await problems()).length === 0 || { not: await problems() });
 
     await here.prepareMount(await here.balancer());
@@ -97,7 +97,7 @@ describe.runIf(HAS_SSHD)('copies of snapshots in a folder on another host', () =
     });
 
     const secrets = privateKey.split('\n').slice(3, 5);
-    const places = [...said, ...(await placesBelow(lab.folder))];
+    const places = [...said, ...(await placesBelow(lab.dir))];
     const named = secrets.map((text) => ({ name: 'the private key', text }));
     expect(leaks(named, places)).toEqual([]);
   });

@@ -2,31 +2,31 @@ import { createReadStream, readdirSync, utimesSync, writeFileSync } from 'node:f
 import path from 'node:path';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { SnapshotFolder } from '../../../src/snapshots/index.js';
+import { SnapshotDir } from '../../../src/snapshots/index.js';
 import { archiveOf } from '../../support/snapshots/archive.js';
-import { folder, kept, ORIGIN } from '../../support/snapshots/kept.js';
+import { dir, kept, ORIGIN } from '../../support/snapshots/kept.js';
 
 const archive = async (index: number) => Readable.from([await archiveOf(index)]);
 
 test('a broken archive is not kept and leaves nothing behind', async () => {
-  const root = folder();
+  const root = dir();
   const cut = (await archiveOf()).subarray(0, 300);
-  const keeping = new SnapshotFolder(root).keep(Readable.from([cut]), ORIGIN);
+  const keeping = new SnapshotDir(root).keep(Readable.from([cut]), ORIGIN);
   await expect(keeping).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-BROKEN' });
   expect(readdirSync(root)).toEqual([]);
 });
 
 test('what a killed run has left goes after a day, and not while it may still be written', async () => {
-  const root = folder();
+  const root = dir();
   for (const name of ['.draft-old', '.draft-new']) writeFileSync(path.join(root, name), 'half an archive');
   const before = Date.now() / 1_000 - 25 * 3_600;
   utimesSync(path.join(root, '.draft-old'), before, before);
-  await new SnapshotFolder(root).keep(await archive(1), ORIGIN);
+  await new SnapshotDir(root).keep(await archive(1), ORIGIN);
   expect(readdirSync(root).filter((name) => name.startsWith('.draft-'))).toEqual(['.draft-new']);
 });
 
 test('a snapshot with a lower index than the last one is refused, except for another cluster', async () => {
-  const snapshots = new SnapshotFolder(folder());
+  const snapshots = new SnapshotDir(dir());
   await snapshots.keep(await archive(50), ORIGIN);
   await expect(snapshots.keep(await archive(49), ORIGIN)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-BACKWARDS' });
   await snapshots.keep(await archive(3), { ...ORIGIN, cluster_id: 'another' });
@@ -34,7 +34,7 @@ test('a snapshot with a lower index than the last one is refused, except for ano
 });
 
 test('a snapshot in escrow is never the latest, and counts its log entries by itself', async () => {
-  const snapshots = new SnapshotFolder(folder());
+  const snapshots = new SnapshotDir(dir());
   const first = await snapshots.keep(await archive(50), ORIGIN);
   const ahead = await snapshots.keep(await archive(70), { ...ORIGIN, kind: 'escrow' });
   const next = await snapshots.keep(await archive(60), ORIGIN);
@@ -46,7 +46,7 @@ test('a snapshot in escrow is never the latest, and counts its log entries by it
 });
 
 test('snapshots with the same index in the same second are kept as separate ones, each with its kind', async () => {
-  const snapshots = new SnapshotFolder(folder());
+  const snapshots = new SnapshotDir(dir());
   const kinds = ['manual', 'scheduled', 'scheduled'] as const;
   await Promise.all(kinds.map(async (kind) => snapshots.keep(await archive(50), { ...ORIGIN, kind })));
   expect((await snapshots.list()).map(({ kind }) => kind).toSorted()).toEqual(kinds);
@@ -66,7 +66,7 @@ test('the error for an unknown id names the newest snapshot', async () => {
 
 test('a copy is complete and does not depend on the original', async () => {
   const { snapshots, manifest, file } = await kept();
-  const copies = new SnapshotFolder(folder());
+  const copies = new SnapshotDir(dir());
   await copies.adopt(manifest, createReadStream(file));
   await snapshots.remove(manifest.id);
   expect(await snapshots.list()).toEqual([]);

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 
-/** A folder that is removed when the test is over. */
-export async function temporaryFolder(): Promise<string> {
+/** A directory that is removed when the test is over. */
+export async function temporaryDir(): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), 'quorate-test-'));
   onTestFinished(() => rm(path, { recursive: true, force: true }));
   return path;
