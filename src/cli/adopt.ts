@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { EngineClient } from '../engine/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { archivedShares } from '../operations/adopt/archived-keys.js';
 import { wayToRoot } from '../operations/adopt/compatibility.js';
 import { type Adopted, adoptJob } from '../operations/adopt/from-snapshot.js';
@@ -35,7 +35,7 @@ interface Options extends DayTwoOptions {
  * `quorate adopt ENV --snapshot FILE` restores a snapshot file into the waiting machines of ENV;
  * `quorate adopt ENV --join URL`, then `--take-over`, has the machines join it while it serves.
  */
-export function adoptCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
+export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   const command = new Command('adopt')
     .description(
       'import a cluster into standby machines: from a snapshot file (also after the store was lost or the cluster destroyed), or by joining it while it runs',
@@ -73,17 +73,17 @@ export function adoptCommand(shell: Shell = processShell, input: ShareInput = ow
     );
   return dayTwoOptions(command).action(async (name: string | undefined, options: Options) => {
     const { snapshot, exportShares, from, join, takeOver, leave } = options;
-    if (from !== undefined && options.plan) return await look(shell, from, options);
+    if (from !== undefined && options.plan) return await look(io, from, options);
     const ways = [snapshot !== undefined, join !== undefined, takeOver, leave].filter(Boolean).length;
     if (name === undefined || ways !== 1 || (exportShares !== undefined && snapshot === undefined))
-      return await ending(shell, EXIT.failed, async () => {
+      return await ending(io, EXIT.failed, async () => {
         throw incomplete();
       });
-    if (snapshot === undefined) return await live(shell, input, name, options);
-    const file = resolve(shell.cwd, snapshot);
-    if (exportShares !== undefined) return await exportArchived(shell, name, file, exportShares, options);
+    if (snapshot === undefined) return await live(io, input, name, options);
+    const file = resolve(io.cwd, snapshot);
+    if (exportShares !== undefined) return await exportArchived(io, name, file, exportShares, options);
     let hasPeerSeal = false;
-    return await runDayTwo(shell, name, options, {
+    return await runDayTwo(io, name, options, {
       kind: 'adopt',
       prepare: (_, { seal }) => {
         hasPeerSeal = seal.type === 'peers';
@@ -94,13 +94,13 @@ export function adoptCommand(shell: Shell = processShell, input: ShareInput = ow
   });
 }
 
-function exportArchived(shell: Shell, name: string, file: string, to: string, { plan, json }: Options): Promise<void> {
-  return runOnDeployed(shell, name, async ({ environment, spec }) => {
+function exportArchived(io: CommandIO, name: string, file: string, to: string, { plan, json }: Options): Promise<void> {
+  return runOnDeployed(io, name, async ({ environment, spec }) => {
     const shares = await archivedShares(environment, spec, file);
-    shell.note(`${shares.threshold} of these ${shares.shares} shares of cluster ${shares.cluster_id} are needed`);
-    const files = plan ? [] : await writeShares(resolve(shell.cwd, to), 'share', shares);
+    io.note(`${shares.threshold} of these ${shares.shares} shares of cluster ${shares.cluster_id} are needed`);
+    const files = plan ? [] : await writeShares(resolve(io.cwd, to), 'share', shares);
     const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
-    shell.print(json ? JSON.stringify(files, null, 2) : lines.join('\n'));
+    io.print(json ? JSON.stringify(files, null, 2) : lines.join('\n'));
   });
 }
 
@@ -113,11 +113,11 @@ function incomplete(): QuorateError {
 }
 
 /** Joins a running cluster, takes it over, or leaves it again. */
-async function live(shell: Shell, input: ShareInput, name: string, options: Options): Promise<void> {
+async function live(io: CommandIO, input: ShareInput, name: string, options: Options): Promise<void> {
   const { join, takeOver } = options;
-  const cluster = new MixedCluster(shell.env['VAULT_TOKEN'] || shell.env['BAO_TOKEN'] || '');
+  const cluster = new MixedCluster(io.env['VAULT_TOKEN'] || io.env['BAO_TOKEN'] || '');
   const run = <R>(prepare: DayTwoCommand<R>['prepare'], render: DayTwoCommand<R>['render']) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'adopt',
       prepare: (environment, spec) => {
         assertToken(cluster.token, `Give a root token of the cluster. ${wayToRoot(spec.engine)}`);
@@ -130,7 +130,7 @@ async function live(shell: Shell, input: ShareInput, name: string, options: Opti
     if (join === undefined) return await run(() => leaveOutsideJob(cluster), renderLeft);
     return await run(
       () => {
-        const from = { address: addressOf(join, '--join'), ca: authorityOf(shell, options) };
+        const from = { address: addressOf(join, '--join'), ca: authorityOf(io, options) };
         return joinOutsideJob(cluster, from, (threshold) => readShares(input, threshold));
       },
       (report) => renderJoined(name, report),
@@ -155,9 +155,9 @@ function addressOf(url: string, option: string): string {
 }
 
 /** The CA of a foreign cluster, which our machines have to know as well. */
-function authorityOf(shell: Shell, { caFile = shell.env['VAULT_CACERT'] }: Options): string {
+function authorityOf(io: CommandIO, { caFile = io.env['VAULT_CACERT'] }: Options): string {
   try {
-    if (caFile) return readFileSync(resolve(shell.cwd, caFile), 'utf8');
+    if (caFile) return readFileSync(resolve(io.cwd, caFile), 'utf8');
   } catch (cause) {
     throw noAuthority(reasonOf(cause));
   }
@@ -173,20 +173,20 @@ function noAuthority(what: string): QuorateError {
 }
 
 function look(
-  shell: Shell,
+  io: CommandIO,
   from: string,
-  { caFile = shell.env['VAULT_CACERT'], json, allowHttp }: Options,
+  { caFile = io.env['VAULT_CACERT'], json, allowHttp }: Options,
 ): Promise<void> {
-  return runOrFail(shell, async () => {
-    const token = shell.env['VAULT_TOKEN'] || shell.env['BAO_TOKEN'];
+  return runOrFail(io, async () => {
+    const token = io.env['VAULT_TOKEN'] || io.env['BAO_TOKEN'];
     assertToken(token, 'Give a token that may read sys/mounts, sys/auth, sys/audit and policies.');
     const isPlain = from.startsWith('http://') && URL.canParse(from);
     const address = isPlain ? foreignAddress(new URL(from).origin, allowHttp, 'QRT-ADOPT') : addressOf(from, '--from');
-    const tls = caFile ? { ca: readFileSync(resolve(shell.cwd, caFile), 'utf8') } : {};
+    const tls = caFile ? { ca: readFileSync(resolve(io.cwd, caFile), 'utf8') } : {};
     const engine = new EngineClient({ address, tls, token: () => token, allowHttp: true });
     try {
       const seen = await inspectExternal(engine);
-      shell.print(json ? JSON.stringify(seen, null, 2) : renderLook(from, seen));
+      io.print(json ? JSON.stringify(seen, null, 2) : renderLook(from, seen));
     } finally {
       await engine.close();
     }

@@ -1,4 +1,4 @@
-import type { Shell } from '../lib/index.js';
+import type { CommandIO } from '../lib/index.js';
 import { reasonOf } from '../schema/index.js';
 import { isDenied } from '../state/index.js';
 
@@ -8,7 +8,7 @@ import { isDenied } from '../state/index.js';
  *
  * @returns whether it was written
  */
-export async function recorded({ note }: Pick<Shell, 'note'>, writing: Promise<void>): Promise<boolean> {
+export async function recorded({ note }: Pick<CommandIO, 'note'>, writing: Promise<void>): Promise<boolean> {
   try {
     await writing;
     return true;

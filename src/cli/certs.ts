@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { Command } from 'commander';
 import { enrolSealServer, observeCluster, publishAuthorities } from '../environment/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { renewNamesCertificate } from '../operations/certificates/names-certificate.js';
 import { renewCertificatesJob } from '../operations/certificates/renew.js';
 import { type Rollover, readRollover, rolloverJob } from '../operations/certificates/rollover.js';
@@ -13,19 +13,19 @@ import { table } from './render/table.js';
 const DAY_MS = 24 * 3600_000;
 
 /** `quorate certs status|renew|rollover ENV` */
-export function certsCommand(shell: Shell = processShell): Command {
+export function certsCommand(io: CommandIO = processIO): Command {
   return new Command('certs')
-    .addCommand(statusCommand(shell))
-    .addCommand(renewCommand(shell))
-    .addCommand(rolloverCommand(shell));
+    .addCommand(statusCommand(io))
+    .addCommand(renewCommand(io))
+    .addCommand(rolloverCommand(io));
 }
 
-function statusCommand(shell: Shell): Command {
+function statusCommand(io: CommandIO): Command {
   const command = environmentCommand('status')
     .description('show when the certificate of each node and each CA expires, and the state of a rollover of the CAs')
     .option('--json', 'print it as JSON', false)
     .action((name: string, { json }: { json: boolean }) =>
-      runOnDeployed(shell, name, async ({ environment }) => {
+      runOnDeployed(io, name, async ({ environment }) => {
         const { spec, look } = (await observeCluster(environment)) ?? {};
         const nodes = look?.nodes ?? [];
         const rollover = (await readRollover(environment.store)) ?? null;
@@ -41,15 +41,15 @@ function statusCommand(shell: Shell): Command {
           not_after ?? '-',
           left(not_after),
         ]);
-        const shown = table(['NODE', 'SERIAL', 'VALID UNTIL', 'LEFT'], rows, paintFor(shell.interactive, shell.env));
+        const shown = table(['NODE', 'SERIAL', 'VALID UNTIL', 'LEFT'], rows, paintFor(io.interactive, io.env));
         const text = [...shown, ...(rollover === null ? [] : [phase(name, rollover)])].join('\n');
-        shell.print(json ? JSON.stringify({ rollover, nodes: all, names: named ?? null, authorities }, null, 2) : text);
+        io.print(json ? JSON.stringify({ rollover, nodes: all, names: named ?? null, authorities }, null, 2) : text);
       }),
     );
   return withExitCodes(command, { 0: 'shown', 1: 'failed' });
 }
 
-function renewCommand(shell: Shell): Command {
+function renewCommand(io: CommandIO): Command {
   const command = environmentCommand('renew')
     .description('renew the certificates of the nodes without a restart, also when they have expired')
     .argument('[node]', 'renew only this node (default: all)')
@@ -57,7 +57,7 @@ function renewCommand(shell: Shell): Command {
   return dayTwoOptions(command).action(
     (name: string, node: string | undefined, options: { plan: boolean; json: boolean; reissue: boolean }) => {
       const failures: Error[] = [];
-      return runDayTwo(shell, name, options, {
+      return runDayTwo(io, name, options, {
         kind: 'certs-renew',
         prepare: (environment) =>
           renewCertificatesJob(node ?? null, (spec, progress) =>
@@ -70,14 +70,14 @@ function renewCommand(shell: Shell): Command {
   );
 }
 
-function rolloverCommand(shell: Shell): Command {
+function rolloverCommand(io: CommandIO): Command {
   const command = environmentCommand('rollover')
     .description(
       'replace the CAs in two runs: the first makes all nodes trust the new ones as well, the second renews all certificates and removes the old ones. An interrupted run can be repeated',
     )
     .summary('replace the CAs, in two runs');
   return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'certs-rollover',
       prepare: (environment) =>
         rolloverJob({

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { type Environment, environmentOf } from '../environment/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { type CompactionReport, planCompaction, size } from '../operations/compact/compact.js';
 import { paintFor } from '../schema/index.js';
 import { type DayTwoOptions, dayTwoOptions, renderSteps } from './day-two.js';
@@ -20,30 +20,30 @@ Nodes that would free less than a tenth of their file, or less than 16 MiB, are 
 After an interruption, the command continues with the remaining nodes.`;
 
 /** `quorate compact ENV`: gives the room of deleted data back to the disks. */
-export function compactCommand(shell: Shell = processShell): Command {
+export function compactCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('compact', 'prod')
     .description('reclaim disk space by replacing one node at a time')
     .option('--all', 'also replace nodes that would free little or nothing', false);
   return dayTwoOptions(command)
     .addHelpText('after', HELP)
     .action((name: string, options: Options) =>
-      ending(shell, EXIT.failed, async () => await compact(shell, environmentOf(shell.cwd, name), options)),
+      ending(io, EXIT.failed, async () => await compact(io, environmentOf(io.cwd, name), options)),
     );
 }
 
-async function compact(shell: Shell, environment: Environment, { all, plan, json }: Options): Promise<number> {
+async function compact(io: CommandIO, environment: Environment, { all, plan, json }: Options): Promise<number> {
   const { steps, whyNothing, run } = await planCompaction(environment, all);
   if (plan) {
     const text = steps.length > 0 ? renderSteps(steps) : whyNothing;
-    shell.print(json ? JSON.stringify({ environment: environment.name, kind: 'compact', steps }, null, 2) : text);
+    io.print(json ? JSON.stringify({ environment: environment.name, kind: 'compact', steps }, null, 2) : text);
   } else {
-    const report = await run(shell);
-    shell.print(json ? JSON.stringify(report, null, 2) : render(report, whyNothing, shell));
+    const report = await run(io);
+    io.print(json ? JSON.stringify(report, null, 2) : render(report, whyNothing, io));
   }
   return EXIT.done;
 }
 
-function render({ result, nodes }: CompactionReport, whyNot: string, { interactive, env }: Shell): string {
+function render({ result, nodes }: CompactionReport, whyNot: string, { interactive, env }: CommandIO): string {
   const rows = nodes.map((one) => [one.slot, one.node, size(one.bytes_before), size(one.bytes)]);
   const sizes = table(['SLOT', 'NODE', 'BEFORE', 'NOW'], rows, paintFor(interactive, env)).join('\n');
   return result === 'nothing' ? `${sizes}\n\n${whyNot}` : sizes;

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { configureJob } from '../operations/settings/configure.js';
 import { QuorateError } from '../schema/index.js';
 import { type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
@@ -11,14 +11,14 @@ interface ConfigureOptions extends DayTwoOptions {
 }
 
 /** `quorate configure ENV [--root]`: resets audit devices, policies and auth methods to what was deployed last. */
-export function configureCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
+export function configureCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   const command = environmentCommand('configure')
     .description(
       "reset audit devices, policies and auth methods to those of the last deploy, as a deploy does. With --root this works even if Quorate's own logins are gone",
     )
     .option('--root', 'read a root token from standard input; it is revoked at the end', false);
   return dayTwoOptions(command).action((name: string, { root, ...options }: ConfigureOptions) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'configure',
       prepare: async () => configureJob(root && !options.plan ? await readRootToken(input) : null),
       render: ({ mended }) =>

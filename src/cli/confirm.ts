@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline/promises';
-import type { Shell } from '../lib/index.js';
+import type { CommandIO } from '../lib/index.js';
 import { QuorateError } from '../schema/index.js';
 
 /**
@@ -7,7 +7,11 @@ import { QuorateError } from '../schema/index.js';
  *
  * @throws QuorateError `QRT-CONFIRM` when the user types something else, or when there is no terminal.
  */
-export async function confirm({ interactive }: Pick<Shell, 'interactive'>, name: string, what: string): Promise<void> {
+export async function confirm(
+  { interactive }: Pick<CommandIO, 'interactive'>,
+  name: string,
+  what: string,
+): Promise<void> {
   if (!interactive) {
     throw new QuorateError('QRT-CONFIRM', `${what} was not confirmed: there is no terminal to ask on`, 'Add --yes.');
   }

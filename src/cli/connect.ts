@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { type Command, InvalidArgumentError } from 'commander';
 import { connectToCluster, type Entry, type Environment, entryOf, publishAuthorities } from '../environment/index.js';
-import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { PORTS, QuorateError, reasonOf } from '../schema/index.js';
 import { runOnDeployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
@@ -13,13 +13,13 @@ import { clientVariables, renderExports } from './login.js';
 const HERE = '127.0.0.1';
 
 /** `quorate connect ENV`: forwards a local port to a private cluster, for `vault`, `bao` and browsers. */
-export function connectCommand(shell: Shell = processShell): Command {
+export function connectCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('connect', 'prod')
     .description('forward a local port to the cluster until Ctrl-C; TLS stays between client and node')
     .option('--port <port>', `port on ${HERE}; 0 picks a free one`, portOf, PORTS.api)
     .addHelpText('after', '\nIt prints the variables that `vault` and `bao` need in another terminal.')
     .action((name: string, { port }: { port: number }) =>
-      runOnDeployed(shell, name, async ({ environment, spec }) => {
+      runOnDeployed(io, name, async ({ environment, spec }) => {
         // Connect once now, so that an unreachable cluster is reported here and not to the first client.
         const entry = await entryOf(environment, spec);
         (await connectToCluster(environment, entry)).destroy();
@@ -28,13 +28,13 @@ export function connectCommand(shell: Shell = processShell): Command {
           const clients = new Set<Socket>();
           const server = await open(port, (client) => {
             clients.add(client.once('close', () => clients.delete(client)));
-            lead(client, { environment, entry }, shell);
+            lead(client, { environment, entry }, io);
           });
           const address = `https://${HERE}:${portIn(server)}`;
           // The nodes' own certificate has this address. One of another CA has the names alone.
           const servername = spec.names_certificate && entry.by !== 'node' ? entry.servername : undefined;
-          shell.print(renderExports(clientVariables(spec.engine.name, { address, servername }, file), 'sh'));
-          shell.note(`${name} answers on ${address} until this command ends`);
+          io.print(renderExports(clientVariables(spec.engine.name, { address, servername }, file), 'sh'));
+          io.note(`${name} answers on ${address} until this command ends`);
           await new Promise<void>((end) => signal.addEventListener('abort', () => end(), { once: true }));
           server.close();
           for (const client of clients) client.destroy();
@@ -70,7 +70,7 @@ async function open(port: number, connected: (client: Socket) => void): Promise<
   }
 }
 
-function lead(client: Socket, to: { environment: Environment; entry: Entry }, { note }: Shell): void {
+function lead(client: Socket, to: { environment: Environment; entry: Entry }, { note }: CommandIO): void {
   client.on('error', () => undefined);
   connectToCluster(to.environment, to.entry).then(
     (cluster) => pipeline(client, cluster, client, () => cluster.destroy()),

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { type ClusterSpec, readSpec } from '../cluster/index.js';
 import { assertOwnStore, type Environment, environmentOf, notDeployed } from '../environment/index.js';
-import { interruptible, type Shell } from '../lib/index.js';
+import { type CommandIO, interruptible } from '../lib/index.js';
 import type { Preparation } from '../operations/job/job.js';
 import { foresee, runOperation } from '../operations/job/run.js';
 import { EXIT, ending, runOrFail, withExitCodes } from './exit.js';
@@ -35,23 +35,23 @@ export function dayTwoOptions(command: Command): Command {
  * With `--plan` it only shows the steps.
  */
 export function runDayTwo<R>(
-  shell: Shell,
+  io: CommandIO,
   name: string,
   { plan, json }: DayTwoOptions,
   { kind, prepare, render, failure }: DayTwoCommand<R>,
 ): Promise<void> {
-  return ending(shell, EXIT.failed, async () => {
-    const { environment, spec } = await deployed(shell.cwd, name);
+  return ending(io, EXIT.failed, async () => {
+    const { environment, spec } = await deployed(io.cwd, name);
     const preparation = await prepare(environment, spec);
     await interruptible(async (signal) => {
       if (plan) {
         const steps = await foresee(environment, spec, kind, preparation, signal);
-        shell.print(json ? JSON.stringify({ environment: name, kind, steps }, null, 2) : renderSteps(steps));
+        io.print(json ? JSON.stringify({ environment: name, kind, steps }, null, 2) : renderSteps(steps));
         return;
       }
-      const progress = json ? () => undefined : shell.note;
+      const progress = json ? () => undefined : io.note;
       const result = await runOperation(environment, spec, kind, preparation, { signal, progress });
-      shell.print(json ? JSON.stringify(result, null, 2) : render(result));
+      io.print(json ? JSON.stringify(result, null, 2) : render(result));
     });
     const error = failure?.();
     if (error) throw error;
@@ -83,8 +83,8 @@ export async function deployed(
 type Deployed = Awaited<ReturnType<typeof deployed>>;
 
 /** Runs a command on a deployed environment, without its lock. The exit code is 0, or 1 if it throws. */
-export function runOnDeployed(shell: Shell, name: string, run: (opened: Deployed) => Promise<void>): Promise<void> {
-  return runOrFail(shell, async () => {
-    await run(await deployed(shell.cwd, name));
+export function runOnDeployed(io: CommandIO, name: string, run: (opened: Deployed) => Promise<void>): Promise<void> {
+  return runOrFail(io, async () => {
+    await run(await deployed(io.cwd, name));
   });
 }

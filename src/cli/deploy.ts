@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { originalName } from '../environment/index.js';
-import { drawsLists, processShell, type Shell, wrap } from '../lib/index.js';
+import { type CommandIO, drawsLists, processIO, wrap } from '../lib/index.js';
 import { ALLOW_OLDER, DEPLOYING, REBUILD_STATE } from '../platforms/index.js';
 import {
   githubContext,
@@ -31,7 +31,7 @@ import { reviewStack } from './review-run.js';
  */
 const CI_VARIABLES = ['CI', 'TF_BUILD', 'JENKINS_URL', 'CODEBUILD_BUILD_ID', 'TEAMCITY_VERSION'];
 
-function isCi({ env }: Pick<Shell, 'env'>): boolean {
+function isCi({ env }: Pick<CommandIO, 'env'>): boolean {
   return CI_VARIABLES.some((variable) => !/^(|0|false)$/i.test(env[variable] ?? ''));
 }
 
@@ -60,7 +60,7 @@ Ctrl-C asks Terraform to stop: it finishes or undoes what it is doing and saves 
 Exit codes: 0 applied or nothing to do, 1 planning or applying failed, 4 refused by the review, 64 wrong usage.`;
 
 /** `quorate deploy ENV`: plan, review, confirmation, apply; with no cdktf-cli. */
-export function deployCommand(shell: Shell = processShell): Command {
+export function deployCommand(io: CommandIO = processIO): Command {
   return new Command('deploy')
     .argument('<environment>', 'stack of the project, for example lab')
     .option('--auto-approve', 'apply without asking', false)
@@ -73,11 +73,11 @@ export function deployCommand(shell: Shell = processShell): Command {
     .addOption(new Option('--post <where>', 'post the result to the pull request').choices(['github']))
     .option('--json', 'print the result as JSON; needs --auto-approve or --approved', false)
     .addHelpText('after', HELP)
-    .action((name: string, options: Options) => ending(shell, EXIT.failed, () => deploy(shell, name, options)));
+    .action((name: string, options: Options) => ending(io, EXIT.failed, () => deploy(io, name, options)));
 }
 
 /** `quorate destroy ENV`: destroys everything in the stack, on any platform. */
-export function destroyCommand(shell: Shell = processShell): Command {
+export function destroyCommand(io: CommandIO = processIO): Command {
   const command = new Command('destroy')
     .argument('<environment>', 'stack of the project, for example lab')
     .option('--auto-approve', 'destroy without asking', false)
@@ -85,7 +85,7 @@ export function destroyCommand(shell: Shell = processShell): Command {
     .addOption(detailsOption())
     .option('--json', 'print the result as JSON; needs --auto-approve', false)
     .action((name: string, options: Options) =>
-      ending(shell, EXIT.failed, () => deploy(shell, name, { ...options, destroy: true })),
+      ending(io, EXIT.failed, () => deploy(io, name, { ...options, destroy: true })),
     );
   return withExitCodes(command, { 0: 'destroyed, or there was nothing', 1: 'refused or failed' });
 }
@@ -94,13 +94,13 @@ function localOption(): Option {
   return new Option('--local', "the stack's local copy ENV-rehearsal, in containers on this host");
 }
 
-async function deploy(shell: Shell, name: string, options: Options): Promise<number> {
+async function deploy(io: CommandIO, name: string, options: Options): Promise<number> {
   // The constructs read it during synthesis, in another process.
   if (options.local) process.env[LOCAL_COPY] = '1';
   const environment = plannedEnvironment(name, process.env);
   const approved = options.approved === undefined ? null : readApproved(options.approved, name);
   const asks = approved === null && !options.autoApprove;
-  if (asks && (options.json || !shell.interactive)) {
+  if (asks && (options.json || !io.interactive)) {
     throw new QuorateError(
       'QRT-CONFIRM',
       `${options.destroy ? 'destroying' : 'a deploy of'} ${name} has to be confirmed, and there is no terminal to ask on`,
@@ -111,12 +111,12 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
   }
   const { ack } = options;
   const report = { securityOnly: false, fail: false, verbose: false, ...(ack !== undefined && { ack }) };
-  if (options.rebuildState) process.env[REBUILD_STATE] = originalName(shell.cwd, environment);
-  if (options.allowOlder) process.env[ALLOW_OLDER] = originalName(shell.cwd, environment);
+  if (options.rebuildState) process.env[REBUILD_STATE] = originalName(io.cwd, environment);
+  if (options.allowOlder) process.env[ALLOW_OLDER] = originalName(io.cwd, environment);
   process.env[DEPLOYING] = options.destroy ? '0' : '1';
-  const deleted = new DeletedServers(shell);
+  const deleted = new DeletedServers(io);
   const { plan, review } = await reviewDeploy(name, report, {
-    ...shell,
+    ...io,
     destroy: options.destroy === true,
     // Loaded only then: nearly no deploy needs it.
     isWhole: async (object) => {
@@ -126,16 +126,16 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
     learn: (json) => deleted.assume(json),
     beforePlan: async (stack) => {
       if (options.destroy || isRehearsal(process.env)) return;
-      await (await import('./deploy/shared-store.js')).checkSharedStore(shell, stack);
+      await (await import('./deploy/shared-store.js')).checkSharedStore(io, stack);
     },
   });
   const end = async (result: DeployResult, applied?: Applied) =>
-    tell(shell, options.json, {
+    tell(io, options.json, {
       name,
       review,
       result,
       isLab: isNewLab(plan),
-      firstSteps: result === 'applied' && !options.rebuildState ? await firstStepsOf(shell, environment, plan) : [],
+      firstSteps: result === 'applied' && !options.rebuildState ? await firstStepsOf(io, environment, plan) : [],
       applied,
       outputs: applied?.outputs ?? outputsOf(plan),
     });
@@ -144,33 +144,31 @@ async function deploy(shell: Shell, name: string, options: Options): Promise<num
     if (plan.complaint !== null) return await end('failed');
     if (review.decision === 'nothing' && options.destroy) {
       const { assertNothingToDestroy } = await import('./deploy/still-running.js');
-      await assertNothingToDestroy(shell, environment, plan.configurationFile);
+      await assertNothingToDestroy(io, environment, plan.configurationFile);
     }
     if (review.decision === 'nothing') return await end('nothing');
     // The review blocks deletions, but a destroy is meant to delete. The provider enforces deletion protection.
     const blocked = options.destroy ? null : blockOf(review);
     const refusal = approved === null ? blocked : unapproved(approved, review);
     if (!options.json && (approved === null || refusal !== null)) {
-      const colour = shell.interactive && !shell.env['NO_COLOR'];
-      shell.print(
-        wrap((await render(review, 'terminal', { colour, details: options.details })).trimEnd(), shell.columns),
-      );
-      await noteHolders(shell, plan);
+      const colour = io.interactive && !io.env['NO_COLOR'];
+      io.print(wrap((await render(review, 'terminal', { colour, details: options.details })).trimEnd(), io.columns));
+      await noteHolders(io, plan);
     }
     if (refusal !== null) {
-      shell.note(refusal);
+      io.note(refusal);
       return await end('refused');
     }
     if (asks && (await ask('\nApply these changes? Only "yes" is accepted: ')) !== 'yes') {
-      shell.note('Nothing was changed.');
+      io.note('Nothing was changed.');
       return EXIT.failed;
     }
     await deleted.record();
     if (options.destroy) {
       const { releaseUnfinished } = await import('./deploy/unenrolled.js');
-      await releaseUnfinished(shell, environment, plan.json);
+      await releaseUnfinished(io, environment, plan.json);
     }
-    const applied = await apply(shell, plan, options.json, approvalOf(shell, approved, asks));
+    const applied = await apply(io, plan, options.json, approvalOf(io, approved, asks));
     if (options.post === 'github') await postResult(review, applied);
     return await end(applied.succeeded ? 'applied' : 'failed', applied);
   } finally {
@@ -183,11 +181,11 @@ function isNewLab(plan: StackPlan): boolean {
 }
 
 /** A deploy that fails leaves no cluster in the state, so the one that creates it there is the first successful one. */
-async function firstStepsOf(shell: Shell, name: string, plan: StackPlan): Promise<readonly string[]> {
+async function firstStepsOf(io: CommandIO, name: string, plan: StackPlan): Promise<readonly string[]> {
   if (newCustodyOf(plan) === undefined) return [];
   const { firstSteps } = await import('./deploy/first-steps.js');
   // The deploy has succeeded, whatever happens here.
-  return await firstSteps(shell, name, plan, isNewLab(plan)).catch((error: unknown) => [
+  return await firstSteps(io, name, plan, isNewLab(plan)).catch((error: unknown) => [
     `\nThe next steps cannot be shown: ${reasonOf(error)}`,
   ]);
 }
@@ -208,29 +206,29 @@ function blockOf({ decision, findings }: Review): string | null {
 }
 
 /** Who approved this deploy, for the journal: what its caller says, and what was seen here. */
-function approvalOf({ env }: Shell, review: Review | null, asked: boolean): string | undefined {
+function approvalOf({ env }: CommandIO, review: Review | null, asked: boolean): string | undefined {
   const seen = review !== null ? `review ${review.fingerprint}` : asked ? `${who()} on the terminal` : undefined;
   return [approval(env), seen].filter((one) => one !== undefined).join('; ') || undefined;
 }
 
-async function apply(shell: Shell, plan: StackPlan, quiet: boolean, approved?: string): Promise<Applied> {
-  const view = await viewFor(shell, quiet);
+async function apply(io: CommandIO, plan: StackPlan, quiet: boolean, approved?: string): Promise<Applied> {
+  const view = await viewFor(io, quiet);
   let told = false;
   return await applyPlan(
     plan,
     view,
     () => {
       if (!told)
-        shell.note('\nTerraform was asked to stop. It finishes what it is doing and saves the state: wait for it.');
+        io.note('\nTerraform was asked to stop. It finishes what it is doing and saves the state: wait for it.');
       told = true;
     },
     approved,
   ).finally(() => view.close());
 }
 
-async function viewFor(shell: Shell, quiet: boolean): Promise<ApplyView> {
+async function viewFor(io: CommandIO, quiet: boolean): Promise<ApplyView> {
   const { PhaseView } = await import('./deploy/views.js');
-  return drawsLists(shell) && !quiet && !isCi(shell) ? new PhaseView(shell.note) : new LinesView(shell.note);
+  return drawsLists(io) && !quiet && !isCi(io) ? new PhaseView(io.note) : new LinesView(io.note);
 }
 
 /** Posts the result to the pull request. If that fails, the error is printed and the deploy still counts as applied. */
@@ -239,7 +237,7 @@ async function postResult(review: Review, { succeeded, seconds, log }: Applied):
     const result = { review, succeeded, duration: seconds, output: log };
     const posted = await postApplyResult(result, githubContext(process.env));
     const where = posted.reason ?? `pull request ${posted.pullRequest}: comment ${posted.comment}`;
-    processShell.note(where);
+    processIO.note(where);
   } catch (error) {
     printError(error);
   }
@@ -286,7 +284,7 @@ function readApproved(file: string, environment: string): Review {
 function reviewDeploy(
   name: string,
   options: ReportOptions,
-  planning: PlanOptions & Pick<Shell, 'env'>,
+  planning: PlanOptions & Pick<CommandIO, 'env'>,
 ): ReturnType<typeof reviewStack> {
   const review = () => reviewStack(name, options, planning);
   return isCi(planning) || planning.destroy ? review() : lockingReleases(planning, review);

@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { forJobLog, processShell, wrap } from '../lib/index.js';
+import { forJobLog, processIO, wrap } from '../lib/index.js';
 import { render, renderOptionsFor } from '../review/index.js';
 import { noteHolders } from './deploy/new-custody.js';
 import { EXIT, printError } from './exit.js';
@@ -16,12 +16,12 @@ export function diffCommand(): Command {
     )
     .action(async (name: string, options: ReportOptions) => {
       try {
-        const { plan, review } = await reviewStack(name, options, processShell, processShell.interactive);
+        const { plan, review } = await reviewStack(name, options, processIO, processIO.interactive);
         plan.dispose();
         const colour = process.stdout.isTTY === true && !process.env['NO_COLOR'];
         const text = await render(review, 'terminal', { ...renderOptionsFor(options), colour });
-        process.stdout.write(forJobLog(wrap(text, processShell.columns)));
-        await noteHolders(processShell, plan);
+        process.stdout.write(forJobLog(wrap(text, processIO.columns)));
+        await noteHolders(processIO, plan);
         process.exitCode = review.exit_code;
       } catch (error) {
         printError(error);

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { environmentOf, findProjectDir } from '../environment/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { configurationOf, hasStacks } from '../terraform/synthesis.js';
 import { examine } from './doctor/checks.js';
@@ -14,7 +14,7 @@ interface DoctorOptions {
 }
 
 /** `quorate doctor [ENV]`: whether this host has what a deploy needs. Changes nothing but the release data in the cache. */
-export function doctorCommand(shell: Shell = processShell): Command {
+export function doctorCommand(io: CommandIO = processIO): Command {
   const command = new Command('doctor')
     .argument(
       '[environment]',
@@ -23,10 +23,10 @@ export function doctorCommand(shell: Shell = processShell): Command {
     .option('--json', 'print the checks as JSON', false)
     .option('--quiet', 'print only what is missing or wrong', false)
     .action((name: string | undefined, { json, quiet }: DoctorOptions) =>
-      ending(shell, EXIT.failed, async () => {
-        const environment = name === undefined ? null : environmentOf(shell.cwd, name).name;
-        const { findings, configuration } = await lookAtStack(shell, environment);
-        const surroundings = { project: findProjectDir(shell.cwd), env: shell.env, environment, configuration };
+      ending(io, EXIT.failed, async () => {
+        const environment = name === undefined ? null : environmentOf(io.cwd, name).name;
+        const { findings, configuration } = await lookAtStack(io, environment);
+        const surroundings = { project: findProjectDir(io.cwd), env: io.env, environment, configuration };
         const [ofHost, { recovery, findings: ofRecovery }] = await Promise.all([
           examine(surroundings),
           checkRecovery(surroundings),
@@ -34,8 +34,8 @@ export function doctorCommand(shell: Shell = processShell): Command {
         const checks = [...ofHost, ...findings, ...ofRecovery];
         const ready = checks.every(({ result }) => result !== 'fail');
         const shown = quiet ? checks.filter(({ result }) => result !== 'ok') : checks;
-        if (json) shell.print(JSON.stringify({ ready, checks: shown, ...(recovery && { recovery }) }, null, 2));
-        else if (shown.length > 0) shell.print(renderFindings(shown, paintFor(shell.interactive, shell.env)));
+        if (json) io.print(JSON.stringify({ ready, checks: shown, ...(recovery && { recovery }) }, null, 2));
+        else if (shown.length > 0) io.print(renderFindings(shown, paintFor(io.interactive, io.env)));
         return ready ? EXIT.done : EXIT.failed;
       }),
     );
@@ -44,7 +44,7 @@ export function doctorCommand(shell: Shell = processShell): Command {
 
 /** Synthesizes the stack of an environment, and says why where that fails. */
 async function lookAtStack(
-  { cwd }: Shell,
+  { cwd }: CommandIO,
   environment: string | null,
 ): Promise<{ readonly findings: readonly Finding[]; readonly configuration?: unknown }> {
   try {

@@ -12,7 +12,7 @@ import {
   sharedStateOf,
   terraformLockHolder,
 } from '../environment/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { takeDown } from '../operations/destroy/take-down.js';
 import { QuorateError } from '../schema/index.js';
 import { currentHolder, DiskStore } from '../state/index.js';
@@ -23,34 +23,34 @@ import { assertNotDeployedElsewhere } from './deploy/still-running.js';
 import { environmentCommand, runOrFail, withExitCodes } from './exit.js';
 
 /** `quorate down ENV`: removes a local environment completely, even if Terraform does not know all of it. */
-export function downCommand(shell: Shell = processShell): Command {
+export function downCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('down')
     .option('--force', 'even if deletion protection is on or an operation is running', false)
     .option('--yes', 'do not ask at a terminal; without a terminal it never asks', false)
     .action((name: string, { force, yes }: { force: boolean; yes: boolean }) =>
-      runOrFail(shell, async () => {
-        const environment = environmentOf(shell.cwd, name);
+      runOrFail(io, async () => {
+        const environment = environmentOf(io.cwd, name);
         await assertOwnStore(environment);
         if (!force) await refuseDuringOperation(environment);
         const what = await inventory(environment);
         const isKnown = await hasCluster(environment);
-        if (!isKnown && !force) await assertNotDeployedElsewhere(shell, environment);
-        if (shell.interactive && process.stdin.isTTY && !shell.env['CI'] && !force && !yes && what !== '') {
-          shell.note(`This deletes ${name} and its snapshots on this host: ${what}.`);
-          await confirm(shell, name, `removing ${name}`);
+        if (!isKnown && !force) await assertNotDeployedElsewhere(io, environment);
+        if (io.interactive && process.stdin.isTTY && !io.env['CI'] && !force && !yes && what !== '') {
+          io.note(`This deletes ${name} and its snapshots on this host: ${what}.`);
+          await confirm(io, name, `removing ${name}`);
           // A deploy may have begun while the question was open.
           await refuseDuringOperation(environment);
         }
-        await takeDown(environment, force, shell.note);
+        await takeDown(environment, force, io.note);
         const left = sharedStateOf(environment.name, environment.paths)
           ? null
-          : removeState(findProjectDir(shell.cwd), environment.name);
-        if (left !== null) shell.note(left);
-        if (what === '') shell.note(`${name}: there is nothing here`);
-        else if (isKnown || what !== DIRECTORY) shell.note(`${name} is gone: ${what}`);
+          : removeState(findProjectDir(io.cwd), environment.name);
+        if (left !== null) io.note(left);
+        if (what === '') io.note(`${name}: there is nothing here`);
+        else if (isKnown || what !== DIRECTORY) io.note(`${name} is gone: ${what}`);
         else
-          shell.note(
-            `${name} has no cluster in this project: only ${relative(shell.cwd, environment.paths.home)} was removed`,
+          io.note(
+            `${name} has no cluster in this project: only ${relative(io.cwd, environment.paths.home)} was removed`,
           );
       }),
     );

@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import type { DrillReport } from '../operations/drills/drill.js';
 import { failoverDrill, healJob, partitionDrill, rebootDrill } from '../operations/drills/drills.js';
 import { drillTools } from '../operations/drills/faults.js';
@@ -10,9 +10,9 @@ import { type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
 import { environmentCommand } from './exit.js';
 
 /** `quorate drill failover|partition|reboot|restore|heal ENV` */
-export function drillCommand(shell: Shell = processShell): Command {
+export function drillCommand(io: CommandIO = processIO): Command {
   const drill = new Command('drill');
-  for (const command of [...faultCommands(shell), restoreDrillCommand(shell)]) drill.addCommand(command);
+  for (const command of [...faultCommands(io), restoreDrillCommand(io)]) drill.addCommand(command);
   return drill;
 }
 
@@ -21,17 +21,17 @@ interface Options extends DayTwoOptions {
 }
 
 /** `quorate drill failover|partition|reboot|heal ENV`: a fault that is made, measured and undone. */
-function faultCommands(shell: Shell): readonly Command[] {
+function faultCommands(io: CommandIO): readonly Command[] {
   return [
     zoned(sub('failover', 'power off the leader, or a whole zone, and power it on again')).action(
-      run(shell, 'failover', failoverDrill),
+      run(io, 'failover', failoverDrill),
     ),
     zoned(sub('partition', 'cut the network of the leader’s zone, or of another, and restore it')).action(
-      run(shell, 'partition', partitionDrill),
+      run(io, 'partition', partitionDrill),
     ),
-    sub('reboot', 'reboot all members at once').action(run(shell, 'reboot', rebootDrill)),
+    sub('reboot', 'reboot all members at once').action(run(io, 'reboot', rebootDrill)),
     sub('heal', 'undo what an interrupted drill left behind').action((name: string, options: Options) =>
-      runDayTwo(shell, name, options, {
+      runDayTwo(io, name, options, {
         kind: 'heal',
         prepare: (environment, spec) => healJob(drillTools(environment, spec, new AbortController().signal)),
         render: (started) => (started.length === 0 ? 'no machine was off' : `started ${started.join(', ')}`),
@@ -49,9 +49,9 @@ function zoned(command: Command): Command {
   return command.option('--zone <zone>', 'zone (default: that of the leader)');
 }
 
-function run(shell: Shell, drill: string, jobOf: typeof failoverDrill) {
+function run(io: CommandIO, drill: string, jobOf: typeof failoverDrill) {
   return (name: string, options: Options) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: `drill-${drill}`,
       prepare: (environment, spec) => (context, interrupted) =>
         jobOf(drillTools(environment, spec, context.signal), options.zone)(context, interrupted),
@@ -83,12 +83,12 @@ function render({
 }
 
 /** `quorate drill restore ENV` */
-function restoreDrillCommand(shell: Shell): Command {
+function restoreDrillCommand(io: CommandIO): Command {
   const command = environmentCommand('restore')
     .description('restore the newest snapshot into an isolated copy, check that all data is there, and remove the copy')
     .summary('verify that the newest snapshot can be restored');
   return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'drill-restore',
       prepare: (environment) => restoreDrillJob(environment),
       render: renderDrill,

@@ -18,7 +18,7 @@ import {
   verifyEngines,
 } from '../engine/index.js';
 import { findProjectDir } from '../environment/index.js';
-import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { lockRelease } from './engine/lock.js';
 import { newsCommand } from './engine/news.js';
 import {
@@ -47,11 +47,7 @@ export function engineCommand(context: EngineCommandContext = {}): Command {
     .addCommand(importCommand(context));
 }
 
-function listCommand({
-  print = processShell.print,
-  note = processShell.note,
-  ...places
-}: EngineCommandContext): Command {
+function listCommand({ print = processIO.print, note = processIO.note, ...places }: EngineCommandContext): Command {
   const command = new Command('list')
     .description('list the releases that the package or the project has locked, and whether each is in the cache')
     .option('--json', 'print a JSON array', false)
@@ -64,11 +60,7 @@ function listCommand({
   return withExitCodes(command, { 0: 'done', 1: 'failed' });
 }
 
-function addCommand({
-  print = processShell.print,
-  note = processShell.note,
-  ...places
-}: EngineCommandContext): Command {
+function addCommand({ print = processIO.print, note = processIO.note, ...places }: EngineCommandContext): Command {
   const command = new Command('add')
     .description(
       `download signed releases of engines or of OpenBao's plugins, and record their checksums in ${PROJECT_LOCK}`,
@@ -90,7 +82,7 @@ function addCommand({
 }
 
 /** In a checkout of Quorate an engine goes into the package's own lock. */
-async function add(name: string, options: Omit<AcquireOptions, 'policy'>, note: Shell['note'] | undefined) {
+async function add(name: string, options: Omit<AcquireOptions, 'policy'>, note: CommandIO['note'] | undefined) {
   const root = findProjectDir(process.cwd());
   const isCheckout = ['engines/lock.json', 'scripts/bundle.mjs'].every((file) => existsSync(join(root, file)));
   const enginesDir = options.enginesDir ?? (isCheckout ? join(root, 'engines') : undefined);
@@ -103,7 +95,7 @@ async function add(name: string, options: Omit<AcquireOptions, 'policy'>, note: 
   return { ...added, lock: 'engines/lock.json' };
 }
 
-function fetchCommand({ note = processShell.note, ...places }: EngineCommandContext): Command {
+function fetchCommand({ note = processIO.note, ...places }: EngineCommandContext): Command {
   const command = new Command('fetch')
     .description('download or build locked releases into the cache, so that a deploy does not wait for them')
     .argument('[releases...]', 'for example vault@1.21.4; default: all in the lock file')
@@ -132,11 +124,7 @@ function releaseNameOf({ name, version }: ListedEngine): string {
   return `${name}@${version}`;
 }
 
-function verifyCommand({
-  print = processShell.print,
-  note = processShell.note,
-  ...places
-}: EngineCommandContext): Command {
+function verifyCommand({ print = processIO.print, note = processIO.note, ...places }: EngineCommandContext): Command {
   const command = new Command('verify')
     .description('verify the checksum of every cached engine; damaged ones are removed, and fetched again when needed')
     .option('--json', 'print a JSON array', false)

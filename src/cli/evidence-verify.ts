@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { Command } from 'commander';
 import { environmentOf } from '../environment/index.js';
-import type { Shell } from '../lib/index.js';
+import type { CommandIO } from '../lib/index.js';
 import { operatorAuthorities } from '../operations/evidence/sign.js';
 import { type VerifiedEvidence, verifyEvidence } from '../operations/evidence/verify.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
@@ -14,7 +14,7 @@ interface Options {
 }
 
 /** `quorate evidence verify FILE`: who signed a document, when, and for which environment. */
-export function verifyCommand(shell: Shell): Command {
+export function verifyCommand(io: CommandIO): Command {
   const command = new Command('verify')
     .description(
       'verify that an operator of the environment signed a document of `quorate evidence --out`; a signature by the planning role is refused',
@@ -27,16 +27,16 @@ export function verifyCommand(shell: Shell): Command {
     )
     .option('--json', 'print the result as JSON', false)
     .action((file: string, { authority, ...options }: Options, { parent }: Command) =>
-      ending(shell, EXIT.failed, async () => {
+      ending(io, EXIT.failed, async () => {
         // Below the whole program, `evidence` takes this option for its own.
         const json = options.json || parent?.opts()['json'] === true;
-        const verified = verifyEvidence(read(resolve(shell.cwd, file)));
-        const known = authority === undefined ? await knownHere(shell.cwd, verified.environment) : [authority];
+        const verified = verifyEvidence(read(resolve(io.cwd, file)));
+        const known = authority === undefined ? await knownHere(io.cwd, verified.environment) : [authority];
         const isKnown = known.map(bare).includes(bare(verified.authority));
         if (!isKnown && known.length > 0) throw otherAuthority(verified);
-        shell.print(json ? JSON.stringify({ ...verified, proven: isKnown }, null, 2) : sentence(verified));
+        io.print(json ? JSON.stringify({ ...verified, proven: isKnown }, null, 2) : sentence(verified));
         if (isKnown) return EXIT.done;
-        shell.note(unproven(verified));
+        io.note(unproven(verified));
         return EXIT.cannotTell;
       }),
     );

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import { environmentOf, notDeployed } from '../environment/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { collectEvidence } from '../operations/evidence/collect.js';
 import type { Evidence } from '../operations/evidence/evidence.js';
 import { evidencePage } from '../operations/evidence/page.js';
@@ -25,7 +25,7 @@ interface Options {
 }
 
 /** `quorate evidence ENV --year 2026`: what auditors ask for. `quorate evidence verify FILE` tells who signed it. */
-export function evidenceCommand(shell: Shell = processShell): Command {
+export function evidenceCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('evidence', 'prod')
     .description(
       'report who deployed what with whose approval, key ceremonies, restore drills, renewed certificates and keys, and lost machines of one year, as a signed page',
@@ -33,14 +33,14 @@ export function evidenceCommand(shell: Shell = processShell): Command {
     // Required, but not for the command below, which has options of its own.
     .option('--year <year>', 'year (UTC)', yearOf)
     .enablePositionalOptions()
-    .addCommand(verifyCommand(shell))
+    .addCommand(verifyCommand(io))
     .option('--out <folder>', 'directory for the signed page and its data')
     .option('--json', 'print the data as JSON', false)
     .addHelpText('after', HELP)
     .action((name: string, { year, out, json }: Options, command: Command) => {
       if (year === undefined) command.error("error: required option '--year <year>' not specified");
-      return runOrFail(shell, async () => {
-        const environment = environmentOf(shell.cwd, name);
+      return runOrFail(io, async () => {
+        const environment = environmentOf(io.cwd, name);
         const collected = await collectEvidence(environment, year);
         if (collected === undefined) throw notDeployed(environment);
         const evidence = withoutSecrets(collected);
@@ -52,16 +52,16 @@ export function evidenceCommand(shell: Shell = processShell): Command {
             [`${base}.json`]: `${JSON.stringify(evidence, null, 2)}\n`,
           };
           const signatures = Object.entries(signed).map(([file, text]) => [`${file}.sig`, sign(text)] as const);
-          const dir = resolve(shell.cwd, out);
+          const dir = resolve(io.cwd, out);
           write(dir, {
             ...signed,
             ...Object.fromEntries(signatures),
             'signer.pem': certificate,
             'authority.pem': authority,
           });
-          shell.note(`wrote ${base}.html and ${base}.json, signed, to ${relative(shell.cwd, dir) || '.'}`);
+          io.note(`wrote ${base}.html and ${base}.json, signed, to ${relative(io.cwd, dir) || '.'}`);
         }
-        shell.print(json ? JSON.stringify(evidence, null, 2) : summary(evidence, shell));
+        io.print(json ? JSON.stringify(evidence, null, 2) : summary(evidence, io));
       });
     });
   return withExitCodes(command, { 0: 'reported', 1: 'failed' });
@@ -85,7 +85,7 @@ function write(dir: string, files: Readonly<Record<string, string | Uint8Array>>
   }
 }
 
-function summary(evidence: Evidence, { interactive, env }: Shell): string {
+function summary(evidence: Evidence, { interactive, env }: CommandIO): string {
   const { deploys, ceremonies, restore_drills, renewals, losses, others, missing } = evidence;
   const failed = (deeds: Evidence['deploys']) => String(deeds.filter(({ outcome }) => outcome !== 'done').length);
   const rows = Object.entries({ deploys, ceremonies, 'restore drills': restore_drills, renewals, others }).map(

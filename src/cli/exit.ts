@@ -1,18 +1,18 @@
 import { Command } from 'commander';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
 
 /** Exit codes of `quorate`; some commands give 0, 1 and 2 meanings of their own, which their help states. */
 export const EXIT = { done: 0, failed: 1, cannotTell: 2, usage: 64 } as const;
 
 /** Prints an error, on standard error by default. */
-export function printError(error: unknown, note: Shell['note'] = processShell.note): void {
+export function printError(error: unknown, note: CommandIO['note'] = processIO.note): void {
   note(error instanceof QuorateError ? error.toString() : reasonOf(error));
 }
 
 /** Runs a command's work and sets the exit code that it returns. If it throws, prints the error and sets `onError`. */
 export async function ending(
-  { note }: Pick<Shell, 'note'>,
+  { note }: Pick<CommandIO, 'note'>,
   onError: number,
   work: () => Promise<number>,
 ): Promise<void> {
@@ -25,8 +25,8 @@ export async function ending(
 }
 
 /** Runs the work of a command that has only two results: exit code 0, or 1 if it throws. */
-export function runOrFail(shell: Pick<Shell, 'note'>, work: () => Promise<void>): Promise<void> {
-  return ending(shell, EXIT.failed, () => work().then(() => EXIT.done));
+export function runOrFail(io: Pick<CommandIO, 'note'>, work: () => Promise<void>): Promise<void> {
+  return ending(io, EXIT.failed, () => work().then(() => EXIT.done));
 }
 
 /** Adds the meaning of the exit codes to a command's help. */

@@ -1,4 +1,4 @@
-import { interruptible, type Shell } from '../lib/index.js';
+import { type CommandIO, interruptible } from '../lib/index.js';
 import { backJob, type MovedBack } from '../operations/failover/failback.js';
 import { followersLoss, type TakenOver, toFollowersJob } from '../operations/failover/to-followers.js';
 import { readCluster } from '../operations/job/run.js';
@@ -15,8 +15,8 @@ interface Options extends DayTwoOptions {
 const KIND = 'failover to followers';
 
 /** `quorate failover ENV --to-followers`: the followers of ENV become its cluster. */
-export function toFollowers(shell: Shell, name: string, { lost, yes, ...options }: Options): Promise<void> {
-  return runDayTwo(shell, name, options, {
+export function toFollowers(io: CommandIO, name: string, { lost, yes, ...options }: Options): Promise<void> {
+  return runDayTwo(io, name, options, {
     kind: KIND,
     prepare: async (environment, spec) => {
       if (options.plan || !yes) {
@@ -24,8 +24,8 @@ export function toFollowers(shell: Shell, name: string, { lost, yes, ...options 
         const loss = await interruptible((signal) =>
           readCluster(environment, spec, (context) => followersLoss(context, lost, interrupted), signal),
         );
-        if (loss !== null) shell.note(loss);
-        if (!options.plan) await confirm(shell, name, `the failover of ${name} to its followers`);
+        if (loss !== null) io.note(loss);
+        if (!options.plan) await confirm(io, name, `the failover of ${name} to its followers`);
       }
       return toFollowersJob(lost);
     },
@@ -34,11 +34,11 @@ export function toFollowers(shell: Shell, name: string, { lost, yes, ...options 
 }
 
 /** `quorate failover ENV --back`: the first place of ENV leads again. */
-export function back(shell: Shell, name: string, { yes, ...options }: Options): Promise<void> {
-  return runDayTwo(shell, name, options, {
+export function back(io: CommandIO, name: string, { yes, ...options }: Options): Promise<void> {
+  return runDayTwo(io, name, options, {
     kind: 'failover back',
     prepare: async () => {
-      if (!options.plan && !yes) await confirm(shell, name, `the move of ${name} back to its primary site`);
+      if (!options.plan && !yes) await confirm(io, name, `the move of ${name} back to its primary site`);
       return backJob;
     },
     render: ({ leader, voters, followers }: MovedBack) =>

@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { type FailedOver, failoverJob } from '../operations/failover/to-standby.js';
 import { seconds } from '../schema/index.js';
 import { confirm } from './confirm.js';
@@ -17,7 +17,7 @@ interface Options extends DayTwoOptions {
 }
 
 /** `quorate failover ENV`: moves the cluster of ENV to the standby machines of another environment, or to its followers. */
-export function failoverCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
+export function failoverCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   const command = new Command('failover')
     .description(
       'move a cluster to another site: to standby machines, losing what was written after the newest snapshot, or to its non-voters (followers), losing what they had not replicated',
@@ -46,25 +46,25 @@ export function failoverCommand(shell: Shell = processShell, input: ShareInput =
     )
     .option('--yes', 'do not ask', false);
   return dayTwoOptions(command).action((name: string, options: Options) => {
-    if (options.toFollowers) return toFollowers(shell, name, options);
-    if (options.back) return back(shell, name, options);
-    if (options.to !== undefined) return toStandby(shell, input, name, options.to, options);
+    if (options.toFollowers) return toFollowers(io, name, options);
+    if (options.back) return back(io, name, options);
+    if (options.to !== undefined) return toStandby(io, input, name, options.to, options);
     return command.error("error: one of the options '--to <environment>', '--to-followers' and '--back' is required");
   });
 }
 
 function toStandby(
-  shell: Shell,
+  io: CommandIO,
   input: ShareInput,
   name: string,
   to: string,
   { stop, lost, yes, ...options }: Options,
 ) {
-  return runDayTwo(shell, to, options, {
+  return runDayTwo(io, to, options, {
     kind: 'failover',
     prepare: async (environment) => {
-      const origin = await deployed(shell.cwd, name);
-      if (!options.plan && !yes) await confirm(shell, name, `the failover of ${name} to ${to}`);
+      const origin = await deployed(io.cwd, name);
+      if (!options.plan && !yes) await confirm(io, name, `the failover of ${name} to ${to}`);
       const share = options.plan ? null : await personalShare(origin.environment, origin.spec, input);
       return failoverJob(origin.environment, origin.spec, environment, share, { stop, lost });
     },

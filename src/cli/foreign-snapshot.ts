@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import type { Command } from 'commander';
 import { EngineClient } from '../engine/index.js';
-import { interruptible, type Shell, textOf } from '../lib/index.js';
+import { type CommandIO, interruptible, textOf } from '../lib/index.js';
 import type { OpeningOrder } from '../operations/rehearse/foreign-copy.js';
 import { givenText } from '../operations/rehearse/input-files.js';
 import { isBucket } from '../operations/rehearse/newest-snapshot.js';
@@ -38,24 +38,24 @@ export function openingOptions(command: Command, when: string): Command {
     .option('--allow-http <host>', `${when}: send the token to this host without TLS; loopback needs no such option`);
 }
 
-export function tokenOf({ env }: Shell): string | undefined {
+export function tokenOf({ env }: CommandIO): string | undefined {
   return env['VAULT_TOKEN'] || env['BAO_TOKEN'] || undefined;
 }
 
 /** The URL of a bucket as it is, and a path from the working directory. */
-export function snapshotPlace({ cwd }: Shell, place: string): string {
+export function snapshotPlace({ cwd }: CommandIO, place: string): string {
   return isBucket(place) ? place : resolve(cwd, place);
 }
 
 /** Returns a function that opens a client with the user's token. Every address is held to the same rule for TLS. */
-export async function connector(shell: Shell, options: OpeningOptions, code: QuorateError['code']) {
-  const { caFile = shell.env['VAULT_CACERT'], allowHttp } = options;
-  const tls = caFile ? { ca: await givenText(resolve(shell.cwd, caFile), 'the CA') } : {};
+export async function connector(io: CommandIO, options: OpeningOptions, code: QuorateError['code']) {
+  const { caFile = io.env['VAULT_CACERT'], allowHttp } = options;
+  const tls = caFile ? { ca: await givenText(resolve(io.cwd, caFile), 'the CA') } : {};
   return (address: string) =>
     new EngineClient({
       address: foreignAddress(address, allowHttp, code),
       tls,
-      token: () => tokenOf(shell),
+      token: () => tokenOf(io),
       allowHttp: true,
     });
 }
@@ -67,14 +67,14 @@ export async function connector(shell: Shell, options: OpeningOptions, code: Quo
  */
 export async function opening<R>(
   {
-    shell,
+    io,
     input,
     options,
     needsShares,
-  }: { shell: Shell; input: ShareInput; options: OpeningOptions; needsShares: boolean },
+  }: { io: CommandIO; input: ShareInput; options: OpeningOptions; needsShares: boolean },
   work: (order: OpeningOrder) => Promise<R>,
 ): Promise<R> {
-  const { env, cwd } = shell;
+  const { env, cwd } = io;
   const optional = (file: string | undefined) => (file === undefined ? undefined : resolve(cwd, file));
   const files = (options.shares ?? []).filter((file) => file !== '-');
   const given = sharesIn(
@@ -86,9 +86,9 @@ export async function opening<R>(
   const progress = (line: string) => {
     const began = Date.now();
     clearInterval(waiting);
-    shell.note(line);
+    io.note(line);
     waiting = setInterval(
-      () => shell.note(`  still working after ${Math.round((Date.now() - began) / 1000)} s`),
+      () => io.note(`  still working after ${Math.round((Date.now() - began) / 1000)} s`),
       PATIENCE_MS,
     );
   };
@@ -101,14 +101,14 @@ export async function opening<R>(
     }
     if (!options.shares && !needsShares) return [];
     clearInterval(waiting);
-    shell.note(
+    io.note(
       type === 'shamir'
         ? `Unsealing the copy requires ${needed}.`
         : `Reading the copy requires ${needed}, or a token of the cluster in VAULT_TOKEN.`,
     );
     return [...given, ...(await sharesFrom(input, threshold - given.length))];
   };
-  const token = options.shares ? undefined : tokenOf(shell);
+  const token = options.shares ? undefined : tokenOf(io);
   return await interruptible((signal) => work({ settings, programs, token, env, shares, progress, signal })).finally(
     () => clearInterval(waiting),
   );

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Command, InvalidArgumentError } from 'commander';
 import { type Environment, environmentOf, findProjectDir } from '../environment/index.js';
-import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { heal } from '../operations/heal/heal.js';
 import type { HealingRules } from '../operations/heal/losses.js';
 import { serviceOf, writeService } from '../operations/heal/service.js';
@@ -30,7 +30,7 @@ reported. It needs no checkout of the project: a \`cdktf.json\` that specifies t
 Run it as a systemd service, which --install writes, or every few minutes as a scheduled job.`;
 
 /** `quorate heal ENV`: replaces lost machines without a person. */
-export function healCommand(shell: Shell = processShell): Command {
+export function healCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('heal', 'prod')
     .description('replace machines of the last deploy that are lost, repair members, and change nothing else')
     .option('--patience <minutes>', 'how long a machine has to be lost before it is replaced', minutes, 5)
@@ -44,21 +44,21 @@ export function healCommand(shell: Shell = processShell): Command {
     .option('--install', 'write a systemd service that does this with --watch, and say how to start it', false)
     .addHelpText('after', HELP)
     .action((name: string, options: Options) =>
-      ending(shell, EXIT.failed, async () => {
-        const environment = environmentOf(shell.cwd, name);
-        if (options.install) return install(shell, environment, options);
+      ending(io, EXIT.failed, async () => {
+        const environment = environmentOf(io.cwd, name);
+        if (options.install) return install(io, environment, options);
         const { patience, most, window = null, watch } = options;
         const rules = { patienceMs: patience * MINUTE_MS, mostPerHour: most, window };
-        if (!watch) return { ...EXIT, refused: REFUSED }[await heal(shell, environment, rules)];
+        if (!watch) return { ...EXIT, refused: REFUSED }[await heal(io, environment, rules)];
         await interruptible(async (signal) => {
           let told = '';
           const note = (text: string) => {
-            if (text !== told) shell.note(text);
+            if (text !== told) io.note(text);
             told = text;
           };
           while (!signal.aborted) {
             // Whatever goes wrong now may be right at the next look.
-            await heal({ ...shell, note }, environment, rules).catch((error: unknown) => note(reasonOf(error)));
+            await heal({ ...io, note }, environment, rules).catch((error: unknown) => note(reasonOf(error)));
             await delay(LOOK_MS, undefined, { signal }).catch(() => undefined);
           }
         });
@@ -73,7 +73,7 @@ export function healCommand(shell: Shell = processShell): Command {
 }
 
 /** Writes the service; to start it is left to a person, who sees the file first. */
-function install({ cwd, env, note }: Shell, { name }: Environment, { patience, most, window }: Options): number {
+function install({ cwd, env, note }: CommandIO, { name }: Environment, { patience, most, window }: Options): number {
   const service = serviceOf({
     environment: name,
     dir: findProjectDir(cwd),

@@ -13,7 +13,7 @@ import {
   type StoredImage,
   signImage,
 } from '../image/index.js';
-import { cacheDirectory, interruptible, processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, cacheDirectory, interruptible, processIO } from '../lib/index.js';
 import { bakeImage } from '../operations/deploy/bake-image.js';
 import { type DeclaredImage, imageAccount } from '../platforms/index.js';
 import { declaredPlugin, paintFor, QuorateError, reasonOf } from '../schema/index.js';
@@ -25,105 +25,103 @@ import { table } from './render/table.js';
 const SHORT = 'sha256:'.length + 12;
 
 /** `quorate image build | disk | list | inspect | verify | sign | prune`: the images that machines are made from. */
-export function imageCommand(shell: Shell = processShell): Command {
+export function imageCommand(io: CommandIO = processIO): Command {
   return new Command('image')
-    .addCommand(buildCommand(shell))
-    .addCommand(diskCommand(shell))
-    .addCommand(listCommand(shell))
-    .addCommand(inspectCommand(shell))
-    .addCommand(verifyCommand(shell))
-    .addCommand(signCommand(shell))
-    .addCommand(pruneCommand(shell));
+    .addCommand(buildCommand(io))
+    .addCommand(diskCommand(io))
+    .addCommand(listCommand(io))
+    .addCommand(inspectCommand(io))
+    .addCommand(verifyCommand(io))
+    .addCommand(signCommand(io))
+    .addCommand(pruneCommand(io));
 }
 
-function listCommand(shell: Shell): Command {
+function listCommand(io: CommandIO): Command {
   const command = new Command('list').description('list the images, and which environments use each').action(() =>
-    runOrFail(shell, async () => {
-      const { stored, used } = await look(shell);
+    runOrFail(io, async () => {
+      const { stored, used } = await look(io);
       const rows = stored.map((image) => [shortOf(image), ...contents(image), used.get(image.digest) ?? '-']);
-      shell.print(
-        table(['digest', 'form', 'engine', 'condition', 'used by'], rows, paintFor(shell.interactive, shell.env)).join(
-          '\n',
-        ),
+      io.print(
+        table(['digest', 'form', 'engine', 'condition', 'used by'], rows, paintFor(io.interactive, io.env)).join('\n'),
       );
     }),
   );
   return withExitCodes(command, { 0: 'done', 1: 'failed' });
 }
 
-function inspectCommand(shell: Shell): Command {
+function inspectCommand(io: CommandIO): Command {
   const command = new Command('inspect')
     .description('print the manifest of an image: files, packages and checksums')
     .argument('<digest>', 'its id as `image list` shows it, or a prefix')
     .action((digest: string) =>
-      runOrFail(shell, async () => {
-        const found = await theOne(shell, digest);
+      runOrFail(io, async () => {
+        const found = await theOne(io, digest);
         if (found.state.condition !== 'intact') throw notIntact(found.digest, found.state);
-        shell.print(JSON.stringify(found.state.manifest, null, 2));
+        io.print(JSON.stringify(found.state.manifest, null, 2));
       }),
     );
   return withExitCodes(command, { 0: 'done', 1: 'there is none, or it is damaged' });
 }
 
-function verifyCommand(shell: Shell): Command {
+function verifyCommand(io: CommandIO): Command {
   const command = new Command('verify').description('verify every image against its manifest').action(() =>
-    ending(shell, EXIT.failed, async () => {
-      const { stored } = await look(shell);
+    ending(io, EXIT.failed, async () => {
+      const { stored } = await look(io);
       const damaged = stored.filter(({ state }) => state.condition !== 'intact');
-      for (const image of damaged) shell.note(notIntact(image.digest, image.state).toString());
-      if (damaged.length === 0) shell.note(`all intact: ${stored.length}`);
+      for (const image of damaged) io.note(notIntact(image.digest, image.state).toString());
+      if (damaged.length === 0) io.note(`all intact: ${stored.length}`);
       return damaged.length === 0 ? EXIT.done : EXIT.failed;
     }),
   );
   return withExitCodes(command, { 0: 'all are intact', 1: 'at least one is damaged' });
 }
 
-function pruneCommand(shell: Shell): Command {
+function pruneCommand(io: CommandIO): Command {
   const command = new Command('prune')
     .description('remove images that no machine uses; the newest two of every environment are kept')
     .option('--region <name>', 'remove those of this AWS account in this region instead')
     .action(({ region }: { region?: string }) =>
-      ending(shell, EXIT.failed, async () => {
-        const { images, stored, used } = await look(shell);
+      ending(io, EXIT.failed, async () => {
+        const { images, stored, used } = await look(io);
         if (region !== undefined) {
           const { removed, deprecated } = await (await imageAccount()).pruneImages(region, new Set(used.keys()));
-          shell.note(`removed: ${removed.join(', ') || 'none'}; deprecated: ${deprecated.join(', ') || 'none'}`);
+          io.note(`removed: ${removed.join(', ') || 'none'}; deprecated: ${deprecated.join(', ') || 'none'}`);
           return EXIT.done;
         }
         const unused = stored.filter(({ digest }) => !used.has(digest));
         for (const { digest } of unused) await removeImage(images, digest);
-        shell.note(unused.length === 0 ? 'every image is in use' : `removed: ${unused.map(shortOf).join(', ')}`);
+        io.note(unused.length === 0 ? 'every image is in use' : `removed: ${unused.map(shortOf).join(', ')}`);
         return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'done', 1: 'failed' });
 }
 
-function signCommand(shell: Shell): Command {
+function signCommand(io: CommandIO): Command {
   const command = new Command('sign')
     .description('verify an image and sign its manifest, which holds the checksums of everything in it')
     .argument('<digest>', 'its id as `image list` shows it, or a prefix')
     .requiredOption('--key <file>', 'Ed25519 private key in PEM')
     .action((digest: string, { key }: { key: string }) =>
-      runOrFail(shell, async () => {
-        const found = await theOne(shell, digest);
+      runOrFail(io, async () => {
+        const found = await theOne(io, digest);
         if (found.state.condition !== 'intact') throw notIntact(found.digest, found.state);
-        await signImage(found.path, await readFile(resolve(shell.cwd, key)));
-        shell.note(`signed: ${found.digest}`);
+        await signImage(found.path, await readFile(resolve(io.cwd, key)));
+        io.note(`signed: ${found.digest}`);
       }),
     );
   return withExitCodes(command, { 0: 'signed', 1: 'the image is missing or damaged, or the key is invalid' });
 }
 
-async function look({ cwd }: Shell) {
+async function look({ cwd }: CommandIO) {
   const project = findProjectDir(cwd);
   const { root, images } = environmentPaths(project, '');
   const used = await imagesInUse(root, (name) => openEnvironment(project, name));
   return { images, used, stored: await listImages(images) };
 }
 
-async function theOne(shell: Shell, wanted: string): Promise<StoredImage> {
-  const { stored } = await look(shell);
+async function theOne(io: CommandIO, wanted: string): Promise<StoredImage> {
+  const { stored } = await look(io);
   const [found, other] = stored.filter(({ digest }) =>
     digest.replace('sha256:', '').startsWith(wanted.replace('sha256:', '')),
   );
@@ -171,27 +169,27 @@ const synthesised = z.object({
 });
 
 /** `quorate image build ENV`: bakes the image of a stack with the same code as a deploy. */
-function buildCommand(shell: Shell): Command {
+function buildCommand(io: CommandIO): Command {
   const command = new Command('build')
     .description('build the image that a stack declares, as a deploy would, unless it exists')
     .argument('<environment>', 'stack of the project, for example lab')
     .action((name: string) =>
-      runOrFail(shell, async () => {
-        environmentOf(shell.cwd, name);
-        const projectDir = findProjectDir(shell.cwd);
-        const declared = await declaredImage(shell, name);
+      runOrFail(io, async () => {
+        environmentOf(io.cwd, name);
+        const projectDir = findProjectDir(io.cwd);
+        const declared = await declaredImage(io, name);
         const { path, baked } = await interruptible((signal) =>
-          bakeImage(declared, { projectDir, assets: assetsDir(), signal, progress: (line) => shell.note(line) }),
+          bakeImage(declared, { projectDir, assets: assetsDir(), signal, progress: (line) => io.note(line) }),
         );
-        shell.note(baked ? `baked: ${path}` : `already baked: ${path}`);
-        shell.print(declared.digest);
+        io.note(baked ? `baked: ${path}` : `already baked: ${path}`);
+        io.print(declared.digest);
       }),
     );
   return withExitCodes(command, { 0: 'baked, or already baked', 1: 'failed; no partial image is left' });
 }
 
 /** `quorate image disk ENV FILE`: a disk for the servers of `Platform.machines`. */
-function diskCommand(shell: Shell): Command {
+function diskCommand(io: CommandIO): Command {
   const command = new Command('disk')
     .description(
       'bake a disk for the servers of Platform.machines, azure or google, whose setup then needs no mirror and no upload',
@@ -199,22 +197,22 @@ function diskCommand(shell: Shell): Command {
     .argument('<environment>', 'stack of the project, for example prod')
     .argument('<file>', 'file to write: .qcow2, .raw, .vhd (Azure) or .tar.gz (Google Cloud)')
     .action((name: string, given: string) =>
-      ending(shell, EXIT.failed, async () => {
-        environmentOf(shell.cwd, name);
-        const file = resolve(shell.cwd, given);
+      ending(io, EXIT.failed, async () => {
+        environmentOf(io.cwd, name);
+        const file = resolve(io.cwd, given);
         await interruptible((signal) => {
-          const work = { signal, progress: (line: string) => shell.note(line) };
-          return bakeDisk({ ...work, file, cache: cacheDirectory(), programs: () => programsFor(shell, name, work) });
+          const work = { signal, progress: (line: string) => io.note(line) };
+          return bakeDisk({ ...work, file, cache: cacheDirectory(), programs: () => programsFor(io, name, work) });
         });
-        shell.note(`baked: ${file}`);
+        io.note(`baked: ${file}`);
         return EXIT.done;
       }),
     );
   return withExitCodes(command, { 0: 'baked', 1: 'failed; no partial image is left' });
 }
 
-async function programsFor(shell: Shell, name: string, work: { signal: AbortSignal; progress(line: string): void }) {
-  const declared = await declaredImage(shell, name);
+async function programsFor(io: CommandIO, name: string, work: { signal: AbortSignal; progress(line: string): void }) {
+  const declared = await declaredImage(io, name);
   if (declared.form !== 'stock' || (declared.architecture ?? 'amd64') !== 'amd64') {
     throw new QuorateError(
       'QRT-IMAGE-DISK',
@@ -222,14 +220,14 @@ async function programsFor(shell: Shell, name: string, work: { signal: AbortSign
       'Its machines need no disk: a deploy bakes their image.',
     );
   }
-  const projectDir = findProjectDir(shell.cwd);
+  const projectDir = findProjectDir(io.cwd);
   const { path: dir } = await bakeImage(declared, { ...work, projectDir, assets: assetsDir() });
   const image = await inspectImage(dir);
   if (image.condition !== 'intact') throw notIntact(declared.digest, image);
   return await programsIn({ ...work, dir, manifest: image.manifest, architecture: 'amd64' });
 }
 
-async function declaredImage({ cwd, note }: Shell, name: string): Promise<DeclaredImage> {
+async function declaredImage({ cwd, note }: CommandIO, name: string): Promise<DeclaredImage> {
   const configuration = await configurationOf(cwd, name, { note }).catch((error: unknown) => {
     throw new QuorateError(
       'QRT-IMAGE-STACK',

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Command, Option } from 'commander';
 import { refreshReleaseData } from '../engine/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { NEWEST_TESTED, supportedMinorOf } from '../schema/index.js';
 import { ask } from './confirm.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
@@ -36,7 +36,7 @@ interface InitOptions extends TargetOptions {
 }
 
 /** `quorate init`: creates a small project that works as it is, or adds to an existing one what it lacks. */
-export function initCommand(shell: Shell = processShell): Command {
+export function initCommand(io: CommandIO = processIO): Command {
   const hosts = new Option(
     '--hosts <list...>',
     'write the stack prod for 1, 3, 5 or 7 servers: [ssh://][user@]host[:port], separated by commas or spaces',
@@ -48,22 +48,22 @@ export function initCommand(shell: Shell = processShell): Command {
     .option('--yes', 'ask nothing; with --hosts, accept unknown host keys and hold the key shares alone', false)
     .option('--with-configuration', 'also write a stack for secrets engines, logins and their policies', false)
     .option('--no-install', 'list missing packages instead of installing them')
-    .action((options: InitOptions) => ending(shell, EXIT.failed, () => initialize(shell, options)));
+    .action((options: InitOptions) => ending(io, EXIT.failed, () => initialize(io, options)));
   return withExitCodes(command, { 0: 'done', 1: 'failed; it can be repeated' });
 }
 
-async function initialize(shell: Shell, options: InitOptions): Promise<number> {
-  const { cwd } = shell;
+async function initialize(io: CommandIO, options: InitOptions): Promise<number> {
+  const { cwd } = io;
   const exists = (name: string) => existsSync(join(cwd, name));
   const isEmpty = (options.hosts ?? options.platform) !== undefined && !exists('package.json');
   const known = isEmpty ? NEW_PACKAGE.content : readPackage(cwd);
   const manager = packageManagerOf(cwd);
   const { withConfiguration } = options;
   const style: ProjectStyle = { suffix: known.type === 'module' ? '.js' : '', manager, withConfiguration };
-  const target = await targetOf(shell, options, manager.run);
+  const target = await targetOf(io, options, manager.run);
   const isProject = exists('cdktf.json');
   const writesStack = !exists('stacks/lab.ts') || !exists('stacks/prod.ts');
-  const version = writesStack ? await startingVersion(shell, target ? 'prod' : 'lab') : undefined;
+  const version = writesStack ? await startingVersion(io, target ? 'prod' : 'lab') : undefined;
   const files = { ...(isEmpty && { 'package.json': NEW_PACKAGE.text }), ...projectFiles(style, version, target) };
   // An existing project has its own app file, whatever its name is: do not add main.ts.
   const missing = Object.entries(files).filter(([name]) => !exists(name) && !(isProject && name === 'main.ts'));
@@ -76,26 +76,26 @@ async function initialize(shell: Shell, options: InitOptions): Promise<number> {
     ...(target?.generatesKey ? ['generate your PGP key'] : []),
     ...[...(needsQuorate ? ['quorate'] : []), ...specs].map((spec) => `install  ${spec}`),
   ];
-  if (!options.yes && !(await isConfirmed(shell, changes))) return EXIT.failed;
-  const packages = [...(needsQuorate ? [await ownSpec(shell)] : []), ...specs];
-  const key = target?.generatesKey ? await generateOperatorKey(shell, manager.run) : undefined;
+  if (!options.yes && !(await isConfirmed(io, changes))) return EXIT.failed;
+  const packages = [...(needsQuorate ? [await ownSpec(io)] : []), ...specs];
+  const key = target?.generatesKey ? await generateOperatorKey(io, manager.run) : undefined;
   for (const [name, text] of [...missing, ...(key ? [key.file] : [])]) {
     mkdirSync(dirname(join(cwd, name)), { recursive: true });
     writeFileSync(join(cwd, name), text, { flag: 'wx' });
-    shell.print(`wrote ${name}`);
+    io.print(`wrote ${name}`);
   }
-  if (obstacle) shell.print(FOR_WORKFLOW[obstacle]);
-  for (const line of toAdd(cwd, isProject, style, target !== undefined)) shell.print(line);
+  if (obstacle) io.print(FOR_WORKFLOW[obstacle]);
+  for (const line of toAdd(cwd, isProject, style, target !== undefined)) io.print(line);
   try {
-    if (packages.length > 0) await install(shell, manager, packages, options.install);
+    if (packages.length > 0) await install(io, manager, packages, options.install);
   } finally {
-    if (key) shell.print(key.notice);
+    if (key) io.print(key.notice);
   }
-  shell.print(target?.next ?? nextOf(style));
+  io.print(target?.next ?? nextOf(style));
   return EXIT.done;
 }
 
-async function isConfirmed({ interactive, note }: Shell, changes: readonly string[]): Promise<boolean> {
+async function isConfirmed({ interactive, note }: CommandIO, changes: readonly string[]): Promise<boolean> {
   if (!interactive || changes.length === 0) return true;
   note(changes.join('\n'));
   const answer = await ask('Go on? [Y/n] ');
@@ -147,7 +147,7 @@ function programOf(cwd: string): string {
  * The version of OpenBao for new stacks: the newest patch release of the tested minor version, or of the newest one if
  * that gets no more fixes. Without the vendor it is the tested release, which needs no entry in the project's lock.
  */
-async function startingVersion({ env, note }: Pick<Shell, 'env' | 'note'>, stack: string): Promise<string> {
+async function startingVersion({ env, note }: Pick<CommandIO, 'env' | 'note'>, stack: string): Promise<string> {
   const tested = NEWEST_TESTED.openbao;
   const fallBack = (why: string) => {
     note(

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { Command } from 'commander';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { recordExport } from '../operations/backup/records.js';
 import { peerSealShares } from '../operations/keys/peer-seal.js';
 import { type KeysReport, readKeys, readShares } from '../operations/keys/report.js';
@@ -18,28 +18,28 @@ import { ownInput, type ShareInput } from './unseal/read-share.js';
 import { writeShares } from './unseal/write-shares.js';
 
 /** `quorate keys status|rotate|rekey|verify|ssh|export|decrypt|credentials|root ENV` */
-export function keysCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
+export function keysCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   return new Command('keys')
-    .addCommand(statusCommand(shell))
-    .addCommand(rotateCommand(shell, input))
-    .addCommand(rekeyCommand(shell, input))
-    .addCommand(verifyCommand(shell, input))
-    .addCommand(sshCommand(shell))
-    .addCommand(exportCommand(shell))
-    .addCommand(decryptCommand(shell))
-    .addCommand(credentialsCommand(shell, input))
-    .addCommand(rootCommand(shell, input));
+    .addCommand(statusCommand(io))
+    .addCommand(rotateCommand(io, input))
+    .addCommand(rekeyCommand(io, input))
+    .addCommand(verifyCommand(io, input))
+    .addCommand(sshCommand(io))
+    .addCommand(exportCommand(io))
+    .addCommand(decryptCommand(io))
+    .addCommand(credentialsCommand(io, input))
+    .addCommand(rootCommand(io, input));
 }
 
-function statusCommand(shell: Shell): Command {
+function statusCommand(io: CommandIO): Command {
   const command = environmentCommand('status')
     .description('show the seal, the share holders and the encryption key in use; nothing secret')
     .option('--json', 'print it as JSON', false)
     .action((name: string, { json }: { json: boolean }) =>
-      runOnDeployed(shell, name, async ({ environment, spec }) => {
+      runOnDeployed(io, name, async ({ environment, spec }) => {
         const report = await readKeys(environment, spec);
         if (report === null) throw noKeys(name);
-        shell.print(json ? JSON.stringify(report, null, 2) : renderKeys(report));
+        io.print(json ? JSON.stringify(report, null, 2) : renderKeys(report));
       }),
     );
   return withExitCodes(command, { 0: 'shown', 1: 'failed, or there are no keys' });
@@ -93,36 +93,36 @@ function noKeys(name: string): QuorateError {
 }
 
 /** `quorate keys export ENV --to FOLDER [--new]` */
-function exportCommand(shell: Shell): Command {
+function exportCommand(io: CommandIO): Command {
   const command = environmentCommand('export')
     .description('write the encrypted shares to files, one for each holder, for `gpg --decrypt`')
     .requiredOption('--to <folder>', 'directory for the files')
     .option('--new', 'the new shares that their holders have not verified yet', false)
     .option('--json', 'print the files as JSON', false)
     .action((name: string, options: { to: string; new: boolean; json: boolean }) =>
-      runOnDeployed(shell, name, async ({ environment, spec }) => {
+      runOnDeployed(io, name, async ({ environment, spec }) => {
         const kept = await readShares(environment, spec, options.new);
         const peers = options.new ? null : await peerSealShares(environment, spec);
-        const dir = resolve(shell.cwd, options.to);
+        const dir = resolve(io.cwd, options.to);
         const files = [
           ...(await writeShares(dir, 'share', kept)),
           ...(peers ? await writeShares(dir, 'seal-share', peers.shares) : []),
         ];
-        await recorded(shell, recordExport(environment, peers ? [kept, peers.shares] : [kept]));
+        await recorded(io, recordExport(environment, peers ? [kept, peers.shares] : [kept]));
         const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
-        shell.print(options.json ? JSON.stringify(files, null, 2) : lines.join('\n'));
+        io.print(options.json ? JSON.stringify(files, null, 2) : lines.join('\n'));
       }),
     );
   return withExitCodes(command, { 0: 'written', 1: 'there are no shares, or failed' });
 }
 
 /** `quorate keys ssh ENV` */
-function sshCommand(shell: Shell): Command {
+function sshCommand(io: CommandIO): Command {
   const command = environmentCommand('ssh').description(
     "replace the operator's SSH key on every machine; nothing restarts",
   );
   return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'keys-ssh',
       prepare: (environment) => operatorKeyJob(environment),
       render: ({ machines, public_key }) => `${machines.length} machines accept only this key: ${public_key}`,

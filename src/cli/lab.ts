@@ -1,17 +1,17 @@
 import { Argument, Command } from 'commander';
 import { Listr, type ListrTask } from 'listr2';
-import { drawsLists, interruptible, processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, drawsLists, interruptible, processIO } from '../lib/index.js';
 import type { DayTwoOptions } from './day-two.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 import { EXERCISES, type Exercise, type ExerciseStep } from './lab/exercises.js';
 import { Practice } from './lab/practice.js';
 
 /** `quorate lab exercise 1|2|3|4|all [ENV]`: a course in four exercises, each step explained and shown. */
-export function labCommand(shell: Shell = processShell): Command {
-  return new Command('lab').addCommand(exerciseCommand(shell));
+export function labCommand(io: CommandIO = processIO): Command {
+  return new Command('lab').addCommand(exerciseCommand(io));
 }
 
-function exerciseCommand(shell: Shell): Command {
+function exerciseCommand(io: CommandIO): Command {
   const command = new Command('exercise')
     .description('1 deploy three nodes, 2 join a node, 3 lose the leader, 4 back up and restore')
     .addArgument(new Argument('<which>', 'one of them, or all').choices([...Object.keys(EXERCISES), 'all']))
@@ -19,21 +19,21 @@ function exerciseCommand(shell: Shell): Command {
     .option('--plan', 'show the steps, do nothing', false)
     .option('--json', 'print the results as JSON', false)
     .action((which: string, name: string, options: DayTwoOptions) =>
-      ending(shell, EXIT.failed, () =>
+      ending(io, EXIT.failed, () =>
         interruptible(async (signal) => {
-          const practice = new Practice(shell.cwd, name, signal);
+          const practice = new Practice(io.cwd, name, signal);
           const chosen = Object.entries(EXERCISES).filter(([number]) => which === 'all' || number === which);
           const exercises = chosen.map(([, exercise]) => exercise(practice));
           if (options.plan) {
             for (const { title, steps } of exercises) {
-              shell.print([title, ...steps.map((step) => `- ${step.title}: ${step.why}`)].join('\n'));
+              io.print([title, ...steps.map((step) => `- ${step.title}: ${step.why}`)].join('\n'));
             }
             return EXIT.done;
           }
           await practice.assertLab();
-          const shown = await show(shell, exercises, options.json);
+          const shown = await show(io, exercises, options.json);
           await practice.tidy();
-          if (options.json) shell.print(JSON.stringify(shown, null, 2));
+          if (options.json) io.print(JSON.stringify(shown, null, 2));
           return EXIT.done;
         }),
       ),
@@ -49,22 +49,22 @@ interface Shown {
 }
 
 /** Does the steps one at a time: on a terminal as a live list, else as lines. */
-async function show(shell: Shell, exercises: readonly Exercise[], quiet: boolean): Promise<readonly Shown[]> {
+async function show(io: CommandIO, exercises: readonly Exercise[], quiet: boolean): Promise<readonly Shown[]> {
   const shown: Shown[] = [];
   const done = async (exercise: Exercise, step: ExerciseStep): Promise<string> => {
     const seen = await step.run();
     shown.push({ exercise: exercise.title, step: step.title, seen });
     return seen;
   };
-  if (drawsLists(shell) && !quiet) await asList(exercises, done);
-  else await asLines(shell, exercises, done, quiet);
+  if (drawsLists(io) && !quiet) await asList(exercises, done);
+  else await asLines(io, exercises, done, quiet);
   return shown;
 }
 
 type Done = (exercise: Exercise, step: ExerciseStep) => Promise<string>;
 
-async function asLines(shell: Shell, exercises: readonly Exercise[], done: Done, quiet: boolean): Promise<void> {
-  const say = quiet ? () => undefined : shell.print;
+async function asLines(io: CommandIO, exercises: readonly Exercise[], done: Done, quiet: boolean): Promise<void> {
+  const say = quiet ? () => undefined : io.print;
   for (const exercise of exercises) {
     say(`\n${exercise.title}`);
     for (const step of exercise.steps) {

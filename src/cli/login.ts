@@ -3,25 +3,25 @@ import type { ClusterSpec } from '../cluster/index.js';
 import { ROLES, type RoleName } from '../custody/index.js';
 import { EngineError, EngineUnreachable, type TokenGrant } from '../engine/index.js';
 import { type Environment, entryOf, namedEntryOf, publishAuthorities, withCluster } from '../environment/index.js';
-import { processShell, quotedWord, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO, quotedWord } from '../lib/index.js';
 import { CERTIFICATE_MOUNT, type EngineName, hasCode, QuorateError } from '../schema/index.js';
 import { deployed, runOnDeployed } from './day-two.js';
 import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 import { type Holding, holdingOf, rootTokenRecipe } from './keys/recipes.js';
 
 /** `quorate login ENV`: prints a token to standard output, and nothing else. */
-export function loginCommand(shell: Shell = processShell): Command {
+export function loginCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('login')
     .description('log in with a certificate through the load balancer, and print only the token')
     .option('--role <role>', `one of ${ROLES.join(', ')}`, 'admin')
     .action((name: string, { role }: { role: string }) =>
-      runOnDeployed(shell, name, async ({ environment, spec }) => {
+      runOnDeployed(io, name, async ({ environment, spec }) => {
         const grant = await requestToken(environment, spec, role).catch(async (error: unknown) => {
           const isExpected = role === 'admin' && spec.custody.type !== 'lab' && hasCode(error, 'QRT-ROLE');
-          throw isExpected ? noAdminLogin(name, await holdingOf(shell.env, environment, spec)) : error;
+          throw isExpected ? noAdminLogin(name, await holdingOf(io.env, environment, spec)) : error;
         });
-        shell.print(grant.client_token);
-        if (shell.interactive) shell.note(hint(name, role as RoleName, grant.lease_duration));
+        io.print(grant.client_token);
+        if (io.interactive) io.note(hint(name, role as RoleName, grant.lease_duration));
       }),
     );
   return withExitCodes(command, { 0: 'the token was printed', 1: 'no such role here, or no node answers' });
@@ -33,28 +33,28 @@ function hint(name: string, role: RoleName, seconds: number): string {
 }
 
 interface EnvOptions {
-  readonly shell: ShellLanguage;
+  readonly io: ShellLanguage;
   readonly unset: boolean;
 }
 
 /** `quorate env ENV`: prints the variables with which standard clients and libraries find and trust the cluster. */
-export function envCommand(shell: Shell = processShell): Command {
+export function envCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('env')
     .addOption(new Option('--shell <shell>', 'syntax of this shell').choices(SHELLS).default('sh'))
     .option('--unset', 'print the commands that unset them', false)
     .addHelpText('after', '\nUse: eval "$(quorate env lab)", in fish: quorate env lab --shell fish | source')
     .action((name: string, options: EnvOptions) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment, spec } = await deployed(shell.cwd, name);
+      ending(io, EXIT.failed, async () => {
+        const { environment, spec } = await deployed(io.cwd, name);
         const at = await clientEntry(environment, spec);
         if (options.unset) {
-          const variables = clientVariables(clientOf(shell, spec), at, '');
-          shell.print(renderUnset(Object.keys(variables), options.shell));
+          const variables = clientVariables(clientOf(io, spec), at, '');
+          io.print(renderUnset(Object.keys(variables), options.io));
           return EXIT.done;
         }
         const file = await publishAuthorities(environment);
-        shell.print(renderExports(clientVariables(clientOf(shell, spec), at, file), options.shell));
-        if (shell.interactive) shell.note(`to use it: eval "$(quorate env ${name})"`);
+        io.print(renderExports(clientVariables(clientOf(io, spec), at, file), options.io));
+        if (io.interactive) io.note(`to use it: eval "$(quorate env ${name})"`);
         return EXIT.done;
       }),
     );
@@ -149,21 +149,21 @@ export function clientVariables(
 }
 
 /** `bao` prefers its own variables: those of an earlier cluster would send it there, with the token of this one. */
-function clientOf({ env }: Shell, { engine }: ClusterSpec): ClusterSpec['engine']['name'] {
+function clientOf({ env }: CommandIO, { engine }: ClusterSpec): ClusterSpec['engine']['name'] {
   return env['BAO_ADDR'] || env['BAO_CACERT'] ? 'openbao' : engine.name;
 }
 
 /** One export command per line. */
-export function renderExports(variables: Readonly<Record<string, string>>, shell: ShellLanguage): string {
+export function renderExports(variables: Readonly<Record<string, string>>, io: ShellLanguage): string {
   const lines = Object.entries(variables).map(([name, value]) =>
-    shell === 'fish' ? `set -gx ${name} ${fishQuoted(value)}` : `export ${name}=${quotedWord(value)}`,
+    io === 'fish' ? `set -gx ${name} ${fishQuoted(value)}` : `export ${name}=${quotedWord(value)}`,
   );
   return lines.join('\n');
 }
 
 /** One unset command per line. */
-export function renderUnset(names: readonly string[], shell: ShellLanguage): string {
-  return names.map((name) => (shell === 'fish' ? `set -e ${name}` : `unset ${name}`)).join('\n');
+export function renderUnset(names: readonly string[], io: ShellLanguage): string {
+  return names.map((name) => (io === 'fish' ? `set -e ${name}` : `unset ${name}`)).join('\n');
 }
 
 function fishQuoted(value: string): string {

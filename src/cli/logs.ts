@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { environmentOf } from '../environment/index.js';
-import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { lineText } from '../operations/logs/lines.js';
 import { followLogs, type LogsOrder, showLogs } from '../operations/logs/logs.js';
 import { MOST_LOG_LINES } from '../schema/index.js';
@@ -14,7 +14,7 @@ interface LogsOptions {
 }
 
 /** `quorate logs ENV [NODE]`: the logs of agents and engines. */
-export function logsCommand(shell: Shell = processShell): Command {
+export function logsCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('logs')
     .argument('[node]', 'a node id or a slot; without it, all nodes')
     .option('-f, --follow', 'print new lines until Ctrl-C', false)
@@ -22,14 +22,14 @@ export function logsCommand(shell: Shell = processShell): Command {
     .option('--platform', 'read what the platform has, such as the console, without asking the agent', false)
     .option('--json', 'print one JSON object per line: node, source, time, text', false)
     .action((name: string, node: string | undefined, { follow, json, lines, platform }: LogsOptions) =>
-      ending(shell, EXIT.failed, async () => {
-        const environment = environmentOf(shell.cwd, name);
+      ending(io, EXIT.failed, async () => {
+        const environment = environmentOf(io.cwd, name);
         const order: LogsOrder = {
           node,
           lines,
           platform,
-          onLine: (line) => shell.print(json ? JSON.stringify(line) : lineText(line)),
-          onNotice: shell.note,
+          onLine: (line) => io.print(json ? JSON.stringify(line) : lineText(line)),
+          onNotice: io.note,
         };
         if (!follow) return (await showLogs(environment, order)) ? EXIT.done : EXIT.failed;
         await interruptible((signal) => followLogs(environment, { ...order, signal }));

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import { findProjectDir, writeMonitoring } from '../environment/index.js';
-import { processShell, type Shell, shellWord } from '../lib/index.js';
+import { type CommandIO, processIO, shellWord } from '../lib/index.js';
 import { runOnDeployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
 
@@ -15,7 +15,7 @@ interface MonitorOptions {
 const INSTALLED = 'node_modules/quorate/docs';
 
 /** `quorate monitor ENV`: writes what Prometheus and Grafana need to watch a cluster. */
-export function monitorCommand(shell: Shell = processShell): Command {
+export function monitorCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('monitor')
     .description(
       'write a scrape configuration and alerts for Prometheus, and a dashboard for Grafana. Operations keep the list of machines in that directory up to date',
@@ -28,17 +28,17 @@ export function monitorCommand(shell: Shell = processShell): Command {
     )
     .option('--json', 'print the names of the files as JSON', false)
     .action((name: string, { out, manual, json }: MonitorOptions) =>
-      runOnDeployed(shell, name, async ({ environment }) => {
-        const dir = resolve(shell.cwd, out);
+      runOnDeployed(io, name, async ({ environment }) => {
+        const dir = resolve(io.cwd, out);
         const files = await writeMonitoring(
           environment,
           dir,
-          manual ?? (existsSync(resolve(findProjectDir(shell.cwd), INSTALLED)) ? INSTALLED : 'docs'),
+          manual ?? (existsSync(resolve(findProjectDir(io.cwd), INSTALLED)) ? INSTALLED : 'docs'),
         );
-        const where = relative(shell.cwd, dir) || '.';
-        shell.print(json ? JSON.stringify({ folder: dir, files }, null, 2) : `wrote ${files.join(', ')} to ${where}`);
+        const where = relative(io.cwd, dir) || '.';
+        io.print(json ? JSON.stringify({ folder: dir, files }, null, 2) : `wrote ${files.join(', ')} to ${where}`);
         if (!json)
-          shell.note(
+          io.note(
             `\nNext:\n  prometheus --config.file=${shellWord(`${where}/prometheus.yml`)}\n  import dashboard.json in Grafana`,
           );
       }),

@@ -9,22 +9,20 @@ import {
   type RaftServer,
 } from '../cluster/index.js';
 import { type Environment, withCluster } from '../environment/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { type Paint, paintFor, plain } from '../schema/index.js';
 import { runOnDeployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
 import { type Cell, table } from './render/table.js';
 
 /** `quorate peers ENV`: shows the Raft configuration, with slot and zone of each server from the platform. */
-export function peersCommand(shell: Shell = processShell): Command {
+export function peersCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('peers')
     .option('--json', 'print it as JSON', false)
     .action((name: string, { json }: { json: boolean }) =>
-      runOnDeployed(shell, name, async ({ environment, spec }) => {
+      runOnDeployed(io, name, async ({ environment, spec }) => {
         const report = await readPeers(environment, spec);
-        shell.print(
-          json ? JSON.stringify(report, null, 2) : renderPeers(report, paintFor(shell.interactive, shell.env)),
-        );
+        io.print(json ? JSON.stringify(report, null, 2) : renderPeers(report, paintFor(io.interactive, io.env)));
       }),
     );
   return withExitCodes(command, { 0: 'shown', 1: 'failed, or no node is active' });

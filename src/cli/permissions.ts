@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import * as z from 'zod';
 import { findProjectDir, originalName, placesOf } from '../environment/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { accountOf } from '../platforms/index.js';
 import { deployCommand } from '../schema/index.js';
 import { bucketOf } from '../state/index.js';
@@ -14,29 +14,29 @@ const synthesised = z.object({
 });
 
 /** `quorate permissions ENV`: prints what a stack needs in its cloud. */
-export function permissionsCommand(shell: Shell = processShell): Command {
+export function permissionsCommand(io: CommandIO = processIO): Command {
   const command = new Command('permissions')
     .description(
       'print the IAM policies (AWS) or custom roles (Azure, Google Cloud) that a stack needs, as JSON: for deployers, for reviewers, and on AWS for the break-glass role. Sends no request',
     )
     .argument('<environment>', 'stack of the project, for example prod')
     .action((given: string) =>
-      ending(shell, EXIT.failed, async () => {
-        const configuration = await configurationOf(shell.cwd, given, shell);
-        const name = originalName(shell.cwd, given);
-        const place = bucketOf(placesOf(findProjectDir(shell.cwd)).stores[name]);
+      ending(io, EXIT.failed, async () => {
+        const configuration = await configurationOf(io.cwd, given, io);
+        const name = originalName(io.cwd, given);
+        const place = bucketOf(placesOf(findProjectDir(io.cwd)).stores[name]);
         const { resource } = synthesised.parse(configuration);
         const account = await accountOf(Object.keys(resource), Object.values(resource.quorate_operator ?? {})[0]?.site);
         const { permissions, unknown, notes } = account.permissions(name, configuration, place);
-        shell.print(JSON.stringify(permissions, null, 2));
-        for (const note of notes) shell.note(note);
+        io.print(JSON.stringify(permissions, null, 2));
+        for (const note of notes) io.note(note);
         if (!place) {
-          shell.note(
+          io.note(
             `The store of ${name} is a directory. Print the policies again after \`quorate store move ${name}\`, and before \`${deployCommand(name)}\`.`,
           );
         }
         if (unknown.length === 0) return EXIT.done;
-        shell.note(
+        io.note(
           `Quorate does not create these resources; add the permissions that they need yourself: ${unknown.join(', ')}`,
         );
         return EXIT.cannotTell;

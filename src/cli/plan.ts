@@ -6,7 +6,7 @@ import {
   notDeployed,
   observeWithSettings,
 } from '../environment/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { paintFor } from '../schema/index.js';
 import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 import { type PlanReport, planReportOf } from './plan/report.js';
@@ -16,7 +16,7 @@ import { renderPlan } from './render/plan.js';
 export const PLAN_EXIT: Readonly<Record<PlanReport['outcome'], number>> = { nothing: 0, steps: 2, held: 1, refused: 1 };
 
 /** `quorate plan ENV`: what the next deploy would do to the membership. Changes nothing. */
-export function planCommand(shell: Shell = processShell): Command {
+export function planCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('plan')
     .description('show the steps that bring the cluster to what the stack declares; changes nothing')
     .option('--json', 'print the plan as JSON', false)
@@ -25,16 +25,14 @@ export function planCommand(shell: Shell = processShell): Command {
       '\nThis compares the cluster with the last deploy; `npx quorate diff ENVIRONMENT` plans a change of the stack.',
     )
     .action((name: string, { json }: { json: boolean }) =>
-      ending(shell, EXIT.failed, async () => {
-        const environment = environmentOf(shell.cwd, name);
+      ending(io, EXIT.failed, async () => {
+        const environment = environmentOf(io.cwd, name);
         await assertOwnStore(environment);
         const seen = await observeWithSettings(environment);
         if (!seen) throw notDeployed(environment);
         await assertCurrentStore(environment, seen.look);
         const report = planReportOf(seen.spec, seen.look, Date.now(), seen.namespaces);
-        shell.print(
-          json ? JSON.stringify(report, null, 2) : renderPlan(report, paintFor(shell.interactive, shell.env)),
-        );
+        io.print(json ? JSON.stringify(report, null, 2) : renderPlan(report, paintFor(io.interactive, io.env)));
         return PLAN_EXIT[report.outcome];
       }),
     );

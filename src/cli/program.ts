@@ -1,166 +1,163 @@
 import { Command } from 'commander';
 import packageJson from '../../package.json' with { type: 'json' };
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { QuorateError } from '../schema/index.js';
 
-type Listed = readonly [summary: string, load: (shell: Shell) => Promise<Command>];
+type Listed = readonly [summary: string, load: (io: CommandIO) => Promise<Command>];
 
 /** Commands by their heading in the help. Each is loaded only when it is called, so that `quorate` starts fast. */
 const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
   'Begin here:': {
     init: [
       'create a project in this directory, or add what an existing one lacks; no file is overwritten',
-      async (shell) => (await import('./init.js')).initCommand(shell),
+      async (io) => (await import('./init.js')).initCommand(io),
     ],
     deploy: [
       'deploy a stack of the project: plan it, review it, apply it',
-      async (shell) => (await import('./deploy.js')).deployCommand(shell),
+      async (io) => (await import('./deploy.js')).deployCommand(io),
     ],
     status: [
       'show the cluster: leader, voters, tolerance, problems and their fixes',
-      async (shell) => (await import('./status.js')).statusCommand(shell),
+      async (io) => (await import('./status.js')).statusCommand(io),
     ],
     env: [
       'print the environment variables with which `vault` and `bao` find and trust the cluster',
-      async (shell) => (await import('./login.js')).envCommand(shell),
+      async (io) => (await import('./login.js')).envCommand(io),
     ],
     down: [
       'remove a local environment: processes, data, keys and Terraform state',
-      async (shell) => (await import('./down.js')).downCommand(shell),
+      async (io) => (await import('./down.js')).downCommand(io),
     ],
   },
   'Every day:': {
-    login: ['print a token', async (shell) => (await import('./login.js')).loginCommand(shell)],
-    exec: ['run a command as a client of the cluster', async (shell) => (await import('./exec.js')).execCommand(shell)],
+    login: ['print a token', async (io) => (await import('./login.js')).loginCommand(io)],
+    exec: ['run a command as a client of the cluster', async (io) => (await import('./exec.js')).execCommand(io)],
     diff: [
       'plan a stack and show what would change, and whether the cluster keeps its quorum',
       async () => (await import('./diff.js')).diffCommand(),
     ],
     upgrade: [
       'change a stack to the newest safe release of its engine, and show the review',
-      async (shell) => (await import('./upgrade.js')).upgradeCommand(shell),
+      async (io) => (await import('./upgrade.js')).upgradeCommand(io),
     ],
-    plan: [
-      'show what would be done to the membership',
-      async (shell) => (await import('./plan.js')).planCommand(shell),
-    ],
-    watch: ['follow an operation live', async (shell) => (await import('./watch.js')).watchCommand(shell)],
+    plan: ['show what would be done to the membership', async (io) => (await import('./plan.js')).planCommand(io)],
+    watch: ['follow an operation live', async (io) => (await import('./watch.js')).watchCommand(io)],
     peers: [
       'show the Raft configuration, as the active node reports it',
-      async (shell) => (await import('./peers.js')).peersCommand(shell),
+      async (io) => (await import('./peers.js')).peersCommand(io),
     ],
     snapshot: [
       'take, list, verify, copy and prune snapshots',
-      async (shell) => (await import('./snapshot.js')).snapshotCommand(shell),
+      async (io) => (await import('./snapshot.js')).snapshotCommand(io),
     ],
     monitor: [
       'write what Prometheus and Grafana need',
-      async (shell) => (await import('./monitor.js')).monitorCommand(shell),
+      async (io) => (await import('./monitor.js')).monitorCommand(io),
     ],
     drill: [
       'cause a fault, measure its effect, and undo it',
-      async (shell) => (await import('./drill.js')).drillCommand(shell),
+      async (io) => (await import('./drill.js')).drillCommand(io),
     ],
-    compact: ['reclaim disk space', async (shell) => (await import('./compact.js')).compactCommand(shell)],
+    compact: ['reclaim disk space', async (io) => (await import('./compact.js')).compactCommand(io)],
     connect: [
       'forward a local port to a private cluster',
-      async (shell) => (await import('./connect.js')).connectCommand(shell),
+      async (io) => (await import('./connect.js')).connectCommand(io),
     ],
-    lab: ['guided exercises on a lab', async (shell) => (await import('./lab.js')).labCommand(shell)],
+    lab: ['guided exercises on a lab', async (io) => (await import('./lab.js')).labCommand(io)],
     rehearse: [
       'try an upgrade on an isolated copy of any Vault or OpenBao, or verify its backup',
-      async (shell) => (await import('./rehearse.js')).rehearseUpgradeCommand(shell),
+      async (io) => (await import('./rehearse.js')).rehearseUpgradeCommand(io),
     ],
     adopt: [
       'take over a cluster that Quorate did not create',
-      async (shell) => (await import('./adopt.js')).adoptCommand(shell),
+      async (io) => (await import('./adopt.js')).adoptCommand(io),
     ],
     rename: [
       'give an environment another name, and keep its machines',
-      async (shell) => (await import('./rename.js')).renameCommand(shell),
+      async (io) => (await import('./rename.js')).renameCommand(io),
     ],
     destroy: [
       'destroy everything in a stack; refused where deletion protection is on',
-      async (shell) => (await import('./deploy.js')).destroyCommand(shell),
+      async (io) => (await import('./deploy.js')).destroyCommand(io),
     ],
   },
   'When something is wrong:': {
     doctor: [
       'check that this host has what a deploy needs, and say how to install what is missing',
-      async (shell) => (await import('./doctor.js')).doctorCommand(shell),
+      async (io) => (await import('./doctor.js')).doctorCommand(io),
     ],
     logs: [
       'show the logs of agents and engines, also of a node that does not start',
-      async (shell) => (await import('./logs.js')).logsCommand(shell),
+      async (io) => (await import('./logs.js')).logsCommand(io),
     ],
     support: [
       'write an archive for a bug report, without secrets',
-      async (shell) => (await import('./support.js')).supportCommand(shell),
+      async (io) => (await import('./support.js')).supportCommand(io),
     ],
-    heal: ['replace lost machines, repair members', async (shell) => (await import('./heal.js')).healCommand(shell)],
+    heal: ['replace lost machines, repair members', async (io) => (await import('./heal.js')).healCommand(io)],
     secret: [
       'compare single secrets with a snapshot, restore them, and rescue those that only one node can read',
-      async (shell) => (await import('./secret.js')).secretCommand(shell),
+      async (io) => (await import('./secret.js')).secretCommand(io),
     ],
-    restore: ['restore a snapshot', async (shell) => (await import('./restore.js')).restoreCommand(shell)],
+    restore: ['restore a snapshot', async (io) => (await import('./restore.js')).restoreCommand(io)],
     recover: [
       'repair the storage, or recover from a lost quorum',
-      async (shell) => (await import('./recover.js')).recoverCommand(shell),
+      async (io) => (await import('./recover.js')).recoverCommand(io),
     ],
     rollback: [
       'roll back while no node of the new version has been the leader',
-      async (shell) => (await import('./rollback.js')).rollbackCommand(shell),
+      async (io) => (await import('./rollback.js')).rollbackCommand(io),
     ],
     failover: [
       'fail over to a standby environment, or to the non-voters (followers)',
-      async (shell) => (await import('./failover.js')).failoverCommand(shell),
+      async (io) => (await import('./failover.js')).failoverCommand(io),
     ],
     pause: [
       'stop deploys and healing until it is resumed',
-      async (shell) => (await import('./pause.js')).pauseCommand(shell),
+      async (io) => (await import('./pause.js')).pauseCommand(io),
     ],
     resume: [
       'end a pause; the next deploy continues what was stopped',
-      async (shell) => (await import('./pause.js')).resumeCommand(shell),
+      async (io) => (await import('./pause.js')).resumeCommand(io),
     ],
     'step-down': [
       'move leadership away from the active node',
-      async (shell) => (await import('./rejoin.js')).stepDownCommand(shell),
+      async (io) => (await import('./rejoin.js')).stepDownCommand(io),
     ],
-    remove: ['remove a member', async (shell) => (await import('./rejoin.js')).removeCommand(shell)],
+    remove: ['remove a member', async (io) => (await import('./rejoin.js')).removeCommand(io)],
     join: [
       'join an empty node of the stack to the cluster',
-      async (shell) => (await import('./rejoin.js')).joinCommand(shell),
+      async (io) => (await import('./rejoin.js')).joinCommand(io),
     ],
     rejoin: [
       'remove a node from the cluster, wipe its data, and join it again',
-      async (shell) => (await import('./rejoin.js')).rejoinCommand(shell),
+      async (io) => (await import('./rejoin.js')).rejoinCommand(io),
     ],
     configure: [
       'repair the settings of the engine',
-      async (shell) => (await import('./configure.js')).configureCommand(shell),
+      async (io) => (await import('./configure.js')).configureCommand(io),
     ],
   },
   'Keys and key holders:': {
     keys: [
       'show, rotate, replace and verify keys and key shares',
-      async (shell) => (await import('./keys.js')).keysCommand(shell),
+      async (io) => (await import('./keys.js')).keysCommand(io),
     ],
     unseal: [
       'unseal every sealed node with one key share',
-      async (shell) => (await import('./unseal.js')).unsealCommand(shell),
+      async (io) => (await import('./unseal.js')).unsealCommand(io),
     ],
     certs: [
       'show, renew and replace the certificates of the nodes',
-      async (shell) => (await import('./certs.js')).certsCommand(shell),
+      async (io) => (await import('./certs.js')).certsCommand(io),
     ],
     evidence: [
       'report to auditors what happened in a year',
-      async (shell) => (await import('./evidence.js')).evidenceCommand(shell),
+      async (io) => (await import('./evidence.js')).evidenceCommand(io),
     ],
     store: [
       'the environment store: lock, journal, key shares and keys that operators share',
-      async (shell) => (await import('./store.js')).storeCommand(shell),
+      async (io) => (await import('./store.js')).storeCommand(io),
     ],
   },
   'For CI and build machines:': {
@@ -170,19 +167,19 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
     ],
     permissions: [
       'print the permissions that a stack needs on AWS, Azure or Google Cloud',
-      async (shell) => (await import('./permissions.js')).permissionsCommand(shell),
+      async (io) => (await import('./permissions.js')).permissionsCommand(io),
     ],
     image: [
       'build, list, verify, sign and prune machine images',
-      async (shell) => (await import('./image.js')).imageCommand(shell),
+      async (io) => (await import('./image.js')).imageCommand(io),
     ],
     engine: [
       'list, add, fetch and verify engine binaries, check for new releases, and transfer engines to offline sites',
-      async (shell) => (await import('./engine.js')).engineCommand({ print: shell.print, note: shell.note }),
+      async (io) => (await import('./engine.js')).engineCommand({ print: io.print, note: io.note }),
     ],
     provider: [
       'use the provider in Terraform and OpenTofu configurations (HCL)',
-      async (shell) => (await import('./provider.js')).providerCommand(shell),
+      async (io) => (await import('./provider.js')).providerCommand(io),
     ],
   },
 };
@@ -192,12 +189,12 @@ const COMMANDS = Object.entries(GROUPS).flatMap(([group, commands]) =>
 );
 
 /** The program with the one command that the arguments name. When they name none, it only lists the commands. */
-export async function programFor([first, second]: readonly string[], shell: Shell = processShell): Promise<Command> {
+export async function programFor([first, second]: readonly string[], io: CommandIO = processIO): Promise<Command> {
   const named = COMMANDS.find(({ name }) => name === (first === 'help' ? second : first));
   if (named && first !== 'help') assertRunsOn(process.platform, named.name);
-  if (named) return programOf([await loaded(named, shell)]);
+  if (named) return programOf([await loaded(named, io)]);
   // Commander also finds a command after options, as in `quorate -- status`.
-  if (second !== undefined) return await wholeProgram(shell);
+  if (second !== undefined) return await wholeProgram(io);
   return programOf(COMMANDS.map(({ name, summary, group }) => new Command(name).summary(summary).helpGroup(group)));
 }
 
@@ -207,12 +204,12 @@ function assertRunsOn(system: string, command: string): void {
 }
 
 /** The program with all commands. */
-export async function wholeProgram(shell: Shell = processShell): Promise<Command> {
-  return programOf(await Promise.all(COMMANDS.map((one) => loaded(one, shell))));
+export async function wholeProgram(io: CommandIO = processIO): Promise<Command> {
+  return programOf(await Promise.all(COMMANDS.map((one) => loaded(one, io))));
 }
 
-async function loaded({ group, summary, load }: (typeof COMMANDS)[number], shell: Shell): Promise<Command> {
-  const command = await load(shell);
+async function loaded({ group, summary, load }: (typeof COMMANDS)[number], io: CommandIO): Promise<Command> {
+  const command = await load(io);
   return command
     .summary(summary)
     .description(command.description() || summary)

@@ -5,7 +5,7 @@ import { execa } from 'execa';
 import { installProvider, obstructingFile } from '../distribution/index.js';
 import { findProjectDir } from '../environment/index.js';
 import { assetsDir } from '../image/index.js';
-import { endOfOutput, processShell, type Shell, shellWord } from '../lib/index.js';
+import { type CommandIO, endOfOutput, processIO, shellWord } from '../lib/index.js';
 import { QuorateError } from '../schema/index.js';
 import { PROVIDER } from '../schema/resources/index.js';
 import { chooseTerraform } from '../terraform/choose-binary.js';
@@ -14,30 +14,30 @@ import { synthesise } from '../terraform/synthesis.js';
 import { runOrFail, withExitCodes } from './exit.js';
 
 /** `quorate provider install|export`: for configurations that are written in HCL, without CDKTF. */
-export function providerCommand(shell: Shell = processShell): Command {
-  return new Command('provider').addCommand(installCommand(shell)).addCommand(exportCommand(shell));
+export function providerCommand(io: CommandIO = processIO): Command {
+  return new Command('provider').addCommand(installCommand(io)).addCommand(exportCommand(io));
 }
 
-function installCommand(shell: Shell): Command {
+function installCommand(io: CommandIO): Command {
   const command = new Command('install')
     .description('install the provider where Terraform and OpenTofu find it')
     .option('--to <folder>', 'directory of a filesystem mirror (default: ~/.terraform.d/plugins)')
     .action(({ to }: { to?: string }) =>
-      runOrFail(shell, async () => {
+      runOrFail(io, async () => {
         const { version, plugins, dirs } = installProvider(
           assetsDir(),
-          to === undefined ? undefined : resolve(shell.cwd, to),
+          to === undefined ? undefined : resolve(io.cwd, to),
         );
-        for (const dir of dirs) shell.note(`installed in ${dir}`);
-        const obstacle = to === undefined ? obstructingFile(shell.env, 'quorate/quorate') : null;
+        for (const dir of dirs) io.note(`installed in ${dir}`);
+        const obstacle = to === undefined ? obstructingFile(io.env, 'quorate/quorate') : null;
         if (obstacle !== null) {
-          shell.note(
+          io.note(
             `${obstacle} has a provider_installation block, which keeps Terraform from looking there. Add to that block: ` +
               `filesystem_mirror { path = "${plugins}" include = ["quorate/quorate"] }, and exclude = ` +
               '["quorate/quorate"] to its other methods.',
           );
         }
-        shell.print(requirement(version));
+        io.print(requirement(version));
       }),
     );
   return withExitCodes(command, { 0: 'installed', 1: 'failed' });
@@ -55,18 +55,18 @@ terraform {
 
 Then run \`terraform init\`, with -upgrade where another build of this version was used before.`;
 
-function exportCommand(shell: Shell): Command {
+function exportCommand(io: CommandIO): Command {
   const command = new Command('export')
     .description('write a stack as a Terraform configuration (HCL) that uses the same state, without CDKTF')
     .argument('<environment>', 'stack of the project, for example lab')
     .argument('<folder>', 'new directory for the module')
     .action((name: string, dir: string) =>
-      runOrFail(shell, async () => {
-        const target = resolve(shell.cwd, dir);
-        await exportStack(shell, name, target);
-        const where = relative(shell.cwd, target);
-        shell.print(`wrote ${where}/main.tf`);
-        shell.print(
+      runOrFail(io, async () => {
+        const target = resolve(io.cwd, dir);
+        await exportStack(io, name, target);
+        const where = relative(io.cwd, target);
+        io.print(`wrote ${where}/main.tf`);
+        io.print(
           `\nNext:\n  npx quorate provider install\n  cd ${shellWord(where)} && terraform init && terraform plan`,
         );
       }),
@@ -81,7 +81,7 @@ function exportCommand(shell: Shell): Command {
  * @param target - directory of the module; it may exist, but must not have a `main.tf`
  * @throws QuorateError `QRT-EXPORT` when it has one; also throws the errors of synthesis
  */
-async function exportStack({ cwd, note }: Shell, name: string, target: string): Promise<void> {
+async function exportStack({ cwd, note }: CommandIO, name: string, target: string): Promise<void> {
   const file = join(target, 'main.tf');
   if (existsSync(file)) throw new QuorateError('QRT-EXPORT', `${file} already exists`, 'Specify another directory.');
   const root = findProjectDir(cwd);

@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { readCluster } from '../operations/job/run.js';
 import { finishRecoveryJob } from '../operations/recover/finish.js';
 import { quorumLoss, recoverQuorumJob } from '../operations/recover/quorum.js';
@@ -13,31 +13,31 @@ import { environmentCommand, withExitCodes } from './exit.js';
 import { ownInput, personalShare, renderTurn, type ShareInput } from './unseal/read-share.js';
 
 /** `quorate recover start|token|list|read|delete|finish|quorum ENV`. */
-export function recoverCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
+export function recoverCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   return new Command('recover')
     .description(
       "repair the storage in the engine's recovery mode, while the cluster is down; or recover from a lost quorum",
     )
-    .addCommand(startCommand(shell))
-    .addCommand(tokenCommand(shell, input))
-    .addCommand(listCommand(shell))
-    .addCommand(readCommand(shell))
-    .addCommand(deleteCommand(shell))
-    .addCommand(finishCommand(shell))
-    .addCommand(quorumCommand(shell));
+    .addCommand(startCommand(io))
+    .addCommand(tokenCommand(io, input))
+    .addCommand(listCommand(io))
+    .addCommand(readCommand(io))
+    .addCommand(deleteCommand(io))
+    .addCommand(finishCommand(io))
+    .addCommand(quorumCommand(io));
 }
 
-function startCommand(shell: Shell): Command {
+function startCommand(io: CommandIO): Command {
   const command = environmentCommand('start')
     .description('stop every node and start this one in recovery mode; the cluster is down until `recover finish`')
     .argument('<node>', 'node whose storage to repair, as `quorate status` shows it')
     .option('--yes', 'do not ask', false);
   return dayTwoOptions(command).action(
     (name: string, node: string, options: { plan: boolean; json: boolean; yes: boolean }) =>
-      runDayTwo(shell, name, options, {
+      runDayTwo(io, name, options, {
         kind: 'recover-start',
         prepare: async () => {
-          if (!options.yes && !options.plan) await confirm(shell, name, `the outage of ${name} for a recovery`);
+          if (!options.yes && !options.plan) await confirm(io, name, `the outage of ${name} for a recovery`);
           return startRecoveryJob(node);
         },
         render: ({ halted }) =>
@@ -49,12 +49,12 @@ function startCommand(shell: Shell): Command {
   );
 }
 
-function finishCommand(shell: Shell): Command {
+function finishCommand(io: CommandIO): Command {
   const command = environmentCommand('finish').description(
     'start the recovered node alone, then join the others to it again',
   );
   return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'recover-finish',
       prepare: () => finishRecoveryJob,
       render: ({ leader, voters, recovery_ms }) =>
@@ -64,14 +64,14 @@ function finishCommand(shell: Shell): Command {
 }
 
 /** `quorate recover token ENV` */
-function tokenCommand(shell: Shell, input: ShareInput): Command {
+function tokenCommand(io: CommandIO, input: ShareInput): Command {
   const command = environmentCommand('token')
     .description(
       'read one key share from standard input (a lab has its own) to generate the recovery token; the other commands use it, and it is not shown',
     )
     .summary('enter a share for the recovery token');
   return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'recover-token',
       prepare: async (environment, spec) => recoveryTokenJob(await personalShare(environment, spec, input)),
       render: ({ given, required, made }) =>
@@ -89,7 +89,7 @@ interface QuorumOptions extends DayTwoOptions {
 }
 
 /** `quorate recover quorum ENV` */
-function quorumCommand(shell: Shell): Command {
+function quorumCommand(io: CommandIO): Command {
   const command = environmentCommand('quorum')
     .description(
       'recover from a lost quorum: the surviving node with the newest data continues alone. Shows first what is lost',
@@ -99,12 +99,12 @@ function quorumCommand(shell: Shell): Command {
     .option('--yes', 'do not ask for the name of the environment', false)
     .option('--accept-loss', 'do not ask for the name of the survivor either', false);
   return dayTwoOptions(command).action((name: string, options: QuorumOptions) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'recover-quorum',
       // Ask while the lock is held: nobody else can change the cluster between the question and the recovery.
       prepare: () => async (context, interrupted) => {
         const loss = await quorumLoss(context, options.lost, interrupted);
-        if (!options.plan && loss !== null) await askTwice(shell, name, loss, options);
+        if (!options.plan && loss !== null) await askTwice(io, name, loss, options);
         return await recoverQuorumJob(options.lost)(context, interrupted);
       },
       render: ({ node, recovery_ms }) =>
@@ -114,68 +114,68 @@ function quorumCommand(shell: Shell): Command {
 }
 
 async function askTwice(
-  shell: Shell,
+  io: CommandIO,
   name: string,
   { node, text }: LostQuorum,
   { yes, acceptLoss }: QuorumOptions,
 ): Promise<void> {
-  shell.note(text);
-  if (!yes) await confirm(shell, name, `the recovery of ${name}`);
+  io.note(text);
+  if (!yes) await confirm(io, name, `the recovery of ${name}`);
   if (acceptLoss) return;
-  if (!shell.interactive) {
+  if (!io.interactive) {
     throw new QuorateError(
       'QRT-CONFIRM',
       'the loss was not accepted: there is no terminal to ask on',
       'Add --accept-loss as well, once you have read what is lost. Nothing was changed.',
     );
   }
-  await confirm(shell, node, `the data loss of continuing with ${node}`);
+  await confirm(io, node, `the data loss of continuing with ${node}`);
 }
 
 const WHERE = 'path in the storage, for example sys/policy/';
 
 /** `quorate recover list ENV [PATH]` */
-function listCommand(shell: Shell): Command {
+function listCommand(io: CommandIO): Command {
   const command = environmentCommand('list')
     .description('list the entries below a path of the storage')
     .argument('[path]', WHERE, '')
     .option('--json', 'print it as JSON', false)
     .action((name: string, path: string, { json }: { json: boolean }) =>
-      reading(shell, name, async (look) => {
+      reading(io, name, async (look) => {
         const names = await look((context) => listStorage(context, path));
-        shell.print(json ? JSON.stringify(names, null, 2) : names.join('\n'));
+        io.print(json ? JSON.stringify(names, null, 2) : names.join('\n'));
       }),
     );
   return withExitCodes(command, { 0: 'listed', 1: 'failed' });
 }
 
 /** `quorate recover read ENV PATH` */
-function readCommand(shell: Shell): Command {
+function readCommand(io: CommandIO): Command {
   const command = environmentCommand('read')
     .description('print an entry of the storage, decrypted; it may hold secrets')
     .argument('<path>', WHERE)
     .option('--json', 'print it as JSON', false)
     .action((name: string, path: string, { json }: { json: boolean }) =>
-      reading(shell, name, async (look) => {
+      reading(io, name, async (look) => {
         const value = await look((context) => readStorage(context, path));
-        shell.print(json ? JSON.stringify({ path, value }, null, 2) : value);
+        io.print(json ? JSON.stringify({ path, value }, null, 2) : value);
       }),
     );
   return withExitCodes(command, { 0: 'printed', 1: 'no such entry, or failed' });
 }
 
 /** `quorate recover delete ENV PATH` */
-function deleteCommand(shell: Shell): Command {
+function deleteCommand(io: CommandIO): Command {
   const command = environmentCommand('delete')
     .description('delete an entry of the storage; only a snapshot can bring it back')
     .argument('<path>', WHERE)
     .option('--yes', 'do not ask', false);
   return dayTwoOptions(command).action(
     (name: string, path: string, options: { plan: boolean; json: boolean; yes: boolean }) =>
-      runDayTwo(shell, name, options, {
+      runDayTwo(io, name, options, {
         kind: 'recover-delete',
         prepare: async () => {
-          if (!options.yes && !options.plan) await confirm(shell, name, `the deletion of ${path}`);
+          if (!options.yes && !options.plan) await confirm(io, name, `the deletion of ${path}`);
           return deleteStorageJob(path);
         },
         render: ({ deleted }) => `${deleted} is deleted`,
@@ -185,8 +185,8 @@ function deleteCommand(shell: Shell): Command {
 
 type Look = <T>(read: Parameters<typeof readCluster<T>>[2]) => Promise<T>;
 
-function reading(shell: Shell, name: string, work: (look: Look) => Promise<void>): Promise<void> {
-  return runOnDeployed(shell, name, async ({ environment, spec }) => {
+function reading(io: CommandIO, name: string, work: (look: Look) => Promise<void>): Promise<void> {
+  return runOnDeployed(io, name, async ({ environment, spec }) => {
     await interruptible((signal) => work((read) => readCluster(environment, spec, read, signal)));
   });
 }

@@ -2,7 +2,7 @@ import { access, constants, writeFile } from 'node:fs/promises';
 import { dirname, extname, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { parseRelease } from '../engine/index.js';
-import { processShell, type Shell, wrap, writeFileAtomically } from '../lib/index.js';
+import { type CommandIO, processIO, wrap, writeFileAtomically } from '../lib/index.js';
 import { type BackupReport, checkBackup } from '../operations/rehearse/backup.js';
 import { backupDocument, backupMetrics } from '../operations/rehearse/backup-render.js';
 import { asMarkdown, asPage, asText, type Document } from '../operations/rehearse/document.js';
@@ -45,7 +45,7 @@ const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_6
 const DEFAULT_AGE = '26h';
 
 /** `quorate rehearse` upgrades an isolated copy of any cluster, or checks its backup. It needs no project. */
-export function rehearseUpgradeCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
+export function rehearseUpgradeCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   const command = new Command('rehearse')
     .description(
       'upgrade an isolated copy of any Vault or OpenBao with Raft storage, and report what breaks; without --to, verify that its backup restores; needs no project',
@@ -87,10 +87,10 @@ export function rehearseUpgradeCommand(shell: Shell = processShell, input: Share
       if (to === undefined && (from ?? via ?? logins ?? auditLog ?? changelog) !== undefined) {
         command.error("error: required option '--to <release>' not specified");
       }
-      return ending(shell, EXIT.cannotTell, async () => {
+      return ending(io, EXIT.cannotTell, async () => {
         for (const file of [...(options.out ?? []), ...(options.metrics ? [options.metrics] : [])])
-          await assertWritable(resolve(shell.cwd, file));
-        return await (to === undefined ? backup(shell, input, options) : upgrade(shell, input, options, to));
+          await assertWritable(resolve(io.cwd, file));
+        return await (to === undefined ? backup(io, input, options) : upgrade(io, input, options, to));
       });
     });
   return withExitCodes(command, {
@@ -118,8 +118,8 @@ async function assertWritable(file: string): Promise<void> {
   });
 }
 
-async function upgrade(shell: Shell, input: ShareInput, options: Options, to: string): Promise<number> {
-  const path = (file: string) => resolve(shell.cwd, file);
+async function upgrade(io: CommandIO, input: ShareInput, options: Options, to: string): Promise<number> {
+  const path = (file: string) => resolve(io.cwd, file);
   const auditLogs = (options.auditLog ?? []).map(path);
   for (const file of auditLogs) {
     await access(file, constants.R_OK).catch((cause: unknown) => {
@@ -135,47 +135,45 @@ async function upgrade(shell: Shell, input: ShareInput, options: Options, to: st
     via: (options.via ?? []).map(parseRelease),
     source:
       options.from === undefined
-        ? { file: snapshotPlace(shell, options.snapshot ?? '') }
-        : await liveSource(shell, options.from, options),
+        ? { file: snapshotPlace(io, options.snapshot ?? '') }
+        : await liveSource(io, options.from, options),
     logins: options.logins === undefined ? [] : await readLogins(path(options.logins)),
     changelog:
       options.changelog && (await givenText(path(options.changelog), 'the changelog', LARGEST_CHANGELOG_BYTES)),
     auditLogs,
   };
-  const report = await opening({ shell, input, options, needsShares: true }, (order) =>
-    rehearse({ ...order, ...given }),
-  );
-  await publish(shell, options, rehearsalDocument(report), report);
+  const report = await opening({ io, input, options, needsShares: true }, (order) => rehearse({ ...order, ...given }));
+  await publish(io, options, rehearsalDocument(report), report);
   return CODES[report.verdict];
 }
 
-async function backup(shell: Shell, input: ShareInput, options: Options): Promise<number> {
+async function backup(io: CommandIO, input: ShareInput, options: Options): Promise<number> {
   const { snapshot = '', maxAge: maxAgeMs = ageOf(DEFAULT_AGE), metrics } = options;
-  const place = snapshotPlace(shell, snapshot);
+  const place = snapshotPlace(io, snapshot);
   let report: BackupReport | null = null;
   try {
-    report = await opening({ shell, input, options, needsShares: false }, (order) =>
+    report = await opening({ io, input, options, needsShares: false }, (order) =>
       checkBackup({ ...order, place, maxAgeMs }),
     );
   } finally {
     // Also after an error, or yesterday's success would stand. The collector runs as another user.
     if (metrics)
-      await writeFileAtomically(resolve(shell.cwd, metrics), backupMetrics(report, Date.now()), { mode: 0o644 });
+      await writeFileAtomically(resolve(io.cwd, metrics), backupMetrics(report, Date.now()), { mode: 0o644 });
   }
-  await publish(shell, options, backupDocument(report), report);
+  await publish(io, options, backupDocument(report), report);
   return report.verdict === 'passes' ? EXIT.done : EXIT.failed;
 }
 
-async function publish(shell: Shell, { out = [], json }: Options, document: Document, report: object): Promise<void> {
-  for (const file of out) await writeFile(resolve(shell.cwd, file), FORMATS[extname(file)]?.(document, report) ?? '');
-  const paint = paintFor(shell.interactive, shell.env);
+async function publish(io: CommandIO, { out = [], json }: Options, document: Document, report: object): Promise<void> {
+  for (const file of out) await writeFile(resolve(io.cwd, file), FORMATS[extname(file)]?.(document, report) ?? '');
+  const paint = paintFor(io.interactive, io.env);
   const layOut = (header: string[], rows: string[][]) =>
     table(
       header.map((name) => name.toUpperCase()),
       rows,
       paint,
     );
-  shell.print(json ? asJson(report) : wrap(`\n${asText(document, paint, layOut)}`, shell.columns));
+  io.print(json ? asJson(report) : wrap(`\n${asText(document, paint, layOut)}`, io.columns));
 }
 
 function targetOf(text: string): RehearsalOrder['to'] {
@@ -184,8 +182,8 @@ function targetOf(text: string): RehearsalOrder['to'] {
   return name.success ? { newest: name.data } : parseRelease(text);
 }
 
-async function liveSource(shell: Shell, url: string, options: Options): Promise<RehearsalOrder['source']> {
+async function liveSource(io: CommandIO, url: string, options: Options): Promise<RehearsalOrder['source']> {
   const from = foreignAddress(url, options.allowHttp, 'QRT-REHEARSE');
-  if (!tokenOf(shell)) throw refusal('VAULT_TOKEN is empty', 'Give a token that may read sys/storage/raft/snapshot.');
-  return { from, connect: await connector(shell, options, 'QRT-REHEARSE') };
+  if (!tokenOf(io)) throw refusal('VAULT_TOKEN is empty', 'Give a token that may read sys/storage/raft/snapshot.');
+  return { from, connect: await connector(io, options, 'QRT-REHEARSE') };
 }

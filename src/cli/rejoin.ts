@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { joinJob, type RejoinedMember, rejoinJob } from '../operations/members/rejoin.js';
 import { removeJob } from '../operations/members/remove.js';
 import { stepDownJob } from '../operations/members/step-down.js';
@@ -8,23 +8,23 @@ import { type DayTwoCommand, type DayTwoOptions, dayTwoOptions, runDayTwo } from
 import { environmentCommand } from './exit.js';
 
 /** `quorate join ENV NODE`: joins an empty node to the cluster. */
-export function joinCommand(shell: Shell = processShell): Command {
-  return memberCommand(shell, 'join', joinJob);
+export function joinCommand(io: CommandIO = processIO): Command {
+  return memberCommand(io, 'join', joinJob);
 }
 
 /** `quorate rejoin ENV NODE`: wipes a node and joins it to the cluster again. */
-export function rejoinCommand(shell: Shell = processShell): Command {
-  return memberCommand(shell, 'rejoin', rejoinJob);
+export function rejoinCommand(io: CommandIO = processIO): Command {
+  return memberCommand(io, 'rejoin', rejoinJob);
 }
 
 function memberCommand(
-  shell: Shell,
+  io: CommandIO,
   kind: string,
   job: (node: string) => ReturnType<DayTwoCommand<RejoinedMember>['prepare']>,
 ): Command {
   const command = environmentCommand(kind).argument('<node>', 'id of the node, as `quorate status` shows it');
   return dayTwoOptions(command).action((name: string, node: string, options: DayTwoOptions) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind,
       prepare: () => job(node),
       render: ({ voters }) => `${node} is a member: ${voters.length} voters (${voters.join(', ')})`,
@@ -33,12 +33,12 @@ function memberCommand(
 }
 
 /** `quorate step-down ENV`: makes the active node step down, so that another voter is elected. */
-export function stepDownCommand(shell: Shell = processShell): Command {
+export function stepDownCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('step-down').description(
     'make the active node step down; another voter is elected, and it cannot be chosen',
   );
   return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'step-down',
       prepare: () => stepDownJob,
       render: ({ from, to, duration_ms }) => `${from} stepped down, ${to} is the leader after ${seconds(duration_ms)}`,
@@ -47,7 +47,7 @@ export function stepDownCommand(shell: Shell = processShell): Command {
 }
 
 /** `quorate remove ENV NODE`: removes a dead or non-voting node from the Raft configuration. */
-export function removeCommand(shell: Shell = processShell): Command {
+export function removeCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('remove')
     .description(
       'remove a dead or non-voting node from the Raft configuration; refused if the cluster would then survive fewer failures',
@@ -56,7 +56,7 @@ export function removeCommand(shell: Shell = processShell): Command {
     .option('--lost', 'confirm that this node, which cannot be reached, is off and stays off', false);
   return dayTwoOptions(command).action(
     (name: string, node: string, options: { plan: boolean; json: boolean; lost: boolean }) =>
-      runDayTwo(shell, name, options, {
+      runDayTwo(io, name, options, {
         kind: 'remove',
         prepare: () => removeJob(node, options.lost),
         render: ({ removed, voters, quorum, tolerance }) =>

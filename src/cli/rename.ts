@@ -10,25 +10,25 @@ import {
   validName,
   writeRenamed,
 } from '../environment/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
 import { readIdentity } from '../state/index.js';
 import { hasStacks } from '../terraform/synthesis.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
 
 /** `quorate rename ENV NAME`: lets the stack of another name operate an environment. */
-export function renameCommand(shell: Shell = processShell): Command {
+export function renameCommand(io: CommandIO = processIO): Command {
   const command = new Command('rename')
     .description(
       'give an environment and its stack another name, in cdktf.json. No machine is replaced: its directory, its machines and its cloud resources keep the name that they were created with, and commands accept both names',
     )
     .argument('<environment>', 'its current name, for example prod')
     .argument('<name>', 'its new name, for example prod-eu')
-    .action((name: string, next: string) => ending(shell, EXIT.failed, () => rename(shell, name, validName(next))));
+    .action((name: string, next: string) => ending(io, EXIT.failed, () => rename(io, name, validName(next))));
   return withExitCodes(command, { 0: 'renamed', 1: 'refused or failed' });
 }
 
-async function rename({ cwd, note }: Shell, name: string, next: string): Promise<number> {
+async function rename({ cwd, note }: CommandIO, name: string, next: string): Promise<number> {
   if (!hasStacks(cwd)) {
     throw new QuorateError(
       'QRT-PROJECT',

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import type { Restored } from '../operations/restore/report.js';
 import { restoreJob } from '../operations/restore/restore.js';
 import { seconds } from '../schema/index.js';
@@ -7,7 +7,7 @@ import { dayTwoOptions, runDayTwo } from './day-two.js';
 import { environmentCommand } from './exit.js';
 
 /** `quorate restore ENV --snapshot ID`: restores a snapshot. */
-export function restoreCommand(shell: Shell = processShell): Command {
+export function restoreCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('restore')
     .description(
       'restore a snapshot, after taking a safety snapshot. What was written after it is lost; --plan says how much',
@@ -16,7 +16,7 @@ export function restoreCommand(shell: Shell = processShell): Command {
     .option('--lost <nodes...>', 'machines that cannot be reached and will not come back', []);
   return dayTwoOptions(command).action(
     (name: string, options: { plan: boolean; json: boolean; snapshot: string; lost: string[] }) =>
-      runDayTwo(shell, name, options, {
+      runDayTwo(io, name, options, {
         kind: 'restore',
         prepare: () => restoreJob(options.snapshot, options.lost),
         render: (result) => renderRestored(result, name),

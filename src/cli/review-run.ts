@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { processShell } from '../lib/index.js';
+import { processIO } from '../lib/index.js';
 import {
   isRefusal,
   isReviewJson,
@@ -43,7 +43,7 @@ export function reviewSource(source: Source, options: ReportOptions): Review {
 export async function reviewStack(
   name: string,
   options: ReportOptions,
-  planning: PlanOptions = processShell,
+  planning: PlanOptions = processIO,
   isOnScreen = false,
 ): Promise<{ plan: StackPlan; review: Review }> {
   planning.note(`planning ${name} …`);

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
 import { Command, Option } from 'commander';
-import { forJobLog, processShell, shellWord } from '../lib/index.js';
+import { forJobLog, processIO, shellWord } from '../lib/index.js';
 import {
   copyable,
   type Format,
@@ -126,8 +126,8 @@ async function reviewOf(plans: readonly string[], options: Options): Promise<Rev
     );
   }
   if (options.stack !== undefined) {
-    const isOnScreen = processShell.interactive && options.format === 'terminal' && !options.fingerprint;
-    const { plan, review } = await reviewStack(options.stack, options, processShell, isOnScreen);
+    const isOnScreen = processIO.interactive && options.format === 'terminal' && !options.fingerprint;
+    const { plan, review } = await reviewStack(options.stack, options, processIO, isOnScreen);
     plan.dispose();
     const approved = options.out.find(({ format }) => format === 'json');
     const command = `quorate deploy ${options.stack}`;
@@ -207,12 +207,10 @@ async function postTo(host: 'github' | 'gitlab', review: Review, options: PostOp
   const result = await postReview(review, context, { pullRequest, fullReport, next });
   const posted = result.reason === null;
   if (posted)
-    processShell.note(
-      `${host === 'gitlab' ? 'merge' : 'pull'} request ${result.pullRequest}: comment ${result.comment}`,
-    );
+    processIO.note(`${host === 'gitlab' ? 'merge' : 'pull'} request ${result.pullRequest}: comment ${result.comment}`);
   else {
     const files = await writeArtifact(review, artifact);
-    processShell.note(`not posted, ${result.reason}; written instead: ${files.join(', ')}`);
+    processIO.note(`not posted, ${result.reason}; written instead: ${files.join(', ')}`);
   }
   setOutputs(context, {
     decision: review.decision,

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { ClusterSpec } from '../cluster/index.js';
 import { type Environment, notDeployed, observeCluster } from '../environment/index.js';
-import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { foresee, runOperation } from '../operations/job/run.js';
 import { returnJob } from '../operations/rollback/allow-downgrade.js';
 import { type RestoreCost, restoreCost } from '../operations/rollback/restore-cost.js';
@@ -20,7 +20,7 @@ interface RollbackOptions {
 }
 
 /** `quorate rollback ENV`: removes the new nodes of an unfinished rollout; the old ones continue to serve. */
-export function rollbackCommand(shell: Shell = processShell): Command {
+export function rollbackCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('rollback')
     .description(
       'roll back an unfinished rollout: remove its new nodes from Raft and load balancer; the old ones continue to serve',
@@ -38,16 +38,16 @@ export function rollbackCommand(shell: Shell = processShell): Command {
         '\nnothing changes before that deploy, which restores the snapshot once no node of the new version is left.',
     )
     .action((name: string, { plan, yes, restore }: RollbackOptions) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment, spec } = await deployed(shell.cwd, name);
-        if (restore) return await goBack(shell, environment, spec, { plan, yes });
+      ending(io, EXIT.failed, async () => {
+        const { environment, spec } = await deployed(io.cwd, name);
+        if (restore) return await goBack(io, environment, spec, { plan, yes });
         const seen = await observeCluster(environment);
         if (!seen) throw notDeployed(environment);
-        shell.print(renderPlan(wayBack(seen), paintFor(shell.interactive, shell.env)));
+        io.print(renderPlan(wayBack(seen), paintFor(io.interactive, io.env)));
         if (plan) return EXIT.done;
-        if (!yes) await confirm(shell, name, `the rollback of ${name}`);
-        shell.note(await interruptible((signal) => rollBack(environment, spec, signal, shell.note)));
-        shell.note(`deploy the old image now: its machines replace both generations`);
+        if (!yes) await confirm(io, name, `the rollback of ${name}`);
+        io.note(await interruptible((signal) => rollBack(environment, spec, signal, io.note)));
+        io.note(`deploy the old image now: its machines replace both generations`);
         return EXIT.done;
       }),
     );
@@ -56,7 +56,7 @@ export function rollbackCommand(shell: Shell = processShell): Command {
 
 /** Shows what a restore would lose before it asks for confirmation. */
 async function goBack(
-  shell: Shell,
+  io: CommandIO,
   environment: Environment,
   spec: ClusterSpec,
   { plan, yes }: Pick<RollbackOptions, 'plan' | 'yes'>,
@@ -69,7 +69,7 @@ async function goBack(
       'Every deploy that replaces running members takes one. Before the first such deploy there is nothing to roll back to.',
     );
   }
-  shell.print(renderRestoreCost(cost));
+  io.print(renderRestoreCost(cost));
   const { name } = environment;
   const { id, engine } = cost.snapshot;
   await interruptible(async (signal) => {
@@ -77,10 +77,10 @@ async function goBack(
       await foresee(environment, spec, 'rollback', returnJob(id), signal);
       return;
     }
-    if (!yes) await confirm(shell, name, `the rollback of ${name} to ${engine.version}`);
-    await runOperation(environment, spec, 'rollback', returnJob(id), { signal, progress: shell.note });
-    shell.note(`deploy ${engine.name} ${engine.version} now: that deploy ends by restoring ${id}`);
-    shell.note(`to cancel the rollback instead, deploy ${spec.engine.version}`);
+    if (!yes) await confirm(io, name, `the rollback of ${name} to ${engine.version}`);
+    await runOperation(environment, spec, 'rollback', returnJob(id), { signal, progress: io.note });
+    io.note(`deploy ${engine.name} ${engine.version} now: that deploy ends by restoring ${id}`);
+    io.note(`to cancel the rollback instead, deploy ${spec.engine.version}`);
   });
   return EXIT.done;
 }

@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import {
   diffSecrets,
   noAccess,
@@ -21,26 +21,26 @@ interface Options extends OpeningOptions, DayTwoOptions {
 }
 
 /** `quorate secret diff|restore|rescue ENV PATH`. In the first two, ENV may be the URL of any cluster. */
-export function secretCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
+export function secretCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   const foreign = <R extends object>(
     url: string,
     options: Options,
     use: (sides: Sides) => Promise<R>,
     render: (result: R) => string,
   ) =>
-    runOrFail(shell, async () => {
-      const cluster = (await connector(shell, options, 'QRT-SECRET-ACCESS'))(url);
-      if (!tokenOf(shell)) throw noAccess('VAULT_TOKEN is empty');
-      const place = snapshotPlace(shell, options.snapshot);
-      const result = await opening({ shell, input, options, needsShares: true }, (given) =>
+    runOrFail(io, async () => {
+      const cluster = (await connector(io, options, 'QRT-SECRET-ACCESS'))(url);
+      if (!tokenOf(io)) throw noAccess('VAULT_TOKEN is empty');
+      const place = snapshotPlace(io, options.snapshot);
+      const result = await opening({ io, input, options, needsShares: true }, (given) =>
         withForeignSnapshot({ ...given, place, cluster }, use),
       ).finally(() => cluster.close());
-      shell.print(options.json ? JSON.stringify(result, null, 2) : render(result));
+      io.print(options.json ? JSON.stringify(result, null, 2) : render(result));
     });
   const order = (path: string, { snapshot }: Options) => ({
     path,
     snapshot,
-    token: tokenOf(shell),
+    token: tokenOf(io),
   });
   const diff = sub(
     'diff',
@@ -48,7 +48,7 @@ export function secretCommand(shell: Shell = processShell, input: ShareInput = o
   ).action((name: string, path: string, options: Options) =>
     isUrl(name)
       ? foreign(name, options, (sides) => diffSecrets(sides, path), renderDiff)
-      : runDayTwo(shell, name, options, {
+      : runDayTwo(io, name, options, {
           kind: 'secret-diff',
           prepare: (environment) => secretDiffJob(environment, order(path, options)),
           render: renderDiff,
@@ -59,7 +59,7 @@ export function secretCommand(shell: Shell = processShell, input: ShareInput = o
     .action((name: string, path: string, options: Options & { readonly overwrite: boolean }) =>
       isUrl(name)
         ? foreign(name, options, (sides) => restoreSecrets(sides, path, options.overwrite), renderRestore)
-        : runDayTwo(shell, name, options, {
+        : runDayTwo(io, name, options, {
             kind: 'secret-restore',
             prepare: (environment) =>
               secretRestoreJob(environment, { ...order(path, options), overwrite: options.overwrite }),
@@ -73,9 +73,9 @@ export function secretCommand(shell: Shell = processShell, input: ShareInput = o
       )
       .argument('<engine>', 'path of the engine, for example secret/'),
   ).action((name: string, path: string, options: Pick<Options, 'plan' | 'json'>) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'secret-rescue',
-      prepare: () => secretRescueJob(path, tokenOf(shell)),
+      prepare: () => secretRescueJob(path, tokenOf(io)),
       render: ({ engine, secrets }) => `every node can read the ${secrets} secrets in ${engine}`,
     }),
   );

@@ -12,7 +12,7 @@ import {
   verifyStored,
 } from '../cluster/index.js';
 import { fetchSnapshot, withCluster, withCopies } from '../environment/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { recordPull } from '../operations/backup/records.js';
 import { escrowJob } from '../operations/snapshots/escrow.js';
 import { pruneSnapshotsJob } from '../operations/snapshots/prune.js';
@@ -32,25 +32,25 @@ import {
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
 
 /** `quorate snapshot take|escrow|list|inspect|verify|pull|copies|fetch|prune ENV`. */
-export function snapshotCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
+export function snapshotCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   return new Command('snapshot')
-    .addCommand(takeCommand(shell))
-    .addCommand(escrowCommand(shell, input))
-    .addCommand(listCommand(shell))
-    .addCommand(inspectCommand(shell))
-    .addCommand(verifyCommand(shell))
-    .addCommand(pullCommand(shell))
-    .addCommand(copiesCommand(shell))
-    .addCommand(fetchCommand(shell))
-    .addCommand(pruneCommand(shell));
+    .addCommand(takeCommand(io))
+    .addCommand(escrowCommand(io, input))
+    .addCommand(listCommand(io))
+    .addCommand(inspectCommand(io))
+    .addCommand(verifyCommand(io))
+    .addCommand(pullCommand(io))
+    .addCommand(copiesCommand(io))
+    .addCommand(fetchCommand(io))
+    .addCommand(pruneCommand(io));
 }
 
-function takeCommand(shell: Shell): Command {
+function takeCommand(io: CommandIO): Command {
   const command = environmentCommand('take')
     .description('take a snapshot from the active node, verify its checksums, and keep it')
     .option('--reason <text>', 'a note that is shown in the list of snapshots', 'asked for');
   return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean; reason: string }) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'snapshot',
       prepare: () => takeSnapshotJob(options.reason),
       render: (manifest) => renderSnapshot(manifest),
@@ -58,7 +58,7 @@ function takeCommand(shell: Shell): Command {
   );
 }
 
-function escrowCommand(shell: Shell, input: ShareInput): Command {
+function escrowCommand(io: CommandIO, input: ShareInput): Command {
   const command = environmentCommand('escrow')
     .description(
       'take a snapshot that the key shares open without the auto-seal, in case the seal key is lost. The snapshot and enough shares give access to all secrets',
@@ -69,7 +69,7 @@ function escrowCommand(shell: Shell, input: ShareInput): Command {
       '\nWhere people hold the shares, they are asked for one by one and not shown, or read from a pipe, one per line.',
     );
   return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'snapshot-escrow',
       prepare: (environment) => escrowJob(environment, (threshold) => readShares(input, threshold)),
       render: (manifest) =>
@@ -85,7 +85,7 @@ interface PruneOptions extends DayTwoOptions {
   readonly weekly?: number;
 }
 
-function pruneCommand(shell: Shell): Command {
+function pruneCommand(io: CommandIO): Command {
   const command = environmentCommand('prune')
     .description(
       'keep the newest snapshot of each hour, day and week, and delete the rest; snapshots not taken on schedule are kept longest',
@@ -108,7 +108,7 @@ function pruneCommand(shell: Shell): Command {
     );
   return dayTwoOptions(command).action((name: string, { plan, json, ...asked }: PruneOptions) =>
     runDayTwo(
-      shell,
+      io,
       name,
       { plan, json },
       {
@@ -126,29 +126,29 @@ function wholeNumber(text: string): number {
 }
 
 /** `quorate snapshot copies ENV` */
-function copiesCommand(shell: Shell): Command {
+function copiesCommand(io: CommandIO): Command {
   const command = environmentCommand('copies')
     .description('list the copies in object storage, newest first')
     .option('--json', 'print it as JSON', false)
     .action((name: string, { json }: { json: boolean }) =>
-      onCopies(shell, name, async ({ copies }) => {
+      onCopies(io, name, async ({ copies }) => {
         const all = await allCopies(copies);
-        shell.print(json ? JSON.stringify(all, null, 2) : renderSnapshots(all, paintFor(shell.interactive, shell.env)));
+        io.print(json ? JSON.stringify(all, null, 2) : renderSnapshots(all, paintFor(io.interactive, io.env)));
       }),
     );
   return withExitCodes(command, { 0: 'shown', 1: 'the storage cannot be read' });
 }
 
 /** `quorate snapshot fetch ENV ID` */
-function fetchCommand(shell: Shell): Command {
+function fetchCommand(io: CommandIO): Command {
   const command = environmentCommand('fetch')
     .description('download a snapshot from object storage and verify it, so that it can be restored')
     .argument('<snapshot>', 'id of the snapshot, or latest')
     .option('--json', 'print it as JSON', false)
     .action((name: string, id: string, { json }: { json: boolean }) =>
-      onCopies(shell, name, async ({ copies, environment }) => {
+      onCopies(io, name, async ({ copies, environment }) => {
         const manifest = await fetchSnapshot(environment, copies, id);
-        shell.print(json ? JSON.stringify(manifest, null, 2) : renderSnapshot(manifest));
+        io.print(json ? JSON.stringify(manifest, null, 2) : renderSnapshot(manifest));
       }),
     );
   return withExitCodes(command, { 0: 'downloaded and intact', 1: 'broken, unknown or failed' });
@@ -156,8 +156,8 @@ function fetchCommand(shell: Shell): Command {
 
 type Opened = Awaited<ReturnType<typeof deployed>> & { readonly copies: SnapshotCopies };
 
-function onCopies(shell: Shell, name: string, use: (opened: Opened) => Promise<void>): Promise<void> {
-  return runOnDeployed(shell, name, async ({ environment, spec }) => {
+function onCopies(io: CommandIO, name: string, use: (opened: Opened) => Promise<void>): Promise<void> {
+  return runOnDeployed(io, name, async ({ environment, spec }) => {
     await withCopies(environment, spec, (copies) => use({ environment, spec, copies }));
   });
 }
@@ -165,52 +165,50 @@ function onCopies(shell: Shell, name: string, use: (opened: Opened) => Promise<v
 const WHICH = 'id of the snapshot, or latest';
 
 /** `quorate snapshot list ENV` */
-function listCommand(shell: Shell): Command {
+function listCommand(io: CommandIO): Command {
   const command = new Command('list').description('list the snapshots on this host and on machines, newest first');
-  return reading(shell, command, async (access, { json }) => {
+  return reading(io, command, async (access, { json }) => {
     const { kept, silent } = await storedSnapshots(access);
-    tellOfSilent(shell, silent);
+    tellOfSilent(io, silent);
     const listed = kept.map(({ manifest, ...where }) => ({ ...manifest, ...where }));
-    shell.print(json ? JSON.stringify(listed, null, 2) : renderKept(kept, paintFor(shell.interactive, shell.env)));
+    io.print(json ? JSON.stringify(listed, null, 2) : renderKept(kept, paintFor(io.interactive, io.env)));
     return EXIT.done;
   });
 }
 
 /** `quorate snapshot inspect ENV ID` */
-function inspectCommand(shell: Shell): Command {
+function inspectCommand(io: CommandIO): Command {
   const command = new Command('inspect').description('show the details of a snapshot, and verify it');
-  return reading(shell, command, async (access, { json }, id = 'latest') => {
+  return reading(io, command, async (access, { json }, id = 'latest') => {
     const { manifest, ...where } = await readStored(access, id, (found) => verifyStored(access, found));
-    shell.print(json ? JSON.stringify({ ...manifest, ...where }, null, 2) : renderSnapshot(manifest, where.machines));
+    io.print(json ? JSON.stringify({ ...manifest, ...where }, null, 2) : renderSnapshot(manifest, where.machines));
     return EXIT.done;
   }).argument('<snapshot>', WHICH);
 }
 
 /** `quorate snapshot verify ENV [ID]` */
-function verifyCommand(shell: Shell): Command {
+function verifyCommand(io: CommandIO): Command {
   const command = new Command('verify').description('verify the checksums of one snapshot, or of all');
-  return reading(shell, command, async (access, { json }, id) => {
+  return reading(io, command, async (access, { json }, id) => {
     const { verdicts, silent } = await verifySnapshots(access, id);
-    tellOfSilent(shell, silent);
-    shell.print(
-      json ? JSON.stringify(verdicts, null, 2) : renderVerdicts(verdicts, paintFor(shell.interactive, shell.env)),
-    );
+    tellOfSilent(io, silent);
+    io.print(json ? JSON.stringify(verdicts, null, 2) : renderVerdicts(verdicts, paintFor(io.interactive, io.env)));
     return silent.length === 0 && verdicts.every(({ problem }) => problem === null) ? EXIT.done : EXIT.failed;
   }).argument('[snapshot]', `${WHICH}; default: all`);
 }
 
 /** `quorate snapshot pull ENV ID --to FOLDER` */
-function pullCommand(shell: Shell): Command {
+function pullCommand(io: CommandIO): Command {
   const command = new Command('pull')
     .description('copy a snapshot and its manifest to a directory, and verify the copy')
     .requiredOption('--to <folder>', 'directory for the copy');
-  return reading(shell, command, async (access, { json, to = '.' }, id = 'latest') => {
-    const dir = new SnapshotDir(resolve(shell.cwd, to));
+  return reading(io, command, async (access, { json, to = '.' }, id = 'latest') => {
+    const dir = new SnapshotDir(resolve(io.cwd, to));
     const kept = await readStored(access, id, (found) => copyStored(access, found, dir));
-    await recorded(shell, recordPull(access, kept.manifest));
+    await recorded(io, recordPull(access, kept.manifest));
     const file = dir.archiveOf(kept.manifest.id);
-    shell.print(json ? JSON.stringify({ ...kept.manifest, file }, null, 2) : file);
-    if (!json) shell.note(whatOpens(kept.manifest.seal));
+    io.print(json ? JSON.stringify({ ...kept.manifest, file }, null, 2) : file);
+    if (!json) io.note(whatOpens(kept.manifest.seal));
     return EXIT.done;
   }).argument('<snapshot>', WHICH);
 }
@@ -225,7 +223,7 @@ function whatOpens({ type, key }: StoredSnapshot['manifest']['seal']): string {
 }
 
 function reading(
-  shell: Shell,
+  io: CommandIO,
   command: Command,
   read: (access: ClusterAccess, options: { json: boolean; to?: string }, id?: string) => Promise<number>,
 ): Command {
@@ -233,8 +231,8 @@ function reading(
     .argument('<environment>', 'environment, for example lab')
     .option('--json', 'print it as JSON', false)
     .action((name: string, ...rest: unknown[]) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment, spec } = await deployed(shell.cwd, name);
+      ending(io, EXIT.failed, async () => {
+        const { environment, spec } = await deployed(io.cwd, name);
         const id = typeof rest[0] === 'string' ? rest[0] : undefined;
         return await withCluster(environment, spec, (access) => read(access, command.opts(), id));
       }),
@@ -258,6 +256,6 @@ async function verifySnapshots(
   return allDeleted ? await verifySnapshots(access, id) : { verdicts, silent };
 }
 
-function tellOfSilent(shell: Shell, silent: readonly string[]): void {
-  if (silent.length > 0) shell.note(`snapshots on ${list(silent)} are missing: it cannot be reached`);
+function tellOfSilent(io: CommandIO, silent: readonly string[]): void {
+  if (silent.length > 0) io.note(`snapshots on ${list(silent)} are missing: it cannot be reached`);
 }

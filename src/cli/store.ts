@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
 import { findProjectDir, originalName, placesOf, validName } from '../environment/index.js';
-import { interruptible, processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { type Shared, shareEnvironment } from '../operations/store/share.js';
 import { readStack } from '../operations/store/stack.js';
 import { hasCode } from '../schema/index.js';
@@ -26,14 +26,14 @@ const OF_BUCKETS = [
 ];
 
 /** `quorate store move|log|exec ENV` */
-export function storeCommand(shell: Shell = processShell): Command {
+export function storeCommand(io: CommandIO = processIO): Command {
   return new Command('store')
-    .addCommand(moveCommand(shell))
-    .addCommand(storeLogCommand(shell))
-    .addCommand(storeExecCommand(shell));
+    .addCommand(moveCommand(io))
+    .addCommand(storeLogCommand(io))
+    .addCommand(storeExecCommand(io));
 }
 
-function moveCommand(shell: Shell): Command {
+function moveCommand(io: CommandIO): Command {
   const forServer = (flags: string, description: string) => new Option(flags, description).conflicts(OF_BUCKETS);
   const command = environmentCommand('move', 'prod')
     .description(
@@ -58,28 +58,28 @@ function moveCommand(shell: Shell): Command {
     .option('--no-server-side-encryption', 'for S3-compatible storage that rejects requests to encrypt objects')
     .option('--credentials-file <path>', 'credentials for the bucket (default: where the AWS tools find them)')
     .option('--json', 'print the old and the new locations as JSON', false)
-    .action((given: string, options: MoveOptions) => ending(shell, EXIT.failed, () => move(shell, given, options)));
+    .action((given: string, options: MoveOptions) => ending(io, EXIT.failed, () => move(io, given, options)));
   return withExitCodes(command, { 0: 'moved, or already there', 1: 'refused or failed; run it again' });
 }
 
-async function move(shell: Shell, given: string, options: MoveOptions): Promise<number> {
-  const projectDir = findProjectDir(shell.cwd);
+async function move(io: CommandIO, given: string, options: MoveOptions): Promise<number> {
+  const projectDir = findProjectDir(io.cwd);
   const name = originalName(projectDir, validName(given));
-  const progress = options.json ? () => undefined : shell.note;
+  const progress = options.json ? () => undefined : io.note;
   const present = placesOf(projectDir).stores[name];
-  const stack = await stackOf(shell, projectDir, name, options);
+  const stack = await stackOf(io, projectDir, name, options);
   const { store, state } = destinationsOf(name, options, present, stack?.configuration);
   const shared = await interruptible((signal) =>
     shareEnvironment({ projectDir, name, to: store, stateTo: state, stack, signal, progress }),
   );
   const { notes, ...moved } = shared;
-  for (const note of notes) shell.note(note);
-  shell.print(options.json ? JSON.stringify(moved, null, 2) : summary(name, shared));
+  for (const note of notes) io.note(note);
+  io.print(options.json ? JSON.stringify(moved, null, 2) : summary(name, shared));
   return EXIT.done;
 }
 
 /** A store alone can move without its stack, which may not exist yet. */
-async function stackOf({ note }: Shell, projectDir: string, name: string, options: MoveOptions) {
+async function stackOf({ note }: CommandIO, projectDir: string, name: string, options: MoveOptions) {
   if (!hasStacks(projectDir)) return undefined;
   try {
     return readStack(await synthesise(projectDir, name, { note }));

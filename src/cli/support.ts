@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
 import packageJson from '../../package.json' with { type: 'json' };
 import { type Environment, environmentOf } from '../environment/index.js';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { writeSupportArchive } from '../operations/support/archive.js';
 import { collectSupport } from '../operations/support/collect.js';
 import { reasonOf } from '../schema/index.js';
@@ -11,30 +11,30 @@ import { checkTerraform } from './doctor/terraform.js';
 import { environmentCommand, runOrFail, withExitCodes } from './exit.js';
 
 /** `quorate support ENV`: writes one archive for a bug report. */
-export function supportCommand(shell: Shell = processShell): Command {
+export function supportCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('support')
     .option('--out <file>', 'the archive, which must not exist (default: quorate-support-ENV-TIME.tar.gz)')
     .option('--json', 'print its path and content as JSON', false)
     .action((name: string, { out, json }: { readonly out?: string; readonly json: boolean }) =>
-      runOrFail(shell, async () => {
-        const environment = environmentOf(shell.cwd, name);
+      runOrFail(io, async () => {
+        const environment = environmentOf(io.cwd, name);
         const directory = `quorate-support-${name}-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`;
-        const archive = resolve(shell.cwd, out ?? `${directory}.tar.gz`);
-        shell.note(`${name}: collecting versions, status, journal and logs`);
-        const { files, missing } = await collectSupport(environment, await versionsOf(environment, shell));
+        const archive = resolve(io.cwd, out ?? `${directory}.tar.gz`);
+        io.note(`${name}: collecting versions, status, journal and logs`);
+        const { files, missing } = await collectSupport(environment, await versionsOf(environment, io));
         await writeSupportArchive(archive, directory, files);
-        if (json) shell.print(JSON.stringify({ archive, files: [...files.keys()], missing }, null, 2));
+        if (json) io.print(JSON.stringify({ archive, files: [...files.keys()], missing }, null, 2));
         else {
-          shell.print([archive, ...[...files.keys()].map((file) => `  ${file}`)].join('\n'));
-          for (const reason of missing) shell.note(`Incomplete: ${reason}`);
-          shell.note('It contains addresses, host names, user names and mount paths. Read it before you share it.');
+          io.print([archive, ...[...files.keys()].map((file) => `  ${file}`)].join('\n'));
+          for (const reason of missing) io.note(`Incomplete: ${reason}`);
+          io.note('It contains addresses, host names, user names and mount paths. Read it before you share it.');
         }
       }),
     );
   return withExitCodes(command, { 0: 'the archive was written, even if parts are missing', 1: 'it was not written' });
 }
 
-async function versionsOf({ name, paths }: Environment, { env }: Shell): Promise<object> {
+async function versionsOf({ name, paths }: Environment, { env }: CommandIO): Promise<object> {
   const terraform = async () =>
     (await checkTerraform({ project: dirname(paths.root), environment: name, env })).message;
   return {

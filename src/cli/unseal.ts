@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
 import { deployCommand, hasPeerSeal, type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
@@ -11,7 +11,7 @@ import { ownInput, readShare, type ShareInput } from './unseal/read-share.js';
 const MORE_NEEDED = 2;
 
 /** `quorate unseal ENV`: gives one key share from standard input to every sealed node, or a peer seal its key. */
-export function unsealCommand(shell: Shell = processShell, input: ShareInput = ownInput): Command {
+export function unsealCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   const command = environmentCommand('unseal')
     .description(
       'read one key share from standard input and unseal every sealed node with it; with a peer seal, give the nodes its key',
@@ -27,25 +27,25 @@ export function unsealCommand(shell: Shell = processShell, input: ShareInput = o
       '\nA share is typed without being shown, or piped: gpg --decrypt share.asc | quorate unseal prod',
     )
     .action((name: string, options: UnsealOptions) =>
-      ending(shell, EXIT.failed, async () => {
-        const { environment, spec } = await deployed(shell.cwd, name);
+      ending(io, EXIT.failed, async () => {
+        const { environment, spec } = await deployed(io.cwd, name);
         if (options.shares && !hasPeerSeal(spec)) throw noPeerSeal(name, spec.seal.type);
         if (hasPeerSeal(spec)) {
-          const code = await unsealPeers(shell, input, { environment, spec }, options);
+          const code = await unsealPeers(io, input, { environment, spec }, options);
           // On the way from or to Shamir, nodes also wait for the shares of that seal.
           if (code !== EXIT.done || options.shares || !(await isBetweenSeals(environment, spec))) return code;
         }
         const sealed = await sealedNodes(environment, spec, options.node);
         if (sealed.length === 0) {
-          shell.note(`${name}: no node is sealed`);
+          io.note(`${name}: no node is sealed`);
           return EXIT.done;
         }
         if (input.stdin.isTTY === true) await hintAtOwnShare(input.ask, environment, spec, 'in force');
         const outcomes = await giveShare(environment, sealed, await readShare(input), spec.custody);
-        const paint = paintFor(shell.interactive, shell.env);
-        for (const outcome of outcomes) shell.print(renderShare(outcome, paint));
+        const paint = paintFor(io.interactive, io.env);
+        for (const outcome of outcomes) io.print(renderShare(outcome, paint));
         const code = exitOf(outcomes);
-        if (code === EXIT.done) shell.note(`continue a held deploy with: ${deployCommand(name)}`);
+        if (code === EXIT.done) io.note(`continue a held deploy with: ${deployCommand(name)}`);
         return code;
       }),
     );

@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { type AcquireOptions, isLockedRelease, PROJECT_LOCK, releaseName } from '../engine/index.js';
 import { environmentOf, findProjectDir, notDeployed, originalName } from '../environment/index.js';
-import { placeName, processShell, type Shell, wrap } from '../lib/index.js';
+import { type CommandIO, placeName, processIO, wrap } from '../lib/index.js';
 import { readStatus } from '../operations/status/status.js';
 import { type Review, render } from '../review/index.js';
 import { deployCommand, type EngineRelease, QuorateError } from '../schema/index.js';
@@ -37,7 +37,7 @@ interface Outcome {
 }
 
 /** `quorate upgrade ENV`: prepares an upgrade of the engine in the project's files. It changes no cluster. */
-export function upgradeCommand(shell: Shell = processShell): Command {
+export function upgradeCommand(io: CommandIO = processIO): Command {
   const command = new Command('upgrade')
     .description(
       `choose the newest safe release of the current minor version, record it in ${PROJECT_LOCK}, change the stack, and show the review; a deploy applies it`,
@@ -47,7 +47,7 @@ export function upgradeCommand(shell: Shell = processShell): Command {
     .option('--no-review', 'do not plan, which needs access to state and cluster')
     .addOption(detailsOption())
     .option('--json', 'print the result as JSON', false)
-    .action((name: string, options: Options) => ending(shell, EXIT.failed, () => upgrade(shell, name, options)));
+    .action((name: string, options: Options) => ending(io, EXIT.failed, () => upgrade(io, name, options)));
   return withExitCodes(command, {
     0: 'the stack specifies the release',
     1: 'failed',
@@ -56,40 +56,38 @@ export function upgradeCommand(shell: Shell = processShell): Command {
   });
 }
 
-async function upgrade(shell: Shell, name: string, { to, json, details, review: reviews }: Options): Promise<number> {
-  const isStack = hasStacks(shell.cwd);
-  const outcome = await (isStack ? upgradeStack : upgradeHcl)(shell, name, to);
-  if (!json) shell.print(describe(outcome));
-  const review = reviews && isStack && outcome.result !== 'manual' ? await reviewOf(shell, name) : null;
+async function upgrade(io: CommandIO, name: string, { to, json, details, review: reviews }: Options): Promise<number> {
+  const isStack = hasStacks(io.cwd);
+  const outcome = await (isStack ? upgradeStack : upgradeHcl)(io, name, to);
+  if (!json) io.print(describe(outcome));
+  const review = reviews && isStack && outcome.result !== 'manual' ? await reviewOf(io, name) : null;
   const decision = review?.decision ?? null;
-  if (json) shell.print(JSON.stringify({ ...outcome, decision }, null, 2));
+  if (json) io.print(JSON.stringify({ ...outcome, decision }, null, 2));
   else if (review) {
-    const colour = shell.interactive && !shell.env['NO_COLOR'];
-    shell.print(wrap((await render(review, 'terminal', { colour, details })).trimEnd(), shell.columns));
+    const colour = io.interactive && !io.env['NO_COLOR'];
+    io.print(wrap((await render(review, 'terminal', { colour, details })).trimEnd(), io.columns));
   }
   if (outcome.result === 'manual') return MANUAL;
   if (decision === 'blocked') return BLOCKED;
   if (!json && (review ? decision !== 'nothing' : outcome.result === 'changed'))
-    shell.print(
-      `\nNothing was applied. Run \`${deployCommand(name)}\`, or open a pull request with the changed files.`,
-    );
+    io.print(`\nNothing was applied. Run \`${deployCommand(name)}\`, or open a pull request with the changed files.`);
   return EXIT.done;
 }
 
-async function upgradeStack(shell: Shell, environment: string, asked: string | undefined): Promise<Outcome> {
-  const root = findProjectDir(shell.cwd);
+async function upgradeStack(io: CommandIO, environment: string, asked: string | undefined): Promise<Outcome> {
+  const root = findProjectDir(io.cwd);
   const synthesize = () =>
-    lockingReleases(shell, async () => (await synthesise(root, environment, { note: () => undefined })).releases ?? []);
-  shell.note(`reading the stack ${environment} …`);
+    lockingReleases(io, async () => (await synthesise(root, environment, { note: () => undefined })).releases ?? []);
+  io.note(`reading the stack ${environment} …`);
   const stacks = await synthesize();
   const stack = stacks.find((one) => originalName(root, one.stack) === originalName(root, environment));
   if (stack === undefined) {
     throw new QuorateError('QRT-UPGRADE', `the stack ${environment} has no HaCluster`, 'Specify a stack that has one.');
   }
-  const target = await chooseRelease(shell, { environment, current: stack.engine, asked });
+  const target = await chooseRelease(io, { environment, current: stack.engine, asked });
   const current = outcomeOf(environment, stack.engine, target);
   if (current.from === current.to) return current;
-  await lock(shell, target, { architecture: stack.architecture, system: stack.system });
+  await lock(io, target, { architecture: stack.architecture, system: stack.system });
   const edit = await editStack({ root, stack, stacks, target, synthesize });
   const place = edit.place && placeName(edit.place, root);
   if (edit.obstacle === null) return { ...current, result: 'changed', place };
@@ -99,14 +97,14 @@ async function upgradeStack(shell: Shell, environment: string, asked: string | u
 }
 
 /** A configuration in HCL has no program to ask, so the cluster tells the current release. */
-async function upgradeHcl(shell: Shell, name: string, asked: string | undefined): Promise<Outcome> {
-  const environment = environmentOf(shell.cwd, name);
+async function upgradeHcl(io: CommandIO, name: string, asked: string | undefined): Promise<Outcome> {
+  const environment = environmentOf(io.cwd, name);
   const engine = (await readStatus(environment))?.engine;
   if (!engine) throw notDeployed(environment);
-  const target = await chooseRelease(shell, { environment: name, current: engine, asked });
+  const target = await chooseRelease(io, { environment: name, current: engine, asked });
   const current = outcomeOf(name, engine, target);
   if (current.from === current.to) return current;
-  await lock(shell, target);
+  await lock(io, target);
   const manual = `Set name = "${target.name}" and version = "${target.version}" in \`engine\` of quorate_image and quorate_cluster, then plan and apply.`;
   return { ...current, result: 'manual', manual };
 }
@@ -117,7 +115,7 @@ function outcomeOf(environment: string, from: EngineRelease, to: EngineRelease):
 
 /** A release that is locked already needs no network. */
 async function lock(
-  { cwd, env, note }: Shell,
+  { cwd, env, note }: CommandIO,
   release: EngineRelease,
   machines: Pick<AcquireOptions, 'architecture' | 'system'> = {},
 ): Promise<void> {
@@ -127,8 +125,8 @@ async function lock(
   note(nowLocked(releaseName(release)));
 }
 
-async function reviewOf(shell: Shell, name: string): Promise<Review> {
-  const { plan, review } = await reviewStack(name, { securityOnly: false, fail: false, verbose: false }, shell);
+async function reviewOf(io: CommandIO, name: string): Promise<Review> {
+  const { plan, review } = await reviewStack(name, { securityOnly: false, fail: false, verbose: false }, io);
   plan.dispose();
   if (plan.complaint === null || review.decision === 'blocked') return review;
   throw new QuorateError(

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { environmentOf, lastRefusal } from '../environment/index.js';
-import { drawsLists, interruptible, processShell, type Shell } from '../lib/index.js';
+import { type CommandIO, drawsLists, interruptible, processIO } from '../lib/index.js';
 import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 import { renderRefusal } from './render/status-text.js';
 import { type Ending, watchOperations } from './watch/follow.js';
@@ -8,15 +8,15 @@ import { LinesView } from './watch/lines.js';
 import type { OperationView } from './watch/view.js';
 
 /** `quorate watch ENV`: shows the newest operation, live while it runs. */
-export function watchCommand(shell: Shell = processShell): Command {
+export function watchCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('watch')
     .description('show the latest operation step by step; one that is running is followed to its end')
     .option('--follow', 'also follow the operations after it, until Ctrl-C', false)
     .action((name: string, { follow }: { follow: boolean }) =>
-      ending(shell, EXIT.cannotTell, async () => {
-        const environment = environmentOf(shell.cwd, name);
+      ending(io, EXIT.cannotTell, async () => {
+        const environment = environmentOf(io.cwd, name);
         const { store } = environment;
-        const view = await viewFor(shell);
+        const view = await viewFor(io);
         let last: Ending | undefined;
         const wasStopped = await interruptible(async (signal) => {
           for await (const event of watchOperations(store, { keepGoing: follow, signal })) {
@@ -29,10 +29,10 @@ export function watchCommand(shell: Shell = processShell): Command {
           return signal.aborted;
         }).finally(() => view.close());
         if (last === undefined && !wasStopped)
-          shell.note(`${name}: no operation was recorded yet; --follow waits for one`);
+          io.note(`${name}: no operation was recorded yet; --follow waits for one`);
         // The journal lacks refusals from before an operation began, and the fix for an operation that failed.
         const refusal = wasStopped ? null : await lastRefusal(environment);
-        if (refusal) shell.note(renderRefusal(refusal));
+        if (refusal) io.note(renderRefusal(refusal));
         return exitOf(last);
       }),
     );
@@ -48,8 +48,8 @@ function exitOf(last: Ending | undefined): number {
   return last === 'done' ? EXIT.done : EXIT.failed;
 }
 
-async function viewFor(shell: Shell): Promise<OperationView> {
-  if (!drawsLists(shell)) return new LinesView(shell.print);
+async function viewFor(io: CommandIO): Promise<OperationView> {
+  if (!drawsLists(io)) return new LinesView(io.print);
   const { ListView } = await import('./watch/list.js');
-  return new ListView(shell.print);
+  return new ListView(io.print);
 }

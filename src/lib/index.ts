@@ -29,7 +29,7 @@ export { inTurn, Serializer } from './serialize.js';
 export { quotedWord, shellWord } from './shell-word.js';
 export { minimalEnvironment, spawnDetached } from './spawn-detached.js';
 export { ownFrames, ownPlace, placeName, type SourcePlace } from './stack-frames.js';
-export { drawsLists, forJobLog, processShell, REDRAW, type Shell } from './terminal.js';
+export { type CommandIO, drawsLists, forJobLog, processIO, REDRAW } from './terminal.js';
 export { terminate, terminateEngine, terminateProcess } from './terminate.js';
 export { type Clock, MONOTONIC, promptly, type WaitOptions, waitUntil } from './wait-until.js';
 export { isRefusal, nullOn, WebRefusal, type WebRequest, webJson, webRequest } from './web-request.js';

@@ -26,7 +26,7 @@ export function forJobLog(text: string): string {
 }
 
 /** Input and output of a command; tests pass their own. */
-export interface Shell {
+export interface CommandIO {
   /** Directory that the command was called in. */
   readonly cwd: string;
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -41,7 +41,7 @@ export interface Shell {
 }
 
 /** The shell of this process. */
-export const processShell: Shell = {
+export const processIO: CommandIO = {
   cwd: process.cwd(),
   env: process.env,
   interactive: process.stdout.isTTY === true,
@@ -51,6 +51,6 @@ export const processShell: Shell = {
 };
 
 /** Whether a live list can be drawn. Some containers report a terminal width of 0, which would wrap every letter. */
-export function drawsLists({ interactive }: Pick<Shell, 'interactive'>): boolean {
+export function drawsLists({ interactive }: Pick<CommandIO, 'interactive'>): boolean {
   return interactive && process.stdout.columns !== 0;
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { recordApply } from '../environment/index.js';
-import type { Shell } from '../lib/index.js';
+import type { CommandIO } from '../lib/index.js';
 import { type PlanMask, planMaskOf } from '../review/index.js';
 import { APPROVED_BY, PROGRESS_FILE } from '../schema/index.js';
 import { FileTail, runTerraform } from './run.js';
@@ -178,7 +178,7 @@ export const DOING: Readonly<Record<string, string>> = {
 
 /** Prints one line per event, for logs and pipes. */
 export class LinesView implements ApplyView {
-  constructor(private readonly note: Shell['note']) {}
+  constructor(private readonly note: CommandIO['note']) {}
 
   started(address: string, action: string): void {
     this.note(`${DOING[action] ?? action} ${address} …`);

@@ -2,7 +2,7 @@
 import { deployedWith } from '../cluster/index.js';
 import { acquireOpenTofu, describeProgress, findPrograms, OPENTOFU } from '../engine/index.js';
 import { environmentOf } from '../environment/index.js';
-import { interruptible, processShell } from '../lib/index.js';
+import { interruptible, processIO } from '../lib/index.js';
 import { plannedEnvironment } from '../schema/index.js';
 import { terraformBinary } from './run.js';
 
@@ -46,7 +46,7 @@ export async function chooseTerraform(cwd: string, name: string): Promise<boolea
 }
 
 async function ownOpenTofu(): Promise<string> {
-  const { note } = processShell;
+  const { note } = processIO;
   let isDownloaded = false;
   const path = await interruptible((signal) =>
     acquireOpenTofu({

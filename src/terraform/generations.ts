@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { environmentOf } from '../environment/index.js';
-import type { Shell } from '../lib/index.js';
+import type { CommandIO } from '../lib/index.js';
 import { DELETED_SERVERS, stockMachines } from '../platforms/index.js';
 
 const change = z.object({
@@ -46,7 +46,7 @@ export function deletedServersIn(json: unknown): ReturnType<typeof generationsIn
 export class DeletedServers {
   #assumed: ReturnType<typeof generationsIn> = [];
 
-  constructor(private readonly shell: Pick<Shell, 'cwd' | 'note'>) {}
+  constructor(private readonly io: Pick<CommandIO, 'cwd' | 'note'>) {}
 
   /** Variables with which the provider plans their replacement; null when the refresh has found no new ones. */
   async assume(json: unknown): Promise<Readonly<Record<string, string>> | null> {
@@ -56,7 +56,7 @@ export class DeletedServers {
     const isNews = await Promise.all(deleted.map(({ environment, id }) => isNewlyDeleted(open(environment), id)));
     this.#assumed = deleted.filter((_, index) => isNews[index]);
     if (this.#assumed.length === 0) return null;
-    const { note } = this.shell;
+    const { note } = this.io;
     for (const { name } of this.#assumed)
       note(`the provider of ${name} says that it was deleted: planning its replacement …`);
     if (this.#assumed.length > generationsIn(json).length / 2) {
@@ -78,7 +78,7 @@ export class DeletedServers {
     return {
       isNewlyDeleted,
       noteDeleted,
-      open: (name: string) => environmentOf(this.shell.cwd, name),
+      open: (name: string) => environmentOf(this.io.cwd, name),
     };
   }
 }

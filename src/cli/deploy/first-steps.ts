@@ -3,7 +3,7 @@ import { relative, resolve } from 'node:path';
 import * as z from 'zod';
 import { type ClusterSpec, membersOf } from '../../cluster/index.js';
 import { sharedStateOf } from '../../environment/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { hasPortBlock, ipOf, isInSecondPlace, isRehearsal, PORTS } from '../../schema/index.js';
 import { DiskStore } from '../../state/index.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
@@ -16,7 +16,7 @@ const configuration = z.object({
 
 /** What an operator needs after the first successful deploy: an admin token, and a list of what to back up. */
 export async function firstSteps(
-  { cwd, env }: Pick<Shell, 'cwd' | 'env'>,
+  { cwd, env }: Pick<CommandIO, 'cwd' | 'env'>,
   name: string,
   plan: Pick<StackPlan, 'dir' | 'configurationFile'>,
   isLab: boolean,

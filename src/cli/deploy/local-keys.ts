@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { readSpec } from '../../cluster/index.js';
 import { environmentPaths, openStore, placesOf } from '../../environment/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { asClusterHost, isLocal, type LocalHost } from '../../operations/store/local-host.js';
 import type { DataLocations } from '../../operations/store/stack.js';
 import { QuorateError } from '../../schema/index.js';
@@ -16,7 +16,7 @@ import { QuorateError } from '../../schema/index.js';
 export async function checkLocalKeys(
   { projectDir, name, uses }: { readonly projectDir: string; readonly name: string; readonly uses: DataLocations },
   local: LocalHost,
-  note: Shell['note'],
+  note: CommandIO['note'],
 ): Promise<void> {
   if (await isTracked(projectDir, `.quorate/${name}/working`)) {
     note(

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { quorateCluster, quorateOperator } from '../../schema/resources/index.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
 
@@ -25,7 +25,7 @@ export function isOnThisComputer({ json }: Pick<StackPlan, 'json'>): boolean {
 }
 
 /** Lists the people who get the shares of a new cluster. The review for a terminal is too short to show them. */
-export async function noteHolders({ note }: Pick<Shell, 'note'>, planned: Pick<StackPlan, 'json'>): Promise<void> {
+export async function noteHolders({ note }: Pick<CommandIO, 'note'>, planned: Pick<StackPlan, 'json'>): Promise<void> {
   const custody = newCustodyOf(planned);
   if (custody?.type !== 'pgp') return;
   const { describeHolders } = await import('../../cluster/index.js');

@@ -1,4 +1,4 @@
-import { drawsLists, type Shell, wrap } from '../../lib/index.js';
+import { type CommandIO, drawsLists, wrap } from '../../lib/index.js';
 import type { Review } from '../../review/index.js';
 import type { Applied } from '../../terraform/apply.js';
 import { EXIT } from '../exit.js';
@@ -28,17 +28,17 @@ interface Deployed {
 }
 
 /** Says how a deploy ended, for people or as JSON, and returns its exit code. Errors come last, where people look. */
-export async function tell(shell: Shell, json: boolean, deployed: Deployed): Promise<number> {
+export async function tell(io: CommandIO, json: boolean, deployed: Deployed): Promise<number> {
   const { applied, result } = deployed;
   const problems = applied?.problems ?? [];
   const isError = (problem: string) => applied?.errors.includes(problem);
-  for (const warning of problems.filter((problem) => !isError(problem))) shell.note(`\n${warning}`);
-  if (json) shell.print(JSON.stringify(reportOf(deployed), null, 2));
-  else for (const line of await linesOf(shell, deployed)) shell.print(wrap(line, shell.columns));
-  for (const error of problems.filter(isError)) shell.note(`\n${error}`);
-  if (applied?.succeeded === false && problems.length === 0) shell.note(applied.log);
-  if (result === 'applied' && !json) for (const line of nextOf(deployed)) shell.note(line);
-  for (const line of deployed.firstSteps ?? []) shell.note(line);
+  for (const warning of problems.filter((problem) => !isError(problem))) io.note(`\n${warning}`);
+  if (json) io.print(JSON.stringify(reportOf(deployed), null, 2));
+  else for (const line of await linesOf(io, deployed)) io.print(wrap(line, io.columns));
+  for (const error of problems.filter(isError)) io.note(`\n${error}`);
+  if (applied?.succeeded === false && problems.length === 0) io.note(applied.log);
+  if (result === 'applied' && !json) for (const line of nextOf(deployed)) io.note(line);
+  for (const line of deployed.firstSteps ?? []) io.note(line);
   return EXIT_CODES[result];
 }
 
@@ -60,7 +60,10 @@ function reportOf({ name, review, result, applied, outputs }: Deployed) {
 /** Errors with which a deploy stops on purpose, and what it waits for then. */
 const WAITS = { 'QRT-UNSEAL-NEEDED': 'its share holders', 'QRT-KEYS-WITHOUT-CLUSTER': 'a restore' };
 
-async function linesOf(shell: Shell, { name, review, result, applied, outputs }: Deployed): Promise<readonly string[]> {
+async function linesOf(
+  io: CommandIO,
+  { name, review, result, applied, outputs }: Deployed,
+): Promise<readonly string[]> {
   if (result === 'nothing') return [`${name}: nothing to do`];
   if (!applied) return [];
   const after = `after ${applied.seconds.toFixed(1)} s`;
@@ -72,7 +75,7 @@ async function linesOf(shell: Shell, { name, review, result, applied, outputs }:
   }
   const { create, update, destroy } = review.counts;
   // A live list has erased these lines of the provider; a log still has them.
-  const measured = drawsLists(shell) ? await measuredOf(shell, review).catch(() => []) : [];
+  const measured = drawsLists(io) ? await measuredOf(io, review).catch(() => []) : [];
   const values = Object.entries(outputs).map(
     ([key, value]) => `${key} = ${typeof value === 'string' ? value : JSON.stringify(value)}`,
   );
@@ -82,7 +85,7 @@ async function linesOf(shell: Shell, { name, review, result, applied, outputs }:
   ];
 }
 
-async function measuredOf({ cwd }: Shell, { quorum: [cluster] }: Review): Promise<readonly string[]> {
+async function measuredOf({ cwd }: CommandIO, { quorum: [cluster] }: Review): Promise<readonly string[]> {
   if (!cluster?.environment || !['kept', 'unclear'].includes(cluster.verdict)) return [];
   const [{ environmentOf }, { latestMeasurement }] = await Promise.all([
     import('../../environment/project.js'),

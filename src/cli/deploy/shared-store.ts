@@ -1,5 +1,5 @@
 import { findProjectDir, originalName, placesOf } from '../../environment/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { localHost } from '../../operations/store/local-host.js';
 import { separationProblem } from '../../operations/store/separation.js';
 import { readStack } from '../../operations/store/stack.js';
@@ -13,7 +13,7 @@ import { checkLocalKeys } from './local-keys.js';
  *
  * @throws QuorateError `QRT-STORE-EXPOSED`, `QRT-KEYS-BESIDE-STATE`
  */
-export async function checkSharedStore({ cwd, note }: Shell, stack: SynthesisedStack): Promise<void> {
+export async function checkSharedStore({ cwd, note }: CommandIO, stack: SynthesisedStack): Promise<void> {
   const projectDir = findProjectDir(cwd);
   const name = originalName(projectDir, stack.name);
   const { stores, states } = placesOf(projectDir);

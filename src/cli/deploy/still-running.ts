@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import { type Environment, environmentOf } from '../../environment/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { assertNoMachinesAt, assertNotRunning } from '../../operations/deploy/existing-cluster.js';
 import { isRemote } from '../../platforms/index.js';
 import { environmentName, hasCode, onCode, QuorateError, reasonOf } from '../../schema/index.js';
@@ -19,13 +19,13 @@ const remoteStack = z.object({ resource: z.object({ quorate_operator: z.object({
  *
  * @throws QuorateError `QRT-STORE-MISSING`, `QRT-STATE-OUTDATED`; also those of a login
  */
-export async function assertNothingToDestroy(shell: Shell, name: string, configurationFile: string): Promise<void> {
+export async function assertNothingToDestroy(io: CommandIO, name: string, configurationFile: string): Promise<void> {
   // A stack without a cluster may have any name.
   if (!environmentName.safeParse(name).success) return;
-  const environment = environmentOf(shell.cwd, name);
+  const environment = environmentOf(io.cwd, name);
   if (!(await readSpec(environment.store))) {
     await assertNotRunning(environment, null);
-    return await checkPlatform(shell, environment, configurationFile);
+    return await checkPlatform(io, environment, configurationFile);
   }
   const machines = await (await environment.site()).machines();
   if (machines.length === 0) return;
@@ -41,19 +41,19 @@ export async function assertNothingToDestroy(shell: Shell, name: string, configu
  *
  * @throws QuorateError `QRT-STORE-MISSING`; also those of a login
  */
-export async function assertNotDeployedElsewhere(shell: Shell, environment: Environment): Promise<void> {
-  if (!hasStacks(shell.cwd)) return;
-  shell.note(`checking whether ${environment.name} runs elsewhere …`);
-  const stack = await synthesise(shell.cwd, environment.name, { note: () => undefined }).catch(
+export async function assertNotDeployedElsewhere(io: CommandIO, environment: Environment): Promise<void> {
+  if (!hasStacks(io.cwd)) return;
+  io.note(`checking whether ${environment.name} runs elsewhere …`);
+  const stack = await synthesise(io.cwd, environment.name, { note: () => undefined }).catch(
     onCode(null, 'QRT-SYNTH', 'QRT-REVIEW-PLAN'),
   );
-  if (stack === null) return shell.note('That is unknown: its stack is missing, or cannot be synthesized.');
-  await logInToHosts(stack, shell.cwd);
-  await checkPlatform(shell, environment, stack.configurationFile);
+  if (stack === null) return io.note('That is unknown: its stack is missing, or cannot be synthesized.');
+  await logInToHosts(stack, io.cwd);
+  await checkPlatform(io, environment, stack.configurationFile);
 }
 
 /** Asks the hosts, the cloud and the endpoint of a stack, as the plan of a first deploy does. */
-async function checkPlatform({ note }: Shell, environment: Environment, configurationFile: string): Promise<void> {
+async function checkPlatform({ note }: CommandIO, environment: Environment, configurationFile: string): Promise<void> {
   const configuration: unknown = JSON.parse(await readFile(configurationFile, 'utf8'));
   const place = remoteStack.safeParse(configuration).data?.resource.quorate_operator.operator.site;
   if (place === undefined) return;

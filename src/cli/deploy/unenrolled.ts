@@ -1,6 +1,6 @@
 import { FactsStore, membersOf, readSpec } from '../../cluster/index.js';
 import { environmentOf } from '../../environment/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { dissolveCluster } from '../../operations/destroy/dissolve.js';
 import { machineAddress } from '../../operations/heal/only-replaces.js';
 import { isRemote } from '../../platforms/index.js';
@@ -13,7 +13,7 @@ import { environmentName } from '../../schema/index.js';
  * @param plan a confirmed plan to destroy the stack, as JSON
  */
 export async function releaseUnfinished(
-  { cwd, note }: Pick<Shell, 'cwd' | 'note'>,
+  { cwd, note }: Pick<CommandIO, 'cwd' | 'note'>,
   name: string,
   plan: unknown,
 ): Promise<void> {

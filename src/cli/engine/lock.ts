@@ -10,7 +10,7 @@ import {
   parseRelease,
 } from '../../engine/index.js';
 import { findProjectDir } from '../../environment/index.js';
-import { interruptible, placeName, type Shell } from '../../lib/index.js';
+import { type CommandIO, interruptible, placeName } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { SynthesisFailure } from '../../terraform/synthesis.js';
 
@@ -22,7 +22,7 @@ type Options = Omit<AcquireOptions, 'policy' | 'signal' | 'onProgress'>;
  * @param name as `name@version`
  * @param note receives the progress
  */
-export async function lockRelease(name: string, options: Options, note?: Shell['note']) {
+export async function lockRelease(name: string, options: Options, note?: CommandIO['note']) {
   const plugin = parsePlugin(name);
   const onProgress = (event: AcquireEvent) => note?.(`${name}: ${describeProgress(event)}`);
   return await interruptible(async (signal) => {
@@ -40,7 +40,7 @@ export const nowLocked = (name: string): string => `${name} is now in ${PROJECT_
  * @throws QuorateError of the work, or of {@link lockEngine} and {@link lockPlugin}
  */
 export async function lockingReleases<T>(
-  { cwd, env, note }: Pick<Shell, 'cwd' | 'env' | 'note'>,
+  { cwd, env, note }: Pick<CommandIO, 'cwd' | 'env' | 'note'>,
   work: () => Promise<T>,
 ): Promise<T> {
   const projectDir = findProjectDir(cwd);

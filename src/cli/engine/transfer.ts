@@ -9,7 +9,7 @@ import {
   platformFor,
 } from '../../engine/index.js';
 import { exportCaches, importCaches } from '../../image/index.js';
-import { cacheDirectory, interruptible, processShell, type Shell } from '../../lib/index.js';
+import { type CommandIO, cacheDirectory, interruptible, processIO } from '../../lib/index.js';
 import {
   type Architecture,
   architecture as architectures,
@@ -21,7 +21,7 @@ import { runOrFail, withExitCodes } from '../exit.js';
 /** Directories and output of `quorate engine`. All have defaults; tests pass their own. */
 export interface EngineCommandContext
   extends Pick<AcquireOptions, 'enginesDir' | 'projectDir' | 'cacheDir' | 'mirror' | 'env'>,
-    Partial<Pick<Shell, 'print' | 'note'>> {}
+    Partial<Pick<CommandIO, 'print' | 'note'>> {}
 
 /** The option with which a command works for other machines than this host. */
 export function architectureOption(): Option {
@@ -41,8 +41,8 @@ interface ExportOptions extends ForMachines {
 
 /** `quorate engine export`: one file with all that a computer without a network needs to make images. */
 export function exportCommand({
-  print = processShell.print,
-  note = processShell.note,
+  print = processIO.print,
+  note = processIO.note,
   ...places
 }: EngineCommandContext): Command {
   const command = new Command('export')
@@ -81,7 +81,7 @@ export function exportCommand({
 }
 
 /** `quorate engine import`: takes such a file into the caches of this host. */
-export function importCommand({ note = processShell.note, ...places }: EngineCommandContext): Command {
+export function importCommand({ note = processIO.note, ...places }: EngineCommandContext): Command {
   const command = new Command('import')
     .description('import what `quorate engine export` wrote on another host')
     .argument('<file>', 'the file')

@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createPersonalKey, personalKeyDirectory } from '../../custody/index.js';
 import { holdersIn, type KeyFile, keyFilesIn } from '../../custody/pgp/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import { ask } from '../confirm.js';
@@ -31,14 +31,14 @@ For "only me", just press Enter: a key is generated for you, and you can add oth
  *
  * @throws QuorateError `QRT-CONFIRM` when there is no terminal to ask on; `QRT-HOLDER-FILE`; `QRT-PRIVATE-KEY`
  */
-export function knownHolders(shell: Shell, yes: boolean): Holders | undefined {
-  const present = holdersIn(keyFilesIn(join(shell.cwd, HOLDERS)));
+export function knownHolders(io: CommandIO, yes: boolean): Holders | undefined {
+  const present = holdersIn(keyFilesIn(join(io.cwd, HOLDERS)));
   if (present.length > 0) {
-    shell.note(`The key shares go to the holders in ${HOLDERS}: ${present.map(({ name }) => name).join(', ')}.`);
+    io.note(`The key shares go to the holders in ${HOLDERS}: ${present.map(({ name }) => name).join(', ')}.`);
     return { onlyOperator: false, files: {} };
   }
-  if (yes) return onlyOperator(shell);
-  if (shell.interactive) return undefined;
+  if (yes) return onlyOperator(io);
+  if (io.interactive) return undefined;
   throw new QuorateError(
     'QRT-CONFIRM',
     'there is no terminal on which to ask who holds the key shares',
@@ -51,37 +51,37 @@ export function knownHolders(shell: Shell, yes: boolean): Holders | undefined {
  *
  * @throws QuorateError `QRT-CONFIRM` after Ctrl-C; `QRT-PRIVATE-KEY`
  */
-export async function askForHolders(shell: Shell): Promise<Holders> {
-  shell.note(QUESTION);
+export async function askForHolders(io: CommandIO): Promise<Holders> {
+  io.note(QUESTION);
   let files: readonly KeyFile[] = [];
   for (;;) {
     const answer = await answerTo(files.length === 0 ? 'Key file or directory [only me]: ' : 'Another one [done]: ');
     if (answer === '' || (files.length === 0 && /^only me$/i.test(answer))) break;
     try {
-      const more = [...files, ...keyFilesAt(shell, answer)];
-      shell.note(
+      const more = [...files, ...keyFilesAt(io, answer)];
+      io.note(
         `Holders: ${holdersIn(more)
           .map(({ name }) => name)
           .join(', ')}`,
       );
       files = more;
     } catch (error) {
-      printError(error, shell.note);
+      printError(error, io.note);
     }
   }
   const holders = holdersIn(files);
-  if (holders.length === 0) return onlyOperator(shell);
+  if (holders.length === 0) return onlyOperator(io);
   const fileOf = (name: string, fingerprint: string) =>
     `${HOLDERS}/${[...(name.toLowerCase().match(/[a-z0-9]+/) ?? []), fingerprint.slice(-16)].join('-')}.asc`;
   return {
     onlyOperator: false,
     files: Object.fromEntries(holders.map(({ name, fingerprint, key }) => [fileOf(name, fingerprint), key])),
-    threshold: await askForThreshold(shell, holders.length),
+    threshold: await askForThreshold(io, holders.length),
   };
 }
 
 /** Generates the operator's key. Returns the project's file of the public key, and what to tell about the private one. */
-export async function generateOperatorKey({ env }: Shell, run: string) {
+export async function generateOperatorKey({ env }: CommandIO, run: string) {
   const { file, publicKey } = await createPersonalKey(env, who());
   return {
     file: [`${HOLDERS}/operator.asc`, publicKey] as const,
@@ -96,7 +96,7 @@ export async function generateOperatorKey({ env }: Shell, run: string) {
   };
 }
 
-function onlyOperator({ cwd, env }: Shell): Holders {
+function onlyOperator({ cwd, env }: CommandIO): Holders {
   const directory = personalKeyDirectory(env);
   if (!directory.startsWith(join(cwd, '/'))) return { onlyOperator: true, files: {} };
   throw new QuorateError(
@@ -106,7 +106,7 @@ function onlyOperator({ cwd, env }: Shell): Holders {
   );
 }
 
-function keyFilesAt({ cwd, env }: Shell, typed: string): readonly KeyFile[] {
+function keyFilesAt({ cwd, env }: CommandIO, typed: string): readonly KeyFile[] {
   const name = typed.startsWith('~/') ? join(env['HOME'] ?? homedir(), typed.slice(2)) : resolve(cwd, typed);
   try {
     const files = statSync(name).isDirectory() ? keyFilesIn(name) : [{ name, content: readFileSync(name) }];
@@ -119,7 +119,7 @@ function keyFilesAt({ cwd, env }: Shell, typed: string): readonly KeyFile[] {
 }
 
 /** One holder has a threshold of 1, and two have 2: the engine rejects a threshold of 1 for several shares. */
-async function askForThreshold({ note }: Shell, holders: number): Promise<number | undefined> {
+async function askForThreshold({ note }: CommandIO, holders: number): Promise<number | undefined> {
   const majority = Math.floor(holders / 2) + 1;
   while (holders > 2) {
     const threshold = Number(

@@ -5,7 +5,7 @@ import { execa } from 'execa';
 import * as z from 'zod';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { assetsDir } from '../../image/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { maskShapes, QuorateError, reasonOf } from '../../schema/index.js';
 import type { PackageManager } from './package-manager.js';
 
@@ -83,7 +83,7 @@ export function obstacleInCi({ dependencies, devDependencies }: PackageFile): 'g
  *
  * @throws QuorateError `QRT-INSTALL`
  */
-export async function ownSpec({ cwd, print }: Shell): Promise<string> {
+export async function ownSpec({ cwd, print }: CommandIO): Promise<string> {
   const { name, version } = packageJson;
   // npx installs a package into a project of its own, which records the source.
   const above = dirname(dirname(ownPackage()));
@@ -110,7 +110,7 @@ export async function ownSpec({ cwd, print }: Shell): Promise<string> {
  * @throws QuorateError `QRT-INSTALL`
  */
 export async function install(
-  { cwd, note }: Shell,
+  { cwd, note }: CommandIO,
   { add: [program, ...args] }: PackageManager,
   specs: readonly string[],
   now: boolean,

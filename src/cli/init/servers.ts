@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { loginName } from '../../channel/index.js';
 import { HostShell } from '../../drivers/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { type Host, hasCode, QuorateError, sshHostKey } from '../../schema/index.js';
 
 /** What a server reported. */
@@ -46,14 +46,14 @@ const KEY_TYPES = ['ssh-ed25519', 'ecdsa-', 'ssh-rsa'];
  * @param accept whether a host key that `ssh` does not know is accepted without a question
  * @throws QuorateError of {@link HostShell}
  */
-export async function inspectServers(shell: Shell, hosts: readonly Host[], accept: boolean): Promise<Server[]> {
-  if (!shell.interactive) return await Promise.all(hosts.map((host) => inspect(shell, host, accept)));
+export async function inspectServers(io: CommandIO, hosts: readonly Host[], accept: boolean): Promise<Server[]> {
+  if (!io.interactive) return await Promise.all(hosts.map((host) => inspect(io, host, accept)));
   const servers: Server[] = [];
-  for (const host of hosts) servers.push(await inspect(shell, host, accept));
+  for (const host of hosts) servers.push(await inspect(io, host, accept));
   return servers;
 }
 
-async function inspect({ cwd, interactive, note }: Shell, host: Host, accept: boolean): Promise<Server> {
+async function inspect({ cwd, interactive, note }: CommandIO, host: Host, accept: boolean): Promise<Server> {
   note(`logging in to ${loginName(host)}`);
   const way = { project: cwd, interactive };
   const unknownKey = accept ? 'accept' : interactive ? 'ask' : 'reject';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { askForHolders, knownHolders } from './holders.js';
 import { parseHosts } from './host-list.js';
@@ -31,16 +31,16 @@ interface Target extends Production {
  * @returns undefined if the options choose no stack
  * @throws QuorateError `QRT-PROJECT` when the project has a production stack; the errors of logins and of holders
  */
-export async function targetOf(shell: Shell, options: TargetOptions, run: string): Promise<Target | undefined> {
+export async function targetOf(io: CommandIO, options: TargetOptions, run: string): Promise<Target | undefined> {
   const { hosts, platform, yes } = options;
-  if ((hosts ?? platform) !== undefined && existsSync(join(shell.cwd, 'stacks', 'prod.ts'))) {
+  if ((hosts ?? platform) !== undefined && existsSync(join(io.cwd, 'stacks', 'prod.ts'))) {
     throw new QuorateError(
       'QRT-PROJECT',
       'stacks/prod.ts exists, and init overwrites no file',
       'If it was never deployed, delete it and run the command again. Otherwise edit it, or use another directory.',
     );
   }
-  if (hosts !== undefined) return await onServers(shell, hosts, yes, run);
+  if (hosts !== undefined) return await onServers(io, hosts, yes, run);
   if (platform === undefined) return undefined;
   const { todo, guide, ...production } = TEMPLATES[platform]();
   const next = [
@@ -53,11 +53,11 @@ export async function targetOf(shell: Shell, options: TargetOptions, run: string
   return { ...production, next: next.join('\n') };
 }
 
-async function onServers(shell: Shell, list: string, yes: boolean, run: string): Promise<Target> {
+async function onServers(io: CommandIO, list: string, yes: boolean, run: string): Promise<Target> {
   const hosts = parseHosts(list);
-  const known = knownHolders(shell, yes);
-  const parts = await hostsStack(await inspectServers(shell, hosts, yes));
-  const { onlyOperator, files, threshold } = known ?? (await askForHolders(shell));
+  const known = knownHolders(io, yes);
+  const parts = await hostsStack(await inspectServers(io, hosts, yes));
+  const { onlyOperator, files, threshold } = known ?? (await askForHolders(io));
   return {
     parts: { ...parts, threshold },
     files,

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { cancelRekeyJob, rekeyJob } from '../../operations/keys/rekey.js';
 import { rootTokenJob } from '../../operations/keys/root-token.js';
 import { type DayTwoOptions, dayTwoOptions, runDayTwo } from '../day-two.js';
@@ -7,7 +7,7 @@ import { environmentCommand } from '../exit.js';
 import { personalShare, renderTurn, type ShareInput } from '../unseal/read-share.js';
 
 /** `quorate keys rekey ENV [--cancel]` */
-export function rekeyCommand(shell: Shell, input: ShareInput): Command {
+export function rekeyCommand(io: CommandIO, input: ShareInput): Command {
   const command = environmentCommand('rekey')
     .description(
       'replace the key shares: read one current share from standard input; the new ones go to the holders in the deployed stack',
@@ -16,12 +16,12 @@ export function rekeyCommand(shell: Shell, input: ShareInput): Command {
     .option('--cancel', 'discard the new shares; the current ones stay valid', false);
   return dayTwoOptions(command).action((name: string, { cancel, ...options }: DayTwoOptions & { cancel: boolean }) =>
     cancel
-      ? runDayTwo(shell, name, options, {
+      ? runDayTwo(io, name, options, {
           kind: 'keys-rekey-cancel',
           prepare: () => cancelRekeyJob,
           render: ({ cancelled }) => (cancelled ? 'the current shares stay valid' : 'nothing was in progress'),
         })
-      : runDayTwo(shell, name, options, {
+      : runDayTwo(io, name, options, {
           kind: 'keys-rekey',
           prepare: async (environment, spec) => rekeyJob(await personalShare(environment, spec, input)),
           render: ({ given, required, made, holders }) =>
@@ -33,14 +33,14 @@ export function rekeyCommand(shell: Shell, input: ShareInput): Command {
 }
 
 /** `quorate keys root ENV` */
-export function rootCommand(shell: Shell, input: ShareInput): Command {
+export function rootCommand(io: CommandIO, input: ShareInput): Command {
   const command = environmentCommand('root')
     .description(
       'read one share from standard input to generate a root token; it is printed for whoever gives the last share. Revoke it after use',
     )
     .summary('enter a share to generate a root token');
   return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(shell, name, options, {
+    runDayTwo(io, name, options, {
       kind: 'keys-root',
       prepare: async (environment, spec) => rootTokenJob(await personalShare(environment, spec, input)),
       render: ({ given, required, token }) => token ?? renderTurn({ given, required }),

@@ -2,7 +2,7 @@ import { text } from 'node:stream/consumers';
 import { Command } from 'commander';
 import { keepSealCredentials } from '../../custody/index.js';
 import { assertOwnStore, environmentOf } from '../../environment/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { QuorateError, sealSecretId } from '../../schema/index.js';
 import { runOrFail, withExitCodes } from '../exit.js';
 import type { ShareInput } from '../unseal/read-share.js';
@@ -11,7 +11,7 @@ import type { ShareInput } from '../unseal/read-share.js';
 const LONGEST = 32 * 1024;
 
 /** `quorate keys credentials ENV [--id NAME]` */
-export function credentialsCommand(shell: Shell, { stdin }: ShareInput): Command {
+export function credentialsCommand(io: CommandIO, { stdin }: ShareInput): Command {
   const command = new Command('credentials')
     .description(
       'store the credentials with which nodes reach the key service of their seal, from standard input: a client secret of Azure, a key file of Google, the PIN of an HSM, the token for a transit server; or those for the copies of snapshots: an AWS credentials file, a private key of SSH. The next deploy gives them to the nodes',
@@ -20,8 +20,8 @@ export function credentialsCommand(shell: Shell, { stdin }: ShareInput): Command
     .argument('<environment>', 'environment, for example prod; it need not be deployed yet')
     .option('--id <name>', 'the name that the stack has as credentialsId', '1')
     .action((name: string, { id }: { id: string }) =>
-      runOrFail(shell, async () => {
-        const environment = environmentOf(shell.cwd, name);
+      runOrFail(io, async () => {
+        const environment = environmentOf(io.cwd, name);
         const { working } = environment;
         if (!sealSecretId.safeParse(id).success) throw unusable(`"${id}" is not a valid id`);
         if (stdin.isTTY === true) throw unusable('standard input is a terminal, which would display the credentials');
@@ -32,7 +32,7 @@ export function credentialsCommand(shell: Shell, { stdin }: ShareInput): Command
         await assertOwnStore(environment);
         await working.check();
         const isNew = await keepSealCredentials(working, id, credentials);
-        shell.note(isNew ? `stored as ${id}; the next deploy gives them to the nodes` : `${id} was stored before`);
+        io.note(isNew ? `stored as ${id}; the next deploy gives them to the nodes` : `${id} was stored before`);
       }),
     );
   return withExitCodes(command, { 0: 'stored, now or before', 1: 'refused or failed' });

@@ -9,7 +9,7 @@ import {
   personalKeyFiles,
   readPersonalKey,
 } from '../../custody/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { peerSealShares } from '../../operations/keys/peer-seal.js';
 import { readShares } from '../../operations/keys/report.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
@@ -24,7 +24,7 @@ interface Options {
 }
 
 /** `quorate keys decrypt ENV`: what `gpg --decrypt` does, for a holder whose key `quorate init` generated. */
-export function decryptCommand(shell: Shell): Command {
+export function decryptCommand(io: CommandIO): Command {
   const command: Command = new Command('decrypt')
     .description('decrypt your share with the private key that `quorate init` generated, for a pipe to another command')
     .summary('decrypt your share without gpg')
@@ -39,16 +39,16 @@ export function decryptCommand(shell: Shell): Command {
     .action((name: string | undefined, options: Options) => {
       if ((name === undefined) === (options.file === undefined))
         command.error('error: specify either an environment or --file');
-      return runOrFail(shell, async () => {
-        if (shell.interactive) throw onTerminal(name ?? 'ENV');
-        const shares = name === undefined ? await fromFiles(shell, options) : [await fromStore(shell, name, options)];
-        shell.print(shares.join('\n'));
+      return runOrFail(io, async () => {
+        if (io.interactive) throw onTerminal(name ?? 'ENV');
+        const shares = name === undefined ? await fromFiles(io, options) : [await fromStore(io, name, options)];
+        io.print(shares.join('\n'));
       });
     });
   return withExitCodes(command, { 0: 'the share was printed', 1: 'no matching private key, or failed' });
 }
 
-async function fromStore({ cwd, env }: Shell, name: string, options: Options): Promise<string> {
+async function fromStore({ cwd, env }: CommandIO, name: string, options: Options): Promise<string> {
   const { environment, spec } = await deployed(cwd, name);
   const kept = options.seal
     ? (await peerSealShares(environment, spec))?.shares
@@ -67,7 +67,7 @@ async function fromStore({ cwd, env }: Shell, name: string, options: Options): P
 }
 
 /** Skips the files of other holders, so that a pattern may name a whole export. */
-async function fromFiles({ cwd, env }: Shell, { key, file: files = [] }: Options): Promise<readonly string[]> {
+async function fromFiles({ cwd, env }: CommandIO, { key, file: files = [] }: Options): Promise<readonly string[]> {
   const keyFiles = key === undefined ? await personalKeyFiles(env) : [resolve(cwd, key)];
   const keys = await Promise.all(keyFiles.map(readPersonalKey));
   const shares = (await Promise.all(files.map((file) => decryptFile(resolve(cwd, file), keys)))).flat();

@@ -2,7 +2,7 @@
 import type { ClusterSpec } from '../../cluster/index.js';
 import { personalKeyFile, SealedStore } from '../../custody/index.js';
 import { type Environment, stackName } from '../../environment/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { peerSealShares } from '../../operations/keys/peer-seal.js';
 import { readShares } from '../../operations/keys/report.js';
 
@@ -15,7 +15,7 @@ export interface Holding {
 }
 
 /** Reads the store, because the stack may specify other holders until a rekey is finished. */
-export async function holdingOf(env: Shell['env'], { store }: Environment, spec: ClusterSpec): Promise<Holding> {
+export async function holdingOf(env: CommandIO['env'], { store }: Environment, spec: ClusterSpec): Promise<Holding> {
   const entry = await new SealedStore(store, spec.name).read();
   if (entry?.state !== 'confirmed' && entry?.state !== 'reply')
     return { holders: spec.custody.shares, threshold: spec.custody.threshold, keyFile: undefined };

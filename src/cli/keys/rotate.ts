@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { rotateKeyJob } from '../../operations/keys/rotate.js';
 import { type RootTurn, rotateRootJob } from '../../operations/keys/rotate-root.js';
 import { dayTwoOptions, runDayTwo } from '../day-two.js';
@@ -7,7 +7,7 @@ import { environmentCommand } from '../exit.js';
 import { personalShare, renderTurn, type ShareInput } from '../unseal/read-share.js';
 
 /** `quorate keys rotate ENV [--root]` */
-export function rotateCommand(shell: Shell, input: ShareInput): Command {
+export function rotateCommand(io: CommandIO, input: ShareInput): Command {
   const command = environmentCommand('rotate')
     .description('rotate the encryption key; when somebody has left, add --root')
     .summary('rotate the encryption key, or the root key too')
@@ -18,7 +18,7 @@ export function rotateCommand(shell: Shell, input: ShareInput): Command {
     );
   return dayTwoOptions(command).action((name: string, options: { root: boolean; plan: boolean; json: boolean }) =>
     options.root
-      ? runDayTwo(shell, name, options, {
+      ? runDayTwo(io, name, options, {
           kind: 'keys-rotate-root',
           prepare: async (environment, spec) => {
             const which = spec.seal.type === 'shamir' ? 'pending' : 'in force';
@@ -26,7 +26,7 @@ export function rotateCommand(shell: Shell, input: ShareInput): Command {
           },
           render: (turn) => renderRoot(name, turn),
         })
-      : runDayTwo(shell, name, options, {
+      : runDayTwo(io, name, options, {
           kind: 'keys-rotate',
           prepare: () => rotateKeyJob,
           render: ({ term, term_before }) => `encryption key ${term} is now in use; it replaces key ${term_before}`,

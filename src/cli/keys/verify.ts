@@ -1,6 +1,6 @@
 import { basename, resolve } from 'node:path';
 import { Command, Option } from 'commander';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { recordClusterCheck, recordSnapshotCheck } from '../../operations/backup/records.js';
 import { readSealedSnapshot, type SealedSnapshot, verifyShares } from '../../operations/backup/verify-shares.js';
 import { type ProofTurn, verifySharesJob } from '../../operations/keys/verify.js';
@@ -16,7 +16,7 @@ interface Options extends DayTwoOptions {
 }
 
 /** `quorate keys verify ENV`, and `quorate keys verify [ENV] --snapshot FILE` */
-export function verifyCommand(shell: Shell, input: ShareInput): Command {
+export function verifyCommand(io: CommandIO, input: ShareInput): Command {
   const command: Command = new Command('verify')
     .description(
       'read one share from standard input and verify that it works. New shares become valid when enough are verified; current ones generate a root token that is revoked at once',
@@ -32,16 +32,15 @@ export function verifyCommand(shell: Shell, input: ShareInput): Command {
     .option('--seal-key <file>', "with --snapshot of a static seal: your copy of the store's working/keys/seal");
   return dayTwoOptions(command).action((name: string | undefined, options: Options) => {
     const { snapshot } = options;
-    if (snapshot !== undefined)
-      return ending(shell, EXIT.failed, () => withSnapshot(shell, input, name, snapshot, options));
+    if (snapshot !== undefined) return ending(io, EXIT.failed, () => withSnapshot(io, input, name, snapshot, options));
     if (name === undefined) command.error("error: missing required argument 'environment', or --snapshot");
     if (options.sealKey !== undefined) command.error('error: --seal-key needs --snapshot');
-    return withCluster(shell, input, name, options);
+    return withCluster(io, input, name, options);
   });
 }
 
-function withCluster(shell: Shell, input: ShareInput, name: string, options: Options): Promise<void> {
-  return runDayTwo<ProofTurn>(shell, name, options, {
+function withCluster(io: CommandIO, input: ShareInput, name: string, options: Options): Promise<void> {
+  return runDayTwo<ProofTurn>(io, name, options, {
     kind: 'keys-verify',
     prepare: async (environment, spec) => {
       const prepare = verifySharesJob(await personalShare(environment, spec, input, 'pending'));
@@ -49,7 +48,7 @@ function withCluster(shell: Shell, input: ShareInput, name: string, options: Opt
         const job = await prepare(context, interrupted);
         const conclude: typeof job.conclude = async (work) => {
           const turn = await job.conclude(work);
-          if (turn.proven) await recorded(shell, recordClusterCheck(environment, spec));
+          if (turn.proven) await recorded(io, recordClusterCheck(environment, spec));
           return turn;
         };
         return { ...job, conclude };
@@ -63,27 +62,27 @@ function withCluster(shell: Shell, input: ShareInput, name: string, options: Opt
 }
 
 async function withSnapshot(
-  shell: Shell,
+  io: CommandIO,
   input: ShareInput,
   name: string | undefined,
   file: string,
   { json, sealKey }: Options,
 ): Promise<number> {
-  if (!json) shell.note(`reading ${file}`);
-  const snapshot = await readSealedSnapshot(resolve(shell.cwd, file), sealKey && resolve(shell.cwd, sealKey));
+  if (!json) io.note(`reading ${file}`);
+  const snapshot = await readSealedSnapshot(resolve(io.cwd, file), sealKey && resolve(io.cwd, sealKey));
   const counts = await verifyShares(snapshot, await sharesFor(input, snapshot));
   const record = async (given: string) => {
-    const { environment, spec } = await deployed(shell.cwd, given);
+    const { environment, spec } = await deployed(io.cwd, given);
     await recordSnapshotCheck(environment, spec, snapshot);
   };
-  const isRecorded = name !== undefined && (await recorded(shell, record(name)));
+  const isRecorded = name !== undefined && (await recorded(io, record(name)));
   const { path, seal, index } = snapshot;
   const what = {
     shamir: `the unseal shares (${counts.shares})`,
     peers: `the seal shares (${counts.seal_shares}) and recovery shares (${counts.shares})`,
     static: `the seal key and the recovery shares (${counts.shares})`,
   }[seal];
-  shell.print(
+  io.print(
     json
       ? JSON.stringify({ proven: true, file: path, seal, index, ...counts, recorded: isRecorded }, null, 2)
       : `verified: ${what} open ${basename(path)}, which is intact and ends at index ${index}`,

@@ -1,19 +1,19 @@
 import type { Command } from 'commander';
 import { environmentPaths, findProjectDir, originalName, sharedStateOf, validName } from '../../environment/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { serveState } from '../../state/index.js';
 import { FAILED, NOT_RUN, run } from '../exec.js';
 import { ending, environmentCommand, printError, withExitCodes } from '../exit.js';
 
 /** `quorate store exec ENV -- COMMAND`: serves the shared Terraform state for as long as a program runs. */
-export function storeExecCommand(shell: Shell): Command {
+export function storeExecCommand(io: CommandIO): Command {
   const command = environmentCommand('exec', 'prod')
     .description(
       "run terraform, tofu or cdktf on a state that `store move` has moved; Quorate's own commands do that by themselves",
     )
     .summary('run Terraform or cdktf on the shared state')
     .argument('<command...>', 'after --')
-    .action((name: string, words: string[]) => ending(shell, FAILED, () => exec(shell, name, words)));
+    .action((name: string, words: string[]) => ending(io, FAILED, () => exec(io, name, words)));
   return withExitCodes(command, {
     0: 'or any other: the exit code of the command',
     [FAILED]: 'the state cannot be served, or its lock was lost',
@@ -21,17 +21,17 @@ export function storeExecCommand(shell: Shell): Command {
   });
 }
 
-async function exec(shell: Shell, given: string, [program = '', ...args]: readonly string[]): Promise<number> {
-  const projectDir = findProjectDir(shell.cwd);
+async function exec(io: CommandIO, given: string, [program = '', ...args]: readonly string[]): Promise<number> {
+  const projectDir = findProjectDir(io.cwd);
   const name = originalName(projectDir, validName(given));
-  const state = sharedStateOf(name, environmentPaths(projectDir, name), shell.note);
-  if (!state) return await run(shell, program, args, shell.env);
+  const state = sharedStateOf(name, environmentPaths(projectDir, name), io.note);
+  if (!state) return await run(io, program, args, io.env);
   // On a terminal, `ssh` can ask for a passphrase only before the command has it.
-  if (shell.interactive) await state.read();
+  if (io.interactive) await state.read();
   const backend = await serveState(state);
-  const code = await run(shell, program, args, { ...shell.env, ...backend.variables }, state.lockLost);
+  const code = await run(io, program, args, { ...io.env, ...backend.variables }, state.lockLost);
   const failure = await backend.close();
-  if (state.lockLost.aborted) printError(state.lockLost.reason, shell.note);
-  if (failure !== undefined) printError(failure, shell.note);
+  if (state.lockLost.aborted) printError(state.lockLost.reason, io.note);
+  if (failure !== undefined) printError(failure, io.note);
   return state.lockLost.aborted && code === 0 ? FAILED : code;
 }

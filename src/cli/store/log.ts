@@ -1,24 +1,24 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { environmentOf } from '../../environment/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { visible } from '../../schema/index.js';
 import { currentHolder, type JournalEntry, readHistory, WHOLE } from '../../state/index.js';
 import { environmentCommand, runOrFail, withExitCodes } from '../exit.js';
 
 /** `quorate store log ENV`: who did what, from the journal. */
-export function storeLogCommand(shell: Shell): Command {
+export function storeLogCommand(io: CommandIO): Command {
   const command = environmentCommand('log', 'prod')
     .description('list the operations in the journal: when, who, what, and the result')
     .option('--last <count>', 'number of operations, counted from the newest', count, 20)
     .option('--json', 'print them as JSON', false)
     .action((name: string, { last, json }: { last: number; json: boolean }) =>
-      runOrFail(shell, async () => {
-        const { store } = environmentOf(shell.cwd, name);
+      runOrFail(io, async () => {
+        const { store } = environmentOf(io.cwd, name);
         const running = (await currentHolder(store))?.operation;
         const operations = (await readHistory(store, last)).flatMap((entries) => operationOf(entries, running));
-        if (json) shell.print(JSON.stringify({ operations }, null, 2));
-        else if (operations.length === 0) shell.note(`${name}: no operation was recorded yet`);
-        else shell.print(table(operations));
+        if (json) io.print(JSON.stringify({ operations }, null, 2));
+        else if (operations.length === 0) io.note(`${name}: no operation was recorded yet`);
+        else io.print(table(operations));
       }),
     );
   return withExitCodes(command, { 0: 'listed', 1: 'the store cannot be read' });

@@ -1,6 +1,6 @@
 import type { ClusterSpec } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { bringKeyBack, type KeyOutcome } from '../../operations/keys/peer-seal.js';
 import { deployCommand, paintFor } from '../../schema/index.js';
 import { EXIT } from '../exit.js';
@@ -15,7 +15,7 @@ export interface UnsealOptions {
 
 /** Brings back the key of a peer seal, and prints a line for every member. @returns the exit code */
 export async function unsealPeers(
-  shell: Shell,
+  io: CommandIO,
   input: ShareInput,
   { environment, spec }: { readonly environment: Environment; readonly spec: ClusterSpec },
   { node, shares }: UnsealOptions,
@@ -24,21 +24,21 @@ export async function unsealPeers(
     if (input.stdin.isTTY === true) await hintAtOwnShare(input.ask, environment, spec, 'seal');
     return (await readShares(input, threshold)).map((one) => sharesIn(one)[0] ?? '');
   };
-  const source = { fromShares: shares, ask, progress: (line: string) => shell.note(line) };
+  const source = { fromShares: shares, ask, progress: (line: string) => io.note(line) };
   const outcomes = await bringKeyBack(environment, spec, source, node);
-  const paint = paintFor(shell.interactive, shell.env);
+  const paint = paintFor(io.interactive, io.env);
   const words: Record<KeyOutcome['state'], string> = {
     unsealed: paint('green', 'unsealed'),
     'has-key': 'has the key',
     off: 'is off:',
     failed: paint('red', 'failed:'),
   };
-  for (const { node, state, reason } of outcomes) shell.print([node, words[state], reason ?? []].flat().join(' '));
+  for (const { node, state, reason } of outcomes) io.print([node, words[state], reason ?? []].flat().join(' '));
   const are = (state: KeyOutcome['state']) => outcomes.filter((outcome) => outcome.state === state).length;
   if (are('off') === outcomes.length) {
-    shell.note(`no machine runs: switch them on and run this again, or run ${deployCommand(environment.name)}`);
+    io.note(`no machine runs: switch them on and run this again, or run ${deployCommand(environment.name)}`);
     return EXIT.failed;
   }
-  if (are('off') > 0) shell.note('a node that is switched on later gets the key from the others');
+  if (are('off') > 0) io.note('a node that is switched on later gets the key from the others');
   return are('failed') > 0 ? EXIT.failed : EXIT.done;
 }

@@ -1,6 +1,6 @@
 import { judgePair } from '../../cluster/index.js';
 import { knownReleaseData, parseRelease, refreshReleaseData, releaseName } from '../../engine/index.js';
-import { interruptible, type Shell } from '../../lib/index.js';
+import { type CommandIO, interruptible } from '../../lib/index.js';
 import {
   type EngineRelease,
   FINAL_VERSION,
@@ -19,7 +19,7 @@ import {
  *   version gets no more fixes; the vendor's failure when no newer release is known without it
  */
 export async function chooseRelease(
-  { env, note }: Pick<Shell, 'env' | 'note'>,
+  { env, note }: Pick<CommandIO, 'env' | 'note'>,
   { environment, current, asked }: { environment: string; current: EngineRelease; asked: string | undefined },
 ): Promise<EngineRelease> {
   const { name } = current;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { ClusterSpec } from '../../cluster/index.js';
 import { personalKeyFile } from '../../custody/index.js';
 import { type Environment, placesOf } from '../../environment/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { isRemote } from '../../platforms/index.js';
 import type { StatusReport } from '../../schema/index.js';
 import { lastDrill } from '../drills/restore-record.js';
@@ -29,7 +29,7 @@ export async function readRecovery(
   environment: Environment,
   spec: ClusterSpec,
   observed?: Observed,
-  env: Shell['env'] = process.env,
+  env: CommandIO['env'] = process.env,
 ): Promise<Recovery | null> {
   const { name, paths, store } = environment;
   const current = await currentShares(environment, spec);

@@ -2,7 +2,7 @@
 
 import { leaderOf, membersOf } from '../../cluster/index.js';
 import { type Environment, notDeployed, observeCluster, withCluster } from '../../environment/index.js';
-import { type Shell, waitUntil } from '../../lib/index.js';
+import { type CommandIO, waitUntil } from '../../lib/index.js';
 import { deployCommand, QuorateError, type StatusReport } from '../../schema/index.js';
 import { planIn } from '../../terraform/stack-plan.js';
 import { machineAddress } from '../heal/only-replaces.js';
@@ -22,7 +22,7 @@ export interface CompactionPlan {
   readonly steps: readonly { readonly step: string; readonly reason: string }[];
   /** Explains an empty plan. */
   readonly whyNothing: string;
-  run(shell: Pick<Shell, 'cwd' | 'note'>): Promise<CompactionReport>;
+  run(io: Pick<CommandIO, 'cwd' | 'note'>): Promise<CompactionReport>;
 }
 
 /** Changes nothing. @param all also replace nodes that would free little or nothing */
@@ -32,8 +32,8 @@ export async function planCompaction(environment: Environment, all: boolean): Pr
   return {
     steps: chosen.map((file) => ({ step: `replace ${file.node}`, reason: reasonFor(file, before) })),
     whyNothing: whyNothing(before),
-    run: async (shell) => {
-      if (chosen.length > 0) await replaceAll(shell, environment, chosen, all);
+    run: async (io) => {
+      if (chosen.length > 0) await replaceAll(io, environment, chosen, all);
       return reportOf(environment.name, before, chosen.length > 0 ? await filesOf(environment) : before);
     },
   };
@@ -48,12 +48,12 @@ function whyNothing({ isLogWhole }: Storage): string {
 
 /** Replaces these nodes, one at a time. Without `all` it stops when a new node has gained nothing. */
 async function replaceAll(
-  shell: Pick<Shell, 'cwd' | 'note'>,
+  io: Pick<CommandIO, 'cwd' | 'note'>,
   environment: Environment,
   files: readonly DataFile[],
   all: boolean,
 ): Promise<void> {
-  const last = await lastStack(shell, environment);
+  const last = await lastStack(io, environment);
   const addresses = await addressesOf(last, files);
   while (addresses.size > 0) {
     await assertFree(environment);
@@ -62,8 +62,8 @@ async function replaceAll(
     const next = inOrder(await filesOf(environment)).find(({ slot }) => addresses.has(slot));
     if (next === undefined) throw changed(environment.name, 'slots were removed in the meantime');
     const { node, slot } = next;
-    shell.note(`${environment.name}: replacing ${node}, ${addresses.size} of ${files.length} to go`);
-    const ended = await replaceMachines(shell, last, [slot], [addresses.get(slot) ?? '']);
+    io.note(`${environment.name}: replacing ${node}, ${addresses.size} of ${files.length} to go`);
+    const ended = await replaceMachines(io, last, [slot], [addresses.get(slot) ?? '']);
     if (ended !== 'done') throw notReplaced(environment.name, node);
     addresses.delete(slot);
     const now = (await filesOf(environment)).files.find((file) => file.slot === slot);

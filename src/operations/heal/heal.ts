@@ -2,7 +2,7 @@
 
 import { type ClusterSpec, type Look, list } from '../../cluster/index.js';
 import { type Environment, notDeployed, observeCluster, observeWithSettings } from '../../environment/index.js';
-import { interruptible, type Shell } from '../../lib/index.js';
+import { type CommandIO, interruptible } from '../../lib/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
 import { foresee, runOperation } from '../job/run.js';
 import { repairJob } from '../members/repair.js';
@@ -19,21 +19,21 @@ import { addressesOf, busyWith, lastStack, type Replaced, replaceMachines } from
 
 /** Replaces lost machines, or repairs members whose machines run. `refused` means that a person has to decide. */
 export async function heal(
-  shell: Pick<Shell, 'cwd' | 'note'>,
+  io: Pick<CommandIO, 'cwd' | 'note'>,
   environment: Environment,
   rules: HealingRules,
 ): Promise<Replaced> {
   const { name, store } = environment;
   const busy = await busyWith(environment);
   if (busy !== null) {
-    shell.note(`${name}: ${busy}`);
+    io.note(`${name}: ${busy}`);
     return 'done';
   }
   const seen = await observeCluster(environment);
   if (!seen) throw notDeployed(environment);
   const sealed = sealedByHand(seen);
   if (sealed.length > 0) {
-    shell.note(
+    io.note(
       `${name}: ${list(sealed)}: sealed manually, or without access to the seal. Healing unseals nothing and waits; \`${deployCommand(name)}\` restarts and unseals them.`,
     );
     return 'refused';
@@ -44,18 +44,18 @@ export async function heal(
     await keepLosses(store, endedSince(before, losses), new Date().toISOString());
     await writeLosses(store, losses);
   }
-  if (decision.kind === 'nothing') return await repair(shell, environment, seen.spec);
+  if (decision.kind === 'nothing') return await repair(io, environment, seen.spec);
   if (decision.kind !== 'replace') {
-    shell.note(`${name}: ${decision.reason}`);
+    io.note(`${name}: ${decision.reason}`);
     return decision.kind === 'refuse' ? 'refused' : 'done';
   }
   const { slots } = decision;
-  shell.note(`${name}: replacing ${slots.join(', ')}`);
+  io.note(`${name}: replacing ${slots.join(', ')}`);
   await writeLosses(store, { ...losses, begun: [...slots] });
-  const last = await lastStack(shell, environment);
+  const last = await lastStack(io, environment);
   // A machine that has only stopped is started. One that did not start is replaced.
   const asked = await addressesOf(last, notStarted(seen, before));
-  const ended = await replaceMachines(shell, last, slots, asked);
+  const ended = await replaceMachines(io, last, slots, asked);
   if (ended === 'failed') return 'failed';
   if (ended === 'refused') {
     await writeLosses(store, losses);
@@ -79,7 +79,11 @@ function sealedByHand({ spec, look }: { readonly spec: ClusterSpec; readonly loo
 }
 
 /** Every machine runs: repairs the engines that take no part. */
-async function repair({ note }: Pick<Shell, 'note'>, environment: Environment, spec: ClusterSpec): Promise<Replaced> {
+async function repair(
+  { note }: Pick<CommandIO, 'note'>,
+  environment: Environment,
+  spec: ClusterSpec,
+): Promise<Replaced> {
   const { name } = environment;
   try {
     const repaired = await interruptible((signal) => repairMembers(environment, spec, { signal, progress: note }));

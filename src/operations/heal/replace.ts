@@ -3,7 +3,7 @@ import { readPause } from '../../cluster/index.js';
 import { providerPackage, writeImpliedMirror } from '../../distribution/index.js';
 import { type Environment, findProjectDir, terraformLockHolder } from '../../environment/index.js';
 import { assetsDir } from '../../image/index.js';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 import { currentHolder } from '../../state/index.js';
 import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { chooseTerraform } from '../../terraform/choose-binary.js';
@@ -19,7 +19,7 @@ export interface LastStack {
 }
 
 /** @throws QuorateError `QRT-HEAL-NOTHING-KEPT` when no deploy has left its configuration */
-export async function lastStack({ cwd }: Pick<Shell, 'cwd'>, environment: Environment): Promise<LastStack> {
+export async function lastStack({ cwd }: Pick<CommandIO, 'cwd'>, environment: Environment): Promise<LastStack> {
   const { name } = environment;
   const last = await readLastDeploy(environment);
   await chooseTerraform(cwd, name);
@@ -48,7 +48,7 @@ export type Replaced = 'done' | 'failed' | 'refused';
  * @param asked addresses of running machines that Terraform is told to replace; lost ones it replaces by itself
  */
 export async function replaceMachines(
-  { note }: Pick<Shell, 'note'>,
+  { note }: Pick<CommandIO, 'note'>,
   { when, stack }: LastStack,
   slots: readonly string[],
   asked: readonly string[] = [],

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Shell } from '../../lib/index.js';
+import type { CommandIO } from '../../lib/index.js';
 
 /** What a systemd service that heals an environment is made of. */
 export interface ServiceOrder {
@@ -9,7 +9,7 @@ export interface ServiceOrder {
   readonly dir: string;
   /** Program and arguments. */
   readonly command: readonly string[];
-  readonly env: Shell['env'];
+  readonly env: CommandIO['env'];
   /** A service of the computer; else one of the user, below the user's home. */
   readonly isRoot: boolean;
 }

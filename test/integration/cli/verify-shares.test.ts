@@ -31,7 +31,7 @@ async function verify(archive: Buffer, shares: readonly string[], ...args: strin
     stdin: Readable.from([Buffer.from(`\uFEFF${shares.join('\r\n')}`, 'utf16le')]),
     ask: () => undefined,
   };
-  const called = await call((shell) => keysCommand(shell, input), dir, ['verify', '--snapshot', 'a.snap', ...args]);
+  const called = await call((io) => keysCommand(io, input), dir, ['verify', '--snapshot', 'a.snap', ...args]);
   expect(readdirSync(dir)).toEqual(['a.snap']);
   for (const share of shares) expect(called.stdout + called.stderr).not.toContain(share);
   return called;
@@ -81,7 +81,7 @@ describe.each(ENGINES)('$name $version', (engine) => {
       const left = [...seal.slice(1), ...shares.slice(1)];
       const ask = (question: string) =>
         question.includes('not shown') && setImmediate(() => stdin.write(`${left.shift()}\n`));
-      const called = await call((shell) => keysCommand(shell, { stdin, ask }), dir, ['verify', '--snapshot', 'a.snap']);
+      const called = await call((io) => keysCommand(io, { stdin, ask }), dir, ['verify', '--snapshot', 'a.snap']);
       expect(called.stdout).toContain('verified: the seal shares (2) and recovery shares (2) open a.snap');
     });
   });

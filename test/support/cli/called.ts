@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { onTestFinished } from 'vitest';
-import type { Shell } from '../../../src/lib/terminal.js';
+import type { CommandIO } from '../../../src/lib/terminal.js';
 
 /** Output and exit code of a command. */
 export interface Called {
@@ -11,14 +11,14 @@ export interface Called {
 
 /** Calls a command in this directory, without a terminal. By default it asks no vendor for its releases. */
 export async function call(
-  make: (shell: Shell) => Command | Promise<Command>,
+  make: (io: CommandIO) => Command | Promise<Command>,
   cwd: string,
   args: readonly string[],
-  env: Shell['env'] = { QUORATE_ENGINE_NEWS: 'off' },
+  env: CommandIO['env'] = { QUORATE_ENGINE_NEWS: 'off' },
 ): Promise<Called> {
   const printed: string[] = [];
   const noted: string[] = [];
-  const shell: Shell = {
+  const io: CommandIO = {
     cwd,
     env,
     interactive: false,
@@ -30,7 +30,7 @@ export async function call(
     process.exitCode = before;
   });
   process.exitCode = undefined;
-  const command = await make(shell);
+  const command = await make(io);
   await command.exitOverride().parseAsync([...args], { from: 'user' });
   return { exitCode: process.exitCode, stdout: printed.join(''), stderr: noted.join('') };
 }

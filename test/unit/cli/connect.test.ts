@@ -26,7 +26,7 @@ test('forwards clients on this computer to the cluster until it is stopped', asy
   const { dir } = await deployedProject();
   const ca = await balancer();
   const said: string[] = [];
-  const called = call((shell) => connectCommand({ ...shell, print: (line) => void said.push(line) }), dir, [
+  const called = call((io) => connectCommand({ ...io, print: (line) => void said.push(line) }), dir, [
     'test',
     '--port',
     '0',

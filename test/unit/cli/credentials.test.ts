@@ -10,7 +10,7 @@ import { temporaryDir } from '../../support/state/temporary-dir.js';
 const [SECRET, OTHER] = ['xyz~secret.of+azure', 'abc~secret.of+azure'];
 const store = (dir: string, given: string, args: readonly string[] = [], isTTY = false) => {
   const input = { stdin: Object.assign(Readable.from(given === '' ? [] : [given]), { isTTY }), ask: () => undefined };
-  return call((shell) => keysCommand(shell, input), dir, ['credentials', 'prod', ...args]);
+  return call((io) => keysCommand(io, input), dir, ['credentials', 'prod', ...args]);
 };
 
 test('credentials are stored before the first deploy, without the line end of their file, and never shown', async () => {

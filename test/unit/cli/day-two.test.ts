@@ -8,12 +8,12 @@ import { recoverCommand } from '../../../src/cli/recover.js';
 import { joinCommand, rejoinCommand, removeCommand, stepDownCommand } from '../../../src/cli/rejoin.js';
 import { restoreCommand } from '../../../src/cli/restore.js';
 import { snapshotCommand } from '../../../src/cli/snapshot.js';
-import type { Shell } from '../../../src/lib/terminal.js';
+import type { CommandIO } from '../../../src/lib/terminal.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject, emptyProject } from '../../support/cli/project.js';
 
 const NODE = 'a-00000001';
-type Made = (shell: Shell) => Command;
+type Made = (io: CommandIO) => Command;
 
 /** Commands that change a cluster: title, command, and its arguments for an environment. */
 const CHANGING: readonly (readonly [string, Made, (environment: string) => string[]])[] = [

@@ -135,7 +135,7 @@ const longOptions = (name: string) => leaves.get(name)?.options.map(({ long }) =
 /** Calls a command as the program does. */
 async function run(dir: string, name: string, more: readonly string[] = []) {
   const words = [...name.split(' '), ...(CHANGING[name] ?? []), ...more];
-  return await call((shell) => programFor(words, shell), dir, words);
+  return await call((io) => programFor(words, io), dir, words);
 }
 
 /** An environment whose machines are gone, while another operation holds its lock. */

@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest';
 import { AgentClient } from '../../../src/channel/index.js';
 import { watchCommand } from '../../../src/cli/watch.js';
 import { EngineError } from '../../../src/engine/index.js';
-import { forTerminal, processShell, REDRAW } from '../../../src/lib/terminal.js';
+import { forTerminal, processIO, REDRAW } from '../../../src/lib/terminal.js';
 import { failureDiagnostic } from '../../../src/provider/framework/failure.js';
 import { Terminal } from '../../../src/provider/protocol/progress.js';
 import { paintFor, QuorateError, reasonOf } from '../../../src/schema/index.js';
@@ -70,7 +70,7 @@ test('each progress line reaches the terminal of Terraform as one visible line',
 
 test('commands print control characters visibly, keep their own colours, and do not change the meaning of JSON', () => {
   const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  processShell.print(HOSTILE);
+  processIO.print(HOSTILE);
   const printed = String(write.mock.calls[0]?.[0]);
   write.mockRestore();
   expect(printed.trimEnd()).not.toMatch(CONTROL);

@@ -8,17 +8,17 @@ import { planCommand } from '../../../src/cli/plan.js';
 import { statusCommand } from '../../../src/cli/status.js';
 import { unsealCommand } from '../../../src/cli/unseal.js';
 import { watchCommand } from '../../../src/cli/watch.js';
-import type { Shell } from '../../../src/lib/terminal.js';
+import type { CommandIO } from '../../../src/lib/terminal.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject, emptyProject } from '../../support/cli/project.js';
 
-const COMMANDS: readonly (readonly [string, (shell: Shell) => Command, number])[] = [
+const COMMANDS: readonly (readonly [string, (io: CommandIO) => Command, number])[] = [
   ['status', statusCommand, 2],
   ['plan', planCommand, 1],
   ['peers', peersCommand, 1],
   ['login', loginCommand, 1],
   ['env', envCommand, 1],
-  ['unseal', (shell) => unsealCommand(shell), 1],
+  ['unseal', (io) => unsealCommand(io), 1],
 ];
 
 test.each(COMMANDS)('%s says that the environment was never deployed, with the cure', async (_, make, code) => {
@@ -72,7 +72,7 @@ test('login to a cluster that does not answer names the address, and prints no t
 
 test('unseal fails before it asks for a share if the seal does not use shares', async () => {
   const { dir } = await deployedProject();
-  const { exitCode, stderr } = await call((shell) => unsealCommand(shell), dir, ['test']);
+  const { exitCode, stderr } = await call((io) => unsealCommand(io), dir, ['test']);
   expect(exitCode).toBe(1);
   expect(stderr).toContain('QRT-SEAL: the seal of test is transit');
 });

@@ -92,14 +92,14 @@ describe('the stack', () => {
     const printed: string[] = [];
     const noted: string[] = [];
     const print = (text: string) => void printed.push(text);
-    const shell = {
+    const io = {
       cwd,
       env: { XDG_CACHE_HOME: cwd },
       interactive: false,
       print,
       note: (text: string) => void noted.push(text),
     };
-    await upgradeCommand(shell).parseAsync(['lab', '--to', '2.7.2', '--no-review', '--json'], { from: 'user' });
+    await upgradeCommand(io).parseAsync(['lab', '--to', '2.7.2', '--no-review', '--json'], { from: 'user' });
     const { exitCode } = process;
     process.exitCode = undefined;
     const after = readFileSync(join(cwd, 'main.cjs'), 'utf8');

@@ -6,7 +6,7 @@ import { checkLocalKeys } from '../../../../src/cli/deploy/local-keys.js';
 import { checkSharedStore } from '../../../../src/cli/deploy/shared-store.js';
 import { writeSpec } from '../../../../src/cluster/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
-import { processShell } from '../../../../src/lib/index.js';
+import { processIO } from '../../../../src/lib/index.js';
 import { localHost } from '../../../../src/operations/store/local-host.js';
 import type { DataLocations, Server } from '../../../../src/operations/store/stack.js';
 import type { SynthesisedStack } from '../../../../src/terraform/synthesis.js';
@@ -39,7 +39,7 @@ test('a deploy checks a local store too', async () => {
   const { projectDir: dir, write } = await project();
   write('stack.json', JSON.stringify({ locals: { quorate_hosts: [{ address: '127.0.0.1', login: { port: 22 } }] } }));
   const stack = { name: 'prod', dir, configurationFile: join(dir, 'stack.json') } as SynthesisedStack;
-  await expect(checkSharedStore({ ...processShell, cwd: dir }, stack)).rejects.toMatchObject(EXPOSED);
+  await expect(checkSharedStore({ ...processIO, cwd: dir }, stack)).rejects.toMatchObject(EXPOSED);
 });
 
 test('a first deploy is refused on a host of the cluster, found by host key, address or unit', async () => {

@@ -34,6 +34,6 @@ test.each([
 test('a share is printed to a pipe, and not to a terminal', async () => {
   const [dir, args] = [await exported(), ['--key', 'alice', '--file', 'share']];
   expect(await call(decryptCommand, dir, args)).toEqual({ exitCode: 0, stdout: `${SHARE}\n`, stderr: '' });
-  const shown = await call((shell) => decryptCommand({ ...shell, interactive: true }), dir, args);
+  const shown = await call((io) => decryptCommand({ ...io, interactive: true }), dir, args);
   expect(shown).toMatchObject({ exitCode: 1, stdout: '', stderr: expect.stringContaining('QRT-SHARE-SHOWN') });
 });
