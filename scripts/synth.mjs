@@ -20,6 +20,6 @@ async function synthesize(attempt) {
 
 /** The message of an error that says what to do. For other errors the stack trace, which shows where the mistake is. */
 function wordsOf(error) {
-  if (error?.name === 'QuorateError') return `${error.code}: ${error.message}\n${error.cure}`;
+  if (error?.name === 'QuorateError') return `${error.code}: ${error.message}\n${error.fix}`;
   return error instanceof Error && error.constructor === Error ? error.message : error?.stack;
 }

@@ -2,7 +2,7 @@
 
 const OLDEST_NODE = 20;
 
-/** Reasons why the project cannot be set up on this computer, each with its cure; empty when there are none. */
+/** Reasons why the project cannot be set up on this computer, each with its fix; empty when there are none. */
 export function obstacles(platform = process.platform, node = process.versions.node) {
   const found = [];
   if (platform !== 'linux' && platform !== 'darwin') {

@@ -2,7 +2,7 @@
 import { install } from './dependencies.mjs';
 import { obstacles } from './requirements.mjs';
 
-/** Installs the dependencies and builds the bundles. If something is missing, ends the program and prints the cure. */
+/** Installs the dependencies and builds the bundles. If something is missing, ends the program and prints the fix. */
 export async function setUp() {
   const found = obstacles();
   if (found.length > 0) {

@@ -140,8 +140,8 @@ async function live(io: CommandIO, input: ShareInput, name: string, options: Opt
   }
 }
 
-function assertToken(token: string | undefined, cure: string): asserts token is string {
-  if (!token) throw new QuorateError('QRT-ADOPT', 'VAULT_TOKEN is empty', cure);
+function assertToken(token: string | undefined, fix: string): asserts token is string {
+  if (!token) throw new QuorateError('QRT-ADOPT', 'VAULT_TOKEN is empty', fix);
 }
 
 /** The address of a server, without a slash at its end. */

@@ -198,10 +198,10 @@ function unapproved(approved: Review, review: Review): string | null {
 
 function blockOf({ decision, findings }: Review): string | null {
   if (decision !== 'blocked') return null;
-  const cure = findings.find(({ code }) => code === 'QRV-QUORUM-LOST')?.cure;
+  const fix = findings.find(({ code }) => code === 'QRV-QUORUM-LOST')?.cure;
   return (
     'QRT-REVIEW-BLOCKED: the review blocks this plan, see above; nothing was applied\n' +
-    (cure ?? 'Change the stack, or acknowledge the finding with its reason in review-acknowledgements.json.')
+    (fix ?? 'Change the stack, or acknowledge the finding with its reason in review-acknowledgements.json.')
   );
 }
 

@@ -52,7 +52,7 @@ async function lookAtStack(
     const configuration = await configurationOf(cwd, environment, { note: () => undefined });
     return { findings: [ok('stack', `${environment} can be synthesized`)], configuration };
   } catch (error) {
-    if (error instanceof QuorateError) return { findings: [fail('stack', error.message, error.cure)] };
+    if (error instanceof QuorateError) return { findings: [fail('stack', error.message, error.fix)] };
     throw error;
   }
 }

@@ -96,8 +96,8 @@ export async function opening<R>(
     const needed = `${threshold} of the ${all} ${type === 'shamir' ? 'unseal' : 'recovery'} shares`;
     if (given.length >= threshold) return given.slice(0, threshold);
     if (options.shares && !options.shares.includes('-')) {
-      const cure = 'Specify more files. Decrypt shares that are encrypted: --shares <(gpg --decrypt share.asc).';
-      throw new QuorateError('QRT-WRONG-SHARE', `expected ${needed}, and the files have ${given.length}`, cure);
+      const fix = 'Specify more files. Decrypt shares that are encrypted: --shares <(gpg --decrypt share.asc).';
+      throw new QuorateError('QRT-WRONG-SHARE', `expected ${needed}, and the files have ${given.length}`, fix);
     }
     if (!options.shares && !needsShares) return [];
     clearInterval(waiting);

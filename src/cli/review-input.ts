@@ -166,7 +166,7 @@ async function plansOfEntry(
       (JSON_FILE.test(name) && (bytes.length === 0 || textOf(bytes).includes(OF_A_PLAN)));
     if (!isMeant && ['QRT-REVIEW-INPUT', 'QRT-REVIEW-NOT-A-PLAN'].includes(error.code)) return [];
     if (error.message.includes(outer.name)) throw error;
-    throw new QuorateError(error.code, `${name} in ${outer.name}: ${error.message}`, error.cure);
+    throw new QuorateError(error.code, `${name} in ${outer.name}: ${error.message}`, error.fix);
   }
 }
 

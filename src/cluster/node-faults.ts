@@ -37,49 +37,49 @@ export function faultProblem(
       return {
         code: 'QRT-CLUSTER-PORT',
         message: `the other nodes have not reached ${id} since ${since}: ${reason}`,
-        cure: `Run ${deploy}: it starts the engine again, which opens the port.`,
+        fix: `Run ${deploy}: it starts the engine again, which opens the port.`,
       };
     case 'port-taken':
       return {
         code: 'QRT-CLUSTER-PORT',
         message: `the other nodes have not reached ${id} since ${since}: ${reason}`,
-        cure: `Stop that process: \`ss -ltnp 'sport = :${listenerOf(address, 'cluster').port}'\` on that machine shows it. The engine then restarts by itself.`,
+        fix: `Stop that process: \`ss -ltnp 'sport = :${listenerOf(address, 'cluster').port}'\` on that machine shows it. The engine then restarts by itself.`,
       };
     case 'log':
       return {
         code: 'QRT-CUT-OFF',
         message: `${id} has not replicated since ${since}: ${reason}`,
-        cure: `Let all nodes reach each other on ${blocks ?? `port ${PORTS.cluster}`}: a firewall is the usual reason. If they do, let it join again: ${rejoin}.`,
+        fix: `Let all nodes reach each other on ${blocks ?? `port ${PORTS.cluster}`}: a firewall is the usual reason. If they do, let it join again: ${rejoin}.`,
       };
     case 'leader':
       return {
         code: 'QRT-CUT-OFF',
         message: `${id} has been unreachable since ${since}: ${reason}`,
-        cure: `Let all nodes reach each other on ${blocks ?? `the ports ${PORTS.api} and ${PORTS.cluster}`}: a firewall is the usual reason. If there is no leader, run ${deploy}.`,
+        fix: `Let all nodes reach each other on ${blocks ?? `the ports ${PORTS.api} and ${PORTS.cluster}`}: a firewall is the usual reason. If there is no leader, run ${deploy}.`,
       };
     case 'data':
       return {
         code: 'QRT-DATA-DAMAGED',
         message: `the engine of ${id} exits whenever it is started, because its data is damaged: ${reason}`,
-        cure: `Run ${deploy}: the node joins again and gets the data of the others. ${rejoin} does only that.`,
+        fix: `Run ${deploy}: the node joins again and gets the data of the others. ${rejoin} does only that.`,
       };
     case 'audit':
       return {
         code: 'QRT-AUDIT-LOG',
         message: `${id} has been unable to write its audit log since ${since}, and fails requests as the leader: ${reason}`,
-        cure: `Repair the log or the device; \`quorate logs ${environment} ${id}\` shows the engine's error. The node then returns by itself.`,
+        fix: `Repair the log or the device; \`quorate logs ${environment} ${id}\` shows the engine's error. The node then returns by itself.`,
       };
     case 'unrecorded':
       return {
         code: 'QRT-AUDIT-LOG',
         message: `the leader ${id} has not recorded a request in its audit log since ${since}: ${reason}`,
-        cure: `Run ${deploy}: it enables an audit device that was disabled. If that does not help, check the other audit devices, and \`quorate logs ${environment} ${id}\`.`,
+        fix: `Run ${deploy}: it enables an audit device that was disabled. If that does not help, check the other audit devices, and \`quorate logs ${environment} ${id}\`.`,
       };
     case 'disk':
       return {
         code: 'QRT-DISK-HANGS',
         message: `the disk of ${id} has not responded since ${since}: ${reason}`,
-        cure: `Bring the disk back: the engine is started again by itself then. If it does not come back, power the machine off: \`quorate heal ${environment}\` replaces a machine that is off.`,
+        fix: `Bring the disk back: the engine is started again by itself then. If it does not come back, power the machine off: \`quorate heal ${environment}\` replaces a machine that is off.`,
       };
   }
 }

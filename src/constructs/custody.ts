@@ -36,7 +36,7 @@ export class Custody {
   static pgp(props: PgpCustodyProps): Custody {
     props.recipients.forEach((key, index) => {
       const fault = faultOf(key);
-      if (fault) throw new Error(`Recipient ${index + 1} of ${props.recipients.length} ${fault}. ${CURE}`);
+      if (fault) throw new Error(`Recipient ${index + 1} of ${props.recipients.length} ${fault}. ${FIX}`);
     });
     return new Custody('pgp', props.recipients.length, props.threshold, props.recipients.map(unixLineEnds));
   }
@@ -66,7 +66,7 @@ export class Custody {
   }
 }
 
-const CURE = "Expected an armored public key; shareHolders('FOLDER') reads files of any form";
+const FIX = "Expected an armored public key; shareHolders('FOLDER') reads files of any form";
 
 /** Finds obvious faults. The first deploy tries every key before it creates anything. */
 function faultOf(key: string): string | undefined {

@@ -9,7 +9,7 @@ type Variables = Readonly<Record<string, string | undefined>>;
  * What to add to a `provider_installation` block so that our provider is found beside the stack. With its host, because
  * OpenTofu takes a source without one for a source of its own registry.
  */
-export const MIRROR_CURE =
+export const MIRROR_FIX =
   `Add to that block: filesystem_mirror { path = "terraform.d/plugins" include = ["${PROVIDER.source}"] }, and ` +
   `exclude = ["${PROVIDER.source}"] to its other methods.`;
 
@@ -20,7 +20,7 @@ export const MIRROR_CURE =
 export function mirrorObstacle(environment: Variables): string | null {
   const file = obstructingFile(environment);
   if (file === null) return null;
-  return `${file} has a provider_installation block, which keeps Terraform from looking for providers beside the stack. ${MIRROR_CURE}`;
+  return `${file} has a provider_installation block, which keeps Terraform from looking for providers beside the stack. ${MIRROR_FIX}`;
 }
 
 /**

@@ -13,7 +13,7 @@ export interface Alert {
   readonly summary: string;
   /** What this means for the quorum. */
   readonly meaning: string;
-  /** Page of the guides that cures it, with its heading. */
+  /** Page of the guides that fixes it, with its heading. */
   readonly guide: string;
 }
 

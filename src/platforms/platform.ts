@@ -130,7 +130,7 @@ export interface AccountFinding {
   readonly severity: 'error' | 'warning';
   readonly code: `QRT-${string}`;
   readonly message: string;
-  readonly cure: string;
+  readonly fix: string;
 }
 
 export interface NeededPermissions {

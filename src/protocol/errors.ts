@@ -4,29 +4,29 @@ import { visible } from './visible.js';
 /**
  * An operational error: something outside the program went wrong and a person can fix it.
  *
- * The message says what happened, what was expected and what was received; `cure` says what to do. Programming mistakes
+ * The message says what happened, what was expected and what was received; `fix` says what to do. Programming mistakes
  * and misuse of constructs throw a plain `Error` instead. Both texts may quote an engine or an agent, so that anything
  * that would act on the reader's terminal is removed or shown as an escape.
  */
 export class QuorateError extends Error {
   override readonly name = 'QuorateError';
   /** What the reader should do next; one or two sentences, commands included. */
-  readonly cure: string;
+  readonly fix: string;
 
   constructor(
     /** Stable code, documented in docs/reference/errors.md, for example `QRT-INIT-LOST`. */
     readonly code: `QRT-${string}`,
     message: string,
-    cure: string,
+    fix: string,
     options?: ErrorOptions,
   ) {
     super(readable(message), options);
-    this.cure = readable(cure);
+    this.fix = readable(fix);
   }
 
   /** The error as operators read it: code, what happened, fix. */
   override toString(): string {
-    return `${this.code}: ${this.message}\n${this.cure}`;
+    return `${this.code}: ${this.message}\n${this.fix}`;
   }
 }
 

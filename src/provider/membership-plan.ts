@@ -71,7 +71,7 @@ export function planMembership(
   // The engine that runs now decides how membership can change, not the new one.
   const capabilities = request && engineCapabilities(prior?.engine ?? request.settings.engine);
   const problem = request && capabilities && problemAtPlanTime(before, request.members, request.settings, capabilities);
-  if (problem) tell(work, { ...problem, cure: problem.cure.replaceAll(/\bENV\b/g, prior?.environment ?? 'ENV') });
+  if (problem) tell(work, { ...problem, fix: problem.fix.replaceAll(/\bENV\b/g, prior?.environment ?? 'ENV') });
   const hosts = hostsOf(config);
   const inTurn =
     hosts && prior && request && planInTurn({ hosts, members: prior.members, before, wanted: request.members });
@@ -186,9 +186,9 @@ export function needsDeploy({ prior, config }: Work): boolean {
 }
 
 /** After a total loss only warns: a restore begins with new machines, so this deploy creates them and ends there. */
-function tell(work: Work, { code, message, cure }: PlanProblem): void {
-  if (code === 'QRT-KEYS-WITHOUT-CLUSTER') work.warn(`${code}: ${message}`, `The machines are created. ${cure}`);
-  else work.error(`${code}: ${message}`, cure);
+function tell(work: Work, { code, message, fix }: PlanProblem): void {
+  if (code === 'QRT-KEYS-WITHOUT-CLUSTER') work.warn(`${code}: ${message}`, `The machines are created. ${fix}`);
+  else work.error(`${code}: ${message}`, fix);
 }
 
 function giveUp(work: Work): void {

@@ -34,7 +34,7 @@ export async function refuseEarly(work: Work): Promise<boolean> {
     const observed = withReleases(seen.look.observed, [(prior ?? spec).engine, seen.spec.engine, spec.engine]);
     const refusal = deployRefusal(desired, observed, seen.as === 'deployer');
     const isError = refusal !== null && (refusal.cause === 'stack' || mayFailPlan(work, refusal, desired, deploys));
-    if (refusal) work[isError ? 'error' : 'warn'](`${refusal.code}: ${refusal.message}`, refusal.cure);
+    if (refusal) work[isError ? 'error' : 'warn'](`${refusal.code}: ${refusal.message}`, refusal.fix);
     if (isError) return true;
   }
   if (prior === null) return false;

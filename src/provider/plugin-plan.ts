@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { lackedBy, lostPlugins } from '../cluster/index.js';
-import { type CataloguePlugin, PLUGIN_CURE, pluginLabel } from '../schema/index.js';
+import { type CataloguePlugin, PLUGIN_FIX, pluginLabel } from '../schema/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isKnownAs, isUnknown } from './protocol/index.js';
 
@@ -25,7 +25,7 @@ function refuseEngine({ prior, config, error }: PlanWork): void {
   if (lacking.length === 0) return;
   error(
     `QRT-PLUGIN-MISSING: ${release.name} ${release.version} lacks plugins that mounts of this cluster use: ${lacking.join(', ')}`,
-    PLUGIN_CURE,
+    PLUGIN_FIX,
   );
 }
 

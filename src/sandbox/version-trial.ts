@@ -127,7 +127,7 @@ async function tryOnMachine(
   const [first = obstacle] = failures;
   if (first === obstacle || !hasCode(first, 'QRT-FENCE')) throw first;
   if (first.message === obstacle.message) throw obstacle;
-  throw new QuorateError(obstacle.code, `${obstacle.message}; and ${first.message}`, obstacle.cure, { cause: first });
+  throw new QuorateError(obstacle.code, `${obstacle.message}; and ${first.message}`, obstacle.fix, { cause: first });
 }
 
 /** @throws QuorateError `QRT-VERSION-TRIAL` */

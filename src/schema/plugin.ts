@@ -14,7 +14,7 @@ export function pluginLabel({ type, name, version }: { type: string; name: strin
 }
 
 /** What to do about mounts whose plugin a new image lacks. */
-export const PLUGIN_CURE =
+export const PLUGIN_FIX =
   'Specify each plugin in `image.plugins`, with the version that its mounts use. For one that is built in now, deploy that with the current engine first, ' +
   'and move its mounts to it: `vault auth tune -plugin-version=VERSION PATH` (or `vault secrets tune`), then `vault plugin reload -plugin=NAME -scope=global`. ' +
   'Or disable the mounts that nobody needs. Nothing was changed.';

@@ -146,7 +146,7 @@ export class BucketStore implements EnvironmentStore {
   }
 
   private fixOf(error: unknown): string {
-    if (error instanceof QuorateError && error.code === 'QRT-STORE') return error.cure;
+    if (error instanceof QuorateError && error.code === 'QRT-STORE') return error.fix;
     if (this.bucket.refusalOf(error) === 'unsupported') {
       return 'The storage has to support conditional writes. If it cannot encrypt objects, give `quorate store move` the option --no-server-side-encryption.';
     }

@@ -15,7 +15,7 @@ import {
 } from './environment-store.js';
 import { isStoreKey } from './store-keys.js';
 
-const cures: Readonly<Record<string, string>> = {
+const fixes: Readonly<Record<string, string>> = {
   EACCES: 'Check who owns the directory; the user who deploys must own it.',
   EPERM: 'Check who owns the directory; the user who deploys must own it.',
   EROFS: 'The file system is mounted read-only; mount it for writing, or move the checkout.',
@@ -152,7 +152,7 @@ function storeError(error: unknown, action: 'read' | 'write', path: string): unk
   return new QuorateError(
     'QRT-STORE',
     `cannot ${action} ${path}: ${code}`,
-    cures[code] ?? 'Check the directory and its disk, then run the command again.',
+    fixes[code] ?? 'Check the directory and its disk, then run the command again.',
     { cause: error },
   );
 }

@@ -121,13 +121,13 @@ export async function showPlan(
 export function planningFailed(
   what: string,
   output: string,
-  cure = 'Fix the error above, then run the command again.',
+  fix = 'Fix the error above, then run the command again.',
 ): QuorateError {
   const lines = maskShapes(output)
     .split('\n')
     .filter((line) => line.trim() !== '');
   const end = lines.slice(-40).join('\n');
-  return new QuorateError('QRT-REVIEW-PLAN', end === '' ? what : `${what}:\n${end}`, cure);
+  return new QuorateError('QRT-REVIEW-PLAN', end === '' ? what : `${what}:\n${end}`, fix);
 }
 
 const INTERVAL_MS = 50;

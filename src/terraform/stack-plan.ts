@@ -178,8 +178,8 @@ async function planDir(
     }
     const said =
       halfMade.length === 0 ? (ownErrors(planned.output) ?? planned.output) : `${planned.output}\n${wayOut(halfMade)}`;
-    const cure = STATE_LOCKED.test(said) ? lockedCure(stack.name) : undefined;
-    const failure = planned.succeeded ? null : planningFailed(`planning ${stack.name} failed`, said, cure);
+    const fix = STATE_LOCKED.test(said) ? lockedFix(stack.name) : undefined;
+    const failure = planned.succeeded ? null : planningFailed(`planning ${stack.name} failed`, said, fix);
     const errors = failure ? planErrors(planned.output) : [];
     const isMissing = failure !== null && !existsSync(file);
     // A failed plan is reviewed with its errors. Without its file, only Quorate's errors are known to hold no secret.
@@ -215,7 +215,7 @@ function closePlan(file: string): void {
 
 const STATE_LOCKED = /Error acquiring the state lock/;
 
-function lockedCure(name: string): string {
+function lockedFix(name: string): string {
   return `Another Terraform is working on ${name}: "Who" above names its user and host. Wait for it; \`npx quorate watch ${name}\` shows its steps. If it no longer runs, release the lock with \`force-unlock\` and the ID above.`;
 }
 

@@ -60,7 +60,7 @@ function statusOf(error: unknown): number {
 }
 
 function describe(error: unknown): { code: string; message: string; cure: string } {
-  if (error instanceof QuorateError) return { code: error.code, message: error.message, cure: error.cure };
+  if (error instanceof QuorateError) return { code: error.code, message: error.message, cure: error.fix };
   const message = error instanceof ZodError ? `the request was not understood: ${paths(error)}` : reasonOf(error);
   return { code: 'QRT-AGENT', message, cure: "Check the agent's log with `quorate logs ENV NODE`." };
 }

@@ -26,5 +26,5 @@ export const checkAccount: Check = async ({ environment, configuration }) => {
     return ok(NAME, `${order.region} has quota for ${order.slots.length} more ${order.instance_type}`);
   }
   const message = findings.map((finding) => `${finding.code}: ${finding.message}`).join('; ');
-  return (worst.severity === 'error' ? fail : warn)(NAME, message, worst.cure);
+  return (worst.severity === 'error' ? fail : warn)(NAME, message, worst.fix);
 };

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { MIRROR_CURE, obstructingFile } from '../../distribution/index.js';
+import { MIRROR_FIX, obstructingFile } from '../../distribution/index.js';
 import { findBalancer, freeBalancerAddress, takenAddressFix } from '../../drivers/index.js';
 import { enginePlatform, type ListedEngine, listEngines } from '../../engine/index.js';
 import { identityOf, isBindable, runtimeDirectory } from '../../lib/index.js';
@@ -53,7 +53,7 @@ const checkEngines: Check = async (surroundings) => {
     if (here.length > 0) return ok('engines', `in the cache: ${here.map(nameOf).join(', ')}`);
     return warn('engines', await firstUse(surroundings), 'quorate engine fetch');
   } catch (error) {
-    if (error instanceof QuorateError) return fail('engines', error.message, error.cure);
+    if (error instanceof QuorateError) return fail('engines', error.message, error.fix);
     throw error;
   }
 };
@@ -86,7 +86,7 @@ export const checkPlatform: Check = async () => {
     await identityOf();
     return ok('platform', platform);
   } catch (error) {
-    if (error instanceof QuorateError) return fail('platform', error.message, error.cure);
+    if (error instanceof QuorateError) return fail('platform', error.message, error.fix);
     throw error;
   }
 };
@@ -96,7 +96,7 @@ const checkRuntimeDirectory: Check = async () => {
   try {
     return ok('runtime directory', await runtimeDirectory());
   } catch (error) {
-    if (error instanceof QuorateError) return fail('runtime directory', error.message, error.cure);
+    if (error instanceof QuorateError) return fail('runtime directory', error.message, error.fix);
     throw error;
   }
 };
@@ -118,7 +118,7 @@ export const checkTerraformConfiguration: Check = ({ env }) => {
   return fail(
     CHECK,
     `the provider_installation block in ${file} keeps Terraform from looking for providers next to the stack`,
-    MIRROR_CURE,
+    MIRROR_FIX,
   );
 };
 

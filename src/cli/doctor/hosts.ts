@@ -72,7 +72,7 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
       const found = await lackedByHost(shell, needs);
       return found.length === 0 && services ? await checkNft(shell) : found;
     });
-    if (lacked.length > 0) return lacked.map(({ lacks, cure }) => fail(name, lacks, cure));
+    if (lacked.length > 0) return lacked.map(({ lacks, fix }) => fail(name, lacks, fix));
     await hosting?.assertFree({ ...login, address }, { nodes: addresses, virtual: virtual_ip?.address });
     const fit = `can run a node on ${addresses.join(' and ')}${wrapping ? `, with its ${wrapping.wrap.toUpperCase()}` : ''}`;
     if (addresses.length > 1) return [ok(name, fit)];
@@ -144,7 +144,7 @@ async function checkFirewalls(
 function failure(name: string): (error: unknown) => Finding[] {
   return (error) => [
     error instanceof QuorateError
-      ? fail(name, error.message, error.cure)
+      ? fail(name, error.message, error.fix)
       : fail(name, reasonOf(error), 'Try it with ssh.'),
   ];
 }

@@ -19,7 +19,7 @@ export async function checkSandbox(): Promise<Finding> {
     return warn(
       'sandbox',
       `drills and rehearsals cannot run here, and upgrade trials run on a new machine: ${error.message}`,
-      error.cure,
+      error.fix,
     );
   }
 }
@@ -37,10 +37,10 @@ export async function checkMachines(
 ): Promise<Finding> {
   if (!lacked) return ok('machines', 'nspawn machines can be baked and booted');
   const stack = synthesized.safeParse(configuration).data;
-  if (stack === undefined || name === null) return warn('machines', lacked.lacks, lacked.cure);
+  if (stack === undefined || name === null) return warn('machines', lacked.lacks, lacked.fix);
   const baked = Object.values(stack.resource.quorate_image).find(({ form }) => form === 'machine');
   if (baked === undefined) return ok('machines', 'this stack needs no nspawn machine on this host');
-  if (!baked.on_demand) return fail('machines', lacked.lacks, lacked.cure);
+  if (!baked.on_demand) return fail('machines', lacked.lacks, lacked.fix);
   const hosts = (stack.locals?.quorate_hosts ?? []).map(({ address }) => address);
   const why = await whyBaked(openEnvironment(project, name), baked.digest, hosts);
   const fix =

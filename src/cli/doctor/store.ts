@@ -28,7 +28,7 @@ export async function checkStore({ project, environment: name, configuration }: 
     await assertNotRunning(environment, endpointOf(configuration));
     return [];
   } catch (error) {
-    if (error instanceof QuorateError) return [fail('store', error.message, error.cure)];
+    if (error instanceof QuorateError) return [fail('store', error.message, error.fix)];
     throw error;
   }
 }

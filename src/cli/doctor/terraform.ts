@@ -30,7 +30,7 @@ function checkOwn(): Finding {
     assertOpenTofuPinned();
     return ok('terraform', `Quorate's own OpenTofu ${OPENTOFU.version}, downloaded at first use`);
   } catch (error) {
-    if (error instanceof QuorateError) return fail('terraform', error.message, error.cure);
+    if (error instanceof QuorateError) return fail('terraform', error.message, error.fix);
     throw error;
   }
 }

@@ -56,7 +56,7 @@ export async function lockingReleases<T>(
         const options = { projectDir, env, architecture: stack.architecture, system: stack.system };
         const { changed } = await lockRelease(name, options, note).catch((cause: unknown) => {
           if (!(cause instanceof QuorateError)) throw cause;
-          throw new QuorateError(cause.code, cause.message, `${cause.cure}\n  in ${where}`, { cause });
+          throw new QuorateError(cause.code, cause.message, `${cause.fix}\n  in ${where}`, { cause });
         });
         // The program reads another lock than this one, so that running it again would not help.
         if (!changed) throw error;

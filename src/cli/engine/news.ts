@@ -36,7 +36,7 @@ export function newsCommand(
         for (const [name, failure] of failures) note(`${name} was not refreshed. ${failure.toString()}`);
         const engines = names.map((name) => {
           const failure = failures.get(name);
-          const error = failure ? { code: failure.code, message: failure.message, fix: failure.cure } : null;
+          const error = failure ? { code: failure.code, message: failure.message, fix: failure.fix } : null;
           return { ...summaryOf(name, data, now), error };
         });
         const file = releaseDataFile(places.env ?? process.env);

@@ -113,8 +113,8 @@ function keyFilesAt({ cwd, env }: CommandIO, typed: string): readonly KeyFile[] 
     if (files.length === 0) throw new Error('the directory has no key files');
     return files;
   } catch (error) {
-    const cure = 'Enter a file with the output of `gpg --export --armor NAME`, or a directory of such files.';
-    throw new QuorateError('QRT-HOLDER-FILE', `${name} cannot be used: ${reasonOf(error)}`, cure);
+    const fix = 'Enter a file with the output of `gpg --export --armor NAME`, or a directory of such files.';
+    throw new QuorateError('QRT-HOLDER-FILE', `${name} cannot be used: ${reasonOf(error)}`, fix);
   }
 }
 

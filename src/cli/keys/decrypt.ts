@@ -77,8 +77,8 @@ async function fromFiles({ cwd, env }: CommandIO, { key, file: files = [] }: Opt
 
 async function decryptFile(file: string, keys: readonly PersonalKey[]): Promise<readonly string[]> {
   const message = await readFile(file, 'base64').catch((error: unknown) => {
-    const cure = 'Specify files that `quorate keys export` wrote.';
-    throw new QuorateError('QRT-WRONG-SHARE', `${file} cannot be read: ${reasonOf(error)}`, cure);
+    const fix = 'Specify files that `quorate keys export` wrote.';
+    throw new QuorateError('QRT-WRONG-SHARE', `${file} cannot be read: ${reasonOf(error)}`, fix);
   });
   const tried = await Promise.all(keys.map((key) => decryptMessage(message, key).catch(() => [])));
   return tried.flat().slice(0, 1);

@@ -78,7 +78,7 @@ export function planReportOf(
     // Voters that were not seen are missing from these figures, so they are a lower bound.
     steps: steps.map((step) => ({ ...step, tolerance: Math.max(0, step.tolerance) })),
     risks: sealing ? [...risks, sealing] : risks,
-    problem: problem && { code: problem.code, message: problem.message, fix: problem.cure },
+    problem: problem && { code: problem.code, message: problem.message, fix: problem.fix },
   };
 }
 

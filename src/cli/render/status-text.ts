@@ -65,8 +65,8 @@ function headline(report: StatusReport, paint: Paint): string[] {
 function releaseLine(report: StatusReport, paint: Paint): string[] {
   const { environment, engine, engine_support: gap, engine_safety: safety } = report;
   if (safety === undefined || safety.state === 'safe') return [];
-  const cure = gap ? `take ${gap.take}` : 'run `quorate engine news`';
-  const line = paint('yellow', `${safety.reason}; ${cure} (as of ${safety.as_of})`);
+  const fix = gap ? `take ${gap.take}` : 'run `quorate engine news`';
+  const line = paint('yellow', `${safety.reason}; ${fix} (as of ${safety.as_of})`);
   if (!gap || !engine) return [line];
   return [line, `run \`${commandForGap(environment, engine, gap)}\`, then \`${deployCommand(environment)}\``];
 }

@@ -98,7 +98,7 @@ async function giveTo(
   } catch (error) {
     if (hasCode(error, 'QRT-WRONG-SHARE')) return outcome('wrong', 0, error.message);
     if (hasCode(error, 'QRT-UNSEAL-DISTURBED')) {
-      return outcome('needs-more', progressOf(await agent.status()), `${error.message}. ${error.cure}`);
+      return outcome('needs-more', progressOf(await agent.status()), `${error.message}. ${error.fix}`);
     }
     return outcome('unreachable', 0, reasonOf(error));
   }

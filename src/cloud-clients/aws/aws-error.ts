@@ -12,12 +12,12 @@ export function awsFailure(action: string, region: string, error: unknown): Quor
   return new QuorateError(
     'QRT-AWS',
     `cannot ${action} in ${region}: ${code === undefined ? '' : `${code}: `}${reasonOf(error)}`,
-    cureOf(code),
+    fixFor(code),
     { cause: error },
   );
 }
 
-function cureOf(code: string | undefined): string {
+function fixFor(code: string | undefined): string {
   switch (code) {
     case 'InsufficientInstanceCapacity':
     case 'InsufficientHostCapacity':

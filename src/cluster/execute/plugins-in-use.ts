@@ -52,7 +52,7 @@ export function unserved(
 ): string[] {
   const programs = (mount: MountedPlugin) => image.filter((one) => one.type === type && one.name === mount.type);
   // A mount that has no plugin even now can only be moved to one after the image has brought it.
-  const isCured = (mount: MountedPlugin) => mount.running_plugin_version === '' && programs(mount).length > 0;
+  const isFixed = (mount: MountedPlugin) => mount.running_plugin_version === '' && programs(mount).length > 0;
   const external = Object.entries(mounts).flatMap(([path, mount]) => {
     if (!isExternal(mount)) return [];
     const { running_sha256: sha256 } = mount;
@@ -62,7 +62,7 @@ export function unserved(
     if (found && (!sha256 || found.sha256 === sha256)) return [];
     return [`${pluginLabel({ type, name: mount.type, version })}${sha256 ? ` with sha256 ${sha256}` : ''} (${path})`];
   });
-  const lacking = lackingBuiltIn(mounts, builtIn[type]).filter(([, mount]) => !isCured(mount));
+  const lacking = lackingBuiltIn(mounts, builtIn[type]).filter(([, mount]) => !isFixed(mount));
   return [...lacking.map(named), ...external];
 }
 

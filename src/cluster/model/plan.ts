@@ -83,10 +83,10 @@ export interface PlanProblem {
   /** What happened, what was expected, what was received. */
   readonly message: string;
   /** What the reader should do next, commands included. */
-  readonly cure: string;
+  readonly fix: string;
 }
 
 /** The problem as the error that ends an operation. */
-export function problemError({ code, message, cure }: PlanProblem): QuorateError {
-  return new QuorateError(code, message, cure);
+export function problemError({ code, message, fix }: PlanProblem): QuorateError {
+  return new QuorateError(code, message, fix);
 }

@@ -26,8 +26,8 @@ export function askRollback(
   const { environment, engine } = desired;
   const restore = `quorate rollback ${environment} --restore shows what restoring the pre-upgrade snapshot would lose.`;
   if (observed.cluster?.membership == null) {
-    const { code, message, cure } = leaderProblem(observed, environment, 'only an active one can remove nodes');
-    return impossible(code, message, cure);
+    const { code, message, fix } = leaderProblem(observed, environment, 'only an active one can remove nodes');
+    return impossible(code, message, fix);
   }
   const ctx = planContextOf(desired, { ...observed, facts: calm(observed) }, capabilities, now);
   const { established, founding } = ctx;
@@ -64,6 +64,6 @@ function calm({ facts }: Observed): Observed['facts'] {
   return { ...facts, rollback: null };
 }
 
-function impossible(code: PlanProblem['code'], message: string, cure: string): RollbackRequest {
-  return { kind: 'impossible', problem: { code, message, cure } };
+function impossible(code: PlanProblem['code'], message: string, fix: string): RollbackRequest {
+  return { kind: 'impossible', problem: { code, message, fix } };
 }

@@ -32,12 +32,12 @@ export function together(
   return first === undefined ? null : { kind: 'steps', steps: [first, ...rest] };
 }
 
-export function held(code: PlanProblem['code'], message: string, cure: string): Decision {
-  return { kind: 'held', problem: { code, message, cure } };
+export function held(code: PlanProblem['code'], message: string, fix: string): Decision {
+  return { kind: 'held', problem: { code, message, fix } };
 }
 
-export function refused(code: PlanProblem['code'], message: string, cure: string): Decision {
-  return { kind: 'refused', problem: { code, message, cure } };
+export function refused(code: PlanProblem['code'], message: string, fix: string): Decision {
+  return { kind: 'refused', problem: { code, message, fix } };
 }
 
 /** Identifies a wait, so that the facts can tell how long it has lasted. */

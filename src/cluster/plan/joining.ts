@@ -10,6 +10,6 @@ export function joiningProblem({ by, since, address, clusterId }: JoiningFact, e
   return {
     code: 'QRT-JOINING',
     message: `${by} is joining these machines to cluster ${clusterId} (${address}) since ${since}; Quorate does not manage that cluster yet.`,
-    cure: `Once its clients have moved, take it over: quorate adopt ${environment} --take-over. Or remove the machines again: quorate adopt ${environment} --leave.`,
+    fix: `Once its clients have moved, take it over: quorate adopt ${environment} --take-over. Or remove the machines again: quorate adopt ${environment} --leave.`,
   };
 }

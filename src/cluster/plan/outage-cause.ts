@@ -5,7 +5,7 @@ import { hasUsableData, unseenVoters, vaultBesideOpenBao } from './node-state.js
 
 /** What helps a cluster that has no leader. */
 export interface OutageCause {
-  readonly cure: string;
+  readonly fix: string;
   /** How long a leader may still appear without it, milliseconds. */
   readonly patience: number;
 }
@@ -21,17 +21,17 @@ export function outageCause(ctx: PlanContext): OutageCause {
   const cause = usualCause(ctx);
   const { observed, desired, facts } = ctx;
   const ifLogged = (node: string | undefined, text: string, meaning: string, lost: readonly string[]) =>
-    `If \`npx quorate logs ${desired.environment} ${node}\` shows "${text}", ${meaning}: run \`npx quorate recover quorum ${desired.environment} --lost ${lost.join(' ')}\`. Otherwise: ${cause.cure}`;
+    `If \`npx quorate logs ${desired.environment} ${node}\` shows "${text}", ${meaning}: run \`npx quorate recover quorum ${desired.environment} --lost ${lost.join(' ')}\`. Otherwise: ${cause.fix}`;
   const vault = vaultBesideOpenBao(observed);
   if (vault.length > 0) {
     const meaning = 'OpenBao has been the leader and Vault cannot follow it';
-    return { ...cause, cure: ifLogged(vault[0], 'panic: failed to store data', meaning, vault) };
+    return { ...cause, fix: ifLogged(vault[0], 'panic: failed to store data', meaning, vault) };
   }
   const joiners = unseenVoters(observed);
   if (joiners.length === 0) return cause;
   const meaning = `${list(joiners)} got a vote before failing, and the quorum is lost`;
   const witness = facts.lastServers.find(({ id, voter }) => voter && hasUsableData(nodeOf(ctx, id)));
-  return { ...cause, cure: ifLogged(witness?.id, `Voter ${joiners[0]}`, meaning, joiners) };
+  return { ...cause, fix: ifLogged(witness?.id, `Voter ${joiners[0]}`, meaning, joiners) };
 }
 
 function usualCause(ctx: PlanContext): OutageCause {
@@ -39,12 +39,12 @@ function usualCause(ctx: PlanContext): OutageCause {
   const voters = ctx.facts.lastServers.filter(({ voter }) => voter).map(({ id }) => nodeOf(ctx, id));
   const present = voters.filter(hasUsableData).flatMap(({ id, report }) => (report ? [{ id, ...report }] : []));
   const quorum = quorumOf(voters.length);
-  if (present.length === 0 || present.length < quorum) return { cure: recovery(ctx), patience: timing.patience };
+  if (present.length === 0 || present.length < quorum) return { fix: recovery(ctx), patience: timing.patience };
   const patience = timing.patience * SOON;
   const expired = present.filter(({ certificateExpired }) => certificateExpired).map(({ id }) => id);
   if (expired.length > 0) {
-    const cure = `The ${verb(expired, 'certificate', 'certificates')} of ${list(expired)} expired. Run \`npx quorate certs renew ${environment}\`.`;
-    return { cure, patience: 0 };
+    const fix = `The ${verb(expired, 'certificate', 'certificates')} of ${list(expired)} expired. Run \`npx quorate certs renew ${environment}\`.`;
+    return { fix, patience: 0 };
   }
   const open = present.filter(({ sealed }) => sealed === false);
   const logs = (id = 'NODE') => `\`npx quorate logs ${environment} ${id}\``;
@@ -52,8 +52,8 @@ function usualCause(ctx: PlanContext): OutageCause {
     .filter(({ sealed, process }) => sealed === true || process === 'backing-off')
     .map(({ id }) => id);
   if (open.length < quorum && shut.length > 0) {
-    const cure = `${list(shut)} did not start and unseal, and no data is lost. Check that the seal is reachable and still has its key: ${logs(shut[0])} shows the engine's error. Then deploy again.`;
-    return { cure, patience };
+    const fix = `${list(shut)} did not start and unseal, and no data is lost. Check that the seal is reachable and still has its key: ${logs(shut[0])} shows the engine's error. Then deploy again.`;
+    return { fix, patience };
   }
   const faulty = (open.length < quorum ? present : open).flatMap(({ id, faults }) => {
     const node = ctx.desired.nodes.find((one) => one.id === id) ?? { id };
@@ -63,10 +63,10 @@ function usualCause(ctx: PlanContext): OutageCause {
   });
   // The advice about firewalls is the same for every node.
   const cutOff = faulty.find(({ code }) => code === 'QRT-CUT-OFF');
-  const cures = faulty.filter((one) => one.code !== 'QRT-CUT-OFF' || one === cutOff).map(({ cure }) => cure);
-  if (cures.length > 0) return { cure: [...new Set(cures)].join(' '), patience };
+  const fixes = faulty.filter((one) => one.code !== 'QRT-CUT-OFF' || one === cutOff).map(({ fix }) => fix);
+  if (fixes.length > 0) return { fix: [...new Set(fixes)].join(' '), patience };
   return {
-    cure: `Enough voters have their data, so do not recover the quorum. Check ${logs(present[0]?.id)}, then deploy again.`,
+    fix: `Enough voters have their data, so do not recover the quorum. Check ${logs(present[0]?.id)}, then deploy again.`,
     patience: timing.patience,
   };
 }

@@ -70,7 +70,7 @@ function problemOf(step: Step): PlanProblem {
   return {
     code: 'QRT-STEP-REPEATED',
     message: `The step "${describeStep(step)}" was carried out, but had no effect and is planned again.`,
-    cure: 'Check the logs of the leader and of the named node with `quorate logs ENV`. Nothing was left half done: fix the cause, then deploy again.',
+    fix: 'Check the logs of the leader and of the named node with `quorate logs ENV`. Nothing was left half done: fix the cause, then deploy again.',
   };
 }
 

@@ -115,6 +115,6 @@ export function mayStop(id: string, observed: Observed, confirmation: number): S
   );
 }
 
-function no(code: PlanProblem['code'], message: string, cure: string): StopVerdict {
-  return { may: false, problem: { code, message, cure } };
+function no(code: PlanProblem['code'], message: string, fix: string): StopVerdict {
+  return { may: false, problem: { code, message, fix } };
 }

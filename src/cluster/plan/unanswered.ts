@@ -37,7 +37,7 @@ export function unknownLeader(
   return {
     code: 'QRT-LEADER-UNKNOWN',
     message: `${list(silent)} did not answer in time, so it is unknown whether the cluster has a leader`,
-    cure: `The cluster may be serving. Check the load of this host and its connection to the nodes, then try again. If clients fail too: ${ifDown}`,
+    fix: `The cluster may be serving. Check the load of this host and its connection to the nodes, then try again. If clients fail too: ${ifDown}`,
   };
 }
 
@@ -45,12 +45,12 @@ export function unknownLeader(
 export function leaderProblem(observed: Observed, environment: string, consequence: string): PlanProblem {
   const silent = possibleLeaders(observed);
   if (silent.length > 0) return unknownLeader(silent, environment);
-  const cure = `\`quorate status ${environment}\` shows what is wrong with the nodes.`;
+  const fix = `\`quorate status ${environment}\` shows what is wrong with the nodes.`;
   if (observed.cluster === null)
-    return { code: 'QRT-NO-LEADER', message: `no node is active, and ${consequence}`, cure };
+    return { code: 'QRT-NO-LEADER', message: `no node is active, and ${consequence}`, fix };
   return {
     code: 'QRT-MEMBERSHIP-UNREADABLE',
     message: `${observed.cluster.active} is active, but did not report the membership`,
-    cure: `Try again. If it lasts, ${cure}`,
+    fix: `Try again. If it lasts, ${fix}`,
   };
 }

@@ -132,8 +132,8 @@ function expired({ environment }: ClusterSpec, { cluster, nodes }: Observed): Pr
 function keyless({ environment }: ClusterSpec, { peerSeal, nodes }: Observed): Problem | null {
   const ids = nodes.filter(({ id, report }) => peerSeal?.members.includes(id) && report?.keyRevision === null);
   if (ids.length === 0) return null;
-  const { code, message, cure } = peerKeysNeeded(environment, list(ids.map(({ id }) => id)));
-  return { code, message, fix: cure };
+  const { code, message, fix } = peerKeysNeeded(environment, list(ids.map(({ id }) => id)));
+  return { code, message, fix: fix };
 }
 
 function rolledBack(spec: ClusterSpec, { facts: { rollback } }: Observed, nodes: Nodes): Problem | null {
@@ -149,8 +149,8 @@ function rolledBack(spec: ClusterSpec, { facts: { rollback } }: Observed, nodes:
 function sealed(spec: ClusterSpec, observed: Observed, nodes: Nodes): Problem | null {
   const ids = nodes.filter(({ state }) => state === 'sealed').map(({ id }) => id);
   if (ids.length === 0 || !needsPeople(spec)) return null;
-  const { code, message, cure } = sharesNeeded(desiredOf(spec), observed, ids);
-  return { code, message, fix: cure };
+  const { code, message, fix } = sharesNeeded(desiredOf(spec), observed, ids);
+  return { code, message, fix: fix };
 }
 
 /** Problems that each of these causes brings with it. */

@@ -59,8 +59,8 @@ function leadership({
 }: Facts): Problem[] {
   if (leader) return [];
   if (possibleLeaders.length > 0) {
-    const { code, message, cure } = unknownLeader(possibleLeaders, environment);
-    return [{ code, message, fix: silent.find(({ refusal }) => refusal)?.refusal?.fix ?? cure }];
+    const { code, message, fix } = unknownLeader(possibleLeaders, environment);
+    return [{ code, message, fix: silent.find(({ refusal }) => refusal)?.refusal?.fix ?? fix }];
   }
   const deploy = `\`${deployCommand(environment)}\``;
   const down = nodes.filter(({ voter, state }) => voter && state === 'down').map(({ id }) => id);

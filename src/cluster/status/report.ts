@@ -147,8 +147,8 @@ function nodeFaults({ nodes, observed }: Look, environment: string): Problem[] {
         // A removed node of OpenBao continues as a standby, and its agent sees only that no log arrives.
         if (fault.kind === 'log' && servers?.every(({ id }) => id !== machine.id))
           return removed(machine.id, environment);
-        const { code, message, cure } = faultProblem(fault, machine, environment);
-        return { code, message, fix: cure };
+        const { code, message, fix } = faultProblem(fault, machine, environment);
+        return { code, message, fix: fix };
       }),
   );
 }
@@ -233,8 +233,8 @@ function ghosts(voters: readonly string[], nodes: StatusReport['nodes'], environ
 }
 
 function joiningReport(joining: JoiningFact, environment: string): Problem {
-  const { code, message, cure } = joiningProblem(joining, environment);
-  return { code, message, fix: cure };
+  const { code, message, fix } = joiningProblem(joining, environment);
+  return { code, message, fix: fix };
 }
 
 function recoveryProblems({ observed }: Look, environment: string) {
@@ -287,8 +287,8 @@ export function unfinished(spec: ClusterSpec, { observed }: Look, now = Date.now
   const decision = decide(desiredOf(spec), noted, capabilitiesNow(spec, noted), now);
   if (decision.kind === 'nothing') return [];
   if (decision.kind !== 'steps') {
-    const { code, message, cure } = decision.problem;
-    return [{ code, message, fix: cure }];
+    const { code, message, fix } = decision.problem;
+    return [{ code, message, fix: fix }];
   }
   // After leadership has moved, for example, a deploy would only wait until all nodes follow.
   const next = decision.steps.find((planned) => isMutating(planned.step));

@@ -90,6 +90,6 @@ const ONCE = 'One person holds one share: remove one of the files.';
 const PRIVATE =
   'Remove it, and treat it as leaked if others could read it. Its owner exports the public half: gpg --export --armor NAME.';
 
-function refused(file: string, reason: string, cure: string): QuorateError {
-  return new QuorateError('QRT-HOLDER-FILE', `${file} ${reason}; no share holder is skipped silently`, cure);
+function refused(file: string, reason: string, fix: string): QuorateError {
+  return new QuorateError('QRT-HOLDER-FILE', `${file} ${reason}; no share holder is skipped silently`, fix);
 }

@@ -62,8 +62,8 @@ export async function createPersonalKey(env: Variables, name: string) {
  * @throws QuorateError `QRT-PRIVATE-KEY` when the file has none, or the key has a passphrase
  */
 export async function readPersonalKey(file: string): Promise<PersonalKey> {
-  const unusable = (why: string, cure = 'Specify the private key file that `quorate init` generated, with --key.') =>
-    new QuorateError('QRT-PRIVATE-KEY', `${file} ${why}`, cure);
+  const unusable = (why: string, fix = 'Specify the private key file that `quorate init` generated, with --key.') =>
+    new QuorateError('QRT-PRIVATE-KEY', `${file} ${why}`, fix);
   const armoredKey = await readFile(file, 'utf8').catch((error: unknown) => {
     throw unusable(`cannot be read: ${reasonOf(error)}`);
   });

@@ -117,7 +117,7 @@ async function canEncrypt(key: Key, now: Date): Promise<boolean> {
   return sent.then((bytes) => bytes.length > 0).catch(() => false);
 }
 
-function explain(fault: KeyFault): [reason: string, cure: string] {
+function explain(fault: KeyFault): [reason: string, fix: string] {
   switch (fault.fault) {
     case 'empty':
       return ['is empty', ASK];
@@ -155,10 +155,10 @@ function explain(fault: KeyFault): [reason: string, cure: string] {
 
 /** Error that refuses a share holder's key. It names the holder and never quotes the key. */
 function keyError(recipient: string, fault: KeyFault): QuorateError {
-  const [reason, cure] = explain(fault);
+  const [reason, fix] = explain(fault);
   return new QuorateError(
     'QRT-PGP-KEY',
     `the PGP key of ${recipient} ${reason}; nothing was initialized, because its share would be lost`,
-    cure,
+    fix,
   );
 }

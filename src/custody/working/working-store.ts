@@ -42,7 +42,7 @@ export class WorkingStore {
       throw new QuorateError(
         'QRT-WORKING-STORE',
         `the credential store at ${this.location} cannot be used: ${reasonOf(error)}; expected to write, read back and delete a probe`,
-        `Nothing was changed. ${error instanceof QuorateError ? error.cure : 'Give the deploying identity access to it, then run the command again.'}`,
+        `Nothing was changed. ${error instanceof QuorateError ? error.fix : 'Give the deploying identity access to it, then run the command again.'}`,
         { cause: error },
       );
     }

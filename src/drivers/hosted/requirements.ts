@@ -17,7 +17,7 @@ import { FIND_LINK, HOSTED } from './unit.js';
 /** Something that keeps a host from running a node. */
 export interface HostLack {
   readonly lacks: string;
-  readonly cure: string;
+  readonly fix: string;
 }
 
 /** What a stack needs of a host. */
@@ -120,60 +120,60 @@ function lackOf([kind, value = '', ...rest]: readonly string[], { architecture }
   const [least, found = 'none'] = rest;
   switch (kind) {
     case 'systemd':
-      return { lacks: 'it does not run systemd', cure: 'Use a server with systemd, for example Debian 12.' };
+      return { lacks: 'it does not run systemd', fix: 'Use a server with systemd, for example Debian 12.' };
     case 'program':
-      return { lacks: `${value} is not installed`, cure: `As root: apt-get install ${PROGRAMS[value]}` };
+      return { lacks: `${value} is not installed`, fix: `As root: apt-get install ${PROGRAMS[value]}` };
     case 'module':
-      return { lacks: `its kernel has no ${value}`, cure: `Install or allow the kernel module ${value}.` };
+      return { lacks: `its kernel has no ${value}`, fix: `Install or allow the kernel module ${value}.` };
     case 'loop':
-      return { lacks: 'it has no loop devices', cure: 'Use a server or a virtual machine, not a container.' };
+      return { lacks: 'it has no loop devices', fix: 'Use a server or a virtual machine, not a container.' };
     case 'processor':
       if (value === PROCESSORS[architecture]) return null;
       return {
         lacks: `its processor is ${value}, and the image is for ${architecture}`,
-        cure: 'Set `architecture` in the properties of Platform.hosts.',
+        fix: 'Set `architecture` in the properties of Platform.hosts.',
       };
     case 'disk':
       if (Number(value) >= LEAST_MIB) return null;
-      return { lacks: `/var/lib has ${value} MiB free, expected ${LEAST_MIB}`, cure: 'Free disk space.' };
+      return { lacks: `/var/lib has ${value} MiB free, expected ${LEAST_MIB}`, fix: 'Free disk space.' };
     case 'network':
       return {
         lacks: `${value} is in none of its networks`,
-        cure: 'Choose `nodeAddresses` from the subnet of one of its interfaces.',
+        fix: 'Choose `nodeAddresses` from the subnet of one of its interfaces.',
       };
     case 'own':
-      return { lacks: `${value} is its own address`, cure: 'Choose `nodeAddresses` that nothing else uses.' };
+      return { lacks: `${value} is its own address`, fix: 'Choose `nodeAddresses` that nothing else uses.' };
     case 'nft':
-      return { lacks: 'nft is not installed', cure: 'Install the package nftables; its service can stay disabled.' };
+      return { lacks: 'nft is not installed', fix: 'Install the package nftables; its service can stay disabled.' };
     case 'version':
       return {
         lacks: `it needs ${value} ${least} or later, and has ${found}`,
-        cure: 'Use a newer distribution, for example Debian 12.',
+        fix: 'Use a newer distribution, for example Debian 12.',
       };
     case 'noexec':
       return {
         lacks: '/var/lib is mounted with noexec',
-        cure: 'Mount it without noexec: the binaries of nodes are stored there.',
+        fix: 'Mount it without noexec: the binaries of nodes are stored there.',
       };
     case 'foreign':
       return {
         lacks: `${value} is not the address of any of its interfaces`,
-        cure: 'Set `privateAddress` to the address that `ip -4 address` shows on it, at which the other servers reach it.',
+        fix: 'Set `privateAddress` to the address that `ip -4 address` shows on it, at which the other servers reach it.',
       };
     case 'port':
       return {
         lacks: `another program listens on port ${value}`,
-        cure: `Stop that program: \`ss -ltnp sport = :${value}\` shows it. For clients, the cluster's \`port\` selects another port.`,
+        fix: `Stop that program: \`ss -ltnp sport = :${value}\` shows it. For clients, the cluster's \`port\` selects another port.`,
       };
     case 'tpm':
       return {
         lacks: `it has no TPM 2.0: ${TPM_DEVICE} does not exist`,
-        cure: 'Enable the TPM in its firmware, or add one to the virtual machine.',
+        fix: 'Enable the TPM in its firmware, or add one to the virtual machine.',
       };
     case 'hardware':
       return {
         lacks: `it cannot use the ${value.toUpperCase()}: ${rest.join(' ')}`,
-        cure:
+        fix:
           value === 'tpm'
             ? 'The TPM needs an enabled owner hierarchy without a password.'
             : 'Check `lib` and `tokenLabel`: as root, `pkcs11-tool --module LIB --list-token-slots` must show that label.',
@@ -194,7 +194,7 @@ export async function assertHostFit(shell: HostShell, needs: HostNeeds, taken: s
   const lacked = await lackedByHost(shell, needs);
   if (lacked.length > 0) {
     const message = `the host ${address} cannot run a node: ${lacked.map(({ lacks }) => lacks).join('; ')}`;
-    throw new QuorateError('QRT-HOST-UNFIT', message, [...new Set(lacked.map(({ cure }) => cure))].join(' '));
+    throw new QuorateError('QRT-HOST-UNFIT', message, [...new Set(lacked.map(({ fix }) => fix))].join(' '));
   }
   if (taken === null || hasPortBlock(taken)) return;
   // A packet to the discard port makes the kernel ask who has the address. A host does not hear its own machines.

@@ -75,7 +75,7 @@ chmod 0755 "$scratch"
 cd "$scratch"
 timeout ${MIRROR_SECONDS} sh -euc ${quotedWord(NFT)} > log 2>&1 || grep -Em 1 '^(E:|W: Failed)' log || echo 'apt did not finish'`;
   const reason = endOfOutput(await shell.run('check its package mirror', script));
-  return reason === '' ? [] : [{ lacks: `nft is not installed, and cannot be downloaded: ${reason}`, cure: NFT_FIX }];
+  return reason === '' ? [] : [{ lacks: `nft is not installed, and cannot be downloaded: ${reason}`, fix: NFT_FIX }];
 }
 
 /** `has FILE SHA256`. OpenSSL uses the processor's SHA instructions, and is five times as fast as Debian's coreutils. */

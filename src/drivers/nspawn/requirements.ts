@@ -10,25 +10,25 @@ const DIRS = ['/usr/bin', '/usr/sbin', '/bin', '/sbin'];
 export function lackedForMachines(
   dirs: readonly string[] = DIRS,
   uid = process.getuid?.(),
-): { readonly lacks: string; readonly cure: string } | null {
+): { readonly lacks: string; readonly fix: string } | null {
   if (process.platform !== 'linux') {
-    return { lacks: 'nspawn machines need Linux', cure: 'Machines as processes, the default, also run on macOS.' };
+    return { lacks: 'nspawn machines need Linux', fix: 'Machines as processes, the default, also run on macOS.' };
   }
   const missing = Object.entries(programs).filter(([name]) => !dirs.some((dir) => existsSync(join(dir, name))));
   if (missing.length > 0) {
     return {
       lacks: `nspawn machines cannot be created here: ${missing.map(([name]) => name).join(', ')} not found`,
-      cure: `As root: apt-get install ${missing.map(([, name]) => name).join(' ')}`,
+      fix: `As root: apt-get install ${missing.map(([, name]) => name).join(' ')}`,
     };
   }
   if (uid === 0) return null;
   return {
     lacks: 'nspawn machines can only be created by root',
-    cure: 'Machines as processes, the default, need no root.',
+    fix: 'Machines as processes, the default, need no root.',
   };
 }
 
 /** @throws QuorateError `QRT-MACHINES-HERE` where no nspawn machine can be made. */
 export function assertMachinesPossible(lacked = lackedForMachines()): void {
-  if (lacked) throw new QuorateError('QRT-MACHINES-HERE', lacked.lacks, lacked.cure);
+  if (lacked) throw new QuorateError('QRT-MACHINES-HERE', lacked.lacks, lacked.fix);
 }

@@ -39,7 +39,7 @@ export async function acquireEngine(release: EngineRelease, options: AcquireOpti
     throw new QuorateError(
       error.code,
       `${error.message}\n${others.join(', ')}: not accepted, even from the cache: the vendor did not produce that build, and only stacks with Custody.lab() run such builds`,
-      `${error.cure}\nOr accept a binary yourself, with Engine.file({ name, version, path, sha256 }); \`npx quorate engine list\` shows those in the cache.`,
+      `${error.fix}\nOr accept a binary yourself, with Engine.file({ name, version, path, sha256 }); \`npx quorate engine list\` shows those in the cache.`,
       { cause: error },
     );
   }

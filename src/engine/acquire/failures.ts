@@ -7,7 +7,7 @@ export class SourceUnavailable extends Error {
   constructor(
     readonly code: `QRT-${string}`,
     reason: string,
-    readonly cure: string,
+    readonly fix: string,
     options?: ErrorOptions,
   ) {
     super(reason, options);
@@ -25,12 +25,12 @@ export const isUndelivered = ({ code }: QuorateError): boolean =>
 /** Throws the error; that of a source as an error for the user, because there is no other source to try. */
 export function asQuorateError(error: unknown): never {
   if (!(error instanceof SourceUnavailable)) throw error;
-  throw new QuorateError(error.code, error.message, error.cure, { cause: error });
+  throw new QuorateError(error.code, error.message, error.fix, { cause: error });
 }
 
 /** Error for bytes that differ from what was promised. No other source is tried: a person should find out why. */
-export function checksumMismatch(what: string, expected: string, received: string, cure: string): QuorateError {
-  return new QuorateError('QRT-ENGINE-CHECKSUM', `${what}: expected sha256 ${expected}, received ${received}`, cure);
+export function checksumMismatch(what: string, expected: string, received: string, fix: string): QuorateError {
+  return new QuorateError('QRT-ENGINE-CHECKSUM', `${what}: expected sha256 ${expected}, received ${received}`, fix);
 }
 
 /** Replaces an error that says that the disk is full by `QRT-DISK-FULL`. Returns any other error unchanged. */

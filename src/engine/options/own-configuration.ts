@@ -14,7 +14,7 @@ const option = (name: string, attribute: string) => `use the option ${name} (eng
 const property = (name: string, attribute: string) => `use ${name} of HaCluster (${attribute} in Terraform)`;
 
 /** Keys that users may not set, each with what to do instead. `*` is any end of a name. */
-const REFUSED: readonly (readonly [place: string, names: string, cure: string])[] = [
+const REFUSED: readonly (readonly [place: string, names: string, fix: string])[] = [
   ['', 'api_addr cluster_addr cluster_name disable_mlock enable_unauthenticated_access', OURS],
   ['', 'backend ha_backend ha_storage disable_clustering initialize', NEEDED],
   ['', 'seal kms hsm', property('seal', 'seal')],
@@ -76,14 +76,14 @@ export function ownConfiguration(text: string): Places {
 function refusals(content: Stanza, place: string): readonly string[] {
   return Object.entries(content).flatMap(([name, value]) => {
     const path = `${place}${name}`;
-    const cure = cureOf(place, name);
-    if (cure !== undefined) return [`${path}: ${cure}`];
+    const fix = fixFor(place, name);
+    if (fix !== undefined) return [`${path}: ${fix}`];
     if (isStanza(value)) return refusals(value, `${path}.`);
     return typeof value === 'string' && SECRET.test(name) ? [`${path} is a secret: ${IN_STATE}`] : [];
   });
 }
 
-function cureOf(place: string, name: string): string | undefined {
+function fixFor(place: string, name: string): string | undefined {
   const rules = REFUSED.filter(([where]) => where === place);
   // Engines ignore the case of names, so `API_ADDR` would pass the rules and still count.
   if (rules.length > 0 && !/^[a-z][a-z0-9_]*$/.test(name)) return 'expected a name in lower case, as in the manual';

@@ -102,7 +102,7 @@ export async function bakeDisk({ file, cache, signal, progress, ...order }: Disk
 }
 
 async function formatOf(file: string): Promise<keyof typeof FORMATS> {
-  const refuse = (message: string, cure: string) => new QuorateError('QRT-IMAGE-DISK', message, cure);
+  const refuse = (message: string, fix: string) => new QuorateError('QRT-IMAGE-DISK', message, fix);
   const format = (Object.keys(FORMATS) as (keyof typeof FORMATS)[]).find((ending) => file.endsWith(`.${ending}`));
   if (!format)
     throw refuse(`${file} has no known disk format`, 'Specify a file that ends with .qcow2, .raw, .vhd or .tar.gz.');

@@ -42,7 +42,7 @@ export interface Candidate {
 }
 
 /** What is in the way, and what to do about it. */
-type Obstacle = readonly [what: string, cure: string];
+type Obstacle = readonly [what: string, fix: string];
 
 /**
  * Asks the server for its cluster without a token, so that none goes to a server of another CA.

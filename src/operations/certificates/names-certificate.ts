@@ -45,7 +45,7 @@ export async function renewNamesCertificate(
   spec: Wanted,
   progress: (line: string) => void,
   reissue = false,
-  onFailure = ({ message, cure }: QuorateError): void => progress(`${message}. ${cure}`),
+  onFailure = ({ message, fix }: QuorateError): void => progress(`${message}. ${fix}`),
 ): Promise<KeptNamesCertificate | undefined> {
   const { names_certificate: source, names } = spec;
   if (source === null || names === null) {
@@ -61,7 +61,7 @@ export async function renewNamesCertificate(
   } catch (error) {
     const refusal = refused(names, source, error);
     if (state === 'unusable' || reissue) throw refusal;
-    onFailure(new QuorateError(refusal.code, `${refusal.message}; the current one stays in use`, refusal.cure));
+    onFailure(new QuorateError(refusal.code, `${refusal.message}; the current one stays in use`, refusal.fix));
   }
   const kept = await namesCertificate(working);
   if (kept) await store.put(RECORD, encodeJson(recordOf(kept.certificate)));

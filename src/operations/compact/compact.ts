@@ -101,8 +101,8 @@ async function filesOf(environment: Environment): Promise<Files> {
 async function assertFree(environment: Environment): Promise<void> {
   const busy = await busyWith(environment);
   if (busy === null) return;
-  const cure = 'Wait until it ends, or `quorate resume` it, then run the command again.';
-  throw new QuorateError('QRT-LOCKED', `${environment.name}: ${busy}`, cure);
+  const fix = 'Wait until it ends, or `quorate resume` it, then run the command again.';
+  throw new QuorateError('QRT-LOCKED', `${environment.name}: ${busy}`, fix);
 }
 
 /** Waits until every node votes and one of them may fail. @throws QuorateError `QRT-TOLERANCE` */

@@ -92,7 +92,7 @@ async function leaveForOthers(environment: Environment, { lock, journal }: Opera
 
 /** The error as the journal records it, with its code and its fix if it has them. */
 function resultOf(error: unknown): string {
-  return error instanceof QuorateError ? `${error.code}: ${error.message} ${error.cure}` : reasonOf(error);
+  return error instanceof QuorateError ? `${error.code}: ${error.message} ${error.fix}` : reasonOf(error);
 }
 
 /**

@@ -48,7 +48,7 @@ async function neededRepair(context: JobContext): Promise<string | null> {
   const { desired, observed, now } = await contextOnceLed(context);
   const next = plan(desired, observed, capabilitiesNow(context.spec, observed), now);
   if (next.kind === 'nothing') return null;
-  if (next.kind !== 'steps') throw new QuorateError(next.problem.code, next.problem.message, next.problem.cure);
+  if (next.kind !== 'steps') throw new QuorateError(next.problem.code, next.problem.message, next.problem.fix);
   const settings = observed.cluster?.membership?.autopilot;
   const isSettled = settings === undefined || isInForce(desired.autopilot, settings);
   // Joiners need other settings of autopilot, which are put back. Settings that somebody else changed are not ours.

@@ -90,7 +90,7 @@ export async function checkBackup(order: BackupOrder): Promise<BackupReport> {
   } catch (error) {
     signal.throwIfAborted();
     if (!hasCode(error, 'QRT-SNAPSHOT-BROKEN', 'QRT-SNAPSHOT-UNKNOWN')) throw error;
-    report.problems = [...report.problems, { reason: reasonOf(error), cure: error.cure }];
+    report.problems = [...report.problems, { reason: reasonOf(error), cure: error.fix }];
   } finally {
     await (isolation instanceof Isolation ? isolation.close() : rm(dir, { recursive: true, force: true }));
   }
@@ -125,7 +125,7 @@ async function restore(
   // Whoever gives a key expects it to be used.
   const without = (error: unknown) => {
     if (hasKey || !hasCode(error, 'QRT-FENCE', ...NO_ENGINE)) throw error;
-    report.unverified = `${reasonOf(error)}. ${error.cure}`;
+    report.unverified = `${reasonOf(error)}. ${error.fix}`;
   };
   if (!(isolation instanceof Isolation)) return without(isolation);
   const copy = await ForeignCopy.in(isolation, snapshot, { ...order, shares: async () => shares });

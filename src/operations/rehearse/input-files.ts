@@ -6,8 +6,8 @@ import { QuorateError, reasonOf } from '../../schema/index.js';
 const LARGEST_BYTES = 1024 * 1024;
 
 /** The rehearsal cannot be made with this input. */
-export function refusal(what: string, cure: string, cause?: unknown): QuorateError {
-  return new QuorateError('QRT-REHEARSE', what, cure, { cause });
+export function refusal(what: string, fix: string, cause?: unknown): QuorateError {
+  return new QuorateError('QRT-REHEARSE', what, fix, { cause });
 }
 
 /**

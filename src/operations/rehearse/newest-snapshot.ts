@@ -64,9 +64,9 @@ export async function newestSnapshot(place: string, downloads: string, order: Or
 function unreadable(place: string) {
   return (cause: unknown): never => {
     if (cause instanceof QuorateError) throw cause;
-    const cure =
+    const fix =
       'Check the location, and that this user may list and read it. For S3, set AWS_REGION, and AWS_ENDPOINT_URL for a server other than Amazon.';
-    throw refusal(`${place} cannot be read: ${reasonOf(cause)}`, cure, cause);
+    throw refusal(`${place} cannot be read: ${reasonOf(cause)}`, fix, cause);
   };
 }
 

@@ -99,10 +99,10 @@ export class Replay {
       const { ask, before = [] } = this.#allowed.get(caller) ?? {};
       if (!ask || !before.includes(true)) continue;
       const now = await ask(engine).catch(reasonForReport);
-      const cure = `Review the policies of these clients, and the values of their templates: ${some((caller.policies ?? []).filter((name) => name !== 'default').map((name) => `\`CLI policy read ${name}\``)) || `\`CLI read identity/entity/id/${caller.entity}\``}.`;
+      const fix = `Review the policies of these clients, and the values of their templates: ${some((caller.policies ?? []).filter((name) => name !== 'default').map((name) => `\`CLI policy read ${name}\``)) || `\`CLI read identity/entity/id/${caller.entity}\``}.`;
       for (const [at, { group, count }] of requestsOf(caller).entries()) {
         if (!before[at] || gone.has(group) || now[at] === true) continue;
-        lose(group, count, typeof now === 'string' ? now : 'permission is denied', cure);
+        lose(group, count, typeof now === 'string' ? now : 'permission is denied', fix);
       }
     }
     return [...losses.values()]

@@ -77,7 +77,7 @@ export async function programOf(
     throw new QuorateError(
       cause.code,
       `the vendor's binary of ${releaseName(release)} is not available: ${cause.message}`,
-      `${cause.code === 'QRT-ENGINE-OFFLINE' ? 'Check the network and HTTPS_PROXY, or set QUORATE_ENGINE_MIRROR.' : cause.cure} Or give a binary of that release, such as the one on your servers, with --program FILE.`,
+      `${cause.code === 'QRT-ENGINE-OFFLINE' ? 'Check the network and HTTPS_PROXY, or set QUORATE_ENGINE_MIRROR.' : cause.fix} Or give a binary of that release, such as the one on your servers, with --program FILE.`,
       { cause },
     );
   });

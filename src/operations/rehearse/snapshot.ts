@@ -63,9 +63,9 @@ export async function inspectSnapshot(file: string, signal: AbortSignal): Promis
   const { facts, meta, bytes } = await readArchive(unpacking(file, layers, signal), seen).catch((error: unknown) => {
     signal.throwIfAborted();
     if (!(error instanceof QuorateError)) throw error;
-    const cure =
+    const fix =
       'Take it again, from the active node. A snapshot of Consul has no SHA256SUMS.sealed: copy that storage to Raft first, with `vault operator migrate`.';
-    throw new QuorateError(error.code, error.message, cure, { cause: error });
+    throw new QuorateError(error.code, error.message, fix, { cause: error });
   });
   const { index, seal } = facts;
   if (seal === null) throw refusal(`${file} has no configuration of a seal`, NOT_RAFT);
@@ -235,11 +235,11 @@ export async function takeSnapshot(
       );
     }
     if (!(cause instanceof EngineError)) throw cause;
-    const cure =
+    const fix =
       cause.status === 403
         ? 'Put a token into VAULT_TOKEN that may read sys/storage/raft/snapshot.'
         : 'Specify the address of the active node.';
-    throw refusal(`${active.address} returns no snapshot: ${reasonOf(cause)}`, cure, cause);
+    throw refusal(`${active.address} returns no snapshot: ${reasonOf(cause)}`, fix, cause);
   } finally {
     await Promise.all([server.close(), active.close()]);
   }

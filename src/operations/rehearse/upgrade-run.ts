@@ -12,8 +12,8 @@ import {
 } from '../../sandbox/index.js';
 import { type EngineRelease, hasCode, seconds } from '../../schema/index.js';
 import { type Verification, verifyConfiguration } from './configuration-check.js';
-import { cureOf, cureOfStart, withCli } from './cures.js';
 import { apisOf, goneEndpoints, limitChecks } from './endpoints.js';
+import { fixFor, fixForStart, withCli } from './fixes.js';
 import type { ForeignCopy, OpeningOrder } from './foreign-copy.js';
 import { LoggedErrors } from './logged-errors.js';
 import { loginCheck, type NamedLogin } from './logins.js';
@@ -123,7 +123,7 @@ export class UpgradeRun {
       order.signal.throwIfAborted();
       if (!isOfEngine(error)) throw error;
       const reason = error instanceof NotServing ? error.reason : reasonForReport(error);
-      const cure = cureOfStart(release, copy.snapshot.seal.type, reason, control.plugins);
+      const cure = fixForStart(release, copy.snapshot.seal.type, reason, control.plugins);
       this.#note(this.breaks, release, [{ kind: 'start', subject: name, reason, cure }]);
       this.#record(program, null, 0, checks);
       return false;
@@ -205,7 +205,7 @@ export class UpgradeRun {
           mounts.some((mount) => subject.replace(/sys\/mounts\/|sys\/(?=auth\/)/, '').startsWith(mount))) ||
         check.policies?.some((name) => policies.includes(name)) ||
         (kind === 'object' && connections.includes(subject));
-      const cure = remedies.get(check) ?? cureOf(check, reason, release);
+      const cure = remedies.get(check) ?? fixFor(check, reason, release);
       if (!isExplained)
         this.#note(isAdvisory ? this.differences : this.breaks, release, [{ kind, subject, reason, cure }]);
     }

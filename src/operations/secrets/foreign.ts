@@ -51,8 +51,8 @@ async function assertAccepted(cluster: EngineClient): Promise<void> {
     if (cause instanceof EngineError && cause.status === 403)
       throw noAccess(`${cluster.address} rejects the token`, cause);
     if (!(cause instanceof EngineError || cause instanceof EngineUnreachable)) throw cause;
-    const cure = 'Specify the active node or its load balancer, and with --ca-file the CA that issued its certificate.';
-    throw new QuorateError('QRT-SECRET-ACCESS', `${reasonOf(cause)}; nothing was changed`, cure, { cause });
+    const fix = 'Specify the active node or its load balancer, and with --ca-file the CA that issued its certificate.';
+    throw new QuorateError('QRT-SECRET-ACCESS', `${reasonOf(cause)}; nothing was changed`, fix, { cause });
   });
 }
 

@@ -42,7 +42,7 @@ export async function readStatus(
   if (!seen) return undefined;
   const ofCluster = statusOf(seen.spec, seen.look, balancer, sealServer);
   const orphan = await orphanedApply(environment.paths, environment.name);
-  const cause = orphan && { code: orphan.code, message: orphan.message, fix: orphan.cure };
+  const cause = orphan && { code: orphan.code, message: orphan.message, fix: orphan.fix };
   // While that deploy runs, another one is no fix for anything.
   const ofNodes = cause
     ? [cause, ...ofCluster.problems.map((one) => ({ ...one, fix: cause.fix }))]
@@ -87,7 +87,7 @@ async function ifOutdated(environment: Environment, look: Look): Promise<Partial
     return {};
   } catch (error) {
     if (!hasCode(error, 'QRT-STORE-OUTDATED')) throw error;
-    return { healthy: false, problems: [{ code: error.code, message: error.message, fix: error.cure }] };
+    return { healthy: false, problems: [{ code: error.code, message: error.message, fix: error.fix }] };
   }
 }
 

@@ -65,7 +65,7 @@ async function unregistered({ subscription }: AzureSite, providers: readonly str
   );
   const message = `the subscription is not registered to use ${lacking.join(', ')}`;
   return [
-    { severity: 'error', code: 'QRT-SERVICE-OFF', message, cure: `As its contributor, once: ${commands.join('; ')}` },
+    { severity: 'error', code: 'QRT-SERVICE-OFF', message, fix: `As its contributor, once: ${commands.join('; ')}` },
   ];
 }
 
@@ -87,16 +87,16 @@ async function room(site: AzureSite, order: PreflightOrder): Promise<AccountFind
   const capability = (wished: string) => size?.capabilities.find(({ name }) => name === wished)?.value;
   const message = size ? unfit(size, capability, order) : `${region} has no size ${order.instance_type}`;
   if (message) {
-    const cure = `Specify another \`size\`, \`architecture\` or \`zones\` in Platform.azure; az vm list-skus --location ${region} --zone lists what there is.`;
-    return [{ severity: 'error', code: 'QRT-NO-CAPACITY', message, cure }];
+    const fix = `Specify another \`size\`, \`architecture\` or \`zones\` in Platform.azure; az vm list-skus --location ${region} --zone lists what there is.`;
+    return [{ severity: 'error', code: 'QRT-NO-CAPACITY', message, fix }];
   }
   const usages = await armList(`${compute}/locations/${region}/usages?${COMPUTE}`, usage);
   const quotas = usages
     .filter(({ name }) => ['cores', size?.family?.toLowerCase()].includes(name.value.toLowerCase()))
     .map(({ name, currentValue: used, limit }) => ({ name: name.value, used, limit }));
-  const cure = (name: string, least: number) =>
+  const fix = (name: string, least: number) =>
     `Ask Microsoft for at least ${least} (machines that are off count): az quota update --resource-name ${name} --scope ${compute}/locations/${region} --limit-object value=${least}`;
-  return roomIn(quotas, order, { ...wanted, cpus: Number(capability('vCPUs')) }, cure);
+  return roomIn(quotas, order, { ...wanted, cpus: Number(capability('vCPUs')) }, fix);
 }
 
 function unfit(
@@ -141,10 +141,10 @@ async function taken(
         severity: 'warning',
         code: 'QRT-NAME-TAKEN',
         message,
-        cure: `Continue, and earlier snapshots can be opened. ${other} for a new key.`,
+        fix: `Continue, and earlier snapshots can be opened. ${other} for a new key.`,
       },
     ];
   }
   const message = `the name ${name} is taken${was ? ` by the deleted key vault ${was}` : ''}: names of ${type} are globally unique`;
-  return [{ severity: 'error', code: 'QRT-NAME-TAKEN', message, cure: `${other}.` }];
+  return [{ severity: 'error', code: 'QRT-NAME-TAKEN', message, fix: `${other}.` }];
 }

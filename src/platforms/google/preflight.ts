@@ -42,9 +42,9 @@ async function notEnabled({ project }: GoogleSite, services: readonly string[]):
   };
   const lacking = (await Promise.all(services.map((service) => lacks(`${service}.googleapis.com`)))).flat();
   if (lacking.length === 0) return [];
-  const cure = `As its owner, once: gcloud services enable --project ${project} ${lacking.join(' ')}`;
+  const fix = `As its owner, once: gcloud services enable --project ${project} ${lacking.join(' ')}`;
   return [
-    { severity: 'error', code: 'QRT-SERVICE-OFF', message: `the project has not enabled ${lacking.join(', ')}`, cure },
+    { severity: 'error', code: 'QRT-SERVICE-OFF', message: `the project has not enabled ${lacking.join(', ')}`, fix },
   ];
 }
 
@@ -61,8 +61,8 @@ async function room({ project, region }: GoogleSite, order: PreflightOrder): Pro
     const message = type
       ? `${name} has the architecture ${type.architecture}`
       : `there is no ${name} in ${lacking.join(', ')}`;
-    const cure = `Specify another \`machineType\`, \`architecture\` or \`zones\` in Platform.google; gcloud compute machine-types list --filter name=${name} lists its zones.`;
-    return [{ severity: 'error', code: 'QRT-NO-CAPACITY', message, cure }];
+    const fix = `Specify another \`machineType\`, \`architecture\` or \`zones\` in Platform.google; gcloud compute machine-types list --filter name=${name} lists its zones.`;
+    return [{ severity: 'error', code: 'QRT-NO-CAPACITY', message, fix }];
   }
   const wanted = wantedOf(
     order,
@@ -77,10 +77,10 @@ async function room({ project, region }: GoogleSite, order: PreflightOrder): Pro
       .parse(await googleApi('compute', path))
       .quotas.filter(({ metric: name }) => name in metrics)
       .map(({ metric: name, limit, usage: used }) => ({ name, limit, used, ...metrics[name] }));
-  const cure = (quota: string, least: number) =>
+  const fix = (quota: string, least: number) =>
     `Ask Google for at least ${least} of ${quota}: https://console.cloud.google.com/iam-admin/quotas?project=${project}${quota === SSD ? ' Or lower `diskSize` in Platform.google.' : ''}`;
   const fitting = async (...asked: Parameters<typeof limits>) =>
-    roomIn(await limits(...asked), order, { ...wanted, cpus: type.guestCpus }, cure);
+    roomIn(await limits(...asked), order, { ...wanted, cpus: type.guestCpus }, fix);
   return await findingsOf({
     "the region's quotas": () =>
       fitting(`${compute}/regions/${region}`, {
@@ -116,7 +116,7 @@ async function keyLeft(key: string): Promise<AccountFinding[]> {
       severity: 'error',
       code: 'QRT-NAME-TAKEN',
       message: `the key ${key} exists and cannot be used (${state}); a key ring stays forever`,
-      cure: `For a new cluster give ${OTHER_NAME}. If a cluster or a snapshot needs this key, restart no node, and within 30 days run gcloud kms keys versions restore, then enable.`,
+      fix: `For a new cluster give ${OTHER_NAME}. If a cluster or a snapshot needs this key, restart no node, and within 30 days run gcloud kms keys versions restore, then enable.`,
     },
   ];
 }
@@ -133,7 +133,7 @@ async function bucketTaken(bucket: string): Promise<AccountFinding[]> {
         severity: 'error',
         code: 'QRT-NAME-TAKEN',
         message,
-        cure: `Give ${OTHER_NAME}. If it is yours, get the role that \`quorate permissions\` prints.`,
+        fix: `Give ${OTHER_NAME}. If it is yours, get the role that \`quorate permissions\` prints.`,
       },
     ];
   }

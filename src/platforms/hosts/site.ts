@@ -214,7 +214,7 @@ export class ServersSite implements Site {
     this.#refusals.delete(pin.id);
     const failed = (error: unknown) => {
       if (hasCode(error, 'QRT-HOST-DISK') || (isAbsent(error) && error.code !== 'QRT-HOST-UNREACHABLE')) {
-        this.#refusals.set(pin.id, { code: error.code, message: error.message, fix: error.cure });
+        this.#refusals.set(pin.id, { code: error.code, message: error.message, fix: error.fix });
       }
       return null;
     };

@@ -44,17 +44,17 @@ export function roomIn(
   quotas: readonly Quota[],
   { region, instance_type: type }: PreflightOrder,
   { missing, isFirst, cpus }: ReturnType<typeof wantedOf> & { readonly cpus: number },
-  cure: (quota: string, least: number) => string,
+  fix: (quota: string, least: number) => string,
 ): AccountFinding[] {
   return quotas.flatMap(({ name, limit, used, scope = region, each }): AccountFinding[] => {
     const [amount, unit] = each ?? [cpus, 'vCPUs'];
     const wanted = missing * amount;
     const message = `${limit} ${unit} may exist in ${scope} (quota ${name}), ${used} do, and ${missing} ${type} need ${wanted}`;
     const peak = used + wanted * (isFirst ? 2 : 1);
-    if (used + wanted > limit) return [{ severity: 'error', code: 'QRT-QUOTA', message, cure: cure(name, peak) }];
+    if (used + wanted > limit) return [{ severity: 'error', code: 'QRT-QUOTA', message, fix: fix(name, peak) }];
     if (peak <= limit) return [];
     const later = `${message}; a rollout would need ${peak}, old and new machines side by side`;
-    return [{ severity: 'warning', code: 'QRT-QUOTA', message: later, cure: cure(name, peak) }];
+    return [{ severity: 'warning', code: 'QRT-QUOTA', message: later, fix: fix(name, peak) }];
   });
 }
 
@@ -62,12 +62,12 @@ export function roomIn(
 export async function findingsOf(checks: Readonly<Record<string, () => Promise<readonly AccountFinding[]>>>) {
   const failed = (what: string, error: unknown): AccountFinding =>
     error instanceof QuorateError
-      ? { severity: 'error', code: error.code, message: error.message, cure: error.cure }
+      ? { severity: 'error', code: error.code, message: error.message, fix: error.fix }
       : {
           severity: 'warning',
           code: 'QRT-PREFLIGHT',
           message: `${what} could not be checked: ${reasonOf(error)}`,
-          cure: 'The deploy may fail later. `quorate permissions` prints the permissions that this check needs.',
+          fix: 'The deploy may fail later. `quorate permissions` prints the permissions that this check needs.',
         };
   const found = await Promise.all(
     Object.entries(checks).map(([what, check]) => check().catch((error: unknown) => [failed(what, error)])),

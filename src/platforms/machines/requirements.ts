@@ -80,6 +80,6 @@ export function assertAddress(name: string, address: string, members: readonly s
   );
 }
 
-function unfit(message: string, cure: string): QuorateError {
-  return new QuorateError('QRT-SERVER-UNFIT', message, `Nothing on it was changed. ${cure}`);
+function unfit(message: string, fix: string): QuorateError {
+  return new QuorateError('QRT-SERVER-UNFIT', message, `Nothing on it was changed. ${fix}`);
 }

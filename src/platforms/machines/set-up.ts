@@ -52,9 +52,9 @@ export async function installMissing(
     work.progress('bring nftables');
     await bringPackages(root, join(cacheDirectory(), 'packages'), work.signal, work.carried).catch((cause: unknown) => {
       work.signal.throwIfAborted();
-      const cure =
+      const fix =
         'This host fetches it from deb.debian.org, or from the mirror in QUORATE_DEBIAN_MIRROR: check that it reaches one, then deploy again.';
-      throw new QuorateError('QRT-BAKE-PACKAGES', `the server lacks nftables: ${reasonOf(cause)}`, cure, { cause });
+      throw new QuorateError('QRT-BAKE-PACKAGES', `the server lacks nftables: ${reasonOf(cause)}`, fix, { cause });
     });
     missing = await lacking();
   }
@@ -112,8 +112,8 @@ export async function setUp(root: Runner, order: Order): Promise<void> {
     progress(name);
     await runOn(root, `do the step "${name}"`, unixLineEnds(script), signal).catch((error: unknown) => {
       signal.throwIfAborted();
-      const cure = 'It is a provisioning step of your stack: correct it. The next deploy replaces the server.';
-      throw new QuorateError('QRT-IMAGE-STEP', reasonOf(error), cure);
+      const fix = 'It is a provisioning step of your stack: correct it. The next deploy replaces the server.';
+      throw new QuorateError('QRT-IMAGE-STEP', reasonOf(error), fix);
     });
   }
   await assertSshSettings(root, order);

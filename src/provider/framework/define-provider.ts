@@ -18,7 +18,7 @@ export interface ProviderDefinition<A extends Attributes, TContext> {
    * Receives the result of every call about a resource, before Terraform does.
    *
    * @param what for example `planning quorate_cluster`
-   * @param refusal the errors with their cures; null when there are none
+   * @param refusal the errors with their fixes; null when there are none
    */
   heard?(context: TContext, what: string, refusal: string | null): void;
 }

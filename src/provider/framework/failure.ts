@@ -18,7 +18,7 @@ export class PartialFailure extends Error {
 export function failureDiagnostic(error: unknown, doing: string): Diagnostic {
   const cause = error instanceof PartialFailure ? error.cause : error;
   if (cause instanceof QuorateError) {
-    return { severity: 'ERROR', summary: `${cause.code}: ${cause.message}`, detail: cause.cure };
+    return { severity: 'ERROR', summary: `${cause.code}: ${cause.message}`, detail: cause.fix };
   }
   return { severity: 'ERROR', summary: maskShapes(reasonOf(cause)), detail: `This happened while ${doing}.` };
 }

@@ -30,7 +30,7 @@ export const image = defineResource(quorateImage).handledBy({
     if (typeof environment === 'string' && typeof form === 'string')
       await images?.assertBootable(form, provider.environment(environment)).catch((error: unknown) => {
         if (!(error instanceof QuorateError)) throw error;
-        warn(`${error.code}: ${error.message}`, error.cure);
+        warn(`${error.code}: ${error.message}`, error.fix);
       });
     const digest = config.digest === OWN_INPUTS ? await digestHere(provider, config) : config.digest;
     if (digest === null) unknown('digest', 'id');

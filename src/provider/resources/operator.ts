@@ -31,7 +31,7 @@ export const operator = defineResource(quorateOperator).handledBy({
       if (prior === null) await assertNoMachinesAt(environment, place);
     }
     const problem = await checkStoreIsDurable(environment, { elsewhere: true, known: prior !== null });
-    if (problem) warn(`${problem.code}: ${problem.message}`, problem.cure);
+    if (problem) warn(`${problem.code}: ${problem.message}`, problem.fix);
   },
   create: async ({ provider, config }) => {
     const environment = await provider.usable(config.environment);

@@ -44,8 +44,8 @@ export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPl
       const isReview =
         found.some(({ code }) => code === FORBIDDEN) && (await plansOnly(provider.environment(rest.environment)));
       const findings = isReview ? found.filter(({ code }) => code !== FORBIDDEN) : found;
-      for (const { severity, code, message, cure } of findings) {
-        (severity === 'error' && (prior === null || code === KEY_DELETION) ? error : warn)(`${code}: ${message}`, cure);
+      for (const { severity, code, message, fix } of findings) {
+        (severity === 'error' && (prior === null || code === KEY_DELETION) ? error : warn)(`${code}: ${message}`, fix);
       }
       const isUpdate = prior !== null && !isDeepStrictEqual(config, configIn(prior));
       if (isUpdate || (prior !== null && findings.some(({ severity }) => severity === 'error'))) unknown('refused');
@@ -55,7 +55,7 @@ export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPl
       const refusal = (await examine({ ...config, disk: diskOf(config.disk, prior) })).find(
         ({ severity }) => severity === 'error',
       );
-      if (refusal) throw new QuorateError(refusal.code, refusal.message, refusal.cure);
+      if (refusal) throw new QuorateError(refusal.code, refusal.message, refusal.fix);
       return { refused: [] };
     },
     read: async () => ({}),

@@ -82,7 +82,7 @@ export function acknowledge(
     findingOf({
       code: 'QRV-ACK-EXPIRED',
       title: say`the acknowledgement of ${masker.text(code)} expired on ${masker.text(expires)}`,
-      cure: say`Renew it with a new reason and date, or remove the cause.`,
+      fix: say`Renew it with a new reason and date, or remove the cause.`,
       ...(address === undefined ? {} : { address: masker.text(address) }),
     }),
   );

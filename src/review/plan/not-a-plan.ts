@@ -1,12 +1,12 @@
 import { QuorateError } from '../../schema/index.js';
 import type { JsonRecord } from '../value/json.js';
 
-const CURE =
+const FIX =
   'Make a plan with `terraform plan -out PLANFILE`, then pass the output of `terraform show -json PLANFILE`, or the plan file itself.';
 
 /** The error for an input that is not a plan. */
-export function notAPlan(what: string, cure = CURE): QuorateError {
-  return new QuorateError('QRT-REVIEW-NOT-A-PLAN', `cannot read the plan: ${what}`, cure);
+export function notAPlan(what: string, fix = FIX): QuorateError {
+  return new QuorateError('QRT-REVIEW-NOT-A-PLAN', `cannot read the plan: ${what}`, fix);
 }
 
 /** The error for several plans of which one cannot be read: a verdict on the others would hide its changes. */

@@ -8,11 +8,11 @@ export interface Draft {
   readonly title: SafeText;
   readonly address?: SafeText;
   readonly detail?: SafeText;
-  readonly cure?: SafeText;
+  readonly fix?: SafeText;
 }
 
 /** Completes a draft with its severity and area. */
-export function findingOf({ code, title, address, detail, cure }: Draft): Finding {
+export function findingOf({ code, title, address, detail, fix }: Draft): Finding {
   const { severity, area } = CATALOGUE[code];
   return {
     code,
@@ -21,7 +21,7 @@ export function findingOf({ code, title, address, detail, cure }: Draft): Findin
     address: address ?? null,
     title,
     detail: detail ?? null,
-    cure: cure ?? null,
+    cure: fix ?? null,
     acknowledged: null,
   };
 }

@@ -37,7 +37,7 @@ export function judgeFailure({ findings, quorum }: Verdicts, errors: readonly Pl
     findingOf({
       code: 'QRV-PLAN-REFUSED',
       title: quote(summary, masker),
-      ...(detail !== '' && { cure: quote(detail, masker) }),
+      ...(detail !== '' && { fix: quote(detail, masker) }),
     }),
   );
   const failures = errors

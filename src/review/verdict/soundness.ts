@@ -25,7 +25,7 @@ export function soundnessFindings({ plan, items, fleets, deferred, refreshed }: 
     drafts.push({
       code: 'QRV-PLAN-ERRORED',
       title: say`planning failed, so this plan is not whole`,
-      cure: say`Read the errors of the plan, cure them, and plan again.`,
+      fix: say`Read the errors of the plan, cure them, and plan again.`,
     });
   }
   if (deferred.length > 0 || (plan.complete === false && plan.errored !== true)) {
@@ -36,7 +36,7 @@ export function soundnessFindings({ plan, items, fleets, deferred, refreshed }: 
         deferred.length > 0
           ? say`${deferred.length} changes are deferred to a later plan`
           : say`it was made with -target, or parts of it are deferred`,
-      cure: say`Plan without -target; after the apply, plan and review again.`,
+      fix: say`Plan without -target; after the apply, plan and review again.`,
     });
   }
   for (const { raw, change } of items) {
@@ -45,7 +45,7 @@ export function soundnessFindings({ plan, items, fleets, deferred, refreshed }: 
       code: 'QRV-PLAN-UNKNOWN-ACTION',
       address: change.address,
       title: say`cannot tell what happens to it: its action is unknown, and may destroy it`,
-      cure: say`Read the output of \`terraform show\`, and update Quorate.`,
+      fix: say`Read the output of \`terraform show\`, and update Quorate.`,
     });
   }
   if (plan.format_version.startsWith('0.')) {
@@ -54,7 +54,7 @@ export function soundnessFindings({ plan, items, fleets, deferred, refreshed }: 
       code: 'QRV-PLAN-OLD',
       title: say`the plan is of an old format, which says less`,
       detail: say`${marked ? say`` : say`which values are sensitive, `}why something is replaced, failed checks, and whether planning failed are not in it`,
-      cure: say`Plan with Terraform 1.1 or later.`,
+      fix: say`Plan with Terraform 1.1 or later.`,
     });
   }
   const stale = fleets.some(({ clusters }) => clusters.some((cluster) => cluster.stale));
@@ -65,7 +65,7 @@ export function soundnessFindings({ plan, items, fleets, deferred, refreshed }: 
       ...(stale
         ? { detail: say`the prior state still holds the membership plan of the last apply, which refreshing clears` }
         : {}),
-      cure: say`Plan again without -refresh=false.`,
+      fix: say`Plan again without -refresh=false.`,
     });
   }
   return drafts;
@@ -77,7 +77,7 @@ export function optionFindings({ variables }: PlanDocument, masker: Masker): Dra
   return messages.map((message) => ({
     code: 'QRV-OPTION-UNKNOWN',
     title: masker.text(message),
-    cure: say`The option is ignored. Correct its name in the stack, or remove it.`,
+    fix: say`The option is ignored. Correct its name in the stack, or remove it.`,
   }));
 }
 

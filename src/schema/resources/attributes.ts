@@ -19,7 +19,7 @@ export interface Attribute<K extends AttributeKind = AttributeKind, Z extends z.
   /** Whether its texts mean the same with other line ends, so that those alone are not a change. */
   readonly anyLineEnds: boolean;
   /** What to do after a validation error; null for a general sentence. */
-  readonly cure: string | null;
+  readonly fix: string | null;
 }
 
 export interface AttributeOptions {
@@ -30,7 +30,7 @@ export interface AttributeOptions {
   /** @default false */
   readonly anyLineEnds?: boolean;
   /** @default a sentence that names the attribute */
-  readonly cure?: string;
+  readonly fix?: string;
 }
 
 export type Attributes = Readonly<Record<string, Attribute>>;
@@ -67,8 +67,8 @@ function attribute<K extends AttributeKind, Z extends z.ZodType>(
   options: AttributeOptions,
   value: z.output<Z> | undefined,
 ): Attribute<K, Z> {
-  const { description = '', requiresReplace = false, anyLineEnds = false, cure = null } = options;
-  return { kind, type, description, requiresReplace, default: value, anyLineEnds, cure };
+  const { description = '', requiresReplace = false, anyLineEnds = false, fix = null } = options;
+  return { kind, type, description, requiresReplace, default: value, anyLineEnds, fix };
 }
 
 /** What a resource type looks like: the one source of its Terraform schema, its validation and its TypeScript types. */

@@ -18,7 +18,7 @@ export const quorateImage = resourceSchema('quorate_image', 'A machine image, id
   digest: optional(imageDigest, {
     default: OWN_INPUTS,
     description: 'Digest of the declared inputs, known before the image is baked; it need not be written manually.',
-    cure: 'Leave the digest out: the provider knows it.',
+    fix: 'Leave the digest out: the provider knows it.',
   }),
   form: required(imageForm, {
     description: 'A directory for processes, a bootable machine, a machine of EC2, or the files for a stock system.',

@@ -4,7 +4,7 @@ import { sha256Of } from '../../lib/checksum.js';
 import { QuorateError, type SnapshotManifest } from '../../protocol/index.js';
 import { verifyArchive } from './archive.js';
 
-const CURE = 'Use another snapshot: `quorate snapshot list` shows them. Nothing on the cluster was changed.';
+const FIX = 'Use another snapshot: `quorate snapshot list` shows them. Nothing on the cluster was changed.';
 
 /** The codes of an archive that cannot be restored. */
 export const DAMAGE_CODES = [
@@ -24,12 +24,12 @@ export const DAMAGE_CODES = [
 export async function verifyStored(file: string, { id, size, sha256, index }: SnapshotManifest): Promise<void> {
   const found = (await stat(file).catch(() => undefined))?.size;
   if (found === undefined) throw missing(id);
-  if (found === 0) throw new QuorateError('QRT-SNAPSHOT-EMPTY', `the archive of snapshot ${id} is empty`, CURE);
+  if (found === 0) throw new QuorateError('QRT-SNAPSHOT-EMPTY', `the archive of snapshot ${id} is empty`, FIX);
   if (found < size) {
     throw new QuorateError(
       'QRT-SNAPSHOT-TRUNCATED',
       `the archive of snapshot ${id} was cut off: expected ${size} bytes, found ${found}`,
-      CURE,
+      FIX,
     );
   }
   const sum = await sha256Of(file);
@@ -37,7 +37,7 @@ export async function verifyStored(file: string, { id, size, sha256, index }: Sn
     throw new QuorateError(
       'QRT-SNAPSHOT-ALTERED',
       `the archive of snapshot ${id} was modified: expected sha256 ${sha256}, found ${sum}`,
-      CURE,
+      FIX,
     );
   }
   const facts = await verifyArchive(createReadStream(file));
@@ -45,7 +45,7 @@ export async function verifyStored(file: string, { id, size, sha256, index }: Sn
   throw new QuorateError(
     'QRT-SNAPSHOT-ALTERED',
     `the manifest of snapshot ${id} says index ${index}, its archive says ${facts.index}`,
-    CURE,
+    FIX,
   );
 }
 
@@ -53,6 +53,6 @@ export function missing(id: string): QuorateError {
   return new QuorateError(
     'QRT-SNAPSHOT-MISSING',
     `the archive of snapshot ${id} does not exist, only its manifest`,
-    CURE,
+    FIX,
   );
 }

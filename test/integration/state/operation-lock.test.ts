@@ -49,7 +49,7 @@ describe('the operation lock', () => {
       message: expect.stringMatching(
         new RegExp(`${who()} \\(process ${process.pid}, operation deploy-1\\) since ${first.holder.since}`),
       ),
-      cure: expect.stringContaining('expires 30 s after'),
+      fix: expect.stringContaining('expires 30 s after'),
     });
     expect(await currentHolder(store)).toMatchObject({ operation, who: who() });
     await first.release();

@@ -230,7 +230,7 @@ describe.runIf(HAS_MACHINES)('a lab on real machines', () => {
     expect((await lab.deploy()).text).toContain('nothing to do');
   });
 
-  it('reports a node whose disk is full, with the cure, and the others go on serving', async () => {
+  it('reports a node whose disk is full, with the fix, and the others go on serving', async () => {
     const follower = ids().find((id) => id !== report.leader) ?? '';
     const engine = 'systemctl stop quorate-engine && cp -a /var/lib/quorate/data /tmp/data';
     const mount = 'mount -t tmpfs -o size=160m tmpfs /var/lib/quorate/data && cp -a /tmp/data/. /var/lib/quorate/data/';
@@ -263,7 +263,7 @@ describe.runIf(HAS_MACHINES)('a lab on real machines', () => {
     expect((await (await access.admin(address)).kv2(MOUNT).get('while full'))?.data).toEqual({ yes: true });
   });
 
-  it('reports a node whose clock is wrong, with the cure', async () => {
+  it('reports a node whose clock is wrong, with the fix', async () => {
     const setting = `[Service]\nEnvironment=NODE_OPTIONS=--require=/run/skew.cjs\n`;
     const write = `mkdir -p ${DROP_IN} && printf '${setting}' > ${DROP_IN}/skew.conf`;
     await inside(first(), `cat > /run/skew.cjs <<'END'\n${SKEW}\nEND\n${write} && ${RESTART_AGENT}`);

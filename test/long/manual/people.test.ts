@@ -18,7 +18,7 @@ describe('three people who have only the package', { timeout: 1_800_000 }, () =>
     await reader.remove();
   });
 
-  /** Types nothing but the commands in the last cure of `status`, until the cluster is healthy. */
+  /** Types nothing but the commands in the last fix of `status`, until the cluster is healthy. */
   async function followStatus(): Promise<string[]> {
     const typed: string[] = [];
     for (let round = 0; round < 10; round += 1) {

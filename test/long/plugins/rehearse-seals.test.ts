@@ -99,8 +99,8 @@ describe('a rehearsal', () => {
     const plugin = await sealPlugin('awskms');
     mkdirSync(laptop.path('plugins'));
     copyFileSync(plugin.file, laptop.path('plugins/awskms'));
-    const cured = `${stanza('')}${pluginStanzas([{ ...plugin, file: 'plugins/awskms' }])}`;
-    laptop.write('kms.hcl', cured);
+    const fixed = `${stanza('')}${pluginStanzas([{ ...plugin, file: 'plugins/awskms' }])}`;
+    laptop.write('kms.hcl', fixed);
     const again = await laptop.report([...args, '--to', 'openbao@2.7.2', ...vaults], {
       input: original.shares.join('\n'),
     });

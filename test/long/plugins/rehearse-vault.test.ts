@@ -142,7 +142,7 @@ describe.runIf(hasVault('1.19.0'))('a rehearsal of Vault 1.19 that somebody else
     ['another kind of file', ['--snapshot', 'init.txt', '--to', 'vault@2.0.1'], 'vault operator migrate'],
     ['half a snapshot', ['--snapshot', 'half.snap', '--to', 'vault@2.0.1'], 'QRT-SNAPSHOT-BROKEN'],
     ['a token without TLS', ['--from', 'http://vault.invalid:8200', '--to', 'vault@2.0.1'], 'Nothing was sent'],
-  ])('refuses %s with the cure', async (_, args, words) => {
+  ])('refuses %s with the fix', async (_, args, words) => {
     laptop.write('half.snap', readFileSync(laptop.path('vault.snap')).subarray(0, 9_000));
     const { exitCode, all } = await laptop.rehearse(args);
     expect([exitCode, all]).toEqual([2, expect.stringContaining(words)]);

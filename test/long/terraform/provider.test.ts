@@ -44,7 +44,7 @@ describe('planning', () => {
     expect(await project.plan()).toContain('create quorate_thing.thing["b"]');
   });
 
-  it('refuses an invalid configuration with path, expected, received and cure', async () => {
+  it('refuses an invalid configuration with path, expected, received and fix', async () => {
     project.settings({ names: NAMES, generation: '-1' });
     await project.prepare();
     const { exitCode, text } = await project.terraform('plan');

@@ -157,7 +157,7 @@ export class ByHand {
     await this.#forgetRules(deleted.filter((address) => address.startsWith('aws_vpc_security_group_')));
   }
 
-  /** The cure that the guide names: under Terraform 1.11 the provider fails when it reads a rule that is gone. */
+  /** The fix that the guide names: under Terraform 1.11 the provider fails when it reads a rule that is gone. */
   async #forgetRules(addresses: readonly string[]): Promise<void> {
     const { exitCode, text } = await terraformIn(this.account, 'state', 'rm', ...addresses);
     if (exitCode !== 0) throw new Error(text);

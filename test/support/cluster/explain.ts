@@ -12,7 +12,7 @@ export function explain(plan: Plan): readonly string[] {
       return [...plan.steps.map(explainStep), ...ends, ...risks];
     }
     default:
-      return [`${plan.kind}, ${plan.problem.code}: ${plan.problem.message}`, plan.problem.cure, ...risks];
+      return [`${plan.kind}, ${plan.problem.code}: ${plan.problem.message}`, plan.problem.fix, ...risks];
   }
 }
 

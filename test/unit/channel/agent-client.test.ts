@@ -26,7 +26,7 @@ describe('an agent client', () => {
     const body = { code: 'QRT-INIT-LOST', message: 'nobody has the keys', cure: 'Replace the machine.' };
     const error = await failure(client({ status: 409, body }).agent.open());
     expect(error).toBeInstanceOf(QuorateError);
-    expect(error).toMatchObject(body);
+    expect(error).toMatchObject({ code: body.code, message: body.message, fix: body.cure });
   });
 
   it.each([undefined, 'garbage', { code: 'OTHER', message: 'm', cure: 'c' }, { message: 'no verb' }])(

@@ -74,7 +74,7 @@ test('verify exits 0 when all is intact and 1 when an engine was damaged', async
   expect(printed.at(-1)).toBe('no engine is in the cache');
 });
 
-test('prints an error with its code and cure to standard error, and exits 1, or 2 if verify cannot tell', async () => {
+test('prints an error with its code and fix to standard error, and exits 1, or 2 if verify cannot tell', async () => {
   expect(await quorateEngine('add', 'vault')).toBe(1);
   expect(noted.at(-1)).toMatch(/^QRT-ENGINE-UNKNOWN: .*\n.*quorate engine list/);
   await writeFile(`${workspace.enginesDir}/lock.json`, '{');

@@ -21,7 +21,7 @@ const COMMANDS: readonly (readonly [string, (io: CommandIO) => Command, number])
   ['unseal', (io) => unsealCommand(io), 1],
 ];
 
-test.each(COMMANDS)('%s says that the environment was never deployed, with the cure', async (_, make, code) => {
+test.each(COMMANDS)('%s says that the environment was never deployed, with the fix', async (_, make, code) => {
   const { exitCode, stdout, stderr } = await call(make, await emptyProject(), ['lab']);
   expect(exitCode).toBe(code);
   expect(stdout).toBe('');

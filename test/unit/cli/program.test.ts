@@ -107,7 +107,7 @@ test('the help begins with the commands of a first cluster, and has no list with
 test('on Windows every command but review says to use WSL 2', async () => {
   const system = vi.spyOn(process, 'platform', 'get').mockReturnValue('win32');
   onTestFinished(() => system.mockRestore());
-  await expect(programFor(['deploy', 'prod'])).rejects.toMatchObject({ code: 'QRT-PLATFORM', cure: 'Use WSL 2.' });
+  await expect(programFor(['deploy', 'prod'])).rejects.toMatchObject({ code: 'QRT-PLATFORM', fix: 'Use WSL 2.' });
   for (const args of [['review', 'plan.json'], ['help', 'deploy'], ['--version']])
     expect((await programFor(args)).name()).toBe('quorate');
 });

@@ -59,7 +59,7 @@ describe('the release that is chosen', () => {
   test('is of another minor version only with --to, which the error spells out', async () => {
     await expect(choose('2.4.4')).rejects.toMatchObject({
       code: 'QRT-UPGRADE',
-      cure: expect.stringContaining(`npx quorate upgrade prod --to openbao@${newest}`),
+      fix: expect.stringContaining(`npx quorate upgrade prod --to openbao@${newest}`),
     });
     expect(await choose('2.4.4', `v${newest}`)).toEqual({ ...OLD, version: newest });
   });

@@ -35,7 +35,7 @@ test('a lab on a Mac rejects the peer seal, and says how to lock a release for m
   expect(() => imageOf(Platform.local(), { engine: Engine.vault('1.21.4') })).toThrow(
     expect.objectContaining({
       message: expect.stringContaining('no checksums of vault@1.21.4 for darwin_arm64'),
-      cure: expect.stringContaining('`npx quorate engine add vault@1.21.4`'),
+      fix: expect.stringContaining('`npx quorate engine add vault@1.21.4`'),
     }),
   );
 });
@@ -49,5 +49,5 @@ test("a Mac's own binary is rejected for servers", async () => {
 test('OpenTofu is not downloaded on a Mac, because no checksum is known', async () => {
   const env = { XDG_CACHE_HOME: await temporaryDir(), QUORATE_ENGINE_MIRROR: 'http://127.0.0.1:9' };
   onAppleSilicon();
-  await expect(acquireOpenTofu({ env })).rejects.toMatchObject({ cure: expect.stringContaining('brew install') });
+  await expect(acquireOpenTofu({ env })).rejects.toMatchObject({ fix: expect.stringContaining('brew install') });
 });

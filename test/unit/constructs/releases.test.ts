@@ -31,7 +31,7 @@ test('a released plugin gets the checksum of its binary from the lock, and a fil
 test('one command records everything that is missing for the architecture', () => {
   expect(() => resolved(Engine.openbao('90.1.1'), [LDAP, { name: 'awskms', version: 'v0.1.1' }], 'arm64')).toThrow(
     expect.objectContaining({
-      cure: expect.stringContaining('npx quorate engine add openbao@90.1.1 secrets-ldap@v0.1.0 kms-aws@v0.1.1'),
+      fix: expect.stringContaining('npx quorate engine add openbao@90.1.1 secrets-ldap@v0.1.0 kms-aws@v0.1.1'),
     }),
   );
 });

@@ -33,7 +33,7 @@ test('a bucket that does not let its versions go is told, with the permission, a
   bucket.keepsVersions = true;
   await expect(signer.dropOldAuthorities()).rejects.toMatchObject({
     code: 'QRT-STORE-VERSIONS',
-    cure: expect.stringContaining('s3:DeleteObjectVersion'),
+    fix: expect.stringContaining('s3:DeleteObjectVersion'),
   });
   bucket.keepsVersions = false;
   await signer.dropOldAuthorities();

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { MIRROR_CURE, mirrorObstacle, obstructingFile } from '../../../src/distribution/cli-configuration.js';
+import { MIRROR_FIX, mirrorObstacle, obstructingFile } from '../../../src/distribution/cli-configuration.js';
 
 let home: string;
 beforeEach(() => {
@@ -53,7 +53,7 @@ describe("the user's own Terraform configuration", () => {
     expect(mirrorObstacle(tofu)).toContain('include = ["registry.terraform.io/quorate/quorate"]');
     // Configurations in HCL may name the provider without a registry.
     expect(obstructingFile(tofu, 'quorate/quorate')).toBeNull();
-    write(`provider_installation {\n  ${MIRROR_CURE.match(/filesystem_mirror \{.*?\}/)?.[0]}\n}\n`);
+    write(`provider_installation {\n  ${MIRROR_FIX.match(/filesystem_mirror \{.*?\}/)?.[0]}\n}\n`);
     expect(mirrorObstacle(tofu)).toBeNull();
   });
 });

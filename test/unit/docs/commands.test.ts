@@ -9,7 +9,7 @@ import { deployCommand, destroyCommand, rehearseCommand } from '../../../src/sch
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** Where people read what to type: messages, cures, comments of examples, documents. */
+/** Where people read what to type: messages, fixes, comments of examples, documents. */
 const PLACES = ['src', 'scripts', 'bin', 'stacks', 'templates', 'docs', '.github'];
 const PAGES = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'action.yml'];
 const TEXTS = /\.(ts|mjs|md|ya?ml|hbs|service)$/;
@@ -116,7 +116,7 @@ function isCode(file: string): boolean {
   return file.startsWith('src/');
 }
 
-describe('what a message, a cure or a document tells people to type', () => {
+describe('what a message, a fix or a document tells people to type', () => {
   test('is a command of this program, with options and arguments that it has', () => {
     let seen = 0;
     const mistakes = texts().flatMap(({ file, text }) =>

@@ -16,14 +16,14 @@ function codesInSources(): Set<string> {
   return new Set(files.flatMap((file) => readFileSync(file, 'utf8').match(CODE) ?? []));
 }
 
-/** Rows of docs/reference/errors.md: code, meaning, cure. */
-function rows(): { code: string; meaning: string; cure: string }[] {
+/** Rows of docs/reference/errors.md: code, meaning, fix. */
+function rows(): { code: string; meaning: string; fix: string }[] {
   const lines = readFileSync(path.join(ROOT, 'docs/reference/errors.md'), 'utf8').split('\n');
   return lines
     .filter((line) => line.startsWith('| `QRT-'))
     .map((line) => {
-      const [, code = '', meaning = '', cure = ''] = line.split(/(?<!\\)\|/).map((cell) => cell.trim());
-      return { code: code.replaceAll('`', ''), meaning, cure };
+      const [, code = '', meaning = '', fix = ''] = line.split(/(?<!\\)\|/).map((cell) => cell.trim());
+      return { code: code.replaceAll('`', ''), meaning, fix };
     });
 }
 
@@ -44,7 +44,7 @@ describe('docs/reference/errors.md', () => {
   });
 
   test('says of each what it means and what to do', () => {
-    const empty = rows().filter(({ meaning, cure }) => meaning.length < 10 || cure.length < 5);
+    const empty = rows().filter(({ meaning, fix }) => meaning.length < 10 || fix.length < 5);
     expect(empty.map(({ code }) => code)).toEqual([]);
   });
 });

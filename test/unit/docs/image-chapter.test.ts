@@ -9,7 +9,7 @@ import { imageManifest, MACHINE_PROGRAM } from '../../../src/schema/index.js';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const read = (file: string) => readFileSync(path.join(ROOT, file), 'utf8');
-const CURE = 'bake an image (`quorate image build`) and run `node scripts/image-chapter.mjs --from ITS/manifest.json`';
+const FIX = 'bake an image (`quorate image build`) and run `node scripts/image-chapter.mjs --from ITS/manifest.json`';
 
 describe('the page on the image', () => {
   const manifest = imageManifest.parse(JSON.parse(read('docs/image-manifest.json')));
@@ -20,7 +20,7 @@ describe('the page on the image', () => {
   });
 
   test('is of an image as it is baked now: the same Node, the same files', async () => {
-    expect(manifest.machine?.node.version, CURE).toBe(NODE_RUNTIME.version);
+    expect(manifest.machine?.node.version, FIX).toBe(NODE_RUNTIME.version);
     // The templates as they are in the checkout.
     const rendered = (await installedFiles(ROOT, manifest.engine.file)).map((file) => file.path);
     const agent = [
@@ -34,6 +34,6 @@ describe('the page on the image', () => {
     ];
     const programs = ['bin/node', manifest.engine.file, ...agent, 'templates/engine.hcl.hbs', 'manifest.json'];
     const expected = [...rendered, ...programs.map((file) => `${MACHINE_PROGRAM}/${file}`)];
-    expect(Object.keys(manifest.machine?.installed ?? {}).sort(), CURE).toEqual(expected.sort());
+    expect(Object.keys(manifest.machine?.installed ?? {}).sort(), FIX).toEqual(expected.sort());
   });
 });

@@ -20,5 +20,5 @@ test.each([
 });
 
 test.each([missingStore, outdatedStore])('the error for a lost store says to keep the nodes running (%#)', (error) => {
-  expect(error({ name: 'prod', store: new MemoryStore() }, 'it runs').cure).toContain('stop and restart no node');
+  expect(error({ name: 'prod', store: new MemoryStore() }, 'it runs').fix).toContain('stop and restart no node');
 });

@@ -48,14 +48,14 @@ describe('the store of an environment', () => {
     await expect(storeWith(stores(both))).rejects.toMatchObject({
       code: 'QRT-STORE-PLACE',
       message: expect.stringMatching(/^prod and staging /),
-      cure: expect.stringContaining('"quorate/prod/"'),
+      fix: expect.stringContaining('"quorate/prod/"'),
     });
     expect(await storeWith(stores({ ...both, prod: { ...place, prefix: 'prod/' } }))).toBeInstanceOf(BucketStore);
   });
 
   it('has a prefix and a secrets store of its own in the example of the message', async () => {
-    const { cure } = (await storeWith('not json').catch((error: unknown) => error)) as QuorateError;
-    const example: unknown = JSON.parse(/\{.*\}/.exec(cure)?.[0] ?? '');
+    const { fix } = (await storeWith('not json').catch((error: unknown) => error)) as QuorateError;
+    const example: unknown = JSON.parse(/\{.*\}/.exec(fix)?.[0] ?? '');
     const place = { prefix: 'quorate/prod/', secrets_prefix: 'quorate/prod/' };
     expect(example).toMatchObject({ context: { quorate: { stores: { prod: place } } } });
   });

@@ -43,7 +43,7 @@ describe('an image of arm64', () => {
     expect(() => inputs('1.19.0', 'arm64')).toThrow(
       expect.objectContaining({
         message: expect.stringContaining('no checksums of vault@1.19.0 for linux_arm64'),
-        cure: expect.stringContaining('quorate engine add vault@1.19.0 --architecture arm64'),
+        fix: expect.stringContaining('quorate engine add vault@1.19.0 --architecture arm64'),
       }),
     );
   });
@@ -71,6 +71,6 @@ test('machines of another processor are refused on this computer, unless their e
   await assertRunsHere(program('runs', '#!/bin/sh\n'), OTHER, signal);
   await expect(assertRunsHere(program('fails', '#!/bin/sh\nexit 126\n'), OTHER, signal)).rejects.toMatchObject({
     code: 'QRT-PLATFORM',
-    cure: expect.stringContaining('architecture'),
+    fix: expect.stringContaining('architecture'),
   });
 });

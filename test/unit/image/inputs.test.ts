@@ -31,7 +31,7 @@ describe('the inputs of an image', () => {
       expect.objectContaining({
         code: 'QRT-ENGINE-UNKNOWN',
         message: expect.stringContaining('quorate.lock.json has no checksums of vault@1.20.0'),
-        cure: expect.stringContaining('quorate engine add vault@1.20.0'),
+        fix: expect.stringContaining('quorate engine add vault@1.20.0'),
       }),
     );
   });

@@ -42,7 +42,7 @@ it('an image needs a signature by one of the signers in the stack: no other one 
   await expect(assertSigned(dir, DIGEST, asked)).rejects.toMatchObject({
     code: 'QRT-IMAGE-UNSIGNED',
     message: expect.stringContaining('received 1 by none of them'),
-    cure: expect.stringContaining(`quorate image sign ${DIGEST}`),
+    fix: expect.stringContaining(`quorate image sign ${DIGEST}`),
   });
   await signImage(dir, bob.privateKey);
   await expect(assertSigned(dir, DIGEST, asked)).resolves.toBeUndefined();

@@ -13,8 +13,8 @@ test('breaks between words, loses none, and makes no line wider than the termina
 });
 
 test('keeps commands whole, does not count colours, and leaves text for pipes alone', () => {
-  const cure = 'Then run `npx quorate deploy lab`.';
-  expect(wrap(cure, 26)).toBe('Then run\n`npx quorate deploy lab`.');
+  const fix = 'Then run `npx quorate deploy lab`.';
+  expect(wrap(fix, 26)).toBe('Then run\n`npx quorate deploy lab`.');
   expect(wrap('\x1b[31mred\x1b[39m text', 8)).not.toContain('\n');
-  for (const columns of [undefined, 0]) expect(wrap(cure, columns)).toBe(cure);
+  for (const columns of [undefined, 0]) expect(wrap(fix, columns)).toBe(fix);
 });

@@ -85,7 +85,7 @@ describe("another repository that specifies an environment's bucket and prefix",
   test('can neither plan nor erase it under another name', async () => {
     const { provider, environment, store } = await sharing('staging');
     const first = { provider, type: 'quorate_image', call: 'plan', mark: null, prior: null } as const;
-    const refusal = { code: 'QRT-FOREIGN-STORE', cure: expect.stringContaining('quorate/staging/') };
+    const refusal = { code: 'QRT-FOREIGN-STORE', fix: expect.stringContaining('quorate/staging/') };
     await expect(ownership.check({ ...first, wanted: { environment: 'staging' } })).rejects.toMatchObject(refusal);
     await expect(takeDown(environment, true)).rejects.toMatchObject(refusal);
     expect(await store.get('cluster/spec')).toBeDefined();

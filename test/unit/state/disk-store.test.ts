@@ -77,12 +77,12 @@ test('waits for the guard of a process that is alive', async () => {
   expect(await readdir(root)).toEqual(['key']);
 });
 
-test('names the path and the cure when it cannot write', async () => {
+test('names the path and the fix when it cannot write', async () => {
   const dir = await temporaryDir();
   await writeFile(join(dir, 'file'), '');
   await expect(new DiskStore(join(dir, 'file')).put('lock', Buffer.from('canary'))).rejects.toMatchObject({
     code: 'QRT-STORE',
     message: expect.stringContaining(join(dir, 'file')),
-    cure: expect.stringMatching(/disk/),
+    fix: expect.stringMatching(/disk/),
   });
 });

@@ -8,13 +8,13 @@ export const awaitAudit: Stage = (ctx) => {
   if (leader === null || observed.cluster?.membership !== null) return null;
   const fault = nodeOf(ctx, leader).report?.faults.find(({ kind }) => kind === 'audit');
   if (fault === undefined) return null;
-  const { code, message, cure } = faultProblem(fault, { id: leader }, desired.environment);
+  const { code, message, fix } = faultProblem(fault, { id: leader }, desired.environment);
   return waitFor(ctx, {
     phase: 'preflight',
     until: 'new-leader',
     nodes: [leader],
     reason: `${leader} cannot write its audit log: another node takes over`,
     patience: desired.timing.hang,
-    late: () => held(code, `${message}. No other node took over.`, cure),
+    late: () => held(code, `${message}. No other node took over.`, fix),
   });
 };

@@ -30,23 +30,23 @@ function late(ctx: PlanContext, missing: readonly string[]): Decision {
   const failed = missing.some((id) => ctx.newcomers.includes(id) && nodeOf(ctx, id).report !== null);
   if (failed && isRollout(ctx)) return turnDown(ctx, found);
   const role = ctx.following.length > 0 ? 'voter or follower' : 'voter';
-  return held('QRT-NODE-DOWN', `${found}. Every node of the stack has to be a live ${role}.`, cureOf(ctx, missing));
+  return held('QRT-NODE-DOWN', `${found}. Every node of the stack has to be a live ${role}.`, fixFor(ctx, missing));
 }
 
 /** Names a command for each of these nodes. A node that answers is not replaced by a deploy, however often it is run. */
-function cureOf(ctx: PlanContext, missing: readonly string[]): string {
+function fixFor(ctx: PlanContext, missing: readonly string[]): string {
   const { environment, nodes } = ctx.desired;
-  const cures = missing.map((id) => {
+  const fixes = missing.map((id) => {
     const { report } = nodeOf(ctx, id);
     const [fault] = report?.faults ?? [];
     if (fault !== undefined)
-      return faultProblem(fault, nodes.find((node) => node.id === id) ?? { id }, environment).cure;
+      return faultProblem(fault, nodes.find((node) => node.id === id) ?? { id }, environment).fix;
     if (report === null) {
       return `Bring ${id} back, or replace its machine: when the platform reports it as gone, ${deployCommand(environment)} creates a new one.`;
     }
     return `Wipe ${id} and let it join again with the data of the others: quorate rejoin ${environment} ${id}.`;
   });
-  return [...new Set(cures)].join(' ');
+  return [...new Set(fixes)].join(' ');
 }
 
 function describe(ctx: PlanContext, id: string): string {

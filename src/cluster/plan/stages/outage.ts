@@ -44,25 +44,25 @@ export const endOutage: Stage = (ctx) => {
   // An engine that stays silent to its own agent for the whole wait serves nobody.
   const unseen = possibleLeaders(observed).filter((id) => nodeOf(ctx, id).report === null);
   if (unseen.length > 0) return awaitAnswers(ctx, unseen);
-  const { cure, patience } = outageCause(ctx);
+  const { fix, patience } = outageCause(ctx);
   return waitFor(ctx, {
     phase: 'initialize',
     until: 'leader',
     nodes: [],
     reason: `no node is active: ${describe(observed.nodes)}`,
     patience,
-    late: () => held('QRT-NO-LEADER', `No node of ${list(nodes)} became active: ${describe(observed.nodes)}.`, cure),
+    late: () => held('QRT-NO-LEADER', `No node of ${list(nodes)} became active: ${describe(observed.nodes)}.`, fix),
   });
 };
 
 function awaitAnswers(ctx: PlanContext, unseen: readonly string[]): Decision {
-  const problem = unknownLeader(unseen, ctx.desired.environment, outageCause(ctx).cure);
+  const problem = unknownLeader(unseen, ctx.desired.environment, outageCause(ctx).fix);
   return waitFor(ctx, {
     phase: 'initialize',
     until: 'leader',
     nodes: [],
     reason: problem.message,
-    late: () => held(problem.code, problem.message, problem.cure),
+    late: () => held(problem.code, problem.message, problem.fix),
   });
 }
 

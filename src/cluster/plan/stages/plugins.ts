@@ -1,4 +1,4 @@
-import { PLUGIN_CURE } from '../../../schema/index.js';
+import { PLUGIN_FIX } from '../../../schema/index.js';
 import { refused, type Stage } from '../decision.js';
 import { isReturning } from '../downgrade.js';
 
@@ -13,6 +13,6 @@ export const checkPlugins: Stage = (ctx) => {
   return refused(
     'QRT-PLUGIN-MISSING',
     `${name} ${version} of the new image lacks plugins that mounts of this cluster use: ${missingPlugins.join(', ')}.`,
-    PLUGIN_CURE,
+    PLUGIN_FIX,
   );
 };

@@ -14,8 +14,8 @@ export function unsealOrHold({ desired, observed }: PlanContext, nodes: readonly
       )
     : null;
   if (unseal !== null) return unseal;
-  const { code, message, cure } = sharesNeeded(desired, observed, nodes);
-  return held(code, message, cure);
+  const { code, message, fix } = sharesNeeded(desired, observed, nodes);
+  return held(code, message, fix);
 }
 
 /** Says that these nodes wait for people, and what each of them has to type. */
@@ -30,12 +30,12 @@ export function sharesNeeded(
     return {
       code,
       message: `The new cluster is initialized and waits for its share holders${holders ? `: ${holders}` : ''}.`,
-      cure: `Hand out the shares: \`npx quorate keys export ${environment} --to shares\`. ${unseal}`,
+      fix: `Hand out the shares: \`npx quorate keys export ${environment} --to shares\`. ${unseal}`,
     };
   }
   return {
     code,
     message: `${list(nodes)} ${nodes.length === 1 ? 'is' : 'are'} sealed, and people hold the shares.`,
-    cure: unseal,
+    fix: unseal,
   };
 }

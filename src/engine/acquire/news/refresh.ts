@@ -100,9 +100,9 @@ async function requireSigned(name: EngineName, { supported }: EngineNews, option
 
 function asFailure(error: unknown): QuorateError {
   if (error instanceof QuorateError) return error;
-  const { code, cure } =
+  const { code, fix } =
     error instanceof SourceUnavailable
       ? error
-      : ({ code: 'QRT-ENGINE-OFFLINE', cure: 'Check the network and HTTPS_PROXY, and try again.' } as const);
-  return new QuorateError(code, reasonOf(error), cure, { cause: error });
+      : ({ code: 'QRT-ENGINE-OFFLINE', fix: 'Check the network and HTTPS_PROXY, and try again.' } as const);
+  return new QuorateError(code, reasonOf(error), fix, { cause: error });
 }

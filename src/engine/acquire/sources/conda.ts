@@ -9,7 +9,7 @@ import type { Fetch, SourceContext } from './source.js';
 
 /** Programs that install packages of conda-forge and take the same options, the quickest first. */
 const CLIENTS = ['micromamba', 'mamba', 'conda'] as const;
-const CURE = 'Install micromamba, and let it reach conda-forge or a mirror, or reach the vendor’s release.';
+const FIX = 'Install micromamba, and let it reach conda-forge or a mirror, or reach the vendor’s release.';
 
 /**
  * Takes a program that conda-forge has built from the vendor's sources, for labs and tests. It must match the lock's
@@ -29,10 +29,10 @@ export async function programFromConda(
   const found = await Promise.all(CLIENTS.map((client) => findPrograms(client, env)));
   const path = found.flat()[0];
   if (path === undefined) {
-    throw new SourceUnavailable('QRT-ENGINE-OFFLINE', `there is no ${CLIENTS.join(', ')} on PATH`, CURE);
+    throw new SourceUnavailable('QRT-ENGINE-OFFLINE', `there is no ${CLIENTS.join(', ')} on PATH`, FIX);
   }
   const dir = join(dirname(target), 'conda');
-  const client = { path, name: basename(path), cure: CURE };
+  const client = { path, name: basename(path), fix: FIX };
   onProgress?.({ type: 'fetching', what: `${name}@${version} with ${client.name}` });
   const own = { ...env, CONDA_PKGS_DIRS: join(dir, 'packages'), CONDA_REGISTER_ENVS: 'false' };
   const what = `${name}=${version}=${build}`;

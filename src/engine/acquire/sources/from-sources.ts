@@ -73,12 +73,12 @@ async function fill(context: SourceContext, artefact: Artefact, draft: CachePlac
 /** The error has the code of the last source before PATH, because that is the problem a person can best solve. */
 function unavailable(name: string, failures: readonly (readonly [EngineSource, SourceUnavailable])[]): QuorateError {
   const reasons = failures.map(([source, failure]) => `${source}: ${failure.message}`).join('\n');
-  const cures = [...new Set(failures.map(([, failure]) => failure.cure))].join('\n');
+  const fixes = [...new Set(failures.map(([, failure]) => failure.fix))].join('\n');
   const decisive = failures.findLast(([source]) => source !== 'path')?.[1];
   return new QuorateError(
     decisive?.code ?? 'QRT-ENGINE-UNAVAILABLE',
     `${name} is not available from any source.\n${reasons}`,
-    cures,
+    fixes,
   );
 }
 

@@ -13,7 +13,7 @@ const LONGEST_MS = 10 * 60_000;
  */
 export async function runPackageClient(
   { env, signal }: Pick<SourceContext, 'env' | 'signal'>,
-  client: { readonly path: string; readonly name: string; readonly cure: string },
+  client: { readonly path: string; readonly name: string; readonly fix: string },
   what: string,
   args: readonly string[],
 ): Promise<void> {
@@ -29,9 +29,5 @@ export async function runPackageClient(
   if (!failed) return;
   const reason = endOfOutput(stderr || shortMessage || 'no reason was given', 3);
   if (SAYS_DISK_FULL.test(reason)) throw new QuorateError('QRT-DISK-FULL', reason, MAKE_ROOM);
-  throw new SourceUnavailable(
-    'QRT-ENGINE-OFFLINE',
-    `${client.name} could not download ${what}: ${reason}`,
-    client.cure,
-  );
+  throw new SourceUnavailable('QRT-ENGINE-OFFLINE', `${client.name} could not download ${what}: ${reason}`, client.fix);
 }

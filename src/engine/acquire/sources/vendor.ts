@@ -13,7 +13,7 @@ import { releaseUrl, signedSums } from './signed-sums.js';
 import type { Fetch } from './source.js';
 import { unpackProgram } from './unpack.js';
 
-const CURE =
+const FIX =
   'Nothing was kept. Check the mirror in use. If the vendor has replaced a release, find out why before you change the lock.';
 
 /**
@@ -36,11 +36,11 @@ export const fromVendor: Fetch<VendorArtefact> = async (context, artefact, draft
     const sums = await signedSums(http, url, entry, vendor, enginesDir, signal);
     const promised = sums.get(artefact.file) ?? 'none';
     if (promised !== artefact.sha256) {
-      throw checksumMismatch(`${artefact.file} in the vendor's signed list`, artefact.sha256, promised, CURE);
+      throw checksumMismatch(`${artefact.file} in the vendor's signed list`, artefact.sha256, promised, FIX);
     }
     const archive = join(draft.dir, artefact.file);
     const received = await download(http, `${url}/${artefact.file}`, archive, { onProgress, signal });
-    if (received !== artefact.sha256) throw checksumMismatch(artefact.file, artefact.sha256, received, CURE);
+    if (received !== artefact.sha256) throw checksumMismatch(artefact.file, artefact.sha256, received, FIX);
     const program = programName(entry.name);
     await unpackProgram(archive, (name) => name === program, draft.program);
     await rm(archive);

@@ -60,6 +60,6 @@ export async function assertSystem(session: SshSession, id: string, signal: Abor
 }
 
 /** An AMI of the user's own from which no image can be baked. */
-export function unfitBase(id: string, reason: string, cure: string, cause?: unknown): QuorateError {
-  return new QuorateError('QRT-BASE-IMAGE', `no image can be baked from baseImageId ${id}: ${reason}`, cure, { cause });
+export function unfitBase(id: string, reason: string, fix: string, cause?: unknown): QuorateError {
+  return new QuorateError('QRT-BASE-IMAGE', `no image can be baked from baseImageId ${id}: ${reason}`, fix, { cause });
 }

@@ -19,7 +19,7 @@ const checkAddresses: AccountCheck = async ({ order, account, missing, isFirst }
         severity: 'error' as const,
         code: 'QRT-SUBNET-FULL',
         message: `${id} in ${zones[index]} has ${free} free addresses; expected ${wanted}, for ${machines} new machines in addition to the existing ones`,
-        cure: 'Delete unused network interfaces, or specify a larger subnet.',
+        fix: 'Delete unused network interfaces, or specify a larger subnet.',
       },
     ];
   });
@@ -38,7 +38,7 @@ const checkSealKey: AccountCheck = async ({ order, account, isFirst }) => {
       severity: 'error',
       code: 'QRT-SEAL-KEY',
       message: `the key ${order.seal_key} that unseals ${order.environment} is ${state ?? 'not there'}; expected it to be Enabled`,
-      cure:
+      fix:
         state === null
           ? 'If only its alias was deleted, point it at the key again: aws kms create-alias. Restart no node while the key is gone: it could not unseal.'
           : `${BRING_BACK} Restart no node until then: it could not unseal.`,
@@ -56,7 +56,7 @@ const checkOwnKeys: AccountCheck = async ({ order, account }) => {
       severity: 'error',
       code: 'QRT-KEY-DELETION',
       message: `the key ${alias} is scheduled for deletion; a deploy would replace it by one that cannot decrypt the data`,
-      cure: BRING_BACK,
+      fix: BRING_BACK,
     }));
 };
 
@@ -107,7 +107,7 @@ function unanswered(what: string): (error: unknown) => AccountFinding {
     severity: 'warning',
     code: 'QRT-PREFLIGHT',
     message: `${what} could not be checked: ${reasonOf(error)}`,
-    cure: 'The deploy may fail later, when it creates machines. `quorate permissions` prints the permissions that this check needs.',
+    fix: 'The deploy may fail later, when it creates machines. `quorate permissions` prints the permissions that this check needs.',
   });
 }
 

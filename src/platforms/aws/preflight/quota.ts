@@ -50,7 +50,7 @@ export const checkNetworkQuota: AccountCheck = async ({ order, account, isFirst 
       severity: 'error',
       code: 'QRT-QUOTA',
       message: `the account has ${there} networks in ${order.region} and may have ${limit} (quota ${NETWORKS})`,
-      cure: 'Ask Amazon for a higher quota of VPCs, delete one, or give the platform an existing `vpc`.',
+      fix: 'Ask Amazon for a higher quota of VPCs, delete one, or give the platform an existing `vpc`.',
     },
   ];
 };
@@ -61,6 +61,6 @@ function quotaOf(type: string): string {
 }
 
 function tooSmall(severity: AccountFinding['severity'], message: string, least: number, code: string): AccountFinding {
-  const cure = `Ask Amazon for at least ${least}: aws service-quotas request-service-quota-increase --service-code ec2 --quota-code ${code} --desired-value ${least}`;
-  return { severity, code: 'QRT-QUOTA', message, cure };
+  const fix = `Ask Amazon for at least ${least}: aws service-quotas request-service-quota-increase --service-code ec2 --quota-code ${code} --desired-value ${least}`;
+  return { severity, code: 'QRT-QUOTA', message, fix };
 }

@@ -18,13 +18,13 @@ export const checkOffers: AccountCheck = async ({ order, account, missing }) => 
   const [offered, [type]] = [await account.zonesOffering(instanceType), await account.instanceTypes([instanceType])];
   const architecture = architectureOf(order);
   if (type !== undefined && !type.architectures.includes(ON_EC2[architecture])) {
-    const cure = "Specify a type of Intel or AMD in the stack, or `architecture: 'arm64'` with a type of Graviton.";
+    const fix = "Specify a type of Intel or AMD in the stack, or `architecture: 'arm64'` with a type of Graviton.";
     return [
       {
         severity: 'error',
         code: 'QRT-NO-CAPACITY',
         message: `${instanceType} is not a ${architecture} instance type`,
-        cure,
+        fix,
       },
     ];
   }
@@ -34,7 +34,7 @@ export const checkOffers: AccountCheck = async ({ order, account, missing }) => 
       severity: 'error',
       code: 'QRT-NO-CAPACITY',
       message: `${instanceType} is not offered in ${zone}; in ${region} it is in ${offered.join(', ') || 'no zone'}`,
-      cure: 'Specify another `instanceType`, or other `zones`, in the stack.',
+      fix: 'Specify another `instanceType`, or other `zones`, in the stack.',
     }));
 };
 
@@ -47,7 +47,7 @@ export const checkBase: AccountCheck = async ({ order, ec2, missing }) => {
     return [];
   } catch (error) {
     if (!hasCode(error, 'QRT-BASE-IMAGE')) throw error;
-    return [{ severity: 'error', code: error.code, message: error.message, cure: error.cure }];
+    return [{ severity: 'error', code: error.code, message: error.message, fix: error.fix }];
   }
 };
 
@@ -113,11 +113,11 @@ function refused(what: string, permission: string, code: string): AccountFinding
       severity: 'error',
       code: 'QRT-PERMISSION',
       message: `the deploying identity may not do ${permission} (${code})`,
-      cure: 'Give the deploying identity the policies that `quorate permissions` prints.',
+      fix: 'Give the deploying identity the policies that `quorate permissions` prints.',
     };
   }
   const severity = NO_ROOM.test(code) ? 'error' : 'warning';
   const message = `Amazon would refuse ${what}: ${code}`;
-  const cure = 'Specify another `instanceType` or other `zones` in the stack, or try later: nothing was created.';
-  return { severity, code: 'QRT-NO-CAPACITY', message, cure };
+  const fix = 'Specify another `instanceType` or other `zones` in the stack, or try later: nothing was created.';
+  return { severity, code: 'QRT-NO-CAPACITY', message, fix };
 }

@@ -34,17 +34,17 @@ export function destroyedFindings(
         {
           ...where,
           code: 'QRV-SEAL-DESTROYED',
-          cure: say`Keep the seal: restore its block under the same address. To leave it, migrate the seal first.`,
+          fix: say`Keep the seal: restore its block under the same address. To leave it, migrate the seal first.`,
         },
       ];
     }
     const successor = change.kind === 'delete' ? created.get(nameIn(item)) : undefined;
-    const moved = successor === undefined ? {} : { cure: movedBlock(item, successor, masker) };
+    const moved = successor === undefined ? {} : { fix: movedBlock(item, successor, masker) };
     // A machine of a cluster is released before it goes.
     const isHeld = field(raw.change.before, 'disable_api_termination') === true && machineFact(fact) === undefined;
     if (refusesDeletion(raw.change.before) || isHeld) {
-      const cure = say`If it is meant: switch the protection off in a deploy of its own, then plan again.`;
-      return [{ ...where, code: 'QRV-PROTECTED-DESTROYED', cure, ...moved }];
+      const fix = say`If it is meant: switch the protection off in a deploy of its own, then plan again.`;
+      return [{ ...where, code: 'QRV-PROTECTED-DESTROYED', fix, ...moved }];
     }
     const holds = holdingIn(raw.type, raw.change.before) !== null || isSealKey(fact);
     return holds ? [{ ...where, code: 'QRV-DATA-DESTROYED', ...moved }] : [];

@@ -39,8 +39,8 @@ function strandedSnapshots({ raw, change }: Reviewed, masker: Masker): Draft[] {
   const ids = listField(raw.change.before, 'stranded_snapshots').map((id) => masker.text(String(id)));
   if (change.kind !== 'update' || ids.length === 0) return [];
   const title = say`the last copy of ${counted(ids.length, 'snapshot')} is deleted for lack of disk space: ${listed(ids)}`;
-  const cure = say`Free disk space on the members before the deploy, or save them with \`quorate snapshot pull\`.`;
-  return [{ code: 'QRV-DATA-DESTROYED', address: change.address, title, cure }];
+  const fix = say`Free disk space on the members before the deploy, or save them with \`quorate snapshot pull\`.`;
+  return [{ code: 'QRV-DATA-DESTROYED', address: change.address, title, fix }];
 }
 
 function weakened({ raw, after, change }: Reviewed, masker: Masker): Draft[] {

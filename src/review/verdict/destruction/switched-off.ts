@@ -63,7 +63,7 @@ function disabledSeal({ raw, change }: Reviewed): Draft[] {
       address: change.address,
       title: say`the seal key would be disabled`,
       detail: say`running nodes go on; a node that restarts stays sealed`,
-      cure: say`Keep is_enabled = true. To retire the key, migrate the seal first.`,
+      fix: say`Keep is_enabled = true. To retire the key, migrate the seal first.`,
     },
   ];
 }

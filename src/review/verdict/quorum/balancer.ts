@@ -27,7 +27,7 @@ function staleTargets(leaving: readonly MachineFact[], attachments: readonly Par
           code: 'QRV-BALANCER-STALE',
           address: masker.text(attachment.raw.address),
           title: say`the balancer keeps ${masker.text(machine.raw.address)}, which goes`,
-          cure: say`Make one attachment a machine and let it be replaced with its machine.`,
+          fix: say`Make one attachment a machine and let it be replaced with its machine.`,
         } satisfies Draft,
       ];
     });
@@ -72,7 +72,7 @@ function emptyMoments(attachments: readonly PartFact[], masker: Masker): Draft[]
       code: 'QRV-BALANCER-EMPTY',
       title: say`all ${now.length} attachments are removed before the new ones exist`,
       detail: listed(gone.map(({ raw }) => masker.text(raw.address))),
-      cure: say`Set create_before_destroy on the attachments.`,
+      fix: say`Set create_before_destroy on the attachments.`,
     },
   ];
 }

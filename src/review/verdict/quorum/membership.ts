@@ -21,7 +21,7 @@ export function membershipFindings(ctx: QuorumContext, masker: Masker): Draft[] 
         code: 'QRV-QUORUM-UNKNOWN',
         address,
         title: say`cannot tell whether quorum is kept: the membership plan is not known`,
-        cure: say`Cure what the plan warns about, such as nodes that cannot be reached, and plan again.`,
+        fix: say`Cure what the plan warns about, such as nodes that cannot be reached, and plan again.`,
       },
     ];
   }
@@ -44,8 +44,8 @@ export function membershipFindings(ctx: QuorumContext, masker: Masker): Draft[] 
   const tolerance = toleranceOf(worst);
   if (tolerance < 0 && start < 0) {
     const title = say`the quorum is lost: ${worst.quorum + tolerance} of ${worst.voters} voters left, ${worst.quorum} needed`;
-    const cure = say`A deploy cannot bring it back. Run \`npx quorate recover quorum ${masker.text(ctx.fleet.environment ?? 'ENV')}\` first.`;
-    return [{ code: 'QRV-QUORUM-LOST', address, title, cure }];
+    const fix = say`A deploy cannot bring it back. Run \`npx quorate recover quorum ${masker.text(ctx.fleet.environment ?? 'ENV')}\` first.`;
+    return [{ code: 'QRV-QUORUM-LOST', address, title, fix }];
   }
   if (tolerance >= Math.min(1, start)) return [];
   const step = masker.text(worst.step);

@@ -12,14 +12,14 @@ export function orderFindings(ctx: QuorumContext, masker: Masker): Draft[] {
   const quorum = quorumOf(votersBefore);
   const left = Math.max(0, votersBefore - deadBefore - votesOf(ctx, destroyedFirst));
   const detail = say`${namesOf(destroyedFirst, masker)}: destroyed first, then created; the convergence comes after both`;
-  const cure = say`Set create_before_destroy on the machines, so that new ones join before old ones go.`;
+  const fix = say`Set create_before_destroy on the machines, so that new ones join before old ones go.`;
   const gone = counted(destroyedFirst.length, 'voter is', 'voters are');
   if (left < quorum) {
     const title = say`${gone} destroyed before the replacements exist: ${left} of ${votersBefore} left, quorum is ${quorum}`;
-    return [{ code: 'QRV-QUORUM-LOST', title, detail, cure, ...addressOf(destroyedFirst, masker) }];
+    return [{ code: 'QRV-QUORUM-LOST', title, detail, fix, ...addressOf(destroyedFirst, masker) }];
   }
   const title = say`${gone} destroyed before the replacements have joined: tolerance falls to ${left - quorum}`;
-  return [{ code: 'QRV-QUORUM-ORDER', title, detail, cure, ...addressOf(destroyedFirst, masker) }];
+  return [{ code: 'QRV-QUORUM-ORDER', title, detail, fix, ...addressOf(destroyedFirst, masker) }];
 }
 
 /** Findings for machines that change while the membership does not change with them. */
@@ -34,7 +34,7 @@ export function convergenceFindings(ctx: QuorumContext, masker: Masker): Draft[]
   if (converges) return keptAsMember(ctx, masker);
   if (ctx.clusterNotPlanned) {
     const title = say`cannot tell whether quorum is kept: planning failed before it came to the cluster`;
-    return [{ code: 'QRV-QUORUM-UNKNOWN', title, cure: say`Read the errors of the plan, cure them, and plan again.` }];
+    return [{ code: 'QRV-QUORUM-UNKNOWN', title, fix: say`Read the errors of the plan, cure them, and plan again.` }];
   }
   const why =
     cluster === undefined
@@ -47,7 +47,7 @@ export function convergenceFindings(ctx: QuorumContext, masker: Masker): Draft[]
       code: 'QRV-QUORUM-NO-CONVERGENCE',
       title: say`${counted(moving.length, 'machine changes', 'machines change')} and no step converges the membership`,
       detail: say`${namesOf(moving, masker)}; ${why}`,
-      cure: say`Plan without -target and keep the cluster resource; it must be updated between new and old machines.`,
+      fix: say`Plan without -target and keep the cluster resource; it must be updated between new and old machines.`,
       ...addressOf(moving, masker),
     },
   ];
@@ -88,7 +88,7 @@ function keptAsMember({ leaving, cluster }: QuorumContext, masker: Masker): Draf
       code: 'QRV-QUORUM-NO-CONVERGENCE',
       title: say`${counted(kept.length, 'machine goes', 'machines go')} although the membership keeps ${kept.length === 1 ? say`it` : say`them`}`,
       detail: namesOf(kept, masker),
-      cure: say`Take the members of the cluster from the machines, not from literals.`,
+      fix: say`Take the members of the cluster from the machines, not from literals.`,
       ...addressOf(kept, masker),
     },
   ];

@@ -70,7 +70,7 @@ function supportFindings({ cluster }: QuorumContext, masker: Masker): Draft[] {
       code: 'QRV-ENGINE-UNSUPPORTED',
       address: masker.text(cluster.raw.address),
       title: masker.text(gap.reason),
-      cure: say`Plan the upgrade to ${masker.text(gap.take)}.`,
+      fix: say`Plan the upgrade to ${masker.text(gap.take)}.`,
     },
   ];
 }
@@ -88,7 +88,7 @@ function versionFindings({ cluster }: QuorumContext, masker: Masker): Draft[] {
         address,
         title: say`the engine goes back: ${change}`,
         detail: say`engines do not promise to read what a newer version wrote`,
-        cure: say`Restore the snapshot from before the upgrade instead, unless no node of the newer version was ever active.`,
+        fix: say`Restore the snapshot from before the upgrade instead, unless no node of the newer version was ever active.`,
       },
     ];
   }

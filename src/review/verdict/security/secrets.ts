@@ -40,7 +40,7 @@ export function secretFindings(items: readonly Reviewed[], masker: Masker): Draf
         address: change.address,
         title: say`a secret stands in clear in ${listed(places, 4)}`,
         detail: say`the value is masked here; the state, and whoever reads the object, has it`,
-        cure: say`Keep the secret out of Terraform, or pass a reference to where it is kept.`,
+        fix: say`Keep the secret out of Terraform, or pass a reference to where it is kept.`,
       } satisfies Draft,
     ];
   });

@@ -34,7 +34,7 @@ export function unknownFindings(items: readonly Reviewed[], around: Surroundings
         code: 'QRV-VALUE-UNKNOWN',
         address: change.address,
         title: say`cannot tell whether it is safe: ${what} is known only after apply`,
-        cure: say`Check where the value comes from, or apply that first and plan again.`,
+        fix: say`Check where the value comes from, or apply that first and plan again.`,
       },
     ];
   });

@@ -171,7 +171,7 @@ describe.each(CLOUDS)(
 
       grant(false);
       const denied = await sandbox.initialize(program, settings).catch((error) => deniedToOperator(seal, error));
-      expect(denied).toMatchObject({ code: 'QRT-FENCE', cure: expect.stringMatching(/You need .*on the key/) });
+      expect(denied).toMatchObject({ code: 'QRT-FENCE', fix: expect.stringMatching(/You need .*on the key/) });
       expect(denied).toMatchObject({ message: expect.stringMatching(/403|Permission ?Denied/i) });
 
       grant(true);

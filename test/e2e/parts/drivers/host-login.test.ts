@@ -36,7 +36,7 @@ async function expectFailure(login: Promise<string>, code: string, text: string 
   expect(error.message).toMatch(text);
   expect(error.code).toBe(code);
   expect(error.message).not.toContain('debug1');
-  expect(error.cure.includes('Switch it on')).toBe(code === 'QRT-HOST-UNREACHABLE');
+  expect(error.fix.includes('Switch it on')).toBe(code === 'QRT-HOST-UNREACHABLE');
 }
 
 describe.runIf(HAS_ROOT_SSHD)("the operator's configuration", () => {

@@ -52,7 +52,7 @@ describe.runIf(HAS_ROOT_SSHD)('commands on a host', () => {
     const { station, host } = await started(`ForceCommand PATH=${bin}:$PATH; eval "$SSH_ORIGINAL_COMMAND"`);
     await expect(station.echo(host)).rejects.toMatchObject({
       message: expect.stringContaining('sudo -n sh: no password'),
-      cure: expect.stringContaining('without a password'),
+      fix: expect.stringContaining('without a password'),
     });
   });
 

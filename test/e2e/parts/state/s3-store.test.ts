@@ -92,7 +92,7 @@ describe('an environment’s store in a bucket', () => {
       );
       const store = openThere('b/', await trouble.listen());
       await store.put('working/key', body);
-      const left = { code: 'QRT-STORE-VERSIONS', cure: expect.stringContaining('s3:DeleteObjectVersion') };
+      const left = { code: 'QRT-STORE-VERSIONS', fix: expect.stringContaining('s3:DeleteObjectVersion') };
       await expect(store.erase('working/key')).rejects.toMatchObject(left);
       expect(await store.get('working/key')).toBeUndefined();
       const working = new WorkingStore(store);

@@ -103,7 +103,7 @@ describe.runIf(HAS_ROOT_SSHD)('a store in a directory on a server', () => {
     await sshd.stop();
     await expect(store.get('cluster/spec')).rejects.toMatchObject({
       code: 'QRT-STORE',
-      cure: expect.stringContaining('Try `ssh ops`'),
+      fix: expect.stringContaining('Try `ssh ops`'),
     });
   });
 

@@ -139,7 +139,7 @@ test('a target is drained once its last connection has ended', async () => {
   await eventually('it is drained', () => balancer.drained(A));
 });
 
-test('an address in use is refused with the cure, and nothing is left running', async () => {
+test('an address in use is refused with the fix, and nothing is left running', async () => {
   const { dir, root, spec } = await checkout();
   const squatter = createServer();
   await new Promise<void>((listening) => squatter.listen(8200, spec.address, listening));
@@ -147,7 +147,7 @@ test('an address in use is refused with the cure, and nothing is left running', 
   await expect(startBalancer(spec)).rejects.toMatchObject({
     code: 'QRT-ADDRESS-IN-USE',
     message: expect.stringContaining(`${spec.address}:8200`),
-    cure: expect.stringContaining('ss -ltnp'),
+    fix: expect.stringContaining('ss -ltnp'),
   });
   expect(processesOf(dir)).toEqual([]);
   expect(await findBalancer(root, 'lab')).toBeNull();

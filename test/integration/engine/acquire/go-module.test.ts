@@ -83,10 +83,10 @@ describe.runIf(HAS_GO)('a build with Go', () => {
       'echo "go: download go1.2.3: toolchain not available" >&2; exit 1',
     ],
     ['code that does not compile', 'QRT-ENGINE-BUILD', 'echo "./main.go:3:1: syntax error" >&2; exit 1'],
-  ] as const)('%s is reported with code %s and a cure, and leaves no files behind', async ([, code, script]) => {
+  ] as const)('%s is reported with code %s and a fix, and leaves no files behind', async ([, code, script]) => {
     if (script !== null) await workspace.program('go', script);
     const failure = acquireEngine(RELEASE, workspace.options);
-    await expect(failure).rejects.toMatchObject({ code, cure: expect.stringMatching(/Go|GO|room|output|network/) });
+    await expect(failure).rejects.toMatchObject({ code, fix: expect.stringMatching(/Go|GO|room|output|network/) });
     expect(await workspace.cached()).toEqual([]);
   });
 

@@ -165,8 +165,8 @@ function targetHealth(states: ReadonlyMap<string, string>): string {
 }
 
 function protectedInstance(id: string): Answer {
-  const cure = "Modify its 'disableApiTermination' instance attribute and try again.";
-  return refusal('OperationNotPermitted', `The instance '${id}' may not be terminated. ${cure}`);
+  const fix = "Modify its 'disableApiTermination' instance attribute and try again.";
+  return refusal('OperationNotPermitted', `The instance '${id}' may not be terminated. ${fix}`);
 }
 
 function shown(file: string): string {

@@ -5,7 +5,7 @@ import { computed, optional, required, resourceSchema } from '../../../../src/sc
 export const toyThing = resourceSchema('quorate_thing', 'A file.', {
   name: required(z.string().regex(/^[a-z]+$/, 'a name is lower-case letters'), {
     requiresReplace: true,
-    cure: 'Rename the thing.',
+    fix: 'Rename the thing.',
   }),
   content: optional(z.string(), { default: 'empty' }),
   id: computed(z.string()),

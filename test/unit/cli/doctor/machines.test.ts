@@ -8,7 +8,7 @@ import { Custody, Engine, Entry, HaCluster, Platform } from '../../../../src/ind
 import { Pins } from '../../../../src/platforms/pins.js';
 import { temporaryDir } from '../../../support/lib/helpers.js';
 
-const LACKED = { lacks: 'only root can', cure: 'Be root.' };
+const LACKED = { lacks: 'only root can', fix: 'Be root.' };
 
 function stackOn(platform: Platform) {
   const stack = new TerraformStack(Testing.app(), 'prod');

@@ -47,12 +47,12 @@ test('if most machines have stopped, none is replaced: only their disks have the
   expect(foresee(SPEC, seen, NOW).replaced).toEqual([]);
 });
 
-test('a sealed node that needs shares of people stops the plan: exit 1, with the cure', () => {
+test('a sealed node that needs shares of people stops the plan: exit 1, with the fix', () => {
   const people = spec(THREE, { seal: { ...SPEC.seal, type: 'shamir' }, custody: { ...SPEC.custody, type: 'pgp' } });
   const shamir = THREE.reduce((seen, id) => withReport(seen, id, { sealType: 'shamir' }), WELL);
   const sealed = withReport(shamir, C, { sealed: true, healthCode: 503 });
   const { outcome, problem } = foresee(people, look({ [C]: { engine: { sealed: true } } }, sealed), NOW);
-  expect(problem).toMatchObject({ code: 'QRT-UNSEAL-NEEDED', cure: expect.stringContaining('quorate unseal test') });
+  expect(problem).toMatchObject({ code: 'QRT-UNSEAL-NEEDED', fix: expect.stringContaining('quorate unseal test') });
   expect(PLAN_EXIT[outcome]).toBe(1);
 });
 

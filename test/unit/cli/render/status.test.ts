@@ -73,7 +73,7 @@ describe('status on a terminal', () => {
     expect(lines[5]).toBe('b-00000002  <red>down</>    voter  -        127.64.0.1  zone-1  -');
   });
 
-  test('every problem has its cure below it', () => {
+  test('every problem has its fix below it', () => {
     const problems = [{ code: 'QRT-DOWN', message: 'b is down', fix: 'Deploy.' }];
     const text = renderStatus({ ...REPORT, healthy: false, problems });
     expect(text).toContain('lab: not healthy');

@@ -61,7 +61,7 @@ describe('an operator who asks for a roll-back', () => {
       kind: 'impossible',
       problem: {
         message: expect.stringContaining('1.21.1 has been the leader'),
-        cure: expect.stringContaining('quorate rollback prod --restore'),
+        fix: expect.stringContaining('quorate rollback prod --restore'),
       },
     });
   });

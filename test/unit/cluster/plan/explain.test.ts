@@ -52,7 +52,7 @@ describe('a plan', () => {
     expect(explain(plan(desired(OLD), running(OLD), CAPABILITIES, NOW))).toEqual(['nothing to do']);
   });
 
-  test('that is refused names the cure', () => {
+  test('that is refused names the fix', () => {
     const lines = explain(plan(desired(['a-1', 'b-1']), running(OLD), CAPABILITIES, NOW));
     expect(lines).toEqual([expect.stringMatching(/^refused, QRT-NODE-COUNT/), expect.stringMatching(/^Set `nodes`/)]);
   });

@@ -14,9 +14,9 @@ function leaderless(waited: number, report: Partial<NodeReport>): Observed {
   return { ...seen, cluster: null, facts: { ...seen.facts, waiting: { key: 'leader', since: NOW - waited } } };
 }
 
-function cureFor(observed: Observed): string {
+function fixFor(observed: Observed): string {
   const decision = decide(desired(IDS), observed, engineCapabilities(desired(IDS).engine), NOW);
-  return decision.kind === 'held' ? decision.problem.cure : decision.kind;
+  return decision.kind === 'held' ? decision.problem.fix : decision.kind;
 }
 
 const restarted = (observed: Observed) => started(started(observed, 'a-1'), 'b-1');
@@ -30,24 +30,24 @@ test.each([
   ['stay sealed', SEALED],
   ['exit', { ...SILENT, process: 'backing-off' as const }],
 ])('the seal is named when restarted engines %s', (_, report) => {
-  expect(cureFor(restarted(leaderless(16_000, report)))).toMatch(/^a-1 and b-1 did not .* the seal is reachable/);
+  expect(fixFor(restarted(leaderless(16_000, report)))).toMatch(/^a-1 and b-1 did not .* the seal is reachable/);
 });
 
 test('a migration to OpenBao also names the recovery from an early election', () => {
   const crashing = restarted(leaderless(16_000, { ...SILENT, process: 'backing-off' }));
   const mixed = withReport(crashing, 'c-1', { release: { name: 'openbao', version: '2.7.2' } });
-  expect(cureFor(mixed)).toMatch(/failed to store data.*recover quorum prod --lost a-1 b-1`\. Otherwise: .* the seal/);
+  expect(fixFor(mixed)).toMatch(/failed to store data.*recover quorum prod --lost a-1 b-1`\. Otherwise: .* the seal/);
 });
 
 test('expired certificates are named at once, and no engine is taken for hung', () => {
   const expired = { ...SILENT, certificateExpired: true };
-  for (const waited of [1, 30_000]) expect(cureFor(leaderless(waited, expired))).toContain('certs renew prod');
+  for (const waited of [1, 30_000]) expect(fixFor(leaderless(waited, expired))).toContain('certs renew prod');
 });
 
 test('an engine with damaged data is not taken for hung between its start and its crash', () => {
   const faults = [{ kind: 'data', since: '', reason: 'invalid database' }] as const;
   expect(decided(desired(IDS), leaderless(21_000, SILENT))).toBe('wake a-1');
-  expect(cureFor(leaderless(61_000, { ...SILENT, faults }))).toContain('recover quorum prod');
+  expect(fixFor(leaderless(61_000, { ...SILENT, faults }))).toContain('recover quorum prod');
 });
 
 test('a silent leader of a slow cluster gets more time before it is restarted', () => {
@@ -57,14 +57,14 @@ test('a silent leader of a slow cluster gets more time before it is restarted', 
 
 test('a firewall is named once when the voters run and find no leader', () => {
   const faults = [{ kind: 'leader', since: '', reason: '' }] as const;
-  expect(cureFor(leaderless(16_000, { healthCode: 429, faults })).match(/on port 8201: a firewall/g)).toHaveLength(1);
+  expect(fixFor(leaderless(16_000, { healthCode: 429, faults })).match(/on port 8201: a firewall/g)).toHaveLength(1);
 });
 
 test('a recovery is recommended only when too few voters have their data', () => {
   const gone = { machine: 'gone', report: null } as const;
   const one = withNode(restarted(leaderless(61_000, SEALED)), 'a-1', gone);
-  expect(cureFor(one)).not.toContain('recover quorum');
-  expect(cureFor(withNode(one, 'b-1', gone))).toContain('recover quorum prod');
+  expect(fixFor(one)).not.toContain('recover quorum');
+  expect(fixFor(withNode(one, 'b-1', gone))).toContain('recover quorum prod');
 });
 
 test('a deploy waits for a leader that cannot audit to hand over, and then names its log', () => {

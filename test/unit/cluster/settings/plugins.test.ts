@@ -26,7 +26,7 @@ it.each([{ command: 'other' }, { sha256: 'b'.repeat(64) }])('an entry with %j is
   ]);
 });
 
-it('a plugin that reports another version than the stack names is an error with its cure', async () => {
+it('a plugin that reports another version than the stack names is an error with its fix', async () => {
   const refusal = new EngineError('PUT', 'sys/plugins/catalog/auth/ldap', 400, ['plugin version mismatch']);
   const code = 'QRT-PLUGIN-REFUSED';
   await expect(mend(engine(THREE, null, refusal), settings(), () => undefined)).rejects.toMatchObject({

@@ -26,7 +26,7 @@ test('a clock that is wrong by more than five seconds is reported, as ahead or a
   ]);
 });
 
-test('both make the cluster unhealthy, and have a cure', () => {
+test('both make the cluster unhealthy, and have a fix', () => {
   const { healthy, problems } = statusOf(
     spec(THREE),
     look({ [A]: { disk: { free_bytes: 0, size_bytes: GIB } }, [B]: { skewMs: 90_000 } }),

@@ -173,7 +173,7 @@ describe('the seal server', () => {
 });
 
 describe('every problem', () => {
-  it('comes with a cure that names the environment or a place to look', () => {
+  it('comes with a fix that names the environment or a place to look', () => {
     const down = { machine: 'stopped', silent: true } as const;
     const { problems } = report(look({ [B]: down, [C]: { silent: true } }), null);
     for (const { fix } of problems) expect(fix).toMatch(/ test`|logs\/|below/);

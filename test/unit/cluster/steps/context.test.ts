@@ -21,12 +21,12 @@ describe('the engine that steps work on', () => {
     });
     await expect(activeEngine(steps)).rejects.toMatchObject({
       code: 'QRT-NO-LEADER',
-      cure: expect.stringContaining('deploy again'),
+      fix: expect.stringContaining('deploy again'),
     });
   });
 });
 
-it('there is an error with a cure for the address of a machine that is gone', async () => {
+it('there is an error with a fix for the address of a machine that is gone', async () => {
   expect(await addressOf(context(), B)).toBe('127.64.205.2');
   await expect(addressOf(context(), 'd-00000004')).rejects.toMatchObject({ code: 'QRT-NO-MACHINE' });
 });

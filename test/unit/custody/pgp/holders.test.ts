@@ -83,11 +83,11 @@ describe("files of share holders' keys", () => {
     'secret.asc': [() => Buffer.from(secret), 'secret.asc holds a private key'],
   };
   test.each(Object.entries(others))(
-    'are refused by name, with the reason and the cure: %s',
+    'are refused by name, with the reason and the fix: %s',
     async (name, [content, reason]) => {
       const failure = refusalOf([{ name, content: content() }]);
       expect(failure).toMatchObject({ code: 'QRT-HOLDER-FILE', message: expect.stringContaining(reason) });
-      expect((failure as unknown as { cure: string }).cure).toContain('gpg --export');
+      expect((failure as unknown as { fix: string }).fix).toContain('gpg --export');
     },
   );
 

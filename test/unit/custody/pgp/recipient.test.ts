@@ -88,13 +88,13 @@ const refused: [name: string, reason: RegExp, key: () => Promise<string | Uint8A
 ];
 
 describe('before an initialization', () => {
-  test.each(refused)('%s is refused, and the error names the share holder and the cure', async (_, reason, make) => {
+  test.each(refused)('%s is refused, and the error names the share holder and the fix', async (_, reason, make) => {
     const good = { name: 'first', key: await armored() };
     await expect(parseRecipients(MODERN, [good, { name: 'keys/second.asc', key: await make() }])).rejects.toMatchObject(
       {
         code: 'QRT-PGP-KEY',
         message: expect.stringMatching(new RegExp(`^the PGP key of keys/second.asc .*${reason.source}`)),
-        cure: expect.stringMatching(/^[A-Z].{20,}\.$/),
+        fix: expect.stringMatching(/^[A-Z].{20,}\.$/),
       },
     );
   });

@@ -90,7 +90,7 @@ test('every refusal says what was expected, what was found and what to do', () =
     const decision = decideInitialization('vault', entry, servers[view], nodes[node]);
     if (decision.action !== 'refuse') throw new Error(`not refused: ${decision.action}`);
     expect(decision.error.message).toContain('vault');
-    expect(decision.error.cure).toMatch(/Nothing was (changed|initialized)/);
+    expect(decision.error.fix).toMatch(/Nothing was (changed|initialized)/);
     expect(decision.error.toString()).not.toContain('share-1');
   }
   expect(decideInitialization('vault', confirmed, servers.empty, nodes.none)).toMatchObject({

@@ -7,7 +7,7 @@ test('credentials are kept under their name and never replaced, because nodes wo
   expect(await keepSealCredentials(working, '1', 'secret-one')).toBe(true);
   expect(await keepSealCredentials(working, '1', 'secret-one')).toBe(false);
   const refused = await keepSealCredentials(working, '1', 'secret-two').catch((error: unknown) => error);
-  expect(refused).toMatchObject({ code: 'QRT-SEAL-CREDENTIALS', cure: expect.stringContaining('--id') });
+  expect(refused).toMatchObject({ code: 'QRT-SEAL-CREDENTIALS', fix: expect.stringContaining('--id') });
   expect(String(refused)).not.toMatch(/secret-/);
   await keepSealCredentials(working, '2', 'secret-two');
   expect([await sealCredentials(working, '1'), await sealCredentials(working, '2')]).toEqual([
@@ -19,6 +19,6 @@ test('credentials are kept under their name and never replaced, because nodes wo
 test('credentials that nobody has stored are refused with the command that stores them', async () => {
   await expect(sealCredentials(new WorkingStore(new MemoryStore()), 'x')).rejects.toMatchObject({
     code: 'QRT-SEAL-CREDENTIALS',
-    cure: expect.stringContaining('quorate keys credentials ENV --id x'),
+    fix: expect.stringContaining('quorate keys credentials ENV --id x'),
   });
 });

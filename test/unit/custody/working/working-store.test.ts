@@ -14,13 +14,13 @@ test('a check tries the store and leaves nothing in it', async () => {
   expect(await store.list('')).toEqual([]);
 });
 
-test('a check refuses a directory that is not writable, with the reason and the cure', async () => {
+test('a check refuses a directory that is not writable, with the reason and the fix', async () => {
   const dir = await temporaryDir();
   await writeFile(join(dir, 'lab'), 'a file where the folder should be');
   await expect(new WorkingStore(new DiskStore(join(dir, 'lab'))).check()).rejects.toMatchObject({
     code: 'QRT-WORKING-STORE',
     message: expect.stringContaining(join(dir, 'lab')),
-    cure: expect.stringContaining('Nothing was changed'),
+    fix: expect.stringContaining('Nothing was changed'),
   });
 });
 

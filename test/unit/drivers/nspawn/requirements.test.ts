@@ -16,7 +16,7 @@ function dirWith(...programs: readonly string[]): string {
 it('names the Debian packages that are missing for real machines', () => {
   expect(lackedForMachines([dirWith('ip', 'nft', 'mmdebstrap')], 0)).toEqual({
     lacks: expect.stringContaining('systemd-nspawn, mksquashfs'),
-    cure: 'As root: apt-get install systemd-container squashfs-tools',
+    fix: 'As root: apt-get install systemd-container squashfs-tools',
   });
 });
 
@@ -26,10 +26,10 @@ it('says that only root can create real machines', () => {
   expect(lackedForMachines(all, 0)).toBeNull();
 });
 
-it('refuses what would stop a deploy half-way, with the same cure', () => {
+it('refuses what would stop a deploy half-way, with the same fix', () => {
   expect(() => assertMachinesPossible(null)).not.toThrow();
   const lacked = lackedForMachines([dirWith()], 0);
   expect(() => assertMachinesPossible(lacked)).toThrow(
-    expect.objectContaining({ code: 'QRT-MACHINES-HERE', cure: lacked?.cure }),
+    expect.objectContaining({ code: 'QRT-MACHINES-HERE', fix: lacked?.fix }),
   );
 });

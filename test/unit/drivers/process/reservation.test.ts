@@ -62,11 +62,11 @@ test('an address that is reserved, or that a stopped machine has, is skipped', a
   expect(await reserveAddress(other, drawing(first, second, third))).toBe(third);
 });
 
-test('when no address is free that is an error with the cure, and nothing stays reserved', async () => {
+test('when no address is free that is an error with the fix, and nothing stays reserved', async () => {
   const { request, reserved } = await setUp();
   await expect(reserveAddress(request, drawing(await occupiedAddress(8202)))).rejects.toMatchObject({
     code: 'QRT-ADDRESS-IN-USE',
-    cure: expect.stringContaining('ss -ltnp'),
+    fix: expect.stringContaining('ss -ltnp'),
   });
   expect(await reserved()).toEqual([]);
 });

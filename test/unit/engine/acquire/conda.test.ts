@@ -43,9 +43,9 @@ test('another program than the one in the lock is refused', async () => {
 });
 
 test('the error says what to install, or what the client complained of', async () => {
-  const cure = expect.stringContaining('Install micromamba');
-  await expect(acquireEngine(RELEASE, workspace.options)).rejects.toMatchObject({ code: 'QRT-ENGINE-OFFLINE', cure });
+  const fix = expect.stringContaining('Install micromamba');
+  await expect(acquireEngine(RELEASE, workspace.options)).rejects.toMatchObject({ code: 'QRT-ENGINE-OFFLINE', fix });
   await workspace.program('micromamba', 'echo "no such package" >&2; exit 1');
   const message = expect.stringContaining('no such package');
-  await expect(acquireEngine(RELEASE, workspace.options)).rejects.toMatchObject({ message, cure });
+  await expect(acquireEngine(RELEASE, workspace.options)).rejects.toMatchObject({ message, fix });
 });

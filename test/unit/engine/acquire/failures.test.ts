@@ -6,7 +6,7 @@ test.for(['ENOSPC', 'EDQUOT'])('%s is reported as a full disk, with the director
   expect(orDiskFull(error, '/cache')).toMatchObject({
     code: 'QRT-DISK-FULL',
     message: expect.stringContaining('/cache'),
-    cure: expect.stringContaining('XDG_CACHE_HOME'),
+    fix: expect.stringContaining('XDG_CACHE_HOME'),
   });
 });
 

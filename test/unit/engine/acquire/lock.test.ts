@@ -27,7 +27,7 @@ test('the error for an unknown release names the project’s lock and says how t
     expect.objectContaining({
       code: 'QRT-ENGINE-UNKNOWN',
       message: expect.stringContaining('quorate.lock.json has no checksums of openbao@9.9.9'),
-      cure: expect.stringContaining('quorate engine add openbao@9.9.9'),
+      fix: expect.stringContaining('quorate engine add openbao@9.9.9'),
     }),
   );
 });

@@ -9,6 +9,6 @@ test('says why a build that labs accept is not accepted here, and what is', asyn
     acquireEngine({ name: 'vault', version: '1.21.4' }, { ...options, policy: 'vendor' }),
   ).rejects.toMatchObject({
     message: expect.stringMatching(/conda-forge.*not accepted.*Custody\.lab/),
-    cure: expect.stringContaining('Engine.file'),
+    fix: expect.stringContaining('Engine.file'),
   });
 });

@@ -103,6 +103,6 @@ test('without Python the error says what to install', async () => {
   await expect(acquireEngine(RELEASE, workspace.options)).rejects.toMatchObject({
     code: 'QRT-ENGINE-OFFLINE',
     message: expect.stringContaining('python-wheel: Python is not installed'),
-    cure: expect.stringContaining('Install python3 with pip'),
+    fix: expect.stringContaining('Install python3 with pip'),
   });
 });

@@ -136,7 +136,7 @@ describe('an engine', () => {
     await expect(lockEngine({ ...BAO, version: '90.1.3' }, options())).rejects.toMatchObject({
       code: 'QRT-ENGINE-UNKNOWN',
       message: 'openbao@90.1.3 does not exist on the mirror',
-      cure: 'The nearest releases are 90.1.1, 90.1.2, 90.1.10.',
+      fix: 'The nearest releases are 90.1.1, 90.1.2, 90.1.10.',
     });
   });
 

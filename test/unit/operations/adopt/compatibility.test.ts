@@ -46,18 +46,18 @@ test.each<[string, Partial<Candidate>, RegExp]>([
   ['a plugin that the machines lack', { missingPlugins: ['ldap (auth/ldap/)'] }, /ldap \(auth\/ldap\/\)/],
   ['members from outside of the networks', { networks: ['10.9.0.0/16'] }, /excludes vault-1 \(10\.0\.0\.1:8201\)/],
 ])('%s is refused', (_, change, message) => {
-  const [what, cure] = obstacleTo(SHAMIR, { ...FITS, ...change }) ?? [];
+  const [what, fix] = obstacleTo(SHAMIR, { ...FITS, ...change }) ?? [];
   expect(what).toMatch(message);
-  expect(cure).toMatch(/\.$/);
+  expect(fix).toMatch(/\.$/);
 });
 
 test('OpenBao can be joined by the same version, once any machine can open one of its audit devices', () => {
   const engine = { ...SHAMIR.engine, name: 'openbao' as const, version: '2.7.2' };
   const running = { ...FITS, enterprise: undefined, seal: { ...FITS.seal, version: '2.7.2' } };
   expect(obstacleTo({ ...SHAMIR, engine }, running)).toBeNull();
-  const [what, cure] = obstacleTo({ ...SHAMIR, engine }, { ...running, audited: false }) ?? [];
+  const [what, fix] = obstacleTo({ ...SHAMIR, engine }, { ...running, audited: false }) ?? [];
   expect(what).toMatch(/none of its audit devices/);
-  expect(cure).toContain('file_path = "stdout"');
+  expect(fix).toContain('file_path = "stdout"');
 });
 
 test('Vault gets such an audit device by its API', () => {
@@ -82,7 +82,7 @@ test.each([
   ['vault', '1.21.4', true, /`vault operator generate-root` generates one\. /],
   ['vault', '2.0.1', true, /enable_unauthenticated_access/],
   ['openbao', '2.7.2', false, /disable_unauthed_generate_root_endpoints = false/],
-] as const)('the way to a root token is one that %s %s does not refuse', (name, version, isVault, cure) => {
+] as const)('the way to a root token is one that %s %s does not refuse', (name, version, isVault, fix) => {
   const candidate = { ...FITS, policies: [], enterprise: isVault ? false : undefined, seal: { ...FITS.seal, version } };
-  expect(obstacleTo({ ...SHAMIR, engine: { name, version } }, candidate)?.[1]).toMatch(cure);
+  expect(obstacleTo({ ...SHAMIR, engine: { name, version } }, candidate)?.[1]).toMatch(fix);
 });

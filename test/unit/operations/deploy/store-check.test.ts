@@ -28,7 +28,7 @@ describe('the first deploy', () => {
     ['a computer whose Terraform state is elsewhere', S3, {}],
     ['one whose state is with HCP Terraform', { type: 'cloud', bucket: null }, {}],
   ])('on %s is refused while its store is a directory', async (_, backend, env) => {
-    const refused = { code: 'QRT-STORE-FOLDER', cure: expect.stringContaining('quorate store move prod') };
+    const refused = { code: 'QRT-STORE-FOLDER', fix: expect.stringContaining('quorate store move prod') };
     await expect(checkStoreIsDurable(await environment(), AWS, { backend, env })).rejects.toMatchObject(refused);
   });
 

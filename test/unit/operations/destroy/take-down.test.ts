@@ -26,7 +26,7 @@ describe('an environment whose machines are in a cloud', () => {
     await expect(takeDown(environment, force)).rejects.toMatchObject({
       code: 'QRT-ELSEWHERE',
       message: expect.stringContaining('a-9abcdef0'),
-      cure: expect.stringContaining('`quorate destroy test`'),
+      fix: expect.stringContaining('`quorate destroy test`'),
     });
     expect(await environment.store.get('working/authorities')).toBeDefined();
   });

@@ -72,7 +72,7 @@ test.each([
     hosts.map((address) => ({ address, port: 443 })),
   );
   await expect(serverSettings(config, undefined, {})).rejects.toMatchObject({
-    cure: expect.stringContaining('--credentials'),
+    fix: expect.stringContaining('--credentials'),
   });
 });
 

@@ -48,7 +48,7 @@ test('an engine that hangs after it accepted a snapshot is restarted, and the re
   await expect(putBack(work, LEADER, MANIFEST, { force: false, hungMs: 250 })).rejects.toMatchObject({
     code: 'QRT-NOT-REACHED',
     message: expect.stringContaining(`${LEADER} accepted the snapshot and then did not answer for 0.25 s`),
-    cure: expect.stringContaining('Run the restore again'),
+    fix: expect.stringContaining('Run the restore again'),
   });
   expect(restarted).toEqual([LEADER]);
 });

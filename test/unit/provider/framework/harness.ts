@@ -14,7 +14,7 @@ import { computed, optional, required, resourceSchema } from '../../../../src/sc
 
 /** One resource with every kind of attribute. */
 export const box = resourceSchema('test_box', 'A box.', {
-  name: required(z.string().min(2), { requiresReplace: true, cure: 'Choose a longer name.' }),
+  name: required(z.string().min(2), { requiresReplace: true, fix: 'Choose a longer name.' }),
   label: optional(z.string()),
   size: optional(z.number().int(), { default: 3 }),
   parts: required(z.record(z.string(), z.object({ weight: z.number(), colour: z.string().default('grey') }))),

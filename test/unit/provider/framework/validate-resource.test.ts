@@ -3,7 +3,7 @@ import { UNKNOWN } from '../../../../src/provider/protocol/index.js';
 import { boxProvider, CONFIG } from './harness.js';
 
 describe('validation', () => {
-  it('names the attribute, what was expected and received, and the cure', async () => {
+  it('names the attribute, what was expected and received, and the fix', async () => {
     const { validate } = await boxProvider({});
     expect((await validate({ ...CONFIG, name: 'x' })).diagnostics).toEqual([
       {

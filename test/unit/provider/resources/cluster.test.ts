@@ -210,9 +210,9 @@ describe('the plan of a cluster', () => {
       return diagnostics.map(({ detail }) => detail);
     };
     const registered = ['database ours v1.0.0 (in the catalogue)'];
-    const cure = [expect.stringContaining('vault plugin deregister -version=v1.0.0 database ours')];
-    expect(await refusals(registered, null)).toEqual(cure);
-    expect(await refusals(registered, [{ ...ours, sha256: 'b'.repeat(64) }])).toEqual(cure);
+    const fix = [expect.stringContaining('vault plugin deregister -version=v1.0.0 database ours')];
+    expect(await refusals(registered, null)).toEqual(fix);
+    expect(await refusals(registered, [{ ...ours, sha256: 'b'.repeat(64) }])).toEqual(fix);
     expect(await refusals(registered, [{ ...ours, version: 'v2.0.0', command: 'next' }, ours])).toEqual([]);
     expect(await refusals([], null)).toEqual([]);
   });

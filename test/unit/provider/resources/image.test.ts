@@ -63,8 +63,8 @@ test("without a digest, as in HCL, an unknown release is planned once the projec
 });
 
 const KINDS = [
-  { driver: 'nspawn', form: 'machine', other: 'process', cure: 'export QUORATE_LAB_MACHINES=nspawn' },
-  { driver: 'process', form: 'process', other: 'machine', cure: 'export QUORATE_LAB_MACHINES=process' },
+  { driver: 'nspawn', form: 'machine', other: 'process', fix: 'export QUORATE_LAB_MACHINES=nspawn' },
+  { driver: 'process', form: 'process', other: 'machine', fix: 'export QUORATE_LAB_MACHINES=process' },
 ] as const;
 
 test.each(KINDS)('an environment with $driver machines accepts an image for the same kind', async (kind) => {
@@ -75,14 +75,14 @@ test.each(KINDS)('an environment with $driver machines accepts an image for the 
 test.each(KINDS)('with $driver machines, the plan of an image of the form $other has a warning', async (kind) => {
   const resource = await projectWith(kind.driver);
   const told = kindsRefusedBy(await resource.plan(null, { ...CONFIG, form: kind.other }));
-  expect(told).toMatchObject([{ severity: 'WARNING', detail: expect.stringContaining(kind.cure) }]);
+  expect(told).toMatchObject([{ severity: 'WARNING', detail: expect.stringContaining(kind.fix) }]);
 });
 
 test.each(KINDS)('with $driver machines, an image of the form $other is refused before it is baked', async (kind) => {
   const resource = await projectWith(kind.driver);
   const { state, diagnostics } = await resource.apply(null, { ...CONFIG, form: kind.other, id: DIGEST, ami: null });
   expect(kindsRefusedBy({ diagnostics })).toMatchObject([
-    { severity: 'ERROR', summary: expect.stringContaining('lab has '), detail: expect.stringContaining(kind.cure) },
+    { severity: 'ERROR', summary: expect.stringContaining('lab has '), detail: expect.stringContaining(kind.fix) },
   ]);
   expect(state).toBeNull();
 });

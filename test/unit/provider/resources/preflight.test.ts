@@ -9,7 +9,7 @@ const REFUSAL: AccountFinding = {
   severity: 'error',
   code: 'QRT-QUOTA',
   message: 'there is space for 4 of 5 machines',
-  cure: 'Ask for more.',
+  fix: 'Ask for more.',
 };
 const OTHER = { ...ORDER, image: `sha256:${'3'.repeat(64)}` };
 const MADE = { ...ORDER, id: 'prod', refused: [], disk_size: null };

@@ -12,7 +12,7 @@ describe('a plan that is broken', () => {
     ['in a name', plan('{"size":3,"監視\uFFFD:"on"}')],
     ['in a list', plan('["監視?,"b"]')],
     ['where the letters became others', plan('{"Name":"逶｣隕?, "size":3}')],
-  ])('by PowerShell %s is refused with the cure', (_where, text) => {
+  ])('by PowerShell %s is refused with the fix', (_where, text) => {
     expect(() => plansIn(text)).toThrow(/PowerShell changed letters that are not English/);
   });
 

@@ -95,7 +95,7 @@ describe('reading a plan', () => {
     const error = refusal(text);
     expect(error.code).toBe('QRT-REVIEW-NOT-A-PLAN');
     expect(error.message).toContain(word);
-    expect(error.cure).not.toBe('');
+    expect(error.fix).not.toBe('');
   });
 
   it('never quotes the text around a syntax error, which may be a secret', () => {

@@ -28,7 +28,7 @@ test('a snapshot in escrow fits a cluster that is opened by shares, and none who
   const manifest = { ...(await kept()).manifest, kind: 'escrow', seal } as const;
   expect(() => assertFits(manifest, { ...ORIGIN, seal })).not.toThrow();
   expect(() => assertFits(manifest, ORIGIN)).toThrow(
-    expect.objectContaining({ code: 'QRT-SNAPSHOT-OTHER-SEAL', cure: expect.stringContaining('Seal.shamir()') }),
+    expect.objectContaining({ code: 'QRT-SNAPSHOT-OTHER-SEAL', fix: expect.stringContaining('Seal.shamir()') }),
   );
 });
 

@@ -76,7 +76,7 @@ describe.each(CLOUDS)('the preflight on $order.site.type', ({ cloud, off, servic
       ...order,
       ...change,
     } as unknown as PreflightOrder);
-    return findings.map(({ severity, code, message, cure }) => `${severity} ${code}: ${message} | ${cure}`);
+    return findings.map(({ severity, code, message, fix }) => `${severity} ${code}: ${message} | ${fix}`);
   }
   const one = (pattern: string) => [expect.stringMatching(pattern)];
 

@@ -237,7 +237,7 @@ describe('a bake from an AMI of the user’s own', () => {
     ec2.console = () => 'a cloud-init here';
     await expect(own()).rejects.toMatchObject({
       code: 'QRT-BASE-IMAGE',
-      cure: expect.stringContaining('cloud-init'),
+      fix: expect.stringContaining('cloud-init'),
     });
     expect(ec2.alive()).toEqual([]);
   });

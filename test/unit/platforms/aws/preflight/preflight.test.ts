@@ -42,7 +42,7 @@ describe('the check of the AWS account before a deploy', () => {
     expect(finding?.message).toContain(
       '35 vCPUs may run in eu-west-1 (quota L-1216C47A), 26 do, and 5 m6i.large need 10',
     );
-    expect(finding?.cure).toContain('--desired-value 36');
+    expect(finding?.fix).toContain('--desired-value 36');
   });
 
   test('counts only the missing machines for a repair', async () => {

@@ -7,7 +7,7 @@ export function withCli(text: string, { name }: EngineRelease): string {
 }
 
 /** What to do about a check that fails with a release, where the check itself does not know. */
-export function cureOf({ kind, subject, plugin }: Check, reason: string, { name }: EngineRelease): string {
+export function fixFor({ kind, subject, plugin }: Check, reason: string, { name }: EngineRelease): string {
   if (kind === 'policy') {
     const how = /already set|duplicate|redefined/i.test(reason)
       ? 'Keep the last of the two attributes, which is the one that counts today'
@@ -51,7 +51,7 @@ export function cureOf({ kind, subject, plugin }: Check, reason: string, { name 
  *
  * @param plugins the external plugins in the catalog, as arguments of `plugin deregister`
  */
-export function cureOfStart(release: EngineRelease, seal: string, reason: string, plugins: readonly string[]): string {
+export function fixForStart(release: EngineRelease, seal: string, reason: string, plugins: readonly string[]): string {
   if (needsSealPlugin(release, seal) && /seal|kms/i.test(reason)) {
     return `This release has the seal ${seal} only as a plugin. Add \`plugin_directory\` and a \`plugin "kms" "${seal}"\` stanza to the configuration, and rehearse with it.`;
   }
