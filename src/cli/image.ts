@@ -201,8 +201,8 @@ function diskCommand(io: CommandIO): Command {
         environmentOf(io.cwd, name);
         const file = resolve(io.cwd, given);
         await interruptible((signal) => {
-          const work = { signal, progress: (line: string) => io.note(line) };
-          return bakeDisk({ ...work, file, cache: cacheDirectory(), programs: () => programsFor(io, name, work) });
+          const ctx = { signal, progress: (line: string) => io.note(line) };
+          return bakeDisk({ ...ctx, file, cache: cacheDirectory(), programs: () => programsFor(io, name, ctx) });
         });
         io.note(`baked: ${file}`);
         return EXIT.done;
@@ -211,7 +211,7 @@ function diskCommand(io: CommandIO): Command {
   return withExitCodes(command, { 0: 'baked', 1: 'failed; no partial image is left' });
 }
 
-async function programsFor(io: CommandIO, name: string, work: { signal: AbortSignal; progress(line: string): void }) {
+async function programsFor(io: CommandIO, name: string, ctx: { signal: AbortSignal; progress(line: string): void }) {
   const declared = await declaredImage(io, name);
   if (declared.form !== 'stock' || (declared.architecture ?? 'amd64') !== 'amd64') {
     throw new QuorateError(
@@ -221,10 +221,10 @@ async function programsFor(io: CommandIO, name: string, work: { signal: AbortSig
     );
   }
   const projectDir = findProjectDir(io.cwd);
-  const { path: dir } = await bakeImage(declared, { ...work, projectDir, assets: assetsDir() });
+  const { path: dir } = await bakeImage(declared, { ...ctx, projectDir, assets: assetsDir() });
   const image = await inspectImage(dir);
   if (image.condition !== 'intact') throw notIntact(declared.digest, image);
-  return await programsIn({ ...work, dir, manifest: image.manifest, architecture: 'amd64' });
+  return await programsIn({ ...ctx, dir, manifest: image.manifest, architecture: 'amd64' });
 }
 
 async function declaredImage({ cwd, note }: CommandIO, name: string): Promise<DeclaredImage> {

@@ -64,7 +64,7 @@ export interface Images {
   /** Digest of the stock image that bakes start from; undefined for the Debian that this host installs. */
   recipe(baseImageId: string | null, architecture: Architecture): string | undefined;
   /** Bakes the image unless an intact one exists. Can be repeated after a crash. */
-  bake(image: DeclaredImage, work: Bake): Promise<ReadyImage>;
+  bake(image: DeclaredImage, baker: Bake): Promise<ReadyImage>;
   /** Looks for the image, and changes nothing. @param dir of the project's images */
   find(image: DeclaredImage, dir: string): Promise<FoundImage>;
   /** @throws QuorateError `QRT-IMAGE-UNSIGNED` when the image lacks a signature that the stack requires */

@@ -3,14 +3,14 @@ import { optionsProblem } from '../engine/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isKnownAs, isUnknown } from './protocol/index.js';
 
-type Work = Parameters<typeof planMembership>[0];
+type Context = Parameters<typeof planMembership>[0];
 
 /**
  * Refuses options that no node may get. Terraform plans again when all values are known, so none is left unchecked.
  *
  * @returns whether they were refused
  */
-export function refuseOptions({ config: { engine_options: options, audit }, error }: Work): boolean {
+export function refuseOptions({ config: { engine_options: options, audit }, error }: Context): boolean {
   if (!isKnownAs<ClusterSpec['engine_options']>(options) || options === null) return false;
   const refuses = !isUnknown(audit) && audit?.when_full === 'refuse';
   const problem =
@@ -26,7 +26,7 @@ export function refuseOptions({ config: { engine_options: options, audit }, erro
 }
 
 /** Refuses a move between the environment's own transit server and another: neither can open what the other sealed. */
-export function refuseOtherTransit({ prior, config: { seal }, error }: Work): void {
+export function refuseOtherTransit({ prior, config: { seal }, error }: Context): void {
   if (prior?.seal.type !== 'transit' || prior.cluster_id === '' || isUnknown(seal) || seal.type !== 'transit') return;
   if (isUnknown(seal.options) || 'credentials_id' in seal.options === 'credentials_id' in prior.seal.options) return;
   error(

@@ -7,10 +7,10 @@ import { PORTS, reasonOf } from '../schema/index.js';
 import type { quorateCluster } from '../schema/resources/index.js';
 import { isDenied } from '../state/index.js';
 import type { Deployment } from './deployment.js';
-import type { PlanWork } from './framework/index.js';
+import type { PlanHandlerContext } from './framework/index.js';
 import { isKnownAs, isUnknown, isWhollyKnown } from './protocol/index.js';
 
-type Work = PlanWork<(typeof quorateCluster)['attributes'], Deployment>;
+type Context = PlanHandlerContext<(typeof quorateCluster)['attributes'], Deployment>;
 
 /**
  * Refuses the plan of a first deploy that cannot succeed, before any machine is created for it. Values that are not
@@ -18,7 +18,7 @@ type Work = PlanWork<(typeof quorateCluster)['attributes'], Deployment>;
  *
  * @throws QuorateError
  */
-export async function checkFirstDeploy({ prior, config, provider, warn }: Work): Promise<void> {
+export async function checkFirstDeploy({ prior, config, provider, warn }: Context): Promise<void> {
   const { environment, name, engine, custody } = config;
   const stack = { environment, name, engine, custody };
   if (prior !== null) return;
@@ -45,7 +45,7 @@ export async function checkFirstDeploy({ prior, config, provider, warn }: Work):
 
 /** @param isVirtual undefined where the platform creates the endpoint */
 function endpointOf(
-  { balancer_address: host, port, standby_of }: Work['config'],
+  { balancer_address: host, port, standby_of }: Context['config'],
   isVirtual?: boolean,
 ): Endpoint | null {
   if (isVirtual === undefined || typeof host !== 'string' || isUnknown(port) || standby_of !== null) return null;
@@ -65,12 +65,12 @@ export function noteEndpoint(provider: Deployment, environment: unknown, json: u
   }
 }
 
-function credentialsOf({ seal }: Work['config']): string | undefined {
+function credentialsOf({ seal }: Context['config']): string | undefined {
   const isSeal = (value: typeof seal): value is ClusterSpec['seal'] => isWhollyKnown(value);
   return isSeal(seal) ? seal.options['credentials_id'] : undefined;
 }
 
-function storageCredentialsOf({ snapshots }: Work['config']): string | undefined {
+function storageCredentialsOf({ snapshots }: Context['config']): string | undefined {
   const isSchedule = (value: typeof snapshots): value is ClusterSpec['snapshots'] => isWhollyKnown(value);
   return isSchedule(snapshots) ? snapshots?.storage?.credentials_id : undefined;
 }

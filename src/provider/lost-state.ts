@@ -9,7 +9,7 @@ import type { planMembership } from './membership-plan.js';
 import { isUnknown } from './protocol/index.js';
 
 type Members = Pick<ClusterSpec, 'members'>;
-type PlanWork = Parameters<typeof planMembership>[0];
+type Context = Parameters<typeof planMembership>[0];
 
 /** Whether the operator has allowed this run to move the cluster to machines that the state knows. */
 export function mayRebuildState(environment: string): boolean {
@@ -31,7 +31,7 @@ export function outdatedState(environment: string, evidence: string): QuorateErr
  *
  * @throws QuorateError `QRT-STATE-OUTDATED`, `QRT-STORE-OUTDATED`
  */
-export async function checkStateIsCurrent({ prior, config, provider, warn }: PlanWork): Promise<void> {
+export async function checkStateIsCurrent({ prior, config, provider, warn }: Context): Promise<void> {
   const { run } = provider;
   // Terraform plans again during the apply, without the refresh that shows what the state has.
   if (typeof config.environment !== 'string' || run.hasApplied || (prior !== null && !run.hasRefreshed)) return;

@@ -17,13 +17,13 @@ import { readAtStart, withShortfall } from '../schema/index.js';
 import type { quorateCluster, StateOf } from '../schema/resources/index.js';
 import { isOnlyDrift } from './convergence.js';
 import type { Deployment } from './deployment.js';
-import type { PlanWork } from './framework/index.js';
+import type { PlanHandlerContext } from './framework/index.js';
 import { afterRemovals, hostsWarning, planInTurn } from './hosts-plan.js';
 import { isQuorumLost, type Voters } from './outage.js';
 import { isUnknown, isWhollyKnown } from './protocol/index.js';
 
 type ClusterAttributes = (typeof quorateCluster)['attributes'];
-type Work = PlanWork<ClusterAttributes, Deployment>;
+type Context = PlanHandlerContext<ClusterAttributes, Deployment>;
 type Members = StateOf<ClusterAttributes>['members'];
 
 interface Request {
@@ -45,24 +45,24 @@ interface Request {
  * @returns whether there is anything to do
  */
 export function planMembership(
-  work: Work,
+  ctx: Context,
   returnTo: PlanTimeSettings['returnTo'],
   holders: string | null,
   voters: Voters | null,
   secondLeads = false,
 ): boolean {
-  const { prior, config } = work;
-  if (!needsDeploy(work)) return false;
-  work.set('converged', true);
-  work.set('down', []);
-  work.set('drift', []);
+  const { prior, config } = ctx;
+  if (!needsDeploy(ctx)) return false;
+  ctx.set('converged', true);
+  ctx.set('down', []);
+  ctx.set('drift', []);
   // Machines that waited for the cluster of another place get one of their own.
-  if (prior?.cluster_id === '' && config.standby_of === null) work.unknown('cluster_id');
+  if (prior?.cluster_id === '' && config.standby_of === null) ctx.unknown('cluster_id');
   if (prior && voters && isQuorumLost(voters)) {
-    planNoQuorum(work, prior, voters);
+    planNoQuorum(ctx, prior, voters);
     return true;
   }
-  const request = requestOf(work, returnTo, secondLeads);
+  const request = requestOf(ctx, returnTo, secondLeads);
   const before = priorMembers(prior, request?.members ?? [], voters, secondLeads).map((member) => {
     // The old and the new node share a server that was renamed, too.
     const [host, address = ''] = [hostsOf(config)?.[member.slot], prior?.members[member.slot]?.address];
@@ -71,7 +71,7 @@ export function planMembership(
   // The engine that runs now decides how membership can change, not the new one.
   const capabilities = request && engineCapabilities(prior?.engine ?? request.settings.engine);
   const problem = request && capabilities && problemAtPlanTime(before, request.members, request.settings, capabilities);
-  if (problem) tell(work, { ...problem, fix: problem.fix.replaceAll(/\bENV\b/g, prior?.environment ?? 'ENV') });
+  if (problem) tell(ctx, { ...problem, fix: problem.fix.replaceAll(/\bENV\b/g, prior?.environment ?? 'ENV') });
   const hosts = hostsOf(config);
   const inTurn =
     hosts && prior && request && planInTurn({ hosts, members: prior.members, before, wanted: request.members });
@@ -82,12 +82,12 @@ export function planMembership(
   const foreseen = inTurn && usual !== 'unknown' ? [...inTurn, ...afterRemovals(usual)] : usual;
   const steps = foreseen.length === 0 ? starting(before, secondLeads) : foreseen;
   const weakest = hosts && steps !== 'unknown' ? hostsWarning(steps, Boolean(inTurn)) : null;
-  if (weakest) work.warn(...weakest);
+  if (weakest) ctx.warn(...weakest);
   // Neither members nor settings explain why the cluster differs.
   const isUnexplained = prior?.converged === false && steps.length === 0 && !isOnlyDrift(prior.drift);
-  if (steps === 'unknown' || isUnexplained) giveUp(work);
+  if (steps === 'unknown' || isUnexplained) giveUp(ctx);
   else
-    work.set(
+    ctx.set(
       'membership_plan',
       steps.map((step) => withShortfall(step)),
     );
@@ -107,7 +107,7 @@ function starting(before: readonly PriorMember[], secondLeads: boolean) {
 
 /** The desired members and settings for the planner; undefined while engine or seal type is only known after apply. */
 function requestOf(
-  { prior, config }: Work,
+  { prior, config }: Context,
   returnTo: PlanTimeSettings['returnTo'],
   secondLeads: boolean,
 ): Request | undefined {
@@ -146,12 +146,12 @@ function requestOf(
   return { members: wanted.map((one) => ({ ...one, host: hosts?.[one.slot]?.address })), settings, isComplete };
 }
 
-function hostsOf({ hosts }: Work['config']): ClusterSpec['hosts'] {
+function hostsOf({ hosts }: Context['config']): ClusterSpec['hosts'] {
   return isWhollyKnown(hosts) ? (hosts as ClusterSpec['hosts']) : null;
 }
 
 /** Whether running engines have to restart for this configuration; undefined when that is only known after apply. */
-function restartsFor(prior: StateOf<ClusterAttributes>, config: Work['config']): boolean | undefined {
+function restartsFor(prior: StateOf<ClusterAttributes>, config: Context['config']): boolean | undefined {
   const { seal, settings, proxy, names_certificate, standby_reads, max_entry_size, engine_options } = config;
   const changed = { seal, settings, proxy, names_certificate, standby_reads, max_entry_size, engine_options };
   // Only followers restart for their reads, which `quorate plan` shows.
@@ -167,33 +167,33 @@ function restartsFor(prior: StateOf<ClusterAttributes>, config: Work['config']):
  * destroy as well. A deploy that starts a stopped survivor may run: the recovery needs that machine.
  */
 function planNoQuorum(
-  work: Work,
+  ctx: Context,
   { environment, members, down }: StateOf<ClusterAttributes>,
   { all, left }: Voters,
 ): void {
   const { code, message, fix } = quorumLost(environment, left.length, all.length);
-  work.warn(`${code}: ${message}`, fix);
+  ctx.warn(`${code}: ${message}`, fix);
   const quorum = quorumOf(all.length);
   const step = { step: 'stop', reason: message, voters: all.length, quorum, tolerance: left.length - quorum };
-  if (down.some((slot) => left.includes(members[slot]?.machine_id ?? ''))) work.unknown('membership_plan');
-  else work.set('membership_plan', [withShortfall(step)]);
+  if (down.some((slot) => left.includes(members[slot]?.machine_id ?? ''))) ctx.unknown('membership_plan');
+  else ctx.set('membership_plan', [withShortfall(step)]);
 }
 
 /** Whether the configuration has changed, or the cluster differs from it. */
-export function needsDeploy({ prior, config }: Work): boolean {
+export function needsDeploy({ prior, config }: Context): boolean {
   if (!prior?.converged) return true;
   return Object.entries(config).some(([name, value]) => !isDeepStrictEqual(value, prior[name as keyof typeof prior]));
 }
 
 /** After a total loss only warns: a restore begins with new machines, so this deploy creates them and ends there. */
-function tell(work: Work, { code, message, fix }: PlanProblem): void {
-  if (code === 'QRT-KEYS-WITHOUT-CLUSTER') work.warn(`${code}: ${message}`, `The machines are created. ${fix}`);
-  else work.error(`${code}: ${message}`, fix);
+function tell(ctx: Context, { code, message, fix }: PlanProblem): void {
+  if (code === 'QRT-KEYS-WITHOUT-CLUSTER') ctx.warn(`${code}: ${message}`, `The machines are created. ${fix}`);
+  else ctx.error(`${code}: ${message}`, fix);
 }
 
-function giveUp(work: Work): void {
-  work.unknown('membership_plan');
-  work.warn(
+function giveUp(ctx: Context): void {
+  ctx.unknown('membership_plan');
+  ctx.warn(
     'the membership plan cannot be known yet',
     'It depends on values that are known only after apply, or on drift in the cluster. `quorate plan` shows what a deploy would do now.',
   );
@@ -203,7 +203,7 @@ function giveUp(work: Work): void {
 function plannedMember(
   prior: Members,
   slot: string,
-  member: Work['config']['members'][keyof Work['config']['members']],
+  member: Context['config']['members'][keyof Context['config']['members']],
 ) {
   if (isUnknown(member)) return undefined;
   const { image, machine_id } = member as { image: unknown; machine_id: unknown };

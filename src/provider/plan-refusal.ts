@@ -9,7 +9,7 @@ import { isDenied } from '../state/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isUnknown, isWhollyKnown } from './protocol/index.js';
 
-type Work = Parameters<typeof planMembership>[0];
+type Context = Parameters<typeof planMembership>[0];
 
 /**
  * Reports what the convergence would reject. An attribute that is unknown until apply counts as unchanged, so that it
@@ -18,8 +18,8 @@ type Work = Parameters<typeof planMembership>[0];
  * @returns whether the plan was refused
  * @throws QuorateError when credentials, keys or files of the stack cannot be used
  */
-export async function refuseEarly(work: Work): Promise<boolean> {
-  const { prior, config, provider } = work;
+export async function refuseEarly(ctx: Context): Promise<boolean> {
+  const { prior, config, provider } = ctx;
   // Terraform plans again during the apply. From then on the convergence decides.
   if (typeof config.environment !== 'string' || provider.run.hasApplied) return false;
   const environment = provider.environment(config.environment);
@@ -33,8 +33,8 @@ export async function refuseEarly(work: Work): Promise<boolean> {
     const desired = plannedDesired(config, spec);
     const observed = withReleases(seen.look.observed, [(prior ?? spec).engine, seen.spec.engine, spec.engine]);
     const refusal = deployRefusal(desired, observed, seen.as === 'deployer');
-    const isError = refusal !== null && (refusal.cause === 'stack' || mayFailPlan(work, refusal, desired, deploys));
-    if (refusal) work[isError ? 'error' : 'warn'](`${refusal.code}: ${refusal.message}`, refusal.fix);
+    const isError = refusal !== null && (refusal.cause === 'stack' || mayFailPlan(ctx, refusal, desired, deploys));
+    if (refusal) ctx[isError ? 'error' : 'warn'](`${refusal.code}: ${refusal.message}`, refusal.fix);
     if (isError) return true;
   }
   if (prior === null) return false;
@@ -45,7 +45,7 @@ export async function refuseEarly(work: Work): Promise<boolean> {
 }
 
 /** Whether a refusal that no edit of the stack ends can be an error without blocking its own fix. */
-function mayFailPlan({ prior, config }: Work, { code }: Refusal, desired: Desired, deploys: boolean): boolean {
+function mayFailPlan({ prior, config }: Context, { code }: Refusal, desired: Desired, deploys: boolean): boolean {
   if (prior === null) return deploys;
   if (prior.deletion_protection && config.deletion_protection === false) return false;
   // A recovery needs its machines, and only a deploy brings them back.
@@ -57,12 +57,12 @@ function mayFailPlan({ prior, config }: Work, { code }: Refusal, desired: Desire
   return deploys || prior.deletion_protection;
 }
 
-function knownSpec(config: Work['config'], before: ClusterSpec): ClusterSpec {
+function knownSpec(config: Context['config'], before: ClusterSpec): ClusterSpec {
   return { ...before, ...Object.fromEntries(Object.entries(config).filter(([, value]) => isWhollyKnown(value))) };
 }
 
 /** A machine without an id is a new one. The type of a seal is known even if its key is created by the same apply. */
-function plannedDesired({ members, seal, former_seal: former }: Work['config'], spec: ClusterSpec): Desired {
+function plannedDesired({ members, seal, former_seal: former }: Context['config'], spec: ClusterSpec): Desired {
   const nodes = Object.keys(isUnknown(members) ? spec.members : members).map((slot) => {
     const member = isUnknown(members) ? undefined : members[slot];
     const id = isUnknown(member) ? undefined : member?.machine_id;

@@ -4,19 +4,19 @@ import { type CataloguePlugin, PLUGIN_FIX, pluginLabel } from '../schema/index.j
 import type { planMembership } from './membership-plan.js';
 import { isKnownAs, isUnknown } from './protocol/index.js';
 
-type PlanWork = Parameters<typeof planMembership>[0];
+type Context = Parameters<typeof planMembership>[0];
 
 /**
  * Refuses an engine or image that lacks plugins in use (the state lists them), before any machine is created.
  *
  * @param returns whether the deploy goes back to a snapshot, which has a catalog of its own
  */
-export function refuseLackingPlugins(work: PlanWork, returns: boolean): void {
-  refuseEngine(work);
-  if (!returns) refuseImage(work);
+export function refuseLackingPlugins(ctx: Context, returns: boolean): void {
+  refuseEngine(ctx);
+  if (!returns) refuseImage(ctx);
 }
 
-function refuseEngine({ prior, config, error }: PlanWork): void {
+function refuseEngine({ prior, config, error }: Context): void {
   const { engine } = config;
   if (prior === null || isUnknown(engine) || isUnknown(engine.name) || isUnknown(engine.version)) return;
   if (isDeepStrictEqual(engine, prior.engine)) return;
@@ -29,7 +29,7 @@ function refuseEngine({ prior, config, error }: PlanWork): void {
   );
 }
 
-function refuseImage({ prior, config: { image_plugins: next }, error }: PlanWork): void {
+function refuseImage({ prior, config: { image_plugins: next }, error }: Context): void {
   if (prior === null || !isKnownAs<CataloguePlugin[] | null>(next)) return;
   const lost = lostPlugins(prior.image_plugins ?? [], next ?? [], prior.plugins ?? []);
   if (lost.length === 0) return;

@@ -8,7 +8,7 @@ import { assertMayStop } from './stop-guard.js';
 
 type Member = ClusterSpec['members'][string];
 
-interface Work {
+interface Context {
   readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
 }
@@ -17,7 +17,7 @@ interface Work {
  * Replaces the members one at a time if a new machine waits for the address of an old one; else does nothing.
  * Each turn is a convergence that ends early, and a whole one has to follow. Can be repeated after a crash.
  */
-export async function replaceInTurn(environment: Environment, wanted: ClusterSpec, work: Work): Promise<void> {
+export async function replaceInTurn(environment: Environment, wanted: ClusterSpec, ctx: Context): Promise<void> {
   if (wanted.hosts === null) return;
   const site = await environment.site();
   const waiting = async () => {
@@ -34,12 +34,12 @@ export async function replaceInTurn(environment: Environment, wanted: ClusterSpe
     if (next === undefined) return;
     let spec: ClusterSpec = { ...wanted, members: { ...members, [next.slot]: next } };
     if (left.includes(next)) {
-      await takeAddress(environment, spec, next, work);
+      await takeAddress(environment, spec, next, ctx);
       // The pair of versions was judged, and tried if need be, while the old node still served.
       spec = { ...spec, allow_unknown_version_pair: true };
     }
     const isDone = (seen: Look) => serves(seen, next.machine_id) && serversOf(seen, next.slot).length === 1;
-    await convergeCluster(environment, spec, work.signal, work.progress, { until: isDone });
+    await convergeCluster(environment, spec, ctx.signal, ctx.progress, { until: isDone });
   }
 }
 
@@ -57,23 +57,23 @@ async function presentMembers(environment: Environment, wanted: ClusterSpec): Pr
 }
 
 /** Has the old node leave, wipes it, and starts the new one on its address. */
-async function takeAddress(environment: Environment, spec: ClusterSpec, next: Member, work: Work): Promise<void> {
+async function takeAddress(environment: Environment, spec: ClusterSpec, next: Member, ctx: Context): Promise<void> {
   const { machine_id: id, address } = next;
   const site = await environment.site();
   const holder = (await site.hosting?.holders())?.find((one) => one.address === address && one.id !== id);
   if (holder) {
     // Up to there a rollout checks the versions, takes its snapshot, and tries a version that is unknown.
     const needsIt = (_: Look, step: Step) => step.type === 'wait' && step.nodes.includes(id);
-    await convergeCluster(environment, spec, work.signal, work.progress, { until: needsIt });
-    await runOperation(environment, spec, 'deploy', vacateJob(holder.id, address), work);
+    await convergeCluster(environment, spec, ctx.signal, ctx.progress, { until: needsIt });
+    await runOperation(environment, spec, 'deploy', vacateJob(holder.id, address), ctx);
     await assertMayStop(environment, holder.id);
-    await drain(environment, holder.id, work);
+    await drain(environment, holder.id, ctx);
     await site.sweep(holder.id);
   }
-  await site.hosting?.start(id, work.signal);
+  await site.hosting?.start(id, ctx.signal);
   await enrol(environment, { ...spec, machine_id: id, address, cluster_name: spec.name });
   await site.claim(id);
-  work.progress(`machine ${id} answers on ${address}`);
+  ctx.progress(`machine ${id} answers on ${address}`);
 }
 
 /** The servers of the Raft configuration that are in this slot. */

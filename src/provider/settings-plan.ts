@@ -2,18 +2,18 @@ import { policyProblem } from '../engine/formats/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isUnknown } from './protocol/index.js';
 
-type Work = Parameters<typeof planMembership>[0];
+type Context = Parameters<typeof planMembership>[0];
 
 /**
  * Refuses edits of policies and auth methods that would fail in the middle of a deploy. What is deployed already is not
  * checked, so that it never blocks a repair or a destroy.
  */
-export function refuseSettings(work: Work): void {
-  refusePolicies(work);
-  refuseAuthTypes(work);
+export function refuseSettings(ctx: Context): void {
+  refusePolicies(ctx);
+  refuseAuthTypes(ctx);
 }
 
-function refusePolicies({ prior, config: { engine, policies }, error }: Work): void {
+function refusePolicies({ prior, config: { engine, policies }, error }: Context): void {
   if (isUnknown(policies) || isUnknown(engine) || isUnknown(engine.name)) return;
   for (const [name, text] of Object.entries(policies)) {
     if (typeof text !== 'string' || (prior?.policies[name] === text && prior.engine.name === engine.name)) continue;
@@ -24,7 +24,7 @@ function refusePolicies({ prior, config: { engine, policies }, error }: Work): v
   }
 }
 
-function refuseAuthTypes({ prior, config: { auth_methods: methods }, error }: Work): void {
+function refuseAuthTypes({ prior, config: { auth_methods: methods }, error }: Context): void {
   if (prior === null || isUnknown(methods)) return;
   for (const [path, method] of Object.entries(methods)) {
     if (isUnknown(method) || isUnknown(method.type) || method.type === prior.auth_methods[path]?.type) continue;

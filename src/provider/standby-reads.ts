@@ -3,16 +3,16 @@ import { engineCapabilities } from '../engine/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isKnownAs, isUnknown } from './protocol/index.js';
 
-type Work = Parameters<typeof planMembership>[0];
+type Context = Parameters<typeof planMembership>[0];
 
 /** Warns when this change moves the reads of clients from standbys to the leader, or back. */
-export async function warnOfMovedReads(work: Work): Promise<void> {
-  const { prior, config, warn } = work;
+export async function warnOfMovedReads(ctx: Context): Promise<void> {
+  const { prior, config, warn } = ctx;
   const { engine, standby_reads: wanted } = config;
   if (prior === null || !isKnownAs<ClusterSpec['engine']>(engine) || isUnknown(wanted)) return;
   if (!engineCapabilities(engine).standbysAnswerThemselves) return;
   const isWanted = wanted === true;
-  if (isWanted === (await areAtStandbys(work, prior))) return;
+  if (isWanted === (await areAtStandbys(ctx, prior))) return;
   if (isWanted) {
     warn(
       `standbys of ${prior.environment} will answer reads themselves`,
@@ -27,7 +27,7 @@ export async function warnOfMovedReads(work: Work): Promise<void> {
 }
 
 /** A state that does not say it may be of an earlier version, whose agents cannot keep standbys from answering. */
-async function areAtStandbys({ provider }: Work, prior: NonNullable<Work['prior']>): Promise<boolean> {
+async function areAtStandbys({ provider }: Context, prior: NonNullable<Context['prior']>): Promise<boolean> {
   if (!engineCapabilities(prior.engine).standbysAnswerThemselves || prior.cluster_id === '') return false;
   return prior.standby_reads ?? (await deployedBefore(provider.environment(prior.environment).store, 'standby_reads'));
 }

@@ -4,14 +4,14 @@ import type { EngineRelease } from '../schema/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isKnownAs } from './protocol/index.js';
 
-type Work = Parameters<typeof planMembership>[0];
+type Context = Parameters<typeof planMembership>[0];
 
 /**
  * Refuses, before any machine is made, what the wanted engine would refuse once it is the leader: policies of the stack that set
  * an attribute twice, and audit devices with an executable mode. Plans may not read other policies, so for those it
  * warns.
  */
-export function checkStrictness({ prior, config, error, warn }: Work): void {
+export function checkStrictness({ prior, config, error, warn }: Context): void {
   const { engine, policies } = config;
   if (!isKnownAs<EngineRelease>(engine)) return;
   const isUpgrade = prior !== null && !isDeepStrictEqual(engine, prior.engine);

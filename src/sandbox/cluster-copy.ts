@@ -77,12 +77,12 @@ export class ClusterCopy {
    * @throws QuorateError `QRT-FENCE`, `QRT-DRILL`, or `QRT-SNAPSHOT-BROKEN` for a damaged archive
    */
   static async restore(
-    work: StepContext,
+    ctx: StepContext,
     environment: Environment,
     { manifest, shares, ...order }: CopyOrder,
     onInitialized: () => void = () => undefined,
   ): Promise<ClusterCopy> {
-    const { access, spec, signal, progress } = work;
+    const { access, spec, signal, progress } = ctx;
     const { seal } = runtimeConfigurationOf(spec);
     if (!order.place) {
       assertLinux();
@@ -114,7 +114,7 @@ export class ClusterCopy {
       await verified;
       onInitialized();
       const force = manifest.seal.type === 'shamir';
-      await sandbox.restore(() => upload(work, manifest, { engine: root, agent: null, force }));
+      await sandbox.restore(() => upload(ctx, manifest, { engine: root, agent: null, force }));
       const copy = new ClusterCopy(environment, sandbox, engine, settings);
       // Until it restarts, the engine expects the shares that it was initialized with.
       if (force || !(await sandbox.serves())) await copy.restartWith(engine, shares);

@@ -30,7 +30,7 @@ import { NotServing } from './sandbox.js';
 /** Checks that have to pass with any release, so that they need no baseline. */
 const ABSOLUTE: readonly CheckKind[] = ['mount', 'policy', 'login', 'database'];
 
-type Work = Parameters<VersionTrial>[1];
+type Context = Parameters<VersionTrial>[1];
 
 /** The engines of a trial, and where it runs. */
 interface Setting {
@@ -48,24 +48,24 @@ type Attempt = (setting: Setting, onInitialized?: () => void) => Promise<void>;
  * on the local host if it can, and else on one of the new machines.
  */
 export function versionTrial(environment: Environment): VersionTrial {
-  return async (manifest, work) => {
-    const { spec, progress } = work;
+  return async (manifest, ctx) => {
+    const { spec, progress } = ctx;
     let wasRestored = false;
     try {
-      const shares = await sharesForCopy(work, manifest);
+      const shares = await sharesForCopy(ctx, manifest);
       const attempt: Attempt = async (setting, onInitialized) => {
         const { next, current, place } = setting;
         const order = { manifest, shares, engine: current ?? next, ...(place && { place }) };
-        const copy = await ClusterCopy.restore(work, environment, order, onInitialized);
+        const copy = await ClusterCopy.restore(ctx, environment, order, onInitialized);
         wasRestored = true;
-        await check(copy, setting, shares, work).finally(() => copy.close());
+        await check(copy, setting, shares, ctx).finally(() => copy.close());
       };
-      const image = await currentImage(work, manifest);
-      const obstacle = await tryLocally(environment, work, image, attempt);
-      if (obstacle) await tryOnMachine(environment, work, { manifest, image, obstacle }, attempt);
+      const image = await currentImage(ctx, manifest);
+      const obstacle = await tryLocally(environment, ctx, image, attempt);
+      if (obstacle) await tryOnMachine(environment, ctx, { manifest, image, obstacle }, attempt);
     } catch (cause) {
       if (wasRestored || !hasCode(cause, ...NO_COPY)) throw cause;
-      if (needsCopy(environment, spec, work.from)) throw notTried(releaseOf(spec), spec, cause);
+      if (needsCopy(environment, spec, ctx.from)) throw notTried(releaseOf(spec), spec, cause);
       progress(
         `${releaseOf(spec)} was not tried on a copy (${cause.message}); the new nodes are still verified before they vote`,
         'notice',
@@ -75,7 +75,7 @@ export function versionTrial(environment: Environment): VersionTrial {
 }
 
 /** @returns why the local host cannot run the trial; null when it has passed */
-async function tryLocally(environment: Environment, { spec }: Work, image: CurrentImage | null, attempt: Attempt) {
+async function tryLocally(environment: Environment, { spec }: Context, image: CurrentImage | null, attempt: Attempt) {
   const { seal } = runtimeConfigurationOf(spec);
   let hasUsedSeal = false;
   try {
@@ -100,18 +100,18 @@ async function tryLocally(environment: Environment, { spec }: Work, image: Curre
 /** Runs the trial on the first new machine that can isolate a copy. A machine that should and cannot holds the deploy. */
 async function tryOnMachine(
   environment: Environment,
-  work: Work,
+  ctx: Context,
   { obstacle, ...copy }: { manifest: SnapshotManifest; image: CurrentImage | null; obstacle: QuorateError },
   attempt: Attempt,
 ): Promise<void> {
   const failures: unknown[] = [];
-  await ensureLocal(work.access, copy.manifest);
-  for (const machine of await newMachines(work)) {
+  await ensureLocal(ctx.access, copy.manifest);
+  for (const machine of await newMachines(ctx)) {
     const announce = () =>
-      work.progress(`the trial runs on ${machine}, because it cannot run here (${obstacle.message})`);
-    const place = await openOnMachine(work, environment, { machine, ...copy }, announce).catch((error: unknown) => {
-      work.signal.throwIfAborted();
-      if (!hasCode(error, 'QRT-FENCE')) work.progress(reasonOf(error));
+      ctx.progress(`the trial runs on ${machine}, because it cannot run here (${obstacle.message})`);
+    const place = await openOnMachine(ctx, environment, { machine, ...copy }, announce).catch((error: unknown) => {
+      ctx.signal.throwIfAborted();
+      if (!hasCode(error, 'QRT-FENCE')) ctx.progress(reasonOf(error));
       failures.push(error);
     });
     if (!place && hasCode(failures[0], 'QRT-FENCE')) break;
@@ -131,8 +131,8 @@ async function tryOnMachine(
 }
 
 /** @throws QuorateError `QRT-VERSION-TRIAL` */
-async function check(copy: ClusterCopy, { next, current }: Setting, shares: readonly string[], work: Work) {
-  const { spec, signal, progress } = work;
+async function check(copy: ClusterCopy, { next, current }: Setting, shares: readonly string[], ctx: Context) {
+  const { spec, signal, progress } = ctx;
   const release = releaseOf(spec);
   const untried = next.isFromImage ? [] : (spec.image_plugins ?? []);
   if (untried.length > 0) progress(`not tried, as only the machines have them: ${untried.map(pluginLabel).join(', ')}`);
@@ -146,7 +146,7 @@ async function check(copy: ClusterCopy, { next, current }: Setting, shares: read
   const broken = failures.filter(([{ kind, subject, plugin }]) => {
     // Everything in a mount that does not respond fails for the same reason.
     if (kind !== 'mount' && mounts.some((mount) => subject.startsWith(mount))) return false;
-    return !work.core.includes(subject) && !untried.some(({ name }) => name === plugin);
+    return !ctx.core.includes(subject) && !untried.some(({ name }) => name === plugin);
   });
   if (broken.length > 0) throw unserved(release, broken.map(described));
   progress(`${release} is active on the copy, serves every mount, and lets clients log in`, 'notice');

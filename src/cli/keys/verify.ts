@@ -46,8 +46,8 @@ function withCluster(io: CommandIO, input: ShareInput, name: string, options: Op
       const prepare = verifySharesJob(await personalShare(environment, spec, input, 'pending'));
       return async (context, interrupted) => {
         const job = await prepare(context, interrupted);
-        const conclude: typeof job.conclude = async (work) => {
-          const turn = await job.conclude(work);
+        const conclude: typeof job.conclude = async (ctx) => {
+          const turn = await job.conclude(ctx);
           if (turn.proven) await recorded(io, recordClusterCheck(environment, spec));
           return turn;
         };

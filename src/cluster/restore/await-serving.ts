@@ -11,41 +11,41 @@ const SERVING_MS = 5 * 60_000;
 const PROOF_MS = 30_000;
 
 /** Waits until these voters say that they are unsealed and in sync. The leader learns of that only seconds later. */
-export async function awaitFollowing(work: StepContext, voters: readonly string[]): Promise<void> {
-  await awaitVoters(work, voters, (_, { report }) => report?.sealed === false);
+export async function awaitFollowing(ctx: StepContext, voters: readonly string[]): Promise<void> {
+  await awaitVoters(ctx, voters, (_, { report }) => report?.sealed === false);
 }
 
 /** Waits until the leader, too, finds these voters live. @returns the leader */
-export function awaitServing(work: StepContext, voters: readonly string[]): Promise<string> {
-  return awaitVoters(work, voters, ({ live }, { id }) => live.has(id));
+export function awaitServing(ctx: StepContext, voters: readonly string[]): Promise<string> {
+  return awaitVoters(ctx, voters, ({ live }, { id }) => live.has(id));
 }
 
 /** Writes through every one of these voters, without redirects, to find standbys that still look for an old leader. */
-export async function verifyEveryVoter(work: StepContext, voters: readonly string[]): Promise<void> {
-  await Promise.all(voters.map((voter) => proveVoter(work, voter)));
+export async function verifyEveryVoter(ctx: StepContext, voters: readonly string[]): Promise<void> {
+  await Promise.all(voters.map((voter) => proveVoter(ctx, voter)));
 }
 
-async function proveVoter(work: StepContext, voter: string): Promise<void> {
+async function proveVoter(ctx: StepContext, voter: string): Promise<void> {
   let last = 'it was not asked';
   const attempt = async () => {
     try {
-      await prove(work, voter);
+      await prove(ctx, voter);
       return true as const;
     } catch (error) {
       last = reasonOf(error);
       return undefined;
     }
   };
-  const proven = await waitUntil(attempt, { deadlineMs: PROOF_MS, intervalMs: 200, signal: work.signal });
-  if (proven !== true) throw unproven(work, voter, last);
+  const proven = await waitUntil(attempt, { deadlineMs: PROOF_MS, intervalMs: 200, signal: ctx.signal });
+  if (proven !== true) throw unproven(ctx, voter, last);
 }
 
 function awaitVoters(
-  work: StepContext,
+  ctx: StepContext,
   voters: readonly string[],
   isBack: (planContext: PlanContext, node: ObservedNode) => boolean,
 ): Promise<string> {
-  return awaitContext(work, {
+  return awaitContext(ctx, {
     what: 'serve with all its voters',
     deadlineMs: SERVING_MS,
     last: whoServes,

@@ -16,12 +16,12 @@ import { awaitServing } from './await-serving.js';
  * @returns whether the restore has to be forced, because the checksums are sealed with a third key
  */
 export async function giveKeyOfSnapshot(
-  work: StepContext,
+  ctx: StepContext,
   manifest: SnapshotManifest,
   into: { readonly live: readonly string[] } | { readonly empty: string },
 ): Promise<boolean> {
   if (manifest.seal.type !== 'peers') return false;
-  const { access, progress } = work;
+  const { access, progress } = ctx;
   await ensureLocal(access, manifest);
   const record = await readPeerSeal(access.store);
   const { storage, sums } = await peerKeysIn(access.snapshots.archiveOf(manifest.id), masterFingerprints(record));
@@ -29,13 +29,13 @@ export async function giveKeyOfSnapshot(
   if (earlier !== undefined) {
     await masterKey(access.working, earlier);
     progress(
-      `snapshot ${manifest.id} brings back a root key that was replaced: afterwards, run \`quorate keys rotate ${work.spec.environment} --root\` again`,
+      `snapshot ${manifest.id} brings back a root key that was replaced: afterwards, run \`quorate keys rotate ${ctx.spec.environment} --root\` again`,
     );
   }
   const live = 'live' in into ? into.live : [];
-  await giveSealKey(work, 'live' in into ? live : [into.empty]);
+  await giveSealKey(ctx, 'live' in into ? live : [into.empty]);
   // Until a rotation is finished, the current storage needs the previous key.
-  await restartForKeys(work, live);
+  await restartForKeys(ctx, live);
   const isHeld = async ({ fingerprint, generation }: typeof storage) =>
     peerKeyIds(await readPeerSeal(access.store)).includes(peerKeyId(fingerprint, generation));
   if (!(await isHeld(storage))) {
@@ -45,21 +45,21 @@ export async function giveKeyOfSnapshot(
       earlier === undefined && storage.generation > record.generation
         ? { generation: storage.generation, previous: record.generation, exposed: true }
         : { previous: storage.generation };
-    await changePeerSeal(work, () => ({ ...keys, previous_fingerprint: earlier }), live);
-    await restartForKeys(work, live);
+    await changePeerSeal(ctx, () => ({ ...keys, previous_fingerprint: earlier }), live);
+    await restartForKeys(ctx, live);
   }
   return !(await isHeld(sums));
 }
 
 /** Restarts the engines that have not read their keys yet: one at a time, the leader last. */
-async function restartForKeys(work: StepContext, live: readonly string[]): Promise<void> {
+async function restartForKeys(ctx: StepContext, live: readonly string[]): Promise<void> {
   if (live.length === 0) return;
-  const { leader } = await readPlanContext(work);
+  const { leader } = await readPlanContext(ctx);
   for (const node of live.toSorted((a, b) => Number(a === leader) - Number(b === leader))) {
-    const agent = await work.access.platform.agent(node);
+    const agent = await ctx.access.platform.agent(node);
     if (!(await agent.status({ engine: false })).configuration.restart_needed) continue;
-    work.progress(`restart ${node}: its engine reads the keys of the seal when it starts`);
+    ctx.progress(`restart ${node}: its engine reads the keys of the seal when it starts`);
     await agent.restart();
-    await awaitServing(work, live);
+    await awaitServing(ctx, live);
   }
 }

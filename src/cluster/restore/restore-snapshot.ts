@@ -21,28 +21,28 @@ import { sendAhead, upload } from './upload.js';
  * @throws QuorateError `QRT-SNAPSHOT-OTHER-SEAL` when the engine cannot open the snapshot; nothing was changed then.
  * `QRT-UNSEAL-NEEDED` when people have to unseal nodes, with the snapshot's shares or the current ones.
  */
-export async function restoreSnapshot(work: StepContext, { manifest, former }: ChosenSnapshot): Promise<number> {
-  const before = await contextOnceSettled(work);
+export async function restoreSnapshot(ctx: StepContext, { manifest, former }: ChosenSnapshot): Promise<number> {
+  const before = await contextOnceSettled(ctx);
   const live = before.voters.filter((voter) => before.live.has(voter));
   const open = openVoters(before);
   const begun = performance.now();
   const isSealedByThem = former !== null && manifest.seal.type === 'shamir';
   assertLed(before);
-  const isMixed = await giveKeyOfSnapshot(work, manifest, { live });
+  const isMixed = await giveKeyOfSnapshot(ctx, manifest, { live });
   // Restarts for the key of a peer seal have moved leadership.
-  const leader = assertLed(manifest.seal.type === 'peers' ? await contextOnceSettled(work) : before);
-  await putBack(work, leader, manifest, { force: isSealedByThem || isMixed });
-  if (isSealedByThem) await closeForThem(work, open);
-  if (former !== null) await work.access.sealed.apply({ event: 'back-in-force', generation: former.generation });
-  if (isSealedByThem) await openWithThem(work, open, manifest);
-  await awaitFollowing(work, live);
-  if (!isSealedByThem) await refreshStandbys(work, live, open);
-  await renewLogins(work);
+  const leader = assertLed(manifest.seal.type === 'peers' ? await contextOnceSettled(ctx) : before);
+  await putBack(ctx, leader, manifest, { force: isSealedByThem || isMixed });
+  if (isSealedByThem) await closeForThem(ctx, open);
+  if (former !== null) await ctx.access.sealed.apply({ event: 'back-in-force', generation: former.generation });
+  if (isSealedByThem) await openWithThem(ctx, open, manifest);
+  await awaitFollowing(ctx, live);
+  if (!isSealedByThem) await refreshStandbys(ctx, live, open);
+  await renewLogins(ctx);
   // Members that are newer than the snapshot need roles to renew their certificates, which the snapshot does not have.
-  await correctSettings(work);
-  await verifyEveryVoter(work, live);
+  await correctSettings(ctx);
+  await verifyEveryVoter(ctx, live);
   const recovered = performance.now() - begun;
-  await awaitServing(work, live);
+  await awaitServing(ctx, live);
   return recovered;
 }
 
@@ -59,8 +59,8 @@ async function closeForThem({ access: { platform } }: StepContext, nodes: readon
   for (const node of nodes) await (await platform.agent(node)).restart();
 }
 
-async function openWithThem(work: StepContext, nodes: readonly string[], { id }: SnapshotManifest): Promise<void> {
-  const { environment, unattendedUnseal } = desiredOf(work.spec);
+async function openWithThem(ctx: StepContext, nodes: readonly string[], { id }: SnapshotManifest): Promise<void> {
+  const { environment, unattendedUnseal } = desiredOf(ctx.spec);
   if (!unattendedUnseal) {
     throw new QuorateError(
       'QRT-UNSEAL-NEEDED',
@@ -68,16 +68,16 @@ async function openWithThem(work: StepContext, nodes: readonly string[], { id }:
       `Let each holder of those shares run: quorate unseal ${environment}; then ${deployCommand(environment)}.`,
     );
   }
-  for (const node of nodes) await unseal(work, node);
+  for (const node of nodes) await unseal(ctx, node);
 }
 
 /**
  * Writes the certificate roles again, because the restored ones are those of the snapshot. This also helps where
  * somebody logged in while the storage was being replaced: Vault 1.19 then remembers that there is no role.
  */
-async function renewLogins(work: StepContext): Promise<void> {
-  const leader = assertLed(await readPlanContext(work));
-  await writeRoles(work, await work.access.logins.as('configure', await addressOf(work, leader)));
+async function renewLogins(ctx: StepContext): Promise<void> {
+  const leader = assertLed(await readPlanContext(ctx));
+  await writeRoles(ctx, await ctx.access.logins.as('configure', await addressOf(ctx, leader)));
 }
 
 /**
@@ -142,17 +142,17 @@ async function wokenUp({ access }: StepContext, leader: string, silentMs: number
  *
  * @throws QuorateError `QRT-UNSEAL-NEEDED` when people have to unseal them
  */
-async function refreshStandbys(work: StepContext, live: readonly string[], open: readonly string[]): Promise<void> {
-  if (!engineCapabilities(work.spec.engine).restartStandbysAfterRestore) return;
-  const leader = await awaitServing(work, live);
-  const { environment, seal, unattendedUnseal } = desiredOf(work.spec);
+async function refreshStandbys(ctx: StepContext, live: readonly string[], open: readonly string[]): Promise<void> {
+  if (!engineCapabilities(ctx.spec.engine).restartStandbysAfterRestore) return;
+  const leader = await awaitServing(ctx, live);
+  const { environment, seal, unattendedUnseal } = desiredOf(ctx.spec);
   const standbys = open.filter((id) => id !== leader);
   const isWithPeople = seal === 'shamir' && !unattendedUnseal;
   for (const standby of standbys) {
-    await (await work.access.platform.agent(standby)).restart();
+    await (await ctx.access.platform.agent(standby)).restart();
     if (isWithPeople) continue;
-    if (seal === 'shamir') await unseal(work, standby);
-    await awaitServing(work, live);
+    if (seal === 'shamir') await unseal(ctx, standby);
+    await awaitServing(ctx, live);
   }
   if (isWithPeople && standbys.length > 0) throw peopleNeeded(environment, standbys);
 }

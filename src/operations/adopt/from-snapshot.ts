@@ -30,7 +30,7 @@ import { discardThrowaway, throwawayOn } from '../restore/throwaway.js';
 import { restoreAlone } from '../restore/total-loss.js';
 import { archivedKeysOf, labSharesOf } from './archived-keys.js';
 import { hasAdopted, keepKeys, messagesOf } from './keys.js';
-import type { Work } from './members.js';
+import type { RunContext } from './members.js';
 import { readSnapshotFile, type SnapshotFile } from './snapshot-file.js';
 
 /** The result of adopting a cluster that Quorate did not create. */
@@ -72,8 +72,8 @@ export function adoptJob(path: string, ask: Ask): Preparation<Adopted> {
   return async (context): Promise<Job<Adopted>> => {
     const file = await readSnapshotFile(path, context.spec);
     const began = performance.now();
-    const conclude = async (work: Work): Promise<Adopted> => {
-      const { observed, leader, voters } = await readPlanContext(work);
+    const conclude = async (ctx: RunContext): Promise<Adopted> => {
+      const { observed, leader, voters } = await readPlanContext(ctx);
       const took_ms = Math.round(performance.now() - began);
       return { cluster_id: observed.cluster?.clusterId ?? '', leader, voters, took_ms };
     };
@@ -139,20 +139,20 @@ function restoreSteps(adoption: Adoption, spec: ClusterSpec): JobStep[] {
     {
       step: { type: 'take-in-snapshot', file: basename(file.path), environment: spec.environment },
       reason: `it is intact and ends at index ${file.index}`,
-      run: async (work) => void (await copyOf(work, adoption)),
+      run: async (ctx) => void (await copyOf(ctx, adoption)),
     },
     {
       step: { type: 'restore-into', snapshot: null, node: founder },
       reason: 'one empty node gets it; the original cluster is neither contacted nor changed',
-      run: async (work) => {
-        await discardLeftover(work, founder);
+      run: async (ctx) => {
+        await discardLeftover(ctx, founder);
         if (file.peers) {
-          const master = adoption.given.master ?? (await masterKey(work.access.working, file.peers.fingerprint));
-          await resumePeerSeal(work, master, file.peers);
+          const master = adoption.given.master ?? (await masterKey(ctx.access.working, file.peers.fingerprint));
+          await resumePeerSeal(ctx, master, file.peers);
         }
-        await restoreAlone(work, founder, await copyOf(work, adoption), [], null).catch(async (error: unknown) => {
+        await restoreAlone(ctx, founder, await copyOf(ctx, adoption), [], null).catch(async (error: unknown) => {
           if (!hasCode(error, 'QRT-SNAPSHOT-OTHER-SEAL')) throw error;
-          await discardLeftover(work, founder);
+          await discardLeftover(ctx, founder);
           throw otherKey(spec, error);
         });
       },
@@ -161,9 +161,9 @@ function restoreSteps(adoption: Adoption, spec: ClusterSpec): JobStep[] {
 }
 
 /** Wipes the throwaway cluster that an unfinished restore left on the node, if there is one. */
-async function discardLeftover(work: Work, node: string): Promise<void> {
-  const operation = await throwawayOn(work, node);
-  if (operation !== null) await discardThrowaway(work, node, operation);
+async function discardLeftover(ctx: RunContext, node: string): Promise<void> {
+  const operation = await throwawayOn(ctx, node);
+  if (operation !== null) await discardThrowaway(ctx, node, operation);
 }
 
 function openStep(adoption: Adoption): JobStep {
@@ -173,29 +173,33 @@ function openStep(adoption: Adoption): JobStep {
   return {
     step: { type: 'open-with-shares', threshold, of: all, recovery: !unseals },
     reason: `they ${unseals ? 'unseal it and ' : ''}generate a root token, which sets up the logins of this environment and is revoked at once`,
-    run: async (work) => {
+    run: async (ctx) => {
       const { shares } = adoption.given;
       for (let left = RESTORES; ; left -= 1) {
         try {
-          if (!unseals) await opensItself(work, founder);
-          await takeOver(work, founder, shares, 'adopt');
+          if (!unseals) await opensItself(ctx, founder);
+          await takeOver(ctx, founder, shares, 'adopt');
           break;
         } catch (error) {
-          if (hasCode(error, 'QRT-WRONG-SHARE', 'QRT-SHARE-NEEDED')) throw await rejected(work, adoption, error);
-          if (left === 0 || !(await takesItselfForRemoved(work, founder))) throw error;
+          if (hasCode(error, 'QRT-WRONG-SHARE', 'QRT-SHARE-NEEDED')) throw await rejected(ctx, adoption, error);
+          if (left === 0 || !(await takesItselfForRemoved(ctx, founder))) throw error;
         }
-        work.progress(`the original cluster rejected ${founder}; wiping it and trying again`);
-        await (await work.access.platform.agent(founder)).wipe();
-        await restoreAlone(work, founder, await copyOf(work, adoption), [], null);
+        ctx.progress(`the original cluster rejected ${founder}; wiping it and trying again`);
+        await (await ctx.access.platform.agent(founder)).wipe();
+        await restoreAlone(ctx, founder, await copyOf(ctx, adoption), [], null);
       }
-      const messages = await messagesOf(work, shares);
-      await keepKeys(work, founder, { ...file.seal, generation: file.shares, messages, archived });
+      const messages = await messagesOf(ctx, shares);
+      await keepKeys(ctx, founder, { ...file.seal, generation: file.shares, messages, archived });
     },
   };
 }
 
 /** Undoes this run's restore, so that the next run may bring other shares or another snapshot. */
-async function rejected({ access }: Work, { file, founder, copy }: Adoption, cause: unknown): Promise<QuorateError> {
+async function rejected(
+  { access }: RunContext,
+  { file, founder, copy }: Adoption,
+  cause: unknown,
+): Promise<QuorateError> {
   if (copy) {
     await (await access.platform.agent(founder)).wipe();
     await access.snapshots.remove(copy.id);
@@ -211,26 +215,26 @@ async function rejected({ access }: Work, { file, founder, copy }: Adoption, cau
 
 /** Where people hold Shamir shares, the joining nodes are unsealed with those that were given for this run. */
 function joinStep(adoption: Adoption): JobStep {
-  const run = async (work: Work): Promise<void> => {
+  const run = async (ctx: RunContext): Promise<void> => {
     try {
-      await joinRemaining.run(work);
+      await joinRemaining.run(ctx);
     } catch (error) {
-      if (!hasCode(error, 'QRT-UNSEAL-NEEDED') || !(await unsealWaiting(work, adoption.given.shares))) throw error;
-      await run(work);
+      if (!hasCode(error, 'QRT-UNSEAL-NEEDED') || !(await unsealWaiting(ctx, adoption.given.shares))) throw error;
+      await run(ctx);
     }
   };
   return { ...joinRemaining, run };
 }
 
 /** @returns whether a node was unsealed */
-async function unsealWaiting(work: Work, shares: readonly string[]): Promise<boolean> {
+async function unsealWaiting(ctx: RunContext, shares: readonly string[]): Promise<boolean> {
   let isAnyOpen = false;
-  for (const { machine_id: node } of membersOf(work.spec)) {
-    const agent = await work.access.platform.agent(node);
+  for (const { machine_id: node } of membersOf(ctx.spec)) {
+    const agent = await ctx.access.platform.agent(node);
     const { sealed, initialized } = (await agent.status()).engine;
     if (sealed !== true || initialized === false) continue;
     for (const key of shares) await agent.unseal({ key });
-    if (await opensItself(work, node)) isAnyOpen = true;
+    if (await opensItself(ctx, node)) isAnyOpen = true;
   }
   return isAnyOpen;
 }
@@ -241,7 +245,7 @@ async function unsealWaiting(work: Work, shares: readonly string[]): Promise<boo
  */
 const RESTORES = 3;
 
-async function takesItselfForRemoved({ access }: Work, node: string): Promise<boolean> {
+async function takesItselfForRemoved({ access }: RunContext, node: string): Promise<boolean> {
   return isRemoved((await (await access.platform.agent(node)).status()).engine);
 }
 
@@ -291,7 +295,7 @@ export async function assertWaits({ access, spec: { environment, standby_of } }:
 const OPEN_MS = 60_000;
 
 /** Waits for a node that has its key to finish unsealing. @returns whether it did; the next step reports why not */
-async function opensItself({ access, signal }: Work, node: string): Promise<boolean> {
+async function opensItself({ access, signal }: RunContext, node: string): Promise<boolean> {
   const agent = await access.platform.agent(node);
   const isOpen = async () => ((await agent.status()).engine.sealed === false ? true : undefined);
   return (await waitUntil(isOpen, { deadlineMs: OPEN_MS, intervalMs: 200, signal })) === true;
@@ -308,7 +312,7 @@ const FROM_OUTSIDE = 'brought from outside: ';
  * Copies the file to the environment's snapshots, once in a run. The cluster's id can only be read after unsealing, so
  * the copy has a unique placeholder for it.
  */
-async function copyOf({ access, spec }: Work, adoption: Adoption): Promise<SnapshotManifest> {
+async function copyOf({ access, spec }: RunContext, adoption: Adoption): Promise<SnapshotManifest> {
   const { path, seal } = adoption.file;
   const cluster_id = newOperationId('outside');
   adoption.copy ??= await access.snapshots.keep(createReadStream(path), {

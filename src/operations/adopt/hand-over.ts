@@ -16,7 +16,7 @@ import type { Adopted } from './from-snapshot.js';
 import { remember, restoreSettings } from './join.js';
 import { hasAdopted, keepKeys } from './keys.js';
 import { joiningOf } from './leave.js';
-import { giveVotes, type Joint, takeOut, votesLast, type Work } from './members.js';
+import { giveVotes, type Joint, type RunContext, takeOut, votesLast } from './members.js';
 import { type JointView, type MixedCluster, votesAfter } from './mixed-cluster.js';
 
 /** The result of taking a running cluster over. */
@@ -35,8 +35,8 @@ export interface HandedOver extends Adopted {
 export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
   return async (context): Promise<Job<HandedOver>> => {
     const began = performance.now();
-    const conclude = async (work: Work, stop: HandedOver['stop'] = []): Promise<HandedOver> => {
-      const { observed, leader, voters } = await readPlanContext(work);
+    const conclude = async (ctx: RunContext, stop: HandedOver['stop'] = []): Promise<HandedOver> => {
+      const { observed, leader, voters } = await readPlanContext(ctx);
       const took_ms = Math.round(performance.now() - began);
       return { cluster_id: observed.cluster?.clusterId ?? '', leader, voters, took_ms, stop };
     };
@@ -53,8 +53,8 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
       {
         step: { type: 'take-foreign-snapshot', cluster: joining.clusterId },
         reason: 'it allows a rollback, and shows which shares are valid',
-        run: async (work) => {
-          manifest = await untilIntact(work, () => taken(work, joint));
+        run: async (ctx) => {
+          manifest = await untilIntact(ctx, () => taken(ctx, joint));
         },
       },
       ...(votesLast(context) ? [voting(joint, view, nodes)] : []),
@@ -62,9 +62,9 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
         (node, index): JobStep => ({
           step: { type: node === view.leader ? 'remove-leader' : 'remove', node },
           reason: votesAfter(view, { joined: nodes, left: ordered.slice(0, index + 1) }),
-          run: async (work) => {
-            await onceReady(work, joint, nodes, { voting: true });
-            await takeOut(work, joint, node);
+          run: async (ctx) => {
+            await onceReady(ctx, joint, nodes, { voting: true });
+            await takeOut(ctx, joint, node);
           },
         }),
       ),
@@ -72,23 +72,23 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
         step: { type: 'set-up-logins', environment: context.spec.environment },
         reason:
           'no other member is left: audit devices are configured first, then policies and logins; the shares stay with their holders',
-        run: async (work) => {
-          const { engine, leader } = await cluster.look(work, joining);
-          await setUp(work, engine);
-          await restoreSettings(work, joint);
+        run: async (ctx) => {
+          const { engine, leader } = await cluster.look(ctx, joining);
+          await setUp(ctx, engine);
+          await restoreSettings(ctx, joint);
           const { n: shares, t: threshold } = await engine.sealStatus();
           const generation = manifest?.shares ?? null;
-          await keepKeys(work, leader, { shares, threshold, generation, messages: joining.messages });
-          await remember(work, null);
+          await keepKeys(ctx, leader, { shares, threshold, generation, messages: joining.messages });
+          await remember(ctx, null);
         },
       },
       {
         step: { type: 'check-as-deploy', environment: context.spec.environment },
         reason: 'from now on the stack defines this cluster',
-        run: async (work) => void (await converge(work)),
+        run: async (ctx) => void (await converge(ctx)),
       },
     ];
-    return { steps, conclude: (work) => conclude(work, joining.members) };
+    return { steps, conclude: (ctx) => conclude(ctx, joining.members) };
   };
 }
 
@@ -96,7 +96,7 @@ function voting(joint: Joint, view: JointView, nodes: readonly string[]): JobSte
   return {
     step: { type: 'let-vote', nodes },
     reason: `so far they were non-voters: ${votesAfter(view, { joined: nodes })}`,
-    run: (work) => giveVotes(work, joint, nodes),
+    run: (ctx) => giveVotes(ctx, joint, nodes),
   };
 }
 
@@ -126,12 +126,12 @@ async function onceReady(
   );
 }
 
-async function taken(work: Work, { cluster, joining }: Joint): Promise<SnapshotManifest> {
-  const { engine } = await cluster.look(work, joining);
-  const archive = await engine.raft.snapshot({ deadlineMs: SNAPSHOT_MS, signal: work.signal });
-  return await work.access.snapshots.keep(archive, {
+async function taken(ctx: RunContext, { cluster, joining }: Joint): Promise<SnapshotManifest> {
+  const { engine } = await cluster.look(ctx, joining);
+  const archive = await engine.raft.snapshot({ deadlineMs: SNAPSHOT_MS, signal: ctx.signal });
+  return await ctx.access.snapshots.keep(archive, {
     cluster_id: joining.clusterId,
-    engine: work.spec.engine,
+    engine: ctx.spec.engine,
     seal: { type: 'shamir', key: `shares of ${joining.clusterId}` },
     taken_by: who(),
     kind: 'manual',

@@ -5,7 +5,7 @@ import type { Job, JobStep, Preparation } from '../job/job.js';
 import { assertFits, identify, opensAnywhere } from './compatibility.js';
 import { assertWaits } from './from-snapshot.js';
 import { messagesOf } from './keys.js';
-import { bringIn, giveVotes, type Joint, votesLast, type Work } from './members.js';
+import { bringIn, giveVotes, type Joint, type RunContext, votesLast } from './members.js';
 import { type JointView, type MixedCluster, votesAfter } from './mixed-cluster.js';
 
 /** A cluster that has members on both sides, after `--join` or `--leave`. */
@@ -46,11 +46,11 @@ export function joinOutsideJob(
     const { t: threshold, type } = await view.engine.sealStatus();
     // Machines with an auto-seal unseal by themselves, and people keep their recovery shares.
     let shares: readonly string[] | undefined = type === 'shamir' ? undefined : [];
-    const given = async (work: Work) => {
+    const given = async (ctx: RunContext) => {
       if (shares !== undefined) return shares;
       shares = await ask(threshold);
-      const messages = await messagesOf(work, shares);
-      await remember(work, { ...joining, messages });
+      const messages = await messagesOf(ctx, shares);
+      await remember(ctx, { ...joining, messages });
       return shares;
     };
     const joint: Joint = { cluster, joining };
@@ -61,7 +61,7 @@ export function joinOutsideJob(
         (node): JobStep => ({
           step: { type: 'join-foreign-cluster', node, cluster: clusterId },
           reason: `it has no vote before all are verified: ${votesAfter(view, {})} until then`,
-          run: async (work) => await bringIn(work, joint, node, await given(work)),
+          run: async (ctx) => await bringIn(ctx, joint, node, await given(ctx)),
         }),
       ),
       {
@@ -69,13 +69,13 @@ export function joinOutsideJob(
         reason: votesLast(context)
           ? `all are in sync and passed a test write; they vote once they take the cluster over: ${votesAfter(view, {})} until then`
           : `all are in sync and passed a test write: ${votesAfter(view, { joined: left })}`,
-        run: async (work) => {
-          if (!votesLast(work)) await giveVotes(work, joint, left);
+        run: async (ctx) => {
+          if (!votesLast(ctx)) await giveVotes(ctx, joint, left);
           for (const node of left) await (await access.platform.agent(node)).setAdmitted(true);
         },
       },
     ];
-    return { steps: left.length === 0 ? [] : steps, conclude: async (work) => await reportOf(work, joint) };
+    return { steps: left.length === 0 ? [] : steps, conclude: async (ctx) => await reportOf(ctx, joint) };
   };
 }
 
@@ -91,7 +91,7 @@ export async function reportOf(context: JobContext, { cluster, joining }: Joint)
 }
 
 /** Records which cluster the machines join; null once they do not any more. */
-export async function remember({ access, lock }: Work, joining: JoiningFact | null): Promise<void> {
+export async function remember({ access, lock }: RunContext, joining: JoiningFact | null): Promise<void> {
   await new FactsStore(access.store, () => lock.assertHeld()).update((facts) => ({ ...facts, joining }));
 }
 
@@ -121,7 +121,7 @@ function recording(joining: JoiningFact): JobStep {
   return {
     step: { type: 'record-foreign-cluster', cluster: joining.clusterId },
     reason: 'from now on no deploy initializes or destroys these machines',
-    run: (work) => remember(work, joining),
+    run: (ctx) => remember(ctx, joining),
   };
 }
 
@@ -133,16 +133,16 @@ function addingAudit({ cluster, joining }: Joint): JobStep {
     step: { type: 'add-audit-device', device: BRIDGE },
     reason:
       'it writes to the log of the engine: an engine that can open none of its audit devices refuses to become active',
-    run: async (work) => {
-      const { engine } = await cluster.look(work, joining);
+    run: async (ctx) => {
+      const { engine } = await cluster.look(ctx, joining);
       await engine.audit.enable(BRIDGE, { type: 'file', options: { file_path: 'stdout' } });
     },
   };
 }
 
 /** Removes what {@link joinOutsideJob} has set on the foreign cluster itself. */
-export async function restoreSettings(work: Work, { cluster, joining }: Joint): Promise<void> {
-  const { engine } = await cluster.look(work, joining);
+export async function restoreSettings(ctx: RunContext, { cluster, joining }: Joint): Promise<void> {
+  const { engine } = await cluster.look(ctx, joining);
   await engine.autopilot.configure({ server_stabilization_time: joining.stabilization });
   if ((await engine.audit.list())[`${BRIDGE}/`]) await engine.audit.disable(BRIDGE);
 }

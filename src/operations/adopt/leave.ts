@@ -3,7 +3,7 @@ import { waitUntil } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { type JointReport, remember, reportOf, restoreSettings } from './join.js';
-import { type Joint, takeOut, votesLast, type Work } from './members.js';
+import { type Joint, type RunContext, takeOut, votesLast } from './members.js';
 import { type MixedCluster, votesAfter } from './mixed-cluster.js';
 
 /**
@@ -34,26 +34,26 @@ export function leaveOutsideJob(cluster: MixedCluster): Preparation<JointReport>
         ...ordered.map((node, index) => ({
           step: { type: 'leave-foreign-cluster', node, cluster: joining.clusterId } as const,
           reason: votesAfter(view, { left: ordered.slice(0, index + 1) }),
-          run: (work: Work) => takeOut(work, joint, node),
+          run: (ctx: RunContext) => takeOut(ctx, joint, node),
         })),
         {
           step: { type: 'wipe', nodes },
           reason: 'once autopilot cannot add them again; then they are standby machines again',
-          run: async (work) => {
-            await staysWithout(work, joint, nodes);
-            for (const node of nodes) await (await work.access.platform.agent(node)).wipe();
+          run: async (ctx) => {
+            await staysWithout(ctx, joint, nodes);
+            for (const node of nodes) await (await ctx.access.platform.agent(node)).wipe();
           },
         },
         {
           step: { type: 'set-back-cluster' },
           reason: 'its own stabilization time applies again, and the audit device for these machines is disabled',
-          run: async (work) => {
-            await restoreSettings(work, joint);
-            await remember(work, null);
+          run: async (ctx) => {
+            await restoreSettings(ctx, joint);
+            await remember(ctx, null);
           },
         },
       ] satisfies JobStep[],
-      conclude: async (work) => await reportOf(work, joint),
+      conclude: async (ctx) => await reportOf(ctx, joint),
     };
   };
 }
@@ -69,16 +69,16 @@ export async function joiningOf({ access, spec }: JobContext): Promise<JoiningFa
   );
 }
 
-async function staysWithout(work: Work, joint: Joint, nodes: readonly string[]): Promise<void> {
+async function staysWithout(ctx: RunContext, joint: Joint, nodes: readonly string[]): Promise<void> {
   let since = performance.now();
   const ruledOut = async () => {
-    const { members } = await joint.cluster.look(work, joint.joining);
+    const { members } = await joint.cluster.look(ctx, joint.joining);
     const back = members.filter(({ id }) => nodes.includes(id));
-    for (const { id } of back) await takeOut(work, joint, id);
+    for (const { id } of back) await takeOut(ctx, joint, id);
     if (back.length > 0) since = performance.now();
     return performance.now() - since > RECONCILED_MS ? true : undefined;
   };
-  const options = { deadlineMs: 10 * RECONCILED_MS, intervalMs: 1_000, signal: work.signal };
+  const options = { deadlineMs: 10 * RECONCILED_MS, intervalMs: 1_000, signal: ctx.signal };
   if (await waitUntil(ruledOut, options)) return;
   throw new QuorateError(
     'QRT-REMOVAL-UNCONFIRMED',

@@ -6,7 +6,7 @@ import { nodeAt, QuorateError, reasonOf } from '../../schema/index.js';
 import type { JobStep } from '../job/job.js';
 import type { JointView, MixedCluster } from './mixed-cluster.js';
 
-export type Work = Parameters<JobStep['run']>[0];
+export type RunContext = Parameters<JobStep['run']>[0];
 
 /** A foreign cluster in progress into this environment, and how to reach its leader. */
 export interface Joint {
@@ -18,7 +18,7 @@ export interface Joint {
  * Whether the machines follow without a vote until they take the cluster over, so that none of them leads before. Where
  * the engine has no non-voters, they vote once all are verified.
  */
-export function votesLast({ spec }: Pick<Work, 'spec'>): boolean {
+export function votesLast({ spec }: Pick<RunContext, 'spec'>): boolean {
   return engineCapabilities(spec.engine).nonVoters;
 }
 
@@ -46,10 +46,10 @@ const REDIRECTED_MS = 5_000;
  * Joins one machine, which gets no vote yet, and proves it: unsealed, in sync, and a write through it succeeds. Continues
  * where an interrupted run stopped.
  */
-export async function bringIn(work: Work, joint: Joint, node: string, shares: readonly string[]): Promise<void> {
-  const non_voter = votesLast(work);
-  const view = non_voter ? await joint.cluster.look(work, joint.joining) : await held(work, joint);
-  const agent = await work.access.platform.agent(node);
+export async function bringIn(ctx: RunContext, joint: Joint, node: string, shares: readonly string[]): Promise<void> {
+  const non_voter = votesLast(ctx);
+  const view = non_voter ? await joint.cluster.look(ctx, joint.joining) : await held(ctx, joint);
+  const agent = await ctx.access.platform.agent(node);
   const isMember = view.members.some(({ id }) => id === node);
   if (!isMember) {
     if ((await agent.status()).engine.has_data) {
@@ -64,22 +64,22 @@ export async function bringIn(work: Work, joint: Joint, node: string, shares: re
       ...(view.ca !== null && { outside: { api_addr: address, ca: view.ca } }),
     });
   }
-  if (shares.length > 0) await unseal(work, node, shares, isMember ? LOADING_MS : 0);
+  if (shares.length > 0) await unseal(ctx, node, shares, isMember ? LOADING_MS : 0);
   await agent.open();
-  await unseal(work, node, shares, 0);
-  await prove(work, joint, node);
+  await unseal(ctx, node, shares, 0);
+  await prove(ctx, joint, node);
 }
 
 /** Has autopilot hold back the votes of joiners, for as long as it can. */
-async function held(work: Work, joint: Joint): Promise<JointView> {
-  const view = await ledFor(work, joint, LEAST_LEADING_MS);
+async function held(ctx: RunContext, joint: Joint): Promise<JointView> {
+  const view = await ledFor(ctx, joint, LEAST_LEADING_MS);
   const seconds = Math.min(LONGEST_HOLD_S, Math.floor(view.ledFor / 1000) - HOLD_MARGIN_S);
   await view.engine.autopilot.configure({ server_stabilization_time: `${seconds}s` });
   return view;
 }
 
 /** Gives the shares to a node that does not unseal by itself within this time. */
-async function unseal({ access, signal }: Work, node: string, shares: readonly string[], deadlineMs: number) {
+async function unseal({ access, signal }: RunContext, node: string, shares: readonly string[], deadlineMs: number) {
   const agent = await access.platform.agent(node);
   const isOpen = async () => ((await agent.status()).engine.sealed === false ? true : undefined);
   if (await waitUntil(isOpen, { deadlineMs, intervalMs: 200, signal })) return;
@@ -89,13 +89,13 @@ async function unseal({ access, signal }: Work, node: string, shares: readonly s
 }
 
 /** Waits until the node is in sync and a write through it succeeds: a token that is revoked again at once. */
-async function prove(work: Work, joint: Joint, node: string): Promise<void> {
-  const { access, signal } = work;
+async function prove(ctx: RunContext, joint: Joint, node: string): Promise<void> {
+  const { access, signal } = ctx;
   const agent = await access.platform.agent(node);
-  const own = await access.logins.connect('operator', await addressOf(work, node));
+  const own = await access.logins.connect('operator', await addressOf(ctx, node));
   let last = 'it was not asked';
   const proof = async () => {
-    const { appliedIndex } = await joint.cluster.look(work, joint.joining);
+    const { appliedIndex } = await joint.cluster.look(ctx, joint.joining);
     const behind = appliedIndex - ((await agent.status()).engine.applied_index ?? 0);
     last = `it is ${behind} entries behind the leader`;
     if (behind > Math.max(SLACK.entries, SLACK.share * appliedIndex)) return undefined;
@@ -114,26 +114,26 @@ async function prove(work: Work, joint: Joint, node: string): Promise<void> {
 }
 
 /** Lets autopilot give all of these nodes their votes, with the cluster's own settings, and waits for it. */
-export async function giveVotes(work: Work, joint: Joint, nodes: readonly string[]): Promise<void> {
-  const { engine, members } = await joint.cluster.look(work, joint.joining);
-  if (!votesLast(work)) {
+export async function giveVotes(ctx: RunContext, joint: Joint, nodes: readonly string[]): Promise<void> {
+  const { engine, members } = await joint.cluster.look(ctx, joint.joining);
+  if (!votesLast(ctx)) {
     await engine.autopilot.configure({ server_stabilization_time: joint.joining.stabilization });
-    return await awaitVotes(work, joint, nodes);
+    return await awaitVotes(ctx, joint, nodes);
   }
   // One at a time: OpenBao can lose one of two promotions that are in progress at the same time.
   for (const node of nodes) {
     if (!members.some(({ id, voter }) => id === node && voter)) await engine.raft.promote(node);
-    await awaitVotes(work, joint, [node]);
+    await awaitVotes(ctx, joint, [node]);
   }
 }
 
-async function awaitVotes(work: Work, joint: Joint, nodes: readonly string[]): Promise<void> {
+async function awaitVotes(ctx: RunContext, joint: Joint, nodes: readonly string[]): Promise<void> {
   const voting = async () => {
-    const { members } = await joint.cluster.look(work, joint.joining);
+    const { members } = await joint.cluster.look(ctx, joint.joining);
     const voters = members.filter(({ voter, healthy }) => voter && healthy === true).map(({ id }) => id);
     return nodes.every((node) => voters.includes(node)) ? true : undefined;
   };
-  if (await waitUntil(voting, { deadlineMs: VOTES_MS, intervalMs: 500, signal: work.signal })) return;
+  if (await waitUntil(voting, { deadlineMs: VOTES_MS, intervalMs: 500, signal: ctx.signal })) return;
   throw notReached(`autopilot did not make ${nodes.join(', ')} voters within ${VOTES_MS / 60_000} min`);
 }
 
@@ -141,34 +141,34 @@ async function awaitVotes(work: Work, joint: Joint, nodes: readonly string[]): P
  * Takes a member out of the Raft configuration. One that leads gives up leadership first, and stays for a moment: it
  * forwards the requests of clients that it had redirected. Does nothing when it is not a member.
  */
-export async function takeOut(work: Work, joint: Joint, node: string): Promise<void> {
-  const look = () => joint.cluster.look(work, joint.joining);
+export async function takeOut(ctx: RunContext, joint: Joint, node: string): Promise<void> {
+  const look = () => joint.cluster.look(ctx, joint.joining);
   let view = await look();
   if (view.leader === node) {
-    view = await ledFor(work, joint, STEP_DOWN_SLEEP);
+    view = await ledFor(ctx, joint, STEP_DOWN_SLEEP);
     if (view.leader === node) await view.engine.stepDown();
     const next = async () => {
       const seen = await look();
       return seen.leader === node ? undefined : seen;
     };
-    const moved = await waitUntil(next, { deadlineMs: ELECTION_MS, intervalMs: 200, signal: work.signal });
+    const moved = await waitUntil(next, { deadlineMs: ELECTION_MS, intervalMs: 200, signal: ctx.signal });
     if (moved === undefined) throw notReached(`${node} did not give up leadership`);
     view = moved;
-    await delay(REDIRECTED_MS, undefined, { signal: work.signal });
+    await delay(REDIRECTED_MS, undefined, { signal: ctx.signal });
   }
   await view.engine.raft.removePeer(node);
   const gone = async () => ((await look()).members.some(({ id }) => id === node) ? undefined : true);
-  if (await waitUntil(gone, { deadlineMs: ELECTION_MS, intervalMs: 300, signal: work.signal })) return;
+  if (await waitUntil(gone, { deadlineMs: ELECTION_MS, intervalMs: 300, signal: ctx.signal })) return;
   throw notReached(`${node} did not leave the Raft configuration`);
 }
 
 /** The cluster once its leader has been the leader for this long: a hold needs it, and leadership must not move twice in a row. */
-async function ledFor(work: Work, joint: Joint, leastMs: number): Promise<JointView> {
+async function ledFor(ctx: RunContext, joint: Joint, leastMs: number): Promise<JointView> {
   const steady = async () => {
-    const view = await joint.cluster.look(work, joint.joining);
+    const view = await joint.cluster.look(ctx, joint.joining);
     return view.ledFor > leastMs ? view : undefined;
   };
-  const seen = await waitUntil(steady, { deadlineMs: 3 * leastMs, intervalMs: 500, signal: work.signal });
+  const seen = await waitUntil(steady, { deadlineMs: 3 * leastMs, intervalMs: 500, signal: ctx.signal });
   if (seen !== undefined) return seen;
   throw notReached(`no leader lasted for ${leastMs / 1000} s: leadership keeps moving`);
 }

@@ -144,10 +144,10 @@ function mend(reason: string): JobStep {
   return {
     step: { type: 'mend-settings' },
     reason,
-    run: async (work) => {
+    run: async (ctx) => {
       // Connections are new, and an engine that reads its certificates again may take a moment.
-      await leaderAddress(work);
-      await correctSettings(work);
+      await leaderAddress(ctx);
+      await correctSettings(ctx);
     },
   };
 }
@@ -156,7 +156,7 @@ function restart(reason: string): JobStep {
   return {
     step: { type: 'restart-where-needed' },
     reason,
-    run: async (work: Convergence) => void (await converge(work)),
+    run: async (ctx: Convergence) => void (await converge(ctx)),
   };
 }
 

@@ -21,7 +21,7 @@ import {
 import { bucketOf } from '../../state/index.js';
 
 /** What the caller provides for baking an image. */
-export interface ImageWork {
+export interface BakeContext {
   /** Directory of the project. */
   readonly projectDir: string;
   /** Directory of the built assets. */
@@ -50,34 +50,34 @@ export async function imageInputsOf(declared: Contents, assets: string, projectD
  *
  * @throws QuorateError `QRT-IMAGE-INPUTS` when the inputs on this host do not give the planned digest.
  */
-export async function bakeImage(declared: DeclaredImage, work: ImageWork): Promise<ReadyImage> {
+export async function bakeImage(declared: DeclaredImage, ctx: BakeContext): Promise<ReadyImage> {
   const { digest, form, environment } = declared;
-  const inputs = await imageInputsOf(declared, work.assets, work.projectDir);
+  const inputs = await imageInputsOf(declared, ctx.assets, ctx.projectDir);
   const found = imageDigestOf(inputs);
   if (found !== digest) throw otherInputs(digest, found);
   return await (await imagesOf(form)).bake(declared, {
-    ...work,
-    images: environmentPaths(work.projectDir, '').images,
+    ...ctx,
+    images: environmentPaths(ctx.projectDir, '').images,
     inputs,
-    store: environment === null ? undefined : bucketOf(placesOf(work.projectDir).stores[environment]),
-    acquire: () => acquire(declared, architectureOf(inputs), work),
-    progress: (line) => work.progress(`image: ${line}`),
+    store: environment === null ? undefined : bucketOf(placesOf(ctx.projectDir).stores[environment]),
+    acquire: () => acquire(declared, architectureOf(inputs), ctx),
+    progress: (line) => ctx.progress(`image: ${line}`),
   });
 }
 
 async function acquire(
   { form, engine, plugins }: DeclaredImage,
   architecture: Architecture,
-  work: ImageWork,
+  ctx: BakeContext,
 ): Promise<AcquiredEngine> {
-  const found = await acquireBinary({ form, engine }, architecture, work);
+  const found = await acquireBinary({ form, engine }, architecture, ctx);
   const checked = await Promise.all(
     (plugins ?? []).map(async (plugin) => {
       const { file, sha256 } = plugin;
       const release = releaseOfFile(file);
       const given = release
-        ? await acquirePlugin(release, optionsOf(architecture, work))
-        : resolve(work.projectDir, file);
+        ? await acquirePlugin(release, optionsOf(architecture, ctx))
+        : resolve(ctx.projectDir, file);
       const { path } = await engineFile({ path: given, sha256 });
       return { ...plugin, file: path };
     }),
@@ -91,14 +91,14 @@ async function acquire(
 function acquireBinary(
   { form, engine }: Pick<DeclaredImage, 'form' | 'engine'>,
   architecture: Architecture,
-  work: ImageWork,
+  ctx: BakeContext,
 ): Promise<AcquiredEngine> {
   const { policy, file, sha256, ...release } = engine;
-  if (policy === 'file') return engineFile({ path: resolve(work.projectDir, file ?? ''), sha256: sha256 ?? '' });
-  return acquireEngine(release, { ...optionsOf(architecture, work), system: systemFor(form), policy });
+  if (policy === 'file') return engineFile({ path: resolve(ctx.projectDir, file ?? ''), sha256: sha256 ?? '' });
+  return acquireEngine(release, { ...optionsOf(architecture, ctx), system: systemFor(form), policy });
 }
 
-function optionsOf(architecture: Architecture, { projectDir, assets, signal, progress }: ImageWork) {
+function optionsOf(architecture: Architecture, { projectDir, assets, signal, progress }: BakeContext) {
   const onProgress = (event: AcquireEvent) => progress(describeProgress(event));
   return { enginesDir: join(assets, 'engines'), projectDir, architecture, signal, onProgress };
 }

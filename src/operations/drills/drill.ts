@@ -76,21 +76,21 @@ export function drillOf(before: PlanContext, leader: string, fault: Fault, { wri
   const strike: JobStep = {
     step: fault.step,
     reason: fault.reason,
-    run: async (work) => {
-      await assertSecretsSaved(work);
+    run: async (ctx) => {
+      await assertSecretsSaved(ctx);
       writes?.start();
-      await delay(BASELINE_MS, undefined, { signal: work.signal });
+      await delay(BASELINE_MS, undefined, { signal: ctx.signal });
       const began = performance.now();
       try {
         await fault.begin();
-        after = await awaitContext(work, {
+        after = await awaitContext(ctx, {
           what: 'have a leader that clients can reach',
           deadlineMs: LEADER_MS,
           seen: (now) => (now.leader !== null && fault.mayLead(now.leader) ? now.leader : undefined),
           last: whoServes,
         });
         if (fault.struck.includes(leader)) leaderMs = Math.round(performance.now() - began);
-        await delay(fault.lastsMs ?? 0, undefined, { signal: work.signal });
+        await delay(fault.lastsMs ?? 0, undefined, { signal: ctx.signal });
       } finally {
         await fault.end();
       }
@@ -99,9 +99,9 @@ export function drillOf(before: PlanContext, leader: string, fault: Fault, { wri
   const recover: JobStep = {
     step: { type: 'await-voters' },
     reason: 'with the data it had, in sync, and without intervention',
-    run: async (work) => {
+    run: async (ctx) => {
       const began = performance.now();
-      await awaitContext(work, {
+      await awaitContext(ctx, {
         what: 'be healthy again',
         deadlineMs: WHOLE_MS,
         seen: (now) => (isWhole(now) && before.voters.every((id) => now.voters.includes(id)) ? true : undefined),
@@ -112,9 +112,9 @@ export function drillOf(before: PlanContext, leader: string, fault: Fault, { wri
   };
   const measured = (one: JobStep): JobStep => ({
     ...one,
-    run: async (work) => {
+    run: async (ctx) => {
       try {
-        await one.run(work);
+        await one.run(ctx);
       } catch (error) {
         await writes?.stop();
         throw error;

@@ -20,7 +20,7 @@ import type { Job, JobStep, Preparation } from '../job/job.js';
 import { placeOf } from '../secrets/stored.js';
 import { keepDrill, type RestoreDrill } from './restore-record.js';
 
-type Work = Parameters<Job<RestoreDrill>['steps'][number]['run']>[0];
+type RunContext = Parameters<Job<RestoreDrill>['steps'][number]['run']>[0];
 
 /**
  * Restores the newest snapshot into a single engine that can only reach the seal, checks that everything is there, and
@@ -42,29 +42,29 @@ export function restoreDrillJob(environment: Environment): Preparation<RestoreDr
     const planting: JobStep = {
       step: { type: 'plant-canary' },
       reason: 'the drill looks for this marker after the restore; it is a policy that allows nothing',
-      run: async (work) => {
-        const leader = await engineOfLeader(work, 'configure');
-        await work.lock.assertHeld();
+      run: async (ctx) => {
+        const leader = await engineOfLeader(ctx, 'configure');
+        await ctx.lock.assertHeld();
         canary = await plantCanary(store, leader, entry.cluster_id);
       },
     };
     const taking: JobStep = {
       step: { type: 'take-snapshot', verify: false },
       reason: 'no stored snapshot has the canary yet',
-      run: async (work) => {
-        manifest = await snapshot(work, 'manual', 'for a restore drill');
+      run: async (ctx) => {
+        manifest = await snapshot(ctx, 'manual', 'for a restore drill');
       },
     };
     const drilling: JobStep = {
       step: { type: 'restore-fenced', snapshot: isOld ? null : (manifest?.id ?? null) },
       reason: 'the copy has to serve all of its data; it can reach only the seal',
-      run: async (work) => {
+      run: async (ctx) => {
         if (!manifest || !canary) throw new Error('a snapshot with the canary is there once the steps before have run');
         // The snapshot may be older than what the cluster is about to lose.
-        await assertSecretsSaved(work);
+        await assertSecretsSaved(ctx);
         const held = await ensureLocalOrNewer(access, manifest);
-        const opening = held.id === manifest.id ? shares : await sharesForCopy(work, held);
-        drill = await exercise(work, environment, canary, { manifest: held, shares: opening });
+        const opening = held.id === manifest.id ? shares : await sharesForCopy(ctx, held);
+        drill = await exercise(ctx, environment, canary, { manifest: held, shares: opening });
         await keepDrill(store, drill);
       },
     };
@@ -79,14 +79,14 @@ export function restoreDrillJob(environment: Environment): Preparation<RestoreDr
 }
 
 async function exercise(
-  work: Work,
+  ctx: RunContext,
   environment: Environment,
   canary: PlantedCanary,
   order: CopyOrder,
 ): Promise<RestoreDrill> {
   const lap = stopwatch();
   const phases = { founded: 0, restored: 0, checked: 0, removed: 0 };
-  const copy = await ClusterCopy.restore(work, environment, order, () => {
+  const copy = await ClusterCopy.restore(ctx, environment, order, () => {
     phases.founded = lap();
   });
   let found: Omit<RestoreDrill, 'when' | 'phases'>;

@@ -32,8 +32,8 @@ export const backJob: Preparation<MovedBack> = async (context, interrupted): Pro
   if (!isBegun) assertMayMove(planContext);
   return {
     steps: isBegun ? [MOVE] : [FOLLOW, TURN, MOVE],
-    conclude: async (work) => {
-      const after = await readPlanContext(work);
+    conclude: async (ctx) => {
+      const after = await readPlanContext(ctx);
       return { leader: assertLed(after), voters: after.voters, followers: after.following };
     },
   };
@@ -42,23 +42,23 @@ export const backJob: Preparation<MovedBack> = async (context, interrupted): Pro
 const FOLLOW: JobStep = {
   step: { type: 'let-first-place-follow' },
   reason: 'its nodes are wiped if they have data from before the failover, join empty, and are verified',
-  run: async (work) => void (await converge(work)),
+  run: async (ctx) => void (await converge(ctx)),
 };
 
 const TURN: JobStep = {
   step: { type: 'note-first-place' },
   reason: 'from here on a deploy finishes the move, too',
-  run: async (work) => {
-    const planContext = await readPlanContext(work);
+  run: async (ctx) => {
+    const planContext = await readPlanContext(ctx);
     assertAnswer(planContext, (id) => planContext.live.has(id));
-    await remember(work, (facts) => ({ ...facts, secondLeads: false }));
+    await remember(ctx, (facts) => ({ ...facts, secondLeads: false }));
   },
 };
 
 const MOVE: JobStep = {
   step: { type: 'move-to-first-place' },
   reason: 'its nodes get traffic and votes, the others lose theirs, and leadership moves once',
-  run: async (work) => void (await converge(work)),
+  run: async (ctx) => void (await converge(ctx)),
 };
 
 function assertMayMove(planContext: PlanContext): void {

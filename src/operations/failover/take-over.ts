@@ -21,25 +21,25 @@ const ATTEMPT = 'takeover/attempt';
  * @throws QuorateError `QRT-SHARE-NEEDED` when more share holders have to run the same command
  */
 export async function takeOver(
-  work: StepContext,
+  ctx: StepContext,
   node: string,
   shares: readonly string[],
   command: 'failover' | 'adopt',
 ): Promise<void> {
-  const { access } = work;
+  const { access } = ctx;
   const agent = await access.platform.agent(node);
   for (const one of (await agent.status()).engine.sealed === true ? shares : []) await agent.unseal({ key: one });
-  const address = await addressOf(work, node);
+  const address = await addressOf(ctx, node);
   const engine = await access.logins.connect('operator', address);
   const { engine: seen } = await agent.status();
   if (seen.sealed === true && (seen.unseal_progress ?? 0) > 0)
     throw moreShares(seen.unseal_progress ?? 0, 'to unseal it');
-  await awaitActive(work, node, engine, { purpose: 'with what was restored', command });
-  const { engine: ceremonies } = await ceremonyEngine(work, node);
-  const { given, token } = await takeTurn(ceremonies.generateRoot(), access.working, ATTEMPT, shares, work.progress);
+  await awaitActive(ctx, node, engine, { purpose: 'with what was restored', command });
+  const { engine: ceremonies } = await ceremonyEngine(ctx, node);
+  const { given, token } = await takeTurn(ceremonies.generateRoot(), access.working, ATTEMPT, shares, ctx.progress);
   if (token === null) throw moreShares(given, 'for its new logins');
   const root = engine.withToken(token);
-  await setUp(work, root);
+  await setUp(ctx, root);
   await access.logins.as('operator', address);
   await revokeForGood(root);
 }

@@ -101,7 +101,7 @@ export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> 
     const course = await courseOf(context, lost, interrupted);
     if (course.begun && course.begun.state !== 'done' && isSurvivorLost(course.planContext, course.begun, lost)) {
       const steps = [abandon(course.planContext.facts, course.begun)];
-      return { steps, conclude: (work) => runJob(work, toFollowersJob(lost)) };
+      return { steps, conclude: (ctx) => runJob(ctx, toFollowersJob(lost)) };
     }
     const takeover = course.begun ?? course.place;
     const { node, number, loss } = takeover;
@@ -111,8 +111,8 @@ export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> 
     const serve: JobStep = {
       step: { type: 'lead-alone', node },
       reason: 'it restarts with a new key for the cluster port, which refuses the former members, and takes traffic',
-      run: async (work) => {
-        await leadAlone(work, node);
+      run: async (ctx) => {
+        await leadAlone(ctx, node);
         serving = Math.round(performance.now() - began);
       },
     };
@@ -123,8 +123,8 @@ export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> 
         ...(state === 'done' ? [] : [serve]),
         joinRemaining,
       ],
-      conclude: async (work) => {
-        const { leader, voters, facts, observed } = await readPlanContext(work);
+      conclude: async (ctx) => {
+        const { leader, voters, facts, observed } = await readPlanContext(ctx);
         return {
           node,
           cluster_id: observed.cluster?.clusterId ?? null,
@@ -145,9 +145,9 @@ function announce({ stale, ...takeover }: LostSite): JobStep {
   return {
     step: { type: 'note-survivor', node: takeover.node },
     reason: 'it is the non-voter with the newest log, and an interrupted failover has to continue with the same one',
-    run: async (work) => {
-      await assertSealAnswers(work, takeover.node);
-      await change(work, (facts) => ({
+    run: async (ctx) => {
+      await assertSealAnswers(ctx, takeover.node);
+      await change(ctx, (facts) => ({
         ...facts,
         secondLeads: !facts.secondLeads,
         stale: [...new Set([...facts.stale, ...stale])],
@@ -178,42 +178,42 @@ function goApart(node: string, number: number): JobStep {
   return {
     step: { type: 'go-on-alone', node },
     reason: 'it removes all other members, and their agents stop every engine that still has the old data',
-    run: async (work) => {
-      const agent = await work.access.platform.agent(node);
+    run: async (ctx) => {
+      const agent = await ctx.access.platform.agent(node);
       const { recovery, engine } = await agent.status();
       // Another restart of a sealed node would lose the shares that were given since.
       if (recovery !== 'apart' || engine.sealed !== true) {
-        await configure(work, node);
+        await configure(ctx, node);
         await agent.recover('apart', number);
       }
-      const leader = await work.access.logins.as('operator', await awaitLeading(work, node));
+      const leader = await ctx.access.logins.as('operator', await awaitLeading(ctx, node));
       // The list of non-voters is part of the data: autopilot would take the vote from this node once others have one.
       await listAs(leader, node, 'voter');
       await leader.remove(RAFT_KEYS_PATH);
-      await change(work, (facts) => ({ ...facts, takeover: facts.takeover && { ...facts.takeover, state: 'apart' } }));
+      await change(ctx, (facts) => ({ ...facts, takeover: facts.takeover && { ...facts.takeover, state: 'apart' } }));
     },
   };
 }
 
 /** An engine that finds no key for its cluster port makes a new one. */
-async function leadAlone(work: StepContext, node: string): Promise<void> {
-  const agent = await work.access.platform.agent(node);
+async function leadAlone(ctx: StepContext, node: string): Promise<void> {
+  const agent = await ctx.access.platform.agent(node);
   const { recovery, engine } = await agent.status();
   if (recovery === 'apart' || engine.process !== 'running') await agent.recover('off');
-  await awaitLeading(work, node);
-  await verifyEveryVoter(work, [node]);
+  await awaitLeading(ctx, node);
+  await verifyEveryVoter(ctx, [node]);
   await agent.setAdmitted(true);
-  await change(work, (facts) => aloneAfterTakeover(facts, node));
+  await change(ctx, (facts) => aloneAfterTakeover(facts, node));
 }
 
 /** @returns its address */
-async function awaitLeading(work: StepContext, node: string): Promise<string> {
-  const { logins } = work.access;
-  await awaitUnsealed(work, node);
+async function awaitLeading(ctx: StepContext, node: string): Promise<string> {
+  const { logins } = ctx.access;
+  await awaitUnsealed(ctx, node);
   logins.forget();
-  const address = await addressOf(work, node);
+  const address = await addressOf(ctx, node);
   const why = { purpose: 'with the log that it has', command: 'failover' };
-  await awaitActive(work, node, await logins.connect('operator', address), why);
+  await awaitActive(ctx, node, await logins.connect('operator', address), why);
   return address;
 }
 
@@ -241,15 +241,15 @@ export function abandon(facts: OperationFacts, takeover: TakeoverFact): JobStep 
   return {
     step: { type: 'declare-lost', node: takeover.node },
     reason: 'it was to take the cluster over; the other followers start again, and the failover begins again',
-    run: async (work) => {
-      const { platform } = work.access;
-      const answering = (await observeNodes(platform, work.spec)).filter(({ status }) => status !== null);
+    run: async (ctx) => {
+      const { platform } = ctx.access;
+      const answering = (await observeNodes(platform, ctx.spec)).filter(({ status }) => status !== null);
       const others = answering.filter(({ machine: { id } }) => members.includes(id) && isFollower(id, before));
       for (const { machine, status } of others) {
         if (status?.engine.process !== 'running') await (await platform.agent(machine.id)).recover('off');
-        await awaitUnsealed(work, machine.id);
+        await awaitUnsealed(ctx, machine.id);
       }
-      await remember(work, (present) => ({ ...present, ...before }));
+      await remember(ctx, (present) => ({ ...present, ...before }));
     },
   };
 }

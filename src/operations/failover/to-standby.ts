@@ -41,7 +41,7 @@ export interface FailedOver {
   readonly rto_ms: number;
 }
 
-type Work = Parameters<JobStep['run']>[0];
+type RunContext = Parameters<JobStep['run']>[0];
 
 /**
  * Moves the cluster of one environment to the waiting machines of another: restores its newest snapshot into one of
@@ -83,7 +83,7 @@ export function failoverJob(
       steps.push({
         step: { type: 'take-last-snapshot', environment: from.name },
         reason: `${origin.leader} is still the leader; what is written after it is lost`,
-        run: async (work) => assertOpens(await lastSnapshot(origin, work), spec, origin),
+        run: async (ctx) => assertOpens(await lastSnapshot(origin, ctx), spec, origin),
       });
     }
     if (!isThere) steps.push(...moveSteps(origin, to, founder, loss));
@@ -91,18 +91,18 @@ export function failoverJob(
       {
         step: { type: 'give-operators-logins', environment: to.name },
         reason: `the cluster knows only the operators of ${from.name}; a quorum of shares adds those of ${to.name}`,
-        run: async (work) => {
-          await noteMoved(origin, to, work);
-          if ((await readPlanContext(work)).observed.cluster?.membership != null) return;
-          await takeOver(work, founder, await availableShares(work.access, share), 'failover');
+        run: async (ctx) => {
+          await noteMoved(origin, to, ctx);
+          if ((await readPlanContext(ctx)).observed.cluster?.membership != null) return;
+          await takeOver(ctx, founder, await availableShares(ctx.access, share), 'failover');
         },
       },
       joinRemaining,
     );
     return {
       steps,
-      conclude: async (work) => {
-        const { leader, voters } = await readPlanContext(work);
+      conclude: async (ctx) => {
+        const { leader, voters } = await readPlanContext(ctx);
         return {
           from: from.name,
           to: to.name,
@@ -130,26 +130,26 @@ function moveSteps(origin: Origin, to: Environment, founder: string, loss: Loss)
     {
       step: { type: 'stop-rest', environment: origin.environment.name },
       reason: "two clusters with the same data must never run: each would revoke the other's leases",
-      run: async (work) => {
-        await stopAll(origin, work);
+      run: async (ctx) => {
+        await stopAll(origin, ctx);
         loss.until = Date.now();
       },
     },
     {
       step: { type: 'bring-keys', environment: to.name },
       reason: 'the shares stay encrypted to their holders; the snapshot is verified where it arrives',
-      run: async (work) => {
-        const { spec } = work;
+      run: async (ctx) => {
+        const { spec } = ctx;
         loss.snapshot = await bringNewest(origin, to);
         assertOpens(loss.snapshot, spec, origin);
-        await adoptPeerSeal(work, origin.environment);
+        await adoptPeerSeal(ctx, origin.environment);
         await bringKeys(origin, to, spec);
       },
     },
     {
       step: { type: 'restore-into', snapshot: null, node: founder },
       reason: 'only one node gets the snapshot: several restored nodes would each treat the others as removed',
-      run: (work) => restoreInto(work, origin, loss.snapshot),
+      run: (ctx) => restoreInto(ctx, origin, loss.snapshot),
     },
   ];
 }
@@ -160,14 +160,17 @@ async function hasArrived(context: JobContext, { observed }: PlanContext, founde
   return report?.hasData === true && (await throwawayOn(context, founder)) === null;
 }
 
-async function restoreInto(work: Work, { keys }: Origin, manifest: SnapshotManifest | null): Promise<void> {
-  const gone = await lostCluster(work, await readPlanContext(work), []);
+async function restoreInto(ctx: RunContext, { keys }: Origin, manifest: SnapshotManifest | null): Promise<void> {
+  const gone = await lostCluster(ctx, await readPlanContext(ctx), []);
   if (gone === null || manifest === null) throw new Error('waiting machines are empty and have keys by now');
-  for (const [node, operation] of gone.leftovers) await discardThrowaway(work, node, operation);
-  await restoreAlone(work, gone.founder, manifest, recordedWith({ manifest, former: formerShares(keys, manifest) }));
+  for (const [node, operation] of gone.leftovers) await discardThrowaway(ctx, node, operation);
+  await restoreAlone(ctx, gone.founder, manifest, recordedWith({ manifest, former: formerShares(keys, manifest) }));
 }
 
-async function lastSnapshot({ environment, spec }: Origin, { signal, progress }: Work): Promise<SnapshotManifest> {
+async function lastSnapshot(
+  { environment, spec }: Origin,
+  { signal, progress }: RunContext,
+): Promise<SnapshotManifest> {
   return await operate(environment, 'failover', signal, async ({ lock, signal: ending }) =>
     withCluster(environment, spec, (access) =>
       localSnapshot({ access, spec, lock, signal: ending, progress }, 'manual', 'the last one before a failover'),
@@ -176,7 +179,7 @@ async function lastSnapshot({ environment, spec }: Origin, { signal, progress }:
 }
 
 /** Halts the old engines, so that none starts again by itself, and allows their machines to be destroyed. */
-async function stopAll({ environment, reached }: Origin, { signal }: Work): Promise<void> {
+async function stopAll({ environment, reached }: Origin, { signal }: RunContext): Promise<void> {
   await operate(environment, 'failover', signal, async ({ lock }) => {
     for (const id of reached) await (await environment.agent(id)).recover('halted');
     await new FactsStore(environment.store, () => lock.assertHeld()).update((facts) => ({ ...facts, dissolved: true }));
@@ -184,7 +187,7 @@ async function stopAll({ environment, reached }: Origin, { signal }: Work): Prom
 }
 
 /** Records where the cluster has moved: the old environment never serves again, even if it is deployed by mistake. */
-async function noteMoved({ environment }: Origin, to: Environment, { signal }: Work): Promise<void> {
+async function noteMoved({ environment }: Origin, to: Environment, { signal }: RunContext): Promise<void> {
   await operate(environment, 'failover', signal, async ({ lock }) => {
     await new FactsStore(environment.store, () => lock.assertHeld()).update((facts) => ({
       ...facts,

@@ -5,13 +5,13 @@ import { type AnyStep, describeStep, reasonOf, type StepRecord } from '../../sch
 export interface JobStep {
   readonly step: AnyStep;
   readonly reason: string;
-  run(work: Convergence): Promise<void>;
+  run(ctx: Convergence): Promise<void>;
 }
 
 /** The steps that a command is going to run, and the result that it reports after them. */
 export interface Job<R> {
   readonly steps: readonly JobStep[];
-  conclude(work: Convergence): Promise<R>;
+  conclude(ctx: Convergence): Promise<R>;
 }
 
 /**
@@ -25,15 +25,15 @@ export type Preparation<R> = (context: JobContext, interrupted: readonly StepRec
 
 /** Prepares under the lock, then runs step after step, each with its entries in the journal. */
 export async function runJob<R>(
-  work: Convergence,
+  ctx: Convergence,
   prepare: Preparation<R>,
   interrupted: readonly StepRecord[] = [],
 ): Promise<R> {
-  const job = await prepare(work, interrupted);
-  const warning = await warningOf(work, job.steps);
-  if (warning !== null) work.progress(warning);
-  for (const one of job.steps) await runStep(work, one);
-  return await job.conclude(work);
+  const job = await prepare(ctx, interrupted);
+  const warning = await warningOf(ctx, job.steps);
+  if (warning !== null) ctx.progress(warning);
+  for (const one of job.steps) await runStep(ctx, one);
+  return await job.conclude(ctx);
 }
 
 /** Steps after which another process may be the active one. */
@@ -54,14 +54,14 @@ export async function warningOf(context: JobContext, steps: readonly JobStep[]):
   return steps.some(({ step }) => ENDS_LEADERSHIP.includes(step.type)) ? await namespaceWarning(context) : null;
 }
 
-async function runStep(work: Convergence, { step, reason, run }: JobStep): Promise<void> {
-  const { signal, lock, journal, progress } = work;
+async function runStep(ctx: Convergence, { step, reason, run }: JobStep): Promise<void> {
+  const { signal, lock, journal, progress } = ctx;
   signal.throwIfAborted();
   await lock.assertHeld();
   progress(`${describeStep(step)}: ${reason}`);
   await journal.record({ step, reason, state: 'started' });
   try {
-    await run(work);
+    await run(ctx);
   } catch (error) {
     await journal.record({ step, reason, state: 'failed', result: reasonOf(error) });
     throw error;

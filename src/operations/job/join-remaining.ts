@@ -5,5 +5,5 @@ import type { JobStep } from './job.js';
 export const joinRemaining: JobStep = {
   step: { type: 'let-others-join' },
   reason: 'they join empty, catch up, are verified, and get their votes and their traffic',
-  run: async (work) => void (await converge(work)),
+  run: async (ctx) => void (await converge(ctx)),
 };

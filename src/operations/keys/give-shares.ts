@@ -11,7 +11,7 @@ import type { Job } from '../job/job.js';
 export function shareGiving<R>(
   shares: readonly string[],
   reason: string,
-  give: (work: Convergence) => Promise<R>,
+  give: (ctx: Convergence) => Promise<R>,
 ): Job<R> {
   let turn: { readonly result: R } | undefined;
   return {
@@ -19,9 +19,9 @@ export function shareGiving<R>(
       {
         step: { type: 'give-shares', shares: shares.length },
         reason,
-        run: async (work) => {
-          await work.lock.assertHeld();
-          turn = { result: await give(work) };
+        run: async (ctx) => {
+          await ctx.lock.assertHeld();
+          turn = { result: await give(ctx) };
         },
       },
     ],

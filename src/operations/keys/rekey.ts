@@ -46,7 +46,7 @@ export function rekeyJob(share: string | null): Preparation<RekeyTurn> {
     return shareGiving(
       shares,
       `${leader} generates ${holders.length} new ${entry.kind} shares of which ${threshold} are needed, for ${[...new Set(names)].join(', ')}${caution}`,
-      async (work) => ({ ...(await giveAll(work, ceremonies.rekey(entry.kind), shares, holders)), holders: names }),
+      async (ctx) => ({ ...(await giveAll(ctx, ceremonies.rekey(entry.kind), shares, holders)), holders: names }),
     );
   };
 }
@@ -61,12 +61,12 @@ export const cancelRekeyJob: Preparation<{ readonly cancelled: boolean }> = asyn
     {
       step: { type: 'cancel-rekeying' },
       reason: `${leader} discards the shares that were entered; the current shares stay valid`,
-      run: async (work: StepContext) => {
-        await work.lock.assertHeld();
+      run: async (ctx: StepContext) => {
+        await ctx.lock.assertHeld();
         // Custody first: as long as the engine still knows the rekeying, this command can be run again.
-        await work.access.sealed.apply({ event: 'rekey-cancelled' });
+        await ctx.access.sealed.apply({ event: 'rekey-cancelled' });
         await ceremonies.rekey(entry.kind).cancel(nonce);
-        await work.access.working.delete(ATTEMPT);
+        await ctx.access.working.delete(ATTEMPT);
       },
     },
   ];
@@ -74,14 +74,14 @@ export const cancelRekeyJob: Preparation<{ readonly cancelled: boolean }> = asyn
 };
 
 async function giveAll(
-  work: StepContext,
+  ctx: StepContext,
   api: RekeyApi,
   shares: readonly string[],
   holders: readonly Recipient[],
 ): Promise<Omit<RekeyTurn, 'holders'>> {
-  const { access, spec } = work;
+  const { access, spec } = ctx;
   const { threshold } = spec.custody;
-  const { nonce } = await begun(work, api, threshold, holders);
+  const { nonce } = await begun(ctx, api, threshold, holders);
   const { required } = await api.status();
   for (const share of shares) {
     const said = await givingShares(() => api.update(share, nonce));

@@ -82,7 +82,7 @@ export function rotateRootJob(share: string | null): Preparation<RootTurn> {
     const take = (when: string, why: string): JobStep => ({
       step: { type: 'take-snapshot', verify: true },
       reason: why,
-      run: async (work) => void taken.push(await snapshot(work, 'manual', `${when} the root key was rotated`)),
+      run: async (ctx) => void taken.push(await snapshot(ctx, 'manual', `${when} the root key was rotated`)),
     });
     return {
       steps: [
@@ -97,11 +97,11 @@ export function rotateRootJob(share: string | null): Preparation<RootTurn> {
         },
         take('after', 'it is the first one that needs the new keys'),
       ],
-      conclude: async (work) => {
+      conclude: async (ctx) => {
         const [before, after] = taken;
         if (!before || !after) throw new Error('both snapshots exist once the steps have run');
-        const end = await rotationEnd(work, before, after);
-        return { given: required, required, rotated: { seal, ...(await encryption.conclude(work)), ...end } };
+        const end = await rotationEnd(ctx, before, after);
+        return { given: required, required, rotated: { seal, ...(await encryption.conclude(ctx)), ...end } };
       },
     };
   };
@@ -160,16 +160,16 @@ async function masterKeySteps(context: JobContext): Promise<readonly JobStep[]> 
     {
       step: { type: 'replace-master-key' },
       reason: `its shares go to ${[...holders].join(', ')}; the store keeps ${fingerprint} for older snapshots`,
-      run: async (work) => {
+      run: async (ctx) => {
         // An engine has two seal keys, so an interrupted rotation is finished first.
-        await converge(work);
-        await replaceMasterKey(work);
+        await converge(ctx);
+        await replaceMasterKey(ctx);
       },
     },
     {
       step: { type: 'restart-where-needed' },
       reason: 'the next leader seals the root key with the new seal key',
-      run: async (work) => void (await converge(work)),
+      run: async (ctx) => void (await converge(ctx)),
     },
   ];
 }

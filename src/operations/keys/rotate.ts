@@ -20,10 +20,10 @@ export const rotateKeyJob: Preparation<RotatedKey> = async (context): Promise<Jo
       {
         step: { type: 'rotate-encryption-key' },
         reason: `${leader} encrypts with a new key from now on; older keys still decrypt${gap}`,
-        run: async (work) => {
-          const { encryptionKey } = await activeEngine(work);
+        run: async (ctx) => {
+          const { encryptionKey } = await activeEngine(ctx);
           const { term: before } = await encryptionKey.status();
-          await work.lock.assertHeld();
+          await ctx.lock.assertHeld();
           await encryptionKey.rotate();
           rotated = { term_before: before, term: (await encryptionKey.status()).term };
         },

@@ -21,21 +21,21 @@ export interface RotationEnd {
 }
 
 /** Waits until the storage has no keyring upgrade entry. Stores none of the snapshots that it reads. */
-export async function awaitUpgradeRemoved(work: StepContext): Promise<void> {
-  const { signal, progress } = work;
+export async function awaitUpgradeRemoved(ctx: StepContext): Promise<void> {
+  const { signal, progress } = ctx;
   await delay(GRACE_MS, undefined, { signal });
   let obstacle: string | undefined;
   const isRemoved = async () => {
-    obstacle = await upgradeEntry(work).catch(reasonOf);
+    obstacle = await upgradeEntry(ctx).catch(reasonOf);
     if (obstacle === undefined) return true;
     progress(`waiting: ${obstacle}`);
     return undefined;
   };
-  if (!(await waitUntil(isRemoved, { ...PATIENCE, signal }))) throw unfinished(work, `${obstacle}`);
+  if (!(await waitUntil(isRemoved, { ...PATIENCE, signal }))) throw unfinished(ctx, `${obstacle}`);
 }
 
-async function upgradeEntry(work: StepContext): Promise<string | undefined> {
-  const archive = await (await activeEngine(work)).raft.snapshot({ deadlineMs: SNAPSHOT_MS, signal: work.signal });
+async function upgradeEntry(ctx: StepContext): Promise<string | undefined> {
+  const archive = await (await activeEngine(ctx)).raft.snapshot({ deadlineMs: SNAPSHOT_MS, signal: ctx.signal });
   let found: string | undefined;
   await readArchive([archive, createGunzip()], (key) => {
     if (key.startsWith(UPGRADES)) found = `the storage still has ${key}`;
@@ -45,15 +45,15 @@ async function upgradeEntry(work: StepContext): Promise<string | undefined> {
 
 /** @throws QuorateError `QRT-NOT-REACHED` when the later snapshot is still sealed with an earlier master key */
 export async function rotationEnd(
-  work: StepContext,
+  ctx: StepContext,
   before: SnapshotManifest,
   after: SnapshotManifest,
 ): Promise<RotationEnd> {
-  const { access } = work;
+  const { access } = ctx;
   if (after.seal.type === 'peers') {
     const sealedWith = await peerFingerprintIn(access.snapshots.archiveOf(after.id));
     const { fingerprint } = await readPeerSeal(access.store);
-    if (sealedWith !== fingerprint) throw unfinished(work, `the root key is still sealed with ${sealedWith}`);
+    if (sealedWith !== fingerprint) throw unfinished(ctx, `the root key is still sealed with ${sealedWith}`);
   }
   // Not by time: the clocks of the nodes may differ from this one.
   const isBetween = ({ cluster_id, index }: SnapshotManifest) =>

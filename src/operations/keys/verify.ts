@@ -37,9 +37,9 @@ export function verifySharesJob(share: string | null): Preparation<ProofTurn> {
       waiting
         ? `${leader} activates the new shares once a quorum of them is verified${caution}`
         : `${leader} generates a root token from a quorum of shares, and the token is revoked at once${caution}`,
-      async (work) => {
-        if (waiting) return await proveNew(work, api, shares);
-        return await proveByToken(work, { engine, ceremonies }, entry, shares).catch((error: unknown) => {
+      async (ctx) => {
+        if (waiting) return await proveNew(ctx, api, shares);
+        return await proveByToken(ctx, { engine, ceremonies }, entry, shares).catch((error: unknown) => {
           throw entry.pending !== null && isWrong(error) ? notInForce(spec.environment, error) : error;
         });
       },

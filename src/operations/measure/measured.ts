@@ -17,7 +17,7 @@ import { type MembershipChange, MembershipWatch, membershipChange } from './memb
 import { WriteMeasurement } from './write-measurement.js';
 
 /** A convergence that may be measured. */
-interface MeasuredWork {
+interface MeasureContext {
   readonly environment: Environment;
   readonly access: ClusterAccess;
   readonly spec: ClusterSpec;
@@ -33,12 +33,12 @@ type Follow = (step: Step) => void;
  * report is written to the environment store. A failure of the measurement or the report does not make it fail. When
  * the caller aborts, both are dropped at once: the deploy that continues is measured again.
  */
-export async function measured<T>(work: MeasuredWork, convergence: (follow: Follow) => Promise<T>): Promise<T> {
-  const change = membershipChange(await new FactsStore(work.environment.store).read(), work.spec);
+export async function measured<T>(ctx: MeasureContext, convergence: (follow: Follow) => Promise<T>): Promise<T> {
+  const change = membershipChange(await new FactsStore(ctx.environment.store).read(), ctx.spec);
   if (change === null) return await convergence(() => undefined);
-  const measurement = new Measurement(work, change);
+  const measurement = new Measurement(ctx, change);
   const report = async (failure: string | null) => {
-    await promptly(work.operation.signal, () => measurement.report(failure)).catch(() => undefined);
+    await promptly(ctx.operation.signal, () => measurement.report(failure)).catch(() => undefined);
   };
   try {
     const result = await convergence((step) => measurement.follow(step));
@@ -59,14 +59,14 @@ class Measurement {
   #begun = false;
 
   constructor(
-    private readonly work: MeasuredWork,
+    private readonly ctx: MeasureContext,
     private readonly change: MembershipChange,
   ) {
-    const signal = AbortSignal.any([work.operation.signal, this.#over.signal]);
+    const signal = AbortSignal.any([ctx.operation.signal, this.#over.signal]);
     // Every pending request adds a listener.
     setMaxListeners(0, signal);
-    this.#watch = new MembershipWatch(work.access, signal);
-    this.#writes = WriteMeasurement.of(work.environment, work.spec, signal);
+    this.#watch = new MembershipWatch(ctx.access, signal);
+    this.#writes = WriteMeasurement.of(ctx.environment, ctx.spec, signal);
   }
 
   /** Starts the measurement with the first step. */
@@ -86,7 +86,7 @@ class Measurement {
 
   async report(failure: string | null): Promise<void> {
     if (!this.#begun) return;
-    const { environment, spec, operation, progress } = this.work;
+    const { environment, spec, operation, progress } = this.ctx;
     const ended = Date.now();
     const [canary] = await Promise.all([this.#writes?.stop() ?? null, this.#watch.stop()]);
     const entries = (await readLatestOperation(environment.store)).map(({ entry }) => entry);

@@ -37,12 +37,12 @@ export function rejoinJob(node: string): Preparation<RejoinedMember> {
     // A removal begins by taking the node's traffic away, so it may be without traffic and still have its old data.
     const hasComeAfresh = wasBegun(joining(node)) || (!isBack(planContext, node) && !wasBegun(out));
     // An earlier run was interrupted after the node got its vote: at most its traffic is missing.
-    if (isIn && hasComeAfresh) return { steps: [joining(node)], conclude: async (work) => await rejoined(work, node) };
+    if (isIn && hasComeAfresh) return { steps: [joining(node)], conclude: async (ctx) => await rejoined(ctx, node) };
     const report = assertMayRejoin(planContext, node);
     const steps: JobStep[] = [];
     if (planContext.members.has(node)) steps.push(out);
     if (report.hasData) steps.push(wipe(node));
-    return { steps: [...steps, joining(node)], conclude: async (work) => await rejoined(work, node) };
+    return { steps: [...steps, joining(node)], conclude: async (ctx) => await rejoined(ctx, node) };
   };
 }
 
@@ -54,7 +54,7 @@ export function joinJob(node: string): Preparation<RejoinedMember> {
     assertOneVersion(planContext);
     if (!planContext.members.has(node) && assertMayRejoin(planContext, node).hasData) throw oldData(planContext, node);
     const steps = isBack(planContext, node) ? [] : [joining(node)];
-    return { steps, conclude: async (work) => await rejoined(work, node) };
+    return { steps, conclude: async (ctx) => await rejoined(ctx, node) };
   };
 }
 
@@ -62,10 +62,10 @@ function wipe(node: string): JobStep {
   return {
     step: { type: 'wipe', nodes: [node] },
     reason: 'a node cannot rejoin with the data of an earlier membership',
-    run: async (work) => {
-      await (await work.access.platform.agent(node)).wipe();
+    run: async (ctx) => {
+      await (await ctx.access.platform.agent(node)).wipe();
       // Forgets everything about its earlier membership, except that it was removed.
-      await remember(work, (facts) => {
+      await remember(ctx, (facts) => {
         const { absentSince = null, absentSeenAt = null } = facts.nodes[node] ?? {};
         return { ...facts, nodes: { ...facts.nodes, [node]: { ...NO_NODE_FACTS, absentSince, absentSeenAt } } };
       });
@@ -77,7 +77,7 @@ function joining(node: string): JobStep {
   return {
     step: { type: 'let-join', node },
     reason: 'it joins empty, catches up, is verified, gets its vote and then its traffic',
-    run: async (work) => void (await converge(work)),
+    run: async (ctx) => void (await converge(ctx)),
   };
 }
 

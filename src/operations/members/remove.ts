@@ -58,14 +58,14 @@ export function removal(node: string, reason: string): JobStep {
   return {
     step: { type: 'remove', node },
     reason,
-    run: async (work) => {
-      await work.access.platform
+    run: async (ctx) => {
+      await ctx.access.platform
         .agent(node)
         .then((agent) => agent.setAdmitted(false))
         .catch(() => undefined);
-      await remember(work, (facts) => noteBeforeStep(facts, { type: 'remove', node }, Date.now()));
-      await remove(work, node);
-      await confirmRemoval(work, node);
+      await remember(ctx, (facts) => noteBeforeStep(facts, { type: 'remove', node }, Date.now()));
+      await remove(ctx, node);
+      await confirmRemoval(ctx, node);
     },
   };
 }
@@ -74,13 +74,13 @@ function declareLost(node: string): JobStep {
   return {
     step: { type: 'declare-lost', node },
     reason: 'an unreachable node may still run: only the operator can declare it lost',
-    run: (work) => remember(work, (facts) => ({ ...facts, declaredLost: [...new Set([...facts.declaredLost, node])] })),
+    run: (ctx) => remember(ctx, (facts) => ({ ...facts, declaredLost: [...new Set([...facts.declaredLost, node])] })),
   };
 }
 
-async function confirmRemoval(work: JobContext, node: string): Promise<void> {
-  const memory = new FactsStore(work.access.store);
-  await awaitContext(work, {
+async function confirmRemoval(ctx: JobContext, node: string): Promise<void> {
+  const memory = new FactsStore(ctx.access.store);
+  await awaitContext(ctx, {
     what: `not list ${node} in two consecutive reads`,
     deadlineMs: CONFIRMATION_MS,
     last: whoServes,

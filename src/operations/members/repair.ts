@@ -36,7 +36,7 @@ export interface Repaired {
 export const repairJob: Preparation<Repaired> = async (context): Promise<Job<Repaired>> => {
   const needed = await neededRepair(context);
   if (needed === null) return { steps: [], conclude: async () => ({ repaired: null }) };
-  const run = async (work: Parameters<typeof converge>[0]) => void (await converge(work));
+  const run = async (ctx: Parameters<typeof converge>[0]) => void (await converge(ctx));
   return {
     steps: [{ step: { type: 'repair' }, reason: needed, run }],
     conclude: async () => ({ repaired: needed }),

@@ -56,12 +56,12 @@ export function leadershipMove(
     {
       step: { type: 'step-down', node: from },
       reason,
-      run: async (work) => {
-        await assertSecretsSaved(work);
-        await remember(work, (facts) => ({ ...facts, lastLeadershipMoveAt: Date.now() }));
+      run: async (ctx) => {
+        await assertSecretsSaved(ctx);
+        await remember(ctx, (facts) => ({ ...facts, lastLeadershipMoveAt: Date.now() }));
         const asked = performance.now();
-        await stepDown(work, from);
-        const to = await awaitContext(work, {
+        await stepDown(ctx, from);
+        const to = await awaitContext(ctx, {
           what: `have a leader other than ${from}`,
           deadlineMs: SUCCESSION_MS,
           seen: ({ leader }) => (leader !== null && leader !== from ? leader : undefined),

@@ -39,8 +39,8 @@ export const finishRecoveryJob: Preparation<FinishedRecovery> = async (
     {
       step: { type: 'start-alone', node },
       reason: "the cluster continues with this node's repaired storage",
-      run: async (work) => {
-        await continueAlone(work, node);
+      run: async (ctx) => {
+        await continueAlone(ctx, node);
         serving = performance.now() - began;
       },
     },
@@ -48,16 +48,16 @@ export const finishRecoveryJob: Preparation<FinishedRecovery> = async (
     {
       step: { type: 'end-recovery' },
       reason: 'the recovery token and the recorded members are no longer valid',
-      run: async (work) => {
-        await forgetToken(work.access);
-        await forgetLostNodes(work);
+      run: async (ctx) => {
+        await forgetToken(ctx.access);
+        await forgetLostNodes(ctx);
       },
     },
   ];
   return {
     steps: [...(isEnding ? [] : beforehand), joinRemaining],
-    conclude: async (work) => {
-      const after = await readPlanContext(work);
+    conclude: async (ctx) => {
+      const after = await readPlanContext(ctx);
       return {
         node,
         leader: assertLed(after),

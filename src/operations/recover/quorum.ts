@@ -55,8 +55,8 @@ export function recoverQuorumJob(declaredLost: readonly string[]): Preparation<R
         {
           step: { type: 'go-on-alone', node },
           reason: loss.text,
-          run: async (work) => {
-            await continueAlone(work, node);
+          run: async (ctx) => {
+            await continueAlone(ctx, node);
             recovered = performance.now() - began;
           },
         },
@@ -65,7 +65,7 @@ export function recoverQuorumJob(declaredLost: readonly string[]): Preparation<R
           step: LAST_STEP,
           reason: 'the next deploy creates new machines and joins them',
           // The lost nodes are a majority among themselves: started again, they would lead a second cluster.
-          run: (work) => forgetLostNodes(work, lost),
+          run: (ctx) => forgetLostNodes(ctx, lost),
         },
       ],
       conclude: async () => ({ node, wiped: others, lost, recovery_ms: Math.round(recovered) }),
@@ -77,8 +77,8 @@ function announce(quorum: LostQuorum): JobStep {
   return {
     step: { type: 'note-survivor', node: quorum.node },
     reason: 'an interrupted recovery has to continue with the same node',
-    run: (work) =>
-      remember(work, (facts) => ({
+    run: (ctx) =>
+      remember(ctx, (facts) => ({
         ...facts,
         recovery: facts.recovery ?? { by: who(), node: quorum.node, since: new Date().toISOString(), quorum },
       })),

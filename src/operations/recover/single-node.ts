@@ -31,31 +31,31 @@ export function wipe(node: string): JobStep {
  *
  * @throws QuorateError `QRT-UNSEAL-NEEDED` when people have to unseal the node
  */
-export async function continueAlone(work: StepContext, node: string): Promise<void> {
-  if ((await contextOnceLed(work)).leader !== node) {
-    const agent = await work.access.platform.agent(node);
+export async function continueAlone(ctx: StepContext, node: string): Promise<void> {
+  if ((await contextOnceLed(ctx)).leader !== node) {
+    const agent = await ctx.access.platform.agent(node);
     // A sealed node has been restarted already: another restart would lose the shares that were given since.
     if ((await agent.status()).engine.sealed !== true) await agent.recover('alone');
-    await awaitUnsealed(work, node);
+    await awaitUnsealed(ctx, node);
   }
-  work.access.logins.forget();
-  await awaitContext(work, {
+  ctx.access.logins.forget();
+  await awaitContext(ctx, {
     what: `have ${node} as its leader and only member`,
     deadlineMs: ACTIVE_MS,
     last: whoServes,
     seen: ({ leader, members }) => (leader === node && members.size === 1 ? true : undefined),
   });
-  await verifyEveryVoter(work, [node]);
+  await verifyEveryVoter(ctx, [node]);
 }
 
 /** @throws QuorateError `QRT-UNSEAL-NEEDED` when people have to unseal the node, `QRT-NOT-REACHED` */
-export async function awaitUnsealed(work: StepContext, node: string): Promise<void> {
-  const { access, spec, signal } = work;
+export async function awaitUnsealed(ctx: StepContext, node: string): Promise<void> {
+  const { access, spec, signal } = ctx;
   const agent = await access.platform.agent(node);
   const isUnsealed = async () => ((await agent.status()).engine.sealed === false ? (true as const) : undefined);
   if (spec.seal.type === 'shamir') {
     if (spec.custody.type !== 'lab' && (await isUnsealed()) !== true) throw sharesNeeded(spec.environment, node);
-    await unseal(work, node);
+    await unseal(ctx, node);
   }
   if (await waitUntil(isUnsealed, { deadlineMs: UNSEALED_MS, intervalMs: 100, signal })) return;
   throw new QuorateError(

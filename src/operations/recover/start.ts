@@ -41,7 +41,7 @@ function safety(leader: string): JobStep {
   return {
     step: { type: 'take-safety-snapshot', before: null },
     reason: `${leader} is still the leader, and only a snapshot can undo a deletion in recovery mode`,
-    run: async (work) => void (await snapshot(work, 'safety', 'before a recovery')),
+    run: async (ctx) => void (await snapshot(ctx, 'safety', 'before a recovery')),
   };
 }
 
@@ -50,8 +50,8 @@ function announce(node: string): JobStep {
   return {
     step: { type: 'note-recovery', node },
     reason: 'deploys are refused until the recovery is finished',
-    run: (work) =>
-      remember(work, (facts) => ({
+    run: (ctx) =>
+      remember(ctx, (facts) => ({
         ...facts,
         recovery: { by: who(), node, since: new Date().toISOString() },
       })),

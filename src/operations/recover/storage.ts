@@ -31,9 +31,9 @@ export function deleteStorageJob(path: string): Preparation<{ readonly deleted: 
         {
           step: { type: 'delete-storage', path },
           reason: 'the entry exists, and only a snapshot can undo its deletion',
-          run: async (work) => {
-            const engine = await storageOf(work);
-            await answered(work, engine.raw.remove(path));
+          run: async (ctx) => {
+            const engine = await storageOf(ctx);
+            await answered(ctx, engine.raw.remove(path));
           },
         },
       ],
@@ -90,15 +90,15 @@ export function recoveryTokenJob(share: string | null): Preparation<RecoveryToke
     return shareGiving(
       shares,
       `the engine of ${recovery.node} generates a recovery token from a quorum of shares; it is valid until the recovery ends`,
-      async (work) => {
-        const { working } = work.access;
-        const engine = await recoveryEngine(work, recovery);
+      async (ctx) => {
+        const { working } = ctx.access;
+        const engine = await recoveryEngine(ctx, recovery);
         const { given, required, token } = await takeTurn(
           engine.generateRoot('recovery-token'),
           working,
           ATTEMPT,
           shares,
-          work.progress,
+          ctx.progress,
         );
         if (token !== null) await working.write(TOKEN, { token });
         return { given, required, made: token !== null };

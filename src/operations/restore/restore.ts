@@ -70,24 +70,24 @@ function ofTheRunning(
     {
       step: { type: 'take-safety-snapshot', before: manifest.id },
       reason: `the current data is replaced: ${lost.text}`,
-      run: async (work) => {
-        await ensureLocal(work.access, manifest);
-        safety = await snapshot(work, 'safety', `before the restore of ${manifest.id}`);
+      run: async (ctx) => {
+        await ensureLocal(ctx.access, manifest);
+        safety = await snapshot(ctx, 'safety', `before the restore of ${manifest.id}`);
       },
     },
     {
       step: { type: 'restore-cluster', snapshot: manifest.id },
       reason: `${again}it was taken from this cluster at ${manifest.taken}; ${leader} stays the leader, writes stop for about six seconds${needs}`,
-      run: async (work) => {
-        recovery = await restoreSnapshot(work, fitting);
+      run: async (ctx) => {
+        recovery = await restoreSnapshot(ctx, fitting);
       },
     },
     ...(hasSecondPlace(planContext.wanted) ? [listFollowers(planContext)] : []),
   ];
   return {
     steps,
-    conclude: async (work) =>
-      await restoredReport(work, manifest, {
+    conclude: async (ctx) =>
+      await restoredReport(ctx, manifest, {
         safety_snapshot: safety?.id ?? null,
         lost,
         recovery_ms: recovery ?? 0,
@@ -99,8 +99,8 @@ function listFollowers({ voting, following, members }: PlanContext): JobStep {
   return {
     step: { type: 'list-followers' },
     reason: 'the snapshot has the list of non-voters from when it was taken, and autopilot acts on it',
-    run: async (work) => {
-      const engine = await activeEngine(work);
+    run: async (ctx) => {
+      const engine = await activeEngine(ctx);
       for (const id of voting.filter((one) => members.has(one))) await listAs(engine, id, 'voter');
       for (const id of following.filter((one) => members.has(one))) await listAs(engine, id, 'follower');
     },

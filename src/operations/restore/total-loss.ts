@@ -30,21 +30,21 @@ import { discardThrowaway, initializeThrowaway, type Throwaway } from './throwaw
  * @param clusterId null when only the restored engine can tell it. @default that of the manifest
  */
 export async function restoreAlone(
-  work: StepContext,
+  ctx: StepContext,
   founder: string,
   manifest: SnapshotManifest,
   record: readonly CustodyEvent[],
   clusterId: string | null = manifest.cluster_id,
 ): Promise<void> {
-  await ensureLocal(work.access, manifest);
-  const throwaway = await restoreIntoEmpty(work, founder, manifest, clusterId);
-  for (const event of record) await work.access.sealed.apply(event);
-  await work.access.snapshots.beginAnew();
-  const agent = await work.access.platform.agent(founder);
+  await ensureLocal(ctx.access, manifest);
+  const throwaway = await restoreIntoEmpty(ctx, founder, manifest, clusterId);
+  for (const event of record) await ctx.access.sealed.apply(event);
+  await ctx.access.snapshots.beginAnew();
+  const agent = await ctx.access.platform.agent(founder);
   await agent.restart();
   await agent.forgetInitialization(throwaway.operation);
-  await forgetLostNodes(work);
-  work.access.logins.forget();
+  await forgetLostNodes(ctx);
+  ctx.access.logins.forget();
 }
 
 /**
@@ -66,23 +66,23 @@ export async function totalLossJob(
     ...[...leftovers].map(([node, operation]) => ({
       step: { type: 'discard-try', node } as const,
       reason: 'it was initialized for a restore that was not finished, and holds nothing of the cluster',
-      run: async (work: Parameters<JobStep['run']>[0]) => await discardThrowaway(work, node, operation),
+      run: async (ctx: Parameters<JobStep['run']>[0]) => await discardThrowaway(ctx, node, operation),
     })),
     {
       step: { type: 'restore-into', snapshot: manifest.id, node: founder },
       reason: `every node is empty and cluster ${clusterId} is only in its snapshots; ${lost.text}${needs}`,
-      run: async (work) => {
+      run: async (ctx) => {
         began = performance.now();
-        await forgetLostNodes(work, given);
-        await restoreAlone(work, founder, manifest, recordedWith(fitting));
+        await forgetLostNodes(ctx, given);
+        await restoreAlone(ctx, founder, manifest, recordedWith(fitting));
       },
     },
     joinRemaining,
   ];
   return {
     steps,
-    conclude: async (work) =>
-      await restoredReport(work, manifest, {
+    conclude: async (ctx) =>
+      await restoredReport(ctx, manifest, {
         safety_snapshot: null,
         lost,
         recovery_ms: performance.now() - began,
@@ -110,15 +110,15 @@ export function endOfTotalLoss(
   const lost = lossOf(manifest, { ...planContext, observed: { ...planContext.observed, cluster: null } });
   return {
     steps: isJoining(interrupted) ? [joinRemaining] : [forget, joinRemaining],
-    conclude: async (work) =>
-      await restoredReport(work, manifest, { safety_snapshot: null, lost, recovery_ms: performance.now() - began }),
+    conclude: async (ctx) =>
+      await restoredReport(ctx, manifest, { safety_snapshot: null, lost, recovery_ms: performance.now() - began }),
   };
 }
 
 const forget: JobStep = {
   step: { type: 'forget-cluster' },
   reason: 'the recorded members no longer exist',
-  run: async (work) => await forgetLostNodes(work),
+  run: async (ctx) => await forgetLostNodes(ctx),
 };
 
 function isJoining(interrupted: readonly StepRecord[]): boolean {
@@ -134,20 +134,20 @@ function isJoining(interrupted: readonly StepRecord[]): boolean {
  * shares of the throwaway cannot open it, so that the restore is forced; the manifest says which shares are needed.
  */
 async function restoreIntoEmpty(
-  work: StepContext,
+  ctx: StepContext,
   node: string,
   manifest: SnapshotManifest,
   clusterId: string | null,
   hungMs = HUNG_MS,
 ): Promise<Throwaway> {
-  const { signal } = work;
-  const isMixed = await giveKeyOfSnapshot(work, manifest, { empty: node });
-  await configure(work, node);
-  const throwaway = await initializeThrowaway(work, node);
+  const { signal } = ctx;
+  const isMixed = await giveKeyOfSnapshot(ctx, manifest, { empty: node });
+  await configure(ctx, node);
+  const throwaway = await initializeThrowaway(ctx, node);
   const { engine } = throwaway;
   const own = clusterId === null ? (await engine.sealStatus({ signal })).cluster_id : undefined;
-  const agent = await sendAhead(work, node, manifest);
-  await upload(work, manifest, { engine, agent, force: isMixed || manifest.seal.type === 'shamir' });
+  const agent = await sendAhead(ctx, node, manifest);
+  await upload(ctx, manifest, { engine, agent, force: isMixed || manifest.seal.type === 'shamir' });
   const outcome = await awaitReplaced(
     async (request) => {
       // The engine seals itself when the snapshot needs another key than the current one.
@@ -159,14 +159,14 @@ async function restoreIntoEmpty(
   );
   if (outcome === 'replaced') return throwaway;
   if (outcome === 'hung') {
-    work.progress(`${node} accepted the snapshot and then did not answer for ${hungMs / 1000} s; trying once more`);
-    await work.lock.assertHeld();
-    await discardThrowaway(work, node, throwaway.operation);
-    return await restoreIntoEmpty(work, node, manifest, clusterId, Number.POSITIVE_INFINITY);
+    ctx.progress(`${node} accepted the snapshot and then did not answer for ${hungMs / 1000} s; trying once more`);
+    await ctx.lock.assertHeld();
+    await discardThrowaway(ctx, node, throwaway.operation);
+    return await restoreIntoEmpty(ctx, node, manifest, clusterId, Number.POSITIVE_INFINITY);
   }
   throw new QuorateError(
     'QRT-NOT-REACHED',
     `the engine accepted snapshot ${manifest.id}, but was not ${clusterId === null ? 'its cluster' : `cluster ${clusterId}`} within ${RESTORED_MS / 60_000} min`,
-    `Check \`quorate logs ${work.spec.environment}\`; the restore can be run again.`,
+    `Check \`quorate logs ${ctx.spec.environment}\`; the restore can be run again.`,
   );
 }

@@ -33,8 +33,8 @@ export function secretRescueJob(path: string, token: string | undefined): Prepar
     const places = placesOf(path);
     const copied = new Map<string, KvMetadata>();
     let secrets = 0;
-    const withEngine = (use: (engine: EngineClient) => Promise<void>) => async (work: Convergence) =>
-      await use(await clientOf(work, token)).catch(refused(path));
+    const withEngine = (use: (engine: EngineClient) => Promise<void>) => async (ctx: Convergence) =>
+      await use(await clientOf(ctx, token)).catch(refused(path));
     return {
       steps: [
         {

@@ -58,11 +58,11 @@ function secretJob<R>(
         {
           step: { type: 'open-secrets', verb, path, snapshot: manifest.id },
           reason: 'it is opened in a copy that can reach only the seal; nothing else in the cluster is changed',
-          run: async (work) => {
-            const copy = await ClusterCopy.restore(work, environment, { manifest, shares });
+          run: async (ctx) => {
+            const copy = await ClusterCopy.restore(ctx, environment, { manifest, shares });
             try {
-              const cluster = await clientOf(work, token);
-              const isMounted = (mounted: Mounted) => isThere(work, mounted);
+              const cluster = await clientOf(ctx, token);
+              const isMounted = (mounted: Mounted) => isThere(ctx, mounted);
               const { id, taken } = manifest;
               result = await copy.asReader((restored) => act({ restored, cluster, snapshot: id, taken, isMounted }));
             } finally {
@@ -80,20 +80,20 @@ function secretJob<R>(
 }
 
 /** Whether the cluster has this engine or method. Asked as `operator`, who may list them. */
-async function isThere(work: Convergence, { path }: Mounted): Promise<boolean> {
-  const engine = await work.access.logins.as('operator', await addressOf(work, assertLed(await readPlanContext(work))));
+async function isThere(ctx: Convergence, { path }: Mounted): Promise<boolean> {
+  const engine = await ctx.access.logins.as('operator', await addressOf(ctx, assertLed(await readPlanContext(ctx))));
   return (await mountedAt(engine, path))?.path === path;
 }
 
 /** A client with the operator's own rights. @throws QuorateError `QRT-SECRET-ACCESS` */
-export async function clientOf(work: Convergence, token: string | undefined): Promise<EngineClient> {
-  const { logins } = work.access;
-  const address = await addressOf(work, assertLed(await readPlanContext(work)));
+export async function clientOf(ctx: Convergence, token: string | undefined): Promise<EngineClient> {
+  const { logins } = ctx.access;
+  const address = await addressOf(ctx, assertLed(await readPlanContext(ctx)));
   if (token !== undefined) return (await logins.connect('operator', address)).withToken(token);
   try {
     return await logins.as('admin', address);
   } catch (error) {
     if (!(error instanceof EngineError) || ![400, 403].includes(error.status)) throw error;
-    throw noAccess(`${work.spec.environment} has no role admin, and no token was given`, error);
+    throw noAccess(`${ctx.spec.environment} has no role admin, and no token was given`, error);
   }
 }

@@ -51,16 +51,16 @@ export function escrowJob(
       {
         step: { type: 'take-snapshot', verify: false },
         reason: "the escrow snapshot needs the cluster's current data",
-        run: async (work) => {
-          source = await snapshot(work, 'manual', 'for one in escrow');
+        run: async (ctx) => {
+          source = await snapshot(ctx, 'manual', 'for one in escrow');
         },
       },
       {
         step: { type: 'reseal-copy' },
         reason: `the key shares alone unseal that snapshot, even if ${seal} is lost; the cluster is not changed`,
-        run: async (work) => {
+        run: async (ctx) => {
           if (!source || !shares) throw new Error('shares and a snapshot are there once the steps before have run');
-          taken = await movedToShamir(work, environment, source, shares);
+          taken = await movedToShamir(ctx, environment, source, shares);
         },
       },
     ];
@@ -80,15 +80,15 @@ async function sharesOfLab(access: ClusterAccess): Promise<readonly string[] | n
 }
 
 async function movedToShamir(
-  work: StepContext,
+  ctx: StepContext,
   environment: Environment,
   source: SnapshotManifest,
   shares: readonly string[],
 ): Promise<SnapshotManifest> {
-  const copy = await ClusterCopy.restore(work, environment, { manifest: source, shares: [] });
+  const copy = await ClusterCopy.restore(ctx, environment, { manifest: source, shares: [] });
   try {
     await copy.moveToShamir(shares);
-    return await copy.as('operator', (engine) => untilIntact(work, () => keep(work, engine, source)));
+    return await copy.as('operator', (engine) => untilIntact(ctx, () => keep(ctx, engine, source)));
   } finally {
     await copy.close();
   }

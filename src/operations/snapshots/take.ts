@@ -12,8 +12,8 @@ export function takeSnapshotJob(reason: string): Preparation<SnapshotManifest> {
         {
           step: { type: 'take-snapshot', verify: true },
           reason: `${leader} is the leader and has every acknowledged write`,
-          run: async (work) => {
-            taken = await snapshot(work, 'manual', reason);
+          run: async (ctx) => {
+            taken = await snapshot(ctx, 'manual', reason);
           },
         },
       ],

@@ -26,12 +26,12 @@ export const awsImages: Images = {
 };
 
 /** Bakes an image on EC2 unless it exists, and copies it to the other regions that the place names. */
-async function bake({ ec2, base_image_id, provision }: DeclaredImage, work: Bake): Promise<ReadyImage> {
+async function bake({ ec2, base_image_id, provision }: DeclaredImage, baker: Bake): Promise<ReadyImage> {
   if (ec2 === null) throw new Error('an image of the form ami needs the attribute ec2');
   const place = withoutReferences(ec2);
   const { region, instance_connect: way } = place;
   const order: Ec2Bake = {
-    ...work,
+    ...baker,
     ec2: await openEc2({ region }),
     copies: await Promise.all(place.copies.map((copy) => openEc2({ region: copy }))),
     place: {
@@ -42,9 +42,9 @@ async function bake({ ec2, base_image_id, provision }: DeclaredImage, work: Bake
       dial: way ? (address) => openTunnel({ region }, { id: way.id, dnsName: way.dns_name }, address) : undefined,
       tags: place.tags,
     },
-    base: baseOf(base_image_id, architectureOf(work.inputs)),
-    staging: bakeBucketFor(place, work.store),
-    images: join(work.images, 'ec2'),
+    base: baseOf(base_image_id, architectureOf(baker.inputs)),
+    staging: bakeBucketFor(place, baker.store),
+    images: join(baker.images, 'ec2'),
     cache: cacheDirectory(),
     provision,
   };

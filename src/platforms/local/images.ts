@@ -23,11 +23,11 @@ export const localImages: Images = {
       await assertRunsHere(engine.path, architectureOf(given.inputs), given.signal);
       return engine;
     };
-    const work = { ...given, acquire };
-    if (form === 'process') return await bakeProcessImage(work);
-    const own = base && { ...base, file: resolve(work.projectDir, base.file) };
+    const ctx = { ...given, acquire };
+    if (form === 'process') return await bakeProcessImage(ctx);
+    const own = base && { ...base, file: resolve(ctx.projectDir, base.file) };
     return await bakeMachineImage({
-      ...work,
+      ...ctx,
       base: own,
       packages,
       provision,

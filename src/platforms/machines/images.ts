@@ -15,10 +15,10 @@ import { STOCK_RECIPE } from './recipe.js';
 export const stockImages: Images = {
   assignsIds: false,
   recipe: () => STOCK_RECIPE,
-  bake: async (_, work) => {
+  bake: async (_, baker) => {
     // Now, so that no server is created that could not be set up.
-    await nodeProgram(join(cacheDirectory(), 'node'), work.signal, architectureOf(work.inputs));
-    return await bakeProcessImage(work);
+    await nodeProgram(join(cacheDirectory(), 'node'), baker.signal, architectureOf(baker.inputs));
+    return await bakeProcessImage(baker);
   },
   find: async (image, dir) => {
     const { condition } = await inspectImage(imageDir(dir, image.digest), { thorough: false });

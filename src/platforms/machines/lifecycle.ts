@@ -77,7 +77,7 @@ export async function conditionOf(owner: Owner, id: string) {
 }
 
 /** What setting a server up works with. */
-interface Work {
+interface SetupContext {
   /** The private key. */
   readonly sshKey: string;
   readonly architecture: Architecture;
@@ -91,14 +91,14 @@ interface Work {
  *
  * @throws QuorateError `QRT-SERVER-TWIN`, `QRT-SERVER-UNFIT`, `QRT-NOT-VOUCHED`, `QRT-MACHINE-START`
  */
-export async function takeOn(owner: Owner, declared: DeclaredMachine, work: Work): Promise<void> {
+export async function takeOn(owner: Owner, declared: DeclaredMachine, ctx: SetupContext): Promise<void> {
   const { generation: id, address } = declared;
   const records = new Generations(owner.store);
   const generation = await withServer(owner, declared);
   if (generation.set_up === 'done') return;
   const { name } = generation;
-  const { sshKey: privateKey, architecture, signal } = work;
-  const progress = (line: string) => work.progress(`${name}: ${line}`);
+  const { sshKey: privateKey, architecture, signal } = ctx;
+  const progress = (line: string) => ctx.progress(`${name}: ${line}`);
   const identity = identityOf(declared, await owner.operatorKey());
   const { members = [], operators = [] } = identity.access ?? {};
   assertAddress(name, address, members);

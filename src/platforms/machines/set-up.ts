@@ -38,20 +38,20 @@ const APT = 'apt-get -qq -o DPkg::Lock::Timeout=300';
 /**
  * Installs the packages that the stock system lacks, from its own mirror. Can be repeated.
  *
- * @param work `carried`: the architecture of a Debian 12 that reaches no mirror, and gets the packet filter from here
+ * @param ctx `carried`: the architecture of a Debian 12 that reaches no mirror, and gets the packet filter from here
  * @throws QuorateError `QRT-BAKE-PACKAGES`
  */
 export async function installMissing(
   root: Runner,
   further: readonly string[],
-  work: Work & { readonly carried?: Architecture | undefined },
+  ctx: SetupContext & { readonly carried?: Architecture | undefined },
 ): Promise<void> {
-  const lacking = () => missingPackages(root, [...BASE_PACKAGES, ...further], work.signal);
+  const lacking = () => missingPackages(root, [...BASE_PACKAGES, ...further], ctx.signal);
   let missing = await lacking();
-  if (work.carried && missing.includes('nftables')) {
-    work.progress('bring nftables');
-    await bringPackages(root, join(cacheDirectory(), 'packages'), work.signal, work.carried).catch((cause: unknown) => {
-      work.signal.throwIfAborted();
+  if (ctx.carried && missing.includes('nftables')) {
+    ctx.progress('bring nftables');
+    await bringPackages(root, join(cacheDirectory(), 'packages'), ctx.signal, ctx.carried).catch((cause: unknown) => {
+      ctx.signal.throwIfAborted();
       const fix =
         'This host fetches it from deb.debian.org, or from the mirror in QUORATE_DEBIAN_MIRROR: check that it reaches one, then deploy again.';
       throw new QuorateError('QRT-BAKE-PACKAGES', `the server lacks nftables: ${reasonOf(cause)}`, fix, { cause });
@@ -59,12 +59,12 @@ export async function installMissing(
     missing = await lacking();
   }
   if (missing.length === 0) return;
-  work.progress(`install ${missing.join(', ')}`);
+  ctx.progress(`install ${missing.join(', ')}`);
   const script = `systemctl stop apt-daily.timer apt-daily-upgrade.timer 2>/dev/null || true
 for attempt in 1 2 3; do ${APT} update >&2 && break; sleep 5; done
 DEBIAN_FRONTEND=noninteractive ${APT} -y install --no-install-recommends ${missing.join(' ')} >&2 </dev/null`;
-  await runOn(root, 'install them', script, work.signal).catch((error: unknown) => {
-    work.signal.throwIfAborted();
+  await runOn(root, 'install them', script, ctx.signal).catch((error: unknown) => {
+    ctx.signal.throwIfAborted();
     throw new QuorateError(
       'QRT-BAKE-PACKAGES',
       `the server lacks ${missing.join(', ')}: ${reasonOf(error)}`,
@@ -74,13 +74,13 @@ DEBIAN_FRONTEND=noninteractive ${APT} -y install --no-install-recommends ${missi
   });
 }
 
-interface Work {
+interface SetupContext {
   readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
 }
 
 /** What a server is set up from. */
-interface Order extends Work {
+interface Order extends SetupContext {
   /** Directory of the image, and its checked manifest. */
   readonly dir: string;
   readonly manifest: ImageManifest;

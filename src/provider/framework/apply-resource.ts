@@ -1,9 +1,9 @@
 import type { Attributes, ComputedOf } from '../../schema/resources/index.js';
 import { type CtyObject, isUnknown, type ProviderCalls } from '../protocol/index.js';
 import { PartialFailure } from './failure.js';
+import type { HandlerCall } from './handler-call.js';
 import type { Handlers } from './handlers.js';
 import type { ObjectSchema } from './object-schema.js';
-import type { CallWork } from './work.js';
 
 type Request = ProviderCalls['ApplyResourceChange']['request'];
 type Response = ProviderCalls['ApplyResourceChange']['response'];
@@ -21,21 +21,21 @@ export async function applyResource<A extends Attributes, TContext>(
   schema: ObjectSchema<A>,
   handlers: Handlers<A, TContext>,
   request: Request,
-  work: CallWork<TContext>,
+  call: HandlerCall<TContext>,
 ): Promise<Response> {
   const prior = schema.decode(request.prior_state);
   const planned = schema.decode(request.planned_state);
   const reply = (object: Values | null): Response => ({
     new_state: schema.encode(object),
     private: request.planned_private,
-    diagnostics: work.diagnostics,
+    diagnostics: call.diagnostics,
   });
   try {
     if (!planned) {
-      if (prior) await work.run((base) => handlers.delete({ ...base, prior: schema.state(prior) }));
+      if (prior) await call.run((base) => handlers.delete({ ...base, prior: schema.state(prior) }));
       return reply(null);
     }
-    const computed = await work.run((base) => {
+    const computed = await call.run((base) => {
       const input = { ...base, config: schema.config(planned), planned: schema.planned(planned) };
       if (!prior) return handlers.create(input);
       if (handlers.update) return handlers.update({ ...input, prior: schema.state(prior) });
@@ -43,13 +43,13 @@ export async function applyResource<A extends Attributes, TContext>(
     });
     return reply(complete(schema, planned, computed));
   } catch (error) {
-    work.fail(error, `${verb(prior, planned)} ${schema.name}${labelOf(prior)}`);
+    call.fail(error, `${verb(prior, planned)} ${schema.name}${labelOf(prior)}`);
     if (!prior) return reply(null);
     const fresh = planned && error instanceof PartialFailure ? error.computed : {};
     try {
       return reply(overlay(schema, prior, fresh));
     } catch (unfit) {
-      work.fail(unfit, `keeping what is known of ${schema.name}`);
+      call.fail(unfit, `keeping what is known of ${schema.name}`);
       return reply(prior);
     }
   }

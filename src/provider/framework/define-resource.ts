@@ -2,11 +2,11 @@ import type { Attributes, ResourceSchema } from '../../schema/resources/index.js
 import type { ProviderCalls } from '../protocol/index.js';
 import { applyResource } from './apply-resource.js';
 import { diagnostic } from './failure.js';
+import { HandlerCall } from './handler-call.js';
 import type { Handlers, Resource } from './handlers.js';
 import { ObjectSchema } from './object-schema.js';
 import { planResource } from './plan-resource.js';
 import { terraformSchema } from './terraform-schema.js';
-import { CallWork } from './work.js';
 
 type ReadCall = ProviderCalls['ReadResource'];
 type ImportCall = ProviderCalls['ImportResourceState'];
@@ -39,16 +39,17 @@ function assemble<A extends Attributes, TContext>(
     schema: terraformSchema(attributes, shapes, description),
     decode: (value) => schema.decode(value),
     absent: schema.encode(null),
-    validate: (request, context) => validateResource(schema, handlers, request, new CallWork(context, undefined, type)),
-    upgrade: (request, context) => upgradeResource(schema, request, new CallWork(context, undefined, type)),
+    validate: (request, context) =>
+      validateResource(schema, handlers, request, new HandlerCall(context, undefined, type)),
+    upgrade: (request, context) => upgradeResource(schema, request, new HandlerCall(context, undefined, type)),
     read: (request, context, provider) =>
-      readResource(schema, handlers, request, new CallWork(context, provider, type)),
+      readResource(schema, handlers, request, new HandlerCall(context, provider, type)),
     plan: (request, context, provider) =>
-      planResource(schema, handlers, request, new CallWork(context, provider, type)),
+      planResource(schema, handlers, request, new HandlerCall(context, provider, type)),
     apply: (request, context, provider) =>
-      applyResource(schema, handlers, request, new CallWork(context, provider, type)),
+      applyResource(schema, handlers, request, new HandlerCall(context, provider, type)),
     import: (request, context, provider) =>
-      importResource(schema, handlers, request, new CallWork(context, provider, type)),
+      importResource(schema, handlers, request, new HandlerCall(context, provider, type)),
   };
 }
 
@@ -76,25 +77,25 @@ async function validateResource<A extends Attributes, TContext>(
   schema: ObjectSchema<A>,
   handlers: Handlers<A, TContext>,
   request: ValidateCall['request'],
-  work: CallWork<unknown>,
+  call: HandlerCall<unknown>,
 ): Promise<ValidateCall['response']> {
   try {
     const config = schema.decode(request.config);
     if (config) {
-      work.diagnostics.push(...schema.configIssues(config));
-      if (!work.failed) {
+      call.diagnostics.push(...schema.configIssues(config));
+      if (!call.failed) {
         handlers.validate?.({
           config: schema.plannedConfig(config),
           error: (summary, detail, at = [] as never) =>
-            void work.diagnostics.push(diagnostic('ERROR', summary, detail, schema.steps(at))),
-          warn: (summary, detail = '') => void work.diagnostics.push(diagnostic('WARNING', summary, detail)),
+            void call.diagnostics.push(diagnostic('ERROR', summary, detail, schema.steps(at))),
+          warn: (summary, detail = '') => void call.diagnostics.push(diagnostic('WARNING', summary, detail)),
         });
       }
     }
   } catch (error) {
-    work.fail(error, `validating ${schema.name}`);
+    call.fail(error, `validating ${schema.name}`);
   }
-  return { diagnostics: work.diagnostics };
+  return { diagnostics: call.diagnostics };
 }
 
 /** Refreshes an object: what the handler read replaces the values in the state. */
@@ -102,19 +103,19 @@ async function readResource<A extends Attributes, TContext>(
   schema: ObjectSchema<A>,
   handlers: Handlers<A, TContext>,
   request: ReadCall['request'],
-  work: CallWork<TContext>,
+  call: HandlerCall<TContext>,
 ): Promise<ReadCall['response']> {
   let state = request.current_state;
   try {
     const prior = schema.decode(state);
     if (prior) {
-      const seen = await work.run((base) => handlers.read({ ...base, prior: schema.state(prior) }));
+      const seen = await call.run((base) => handlers.read({ ...base, prior: schema.state(prior) }));
       state = schema.encode(seen && { ...prior, ...seen });
     }
   } catch (error) {
-    work.fail(error, `reading ${schema.name}`);
+    call.fail(error, `reading ${schema.name}`);
   }
-  return { new_state: state, private: request.private, diagnostics: work.diagnostics };
+  return { new_state: state, private: request.private, diagnostics: call.diagnostics };
 }
 
 /** Imports an existing object into the state. */
@@ -122,17 +123,17 @@ async function importResource<A extends Attributes, TContext>(
   schema: ObjectSchema<A>,
   handlers: Handlers<A, TContext>,
   request: ImportCall['request'],
-  work: CallWork<TContext>,
+  call: HandlerCall<TContext>,
 ): Promise<ImportCall['response']> {
   const { type_name, id } = request;
   try {
     const find = handlers.import;
     if (!find) throw new Error(`${schema.name} cannot be imported: remove the import block and let a deploy create it`);
-    const state = schema.encode(await work.run((base) => find({ ...base, id })));
-    return { imported_resources: [{ type_name, state, private: new Uint8Array() }], diagnostics: work.diagnostics };
+    const state = schema.encode(await call.run((base) => find({ ...base, id })));
+    return { imported_resources: [{ type_name, state, private: new Uint8Array() }], diagnostics: call.diagnostics };
   } catch (error) {
-    work.fail(error, `importing ${schema.name} ${id}`);
-    return { imported_resources: [], diagnostics: work.diagnostics };
+    call.fail(error, `importing ${schema.name} ${id}`);
+    return { imported_resources: [], diagnostics: call.diagnostics };
   }
 }
 
@@ -140,13 +141,13 @@ async function importResource<A extends Attributes, TContext>(
 async function upgradeResource<A extends Attributes>(
   schema: ObjectSchema<A>,
   request: UpgradeCall['request'],
-  work: CallWork<unknown>,
+  call: HandlerCall<unknown>,
 ): Promise<UpgradeCall['response']> {
   try {
     const object = schema.decodeStored(request.raw_state?.json ?? new Uint8Array());
-    return { upgraded_state: schema.encode(object), diagnostics: work.diagnostics };
+    return { upgraded_state: schema.encode(object), diagnostics: call.diagnostics };
   } catch (error) {
-    work.fail(error, `reading the stored state of ${schema.name}`);
-    return { diagnostics: work.diagnostics };
+    call.fail(error, `reading the stored state of ${schema.name}`);
+    return { diagnostics: call.diagnostics };
   }
 }

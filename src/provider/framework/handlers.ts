@@ -12,7 +12,7 @@ import type { Planned, PlannedMembers } from './planned.js';
 type Awaitable<T> = T | Promise<T>;
 
 /** Input of all handlers except `validate`. */
-export interface Work<TContext> {
+export interface HandlerContext<TContext> {
   /** The context that the provider's `configure` returned. */
   readonly provider: TContext;
   /** Aborts when Terraform is stopped. The handler then has 10 ms to return; Terraform never sees a later result. */
@@ -27,7 +27,7 @@ export interface Work<TContext> {
 export type AttributeAt<A extends Attributes> = readonly [keyof A & string, ...(string | number)[]];
 
 /** Input of a plan handler, and the functions with which it changes the plan. */
-export interface PlanWork<A extends Attributes, TContext> extends Work<TContext> {
+export interface PlanHandlerContext<A extends Attributes, TContext> extends HandlerContext<TContext> {
   /** Refreshed state, null when the object is to be created. */
   readonly prior: StateOf<A> | null;
   /** The configuration, with defaults filled in. */
@@ -60,31 +60,31 @@ export interface Handlers<A extends Attributes, TContext> {
     error(summary: string, detail: string, at?: AttributeAt<A>): void;
     warn(summary: string, detail?: string): void;
   }): void;
-  /** Shapes the plan of a create or an update; see `PlanWork`. */
-  plan?(input: PlanWork<A, TContext>): Awaitable<void>;
+  /** Shapes the plan of a create or an update; see `PlanHandlerContext`. */
+  plan?(input: PlanHandlerContext<A, TContext>): Awaitable<void>;
   /** Throws to refuse a deletion at plan time, so that nothing else is destroyed either. */
-  planDelete?(input: Work<TContext> & { readonly prior: StateOf<A> }): Awaitable<void>;
+  planDelete?(input: HandlerContext<TContext> & { readonly prior: StateOf<A> }): Awaitable<void>;
   /** Creates the object and returns what the plan left unknown. After an error the state does not keep the object. */
   create(
-    input: Work<TContext> & { readonly config: ConfigOf<A>; readonly planned: PlannedMembers<ComputedOf<A>> },
+    input: HandlerContext<TContext> & { readonly config: ConfigOf<A>; readonly planned: PlannedMembers<ComputedOf<A>> },
   ): Promise<Partial<ComputedOf<A>>>;
   /** Reads the object: returns what differs from the prior state, or null when the object no longer exists. */
-  read(input: Work<TContext> & { readonly prior: StateOf<A> }): Promise<Partial<StateOf<A>> | null>;
+  read(input: HandlerContext<TContext> & { readonly prior: StateOf<A> }): Promise<Partial<StateOf<A>> | null>;
   /**
    * Changes the object and returns the attributes that the plan left unknown. After an error the state keeps the prior
    * configuration, so that the next plan tries again; `PartialFailure` adds the new values of computed attributes.
    */
   update?(
-    input: Work<TContext> & {
+    input: HandlerContext<TContext> & {
       readonly prior: StateOf<A>;
       readonly config: ConfigOf<A>;
       readonly planned: PlannedMembers<ComputedOf<A>>;
     },
   ): Promise<Partial<ComputedOf<A>>>;
   /** Deletes the object. After an error the state keeps it, and the next apply tries again. */
-  delete(input: Work<TContext> & { readonly prior: StateOf<A> }): Promise<void>;
+  delete(input: HandlerContext<TContext> & { readonly prior: StateOf<A> }): Promise<void>;
   /** Finds an object by the id given to `terraform import`; throw when there is none. */
-  import?(input: Work<TContext> & { readonly id: string }): Promise<StateOf<A>>;
+  import?(input: HandlerContext<TContext> & { readonly id: string }): Promise<StateOf<A>>;
 }
 
 type Call<K extends keyof ProviderCalls, TContext> = (

@@ -3,9 +3,9 @@ import { withUnixLineEnds } from '../../schema/index.js';
 import type { Attributes, StateOf } from '../../schema/resources/index.js';
 import { type CtyObject, type CtyValue, type ProviderCalls, UNKNOWN, type WirePath } from '../protocol/index.js';
 import { diagnostic } from './failure.js';
-import type { AttributeAt, Handlers, PlanWork, Work } from './handlers.js';
+import type { HandlerCall } from './handler-call.js';
+import type { AttributeAt, HandlerContext, Handlers, PlanHandlerContext } from './handlers.js';
 import type { ObjectSchema } from './object-schema.js';
-import type { CallWork } from './work.js';
 
 type Request = ProviderCalls['PlanResourceChange']['request'];
 type Response = ProviderCalls['PlanResourceChange']['response'];
@@ -18,7 +18,7 @@ export async function planResource<A extends Attributes, TContext>(
   schema: ObjectSchema<A>,
   handlers: Handlers<A, TContext>,
   request: Request,
-  work: CallWork<TContext>,
+  call: HandlerCall<TContext>,
 ): Promise<Response> {
   const draft = { planned: request.proposed_new_state, replace: [] as WirePath[] };
   try {
@@ -26,22 +26,22 @@ export async function planResource<A extends Attributes, TContext>(
     const prior = priorObject && schema.state(priorObject);
     const config = schema.decode(request.config);
     if (config === null) {
-      if (prior) await work.run((base) => handlers.planDelete?.({ ...base, prior }));
+      if (prior) await call.run((base) => handlers.planDelete?.({ ...base, prior }));
     } else {
       const plan = new Draft(schema, priorObject, config);
-      await work.run((base) => handlers.plan?.(plan.input(base, prior, work)));
-      if (priorObject && !handlers.update) plan.refuseUpdate(work);
+      await call.run((base) => handlers.plan?.(plan.input(base, prior, call)));
+      if (priorObject && !handlers.update) plan.refuseUpdate(call);
       draft.planned = schema.encode(plan.object);
       draft.replace = plan.requiresReplace();
     }
   } catch (error) {
-    work.fail(error, `planning ${schema.name}`);
+    call.fail(error, `planning ${schema.name}`);
   }
   return {
     planned_state: draft.planned,
     requires_replace: draft.replace,
     planned_private: request.prior_private,
-    diagnostics: work.diagnostics,
+    diagnostics: call.diagnostics,
   };
 }
 
@@ -66,7 +66,11 @@ class Draft<A extends Attributes> {
     );
   }
 
-  input<TContext>(base: Work<TContext>, prior: StateOf<A> | null, work: CallWork<TContext>): PlanWork<A, TContext> {
+  input<TContext>(
+    base: HandlerContext<TContext>,
+    prior: StateOf<A> | null,
+    call: HandlerCall<TContext>,
+  ): PlanHandlerContext<A, TContext> {
     return {
       ...base,
       prior,
@@ -83,7 +87,7 @@ class Draft<A extends Attributes> {
       },
       replace: (...at) => void this.#replace.push(at),
       error: (summary, detail, at = [] as never) =>
-        void work.diagnostics.push(diagnostic('ERROR', summary, detail, this.schema.steps(at))),
+        void call.diagnostics.push(diagnostic('ERROR', summary, detail, this.schema.steps(at))),
     };
   }
 
@@ -95,8 +99,8 @@ class Draft<A extends Attributes> {
   }
 
   /** A type without an update handler can only be replaced; anything else is a mistake of the resource's author. */
-  refuseUpdate(work: CallWork<unknown>): void {
+  refuseUpdate(call: HandlerCall<unknown>): void {
     if (!this.prior || this.requiresReplace().length > 0 || isDeepStrictEqual(this.prior, this.object)) return;
-    work.fail(new Error(`${this.schema.name} cannot be updated in place`), `planning ${this.schema.name}`);
+    call.fail(new Error(`${this.schema.name} cannot be updated in place`), `planning ${this.schema.name}`);
   }
 }

@@ -18,7 +18,7 @@ const GRACE_MS = 10;
  */
 export class InFlight {
   readonly #controller = new AbortController();
-  readonly #works = new Set<Promise<unknown>>();
+  readonly #pending = new Set<Promise<unknown>>();
 
   /** Interrupts all running and all later work. Only the first reason counts. */
   interrupt(reason: string): void {
@@ -34,8 +34,8 @@ export class InFlight {
       () => undefined,
       () => undefined,
     );
-    this.#works.add(settled);
-    settled.finally(() => this.#works.delete(settled));
+    this.#pending.add(settled);
+    settled.finally(() => this.#pending.delete(settled));
 
     let giveUp: (() => void) | undefined;
     const cut = new Promise<never>((_, reject) => {
@@ -55,7 +55,7 @@ export class InFlight {
     const deadline = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, withinMs);
     });
-    await Promise.race([Promise.all(this.#works), deadline]);
+    await Promise.race([Promise.all(this.#pending), deadline]);
     clearTimeout(timer);
   }
 }

@@ -21,7 +21,7 @@ import {
 import { type Deployment, defineResource } from '../deployment.js';
 import { refuseOptions, refuseOtherTransit } from '../engine-options.js';
 import { checkFirstDeploy } from '../first-deploy.js';
-import type { Work } from '../framework/index.js';
+import type { HandlerContext } from '../framework/index.js';
 import { checkStateIsCurrent, claimMembers, disownLost, identify } from '../lost-state.js';
 import { needsDeploy, planMembership } from '../membership-plan.js';
 import { readVoters } from '../outage.js';
@@ -38,41 +38,41 @@ import { assertSameZoneOrder } from '../zone-order.js';
 
 /** The cluster: create and update bring the Raft membership to its `members`. No attribute forces a replacement. */
 export const cluster = defineResource(quorateCluster).handledBy({
-  plan: async (work) => {
-    const { environment, name } = work.config;
+  plan: async (ctx) => {
+    const { environment, name } = ctx.config;
     if (typeof environment === 'string' && typeof name === 'string') {
-      await assertSameName(work.provider.environment(environment), name);
+      await assertSameName(ctx.provider.environment(environment), name);
     }
-    await checkStateIsCurrent(work);
-    if (work.prior === null) {
-      work.set('plugins', []);
-      work.set('executable_audit', []);
-      work.set('auth_contents', null);
-      work.set('second_leads', null);
+    await checkStateIsCurrent(ctx);
+    if (ctx.prior === null) {
+      ctx.set('plugins', []);
+      ctx.set('executable_audit', []);
+      ctx.set('auth_contents', null);
+      ctx.set('second_leads', null);
     }
-    planStrandedSnapshots(work);
-    if (refuseOptions(work)) return;
-    refuseOtherTransit(work);
-    if (work.prior?.hosts === null) assertSameZoneOrder(work.prior.members, work.config.members);
-    const returnTo = await returnOf(work);
-    refuseLackingPlugins(work, returnTo?.done === false);
-    checkStrictness(work);
-    refuseSettings(work);
-    if (needsDeploy(work) && (await refuseEarly(work))) return;
-    const holders = holdersOf(work.config.custody);
+    planStrandedSnapshots(ctx);
+    if (refuseOptions(ctx)) return;
+    refuseOtherTransit(ctx);
+    if (ctx.prior?.hosts === null) assertSameZoneOrder(ctx.prior.members, ctx.config.members);
+    const returnTo = await returnOf(ctx);
+    refuseLackingPlugins(ctx, returnTo?.done === false);
+    checkStrictness(ctx);
+    refuseSettings(ctx);
+    if (needsDeploy(ctx) && (await refuseEarly(ctx))) return;
+    const holders = holdersOf(ctx.config.custody);
     const voters =
-      work.prior?.converged === false ? await readVoters(work.provider.environment(work.prior.environment)) : null;
-    if (planMembership(work, returnTo, holders, voters, await secondLeads(work))) {
-      await warnIfPaused(work);
-      await warnOfNamespaces(work);
+      ctx.prior?.converged === false ? await readVoters(ctx.provider.environment(ctx.prior.environment)) : null;
+    if (planMembership(ctx, returnTo, holders, voters, await secondLeads(ctx))) {
+      await warnIfPaused(ctx);
+      await warnOfNamespaces(ctx);
     }
-    warnOfOtherHolders(work, holders);
-    await warnOfMovedReads(work);
-    await checkFirstDeploy(work);
+    warnOfOtherHolders(ctx, holders);
+    await warnOfMovedReads(ctx);
+    await checkFirstDeploy(ctx);
   },
   planDelete: ({ prior }) => refuseProtected(prior.environment, prior.deletion_protection),
-  create: async (work) => ({ id: work.config.environment, ...(await apply(work, null)) }),
-  update: async (work) => await apply(work, work.prior, work.prior.stranded_snapshots ?? []),
+  create: async (ctx) => ({ id: ctx.config.environment, ...(await apply(ctx, null)) }),
+  update: async (ctx) => await apply(ctx, ctx.prior, ctx.prior.stranded_snapshots ?? []),
   read: async ({ provider, prior, warn }) => {
     const seen = await observeForPlan(provider.environment(prior.environment));
     if (seen) provider.run.observations.set(prior.environment, seen);
@@ -145,13 +145,13 @@ export const cluster = defineResource(quorateCluster).handledBy({
   },
 });
 
-interface ApplyWork extends Work<Deployment> {
+interface ApplyContext extends HandlerContext<Deployment> {
   readonly config: ClusterSpec;
   readonly planned: { readonly membership_plan: unknown };
 }
 
 async function apply(
-  { provider, config, planned, signal, progress }: ApplyWork,
+  { provider, config, planned, signal, progress }: ApplyContext,
   prior: ClusterSpec | null,
   strandedSnapshots: readonly string[] = [],
 ) {
@@ -189,9 +189,9 @@ function noPlanningLogin(environment: string): [summary: string, detail: string]
   ];
 }
 
-type PlanWork = Parameters<typeof planMembership>[0];
+type Context = Parameters<typeof planMembership>[0];
 
-function planStrandedSnapshots({ prior, set, warn }: PlanWork): void {
+function planStrandedSnapshots({ prior, set, warn }: Context): void {
   set('stranded_snapshots', null);
   if (!prior?.stranded_snapshots) return;
   warn(
@@ -201,24 +201,24 @@ function planStrandedSnapshots({ prior, set, warn }: PlanWork): void {
 }
 
 /** Warns while the environment is paused: the plan can be made, but its deploy stops before the first change. */
-async function warnIfPaused({ config, provider, warn }: PlanWork): Promise<void> {
+async function warnIfPaused({ config, provider, warn }: Context): Promise<void> {
   if (typeof config.environment !== 'string') return;
   const notice = await pauseNotice(provider.environment(config.environment));
   if (notice !== null) warn(notice, `Nothing is changed until you run: quorate resume ${config.environment}`);
 }
 
-async function warnOfNamespaces({ prior, provider, warn }: PlanWork): Promise<void> {
+async function warnOfNamespaces({ prior, provider, warn }: Context): Promise<void> {
   const risk = prior && (await namespaceRiskToPlan(provider.environment(prior.environment)));
   if (risk) warn(`${risk.code}: this change may seal namespaces`, risk.message);
 }
 
 /** The people who are to hold shares, as text for a plan; null when no person does, or when it is not known yet. */
-function holdersOf(custody: PlanWork['config']['custody']): string | null {
+function holdersOf(custody: Context['config']['custody']): string | null {
   return isKnownAs<ClusterSpec['custody']>(custody) && custody.type === 'pgp' ? describeHolders(custody) : null;
 }
 
 /** Warns when the stack names other share holders: only the current holders can make new shares for them. */
-function warnOfOtherHolders({ prior, config, warn }: PlanWork, holders: string | null): void {
+function warnOfOtherHolders({ prior, config, warn }: Context, holders: string | null): void {
   if (prior === null || holders === null || isUnknown(config.custody)) return;
   if (isDeepStrictEqual(prior.custody, config.custody)) return;
   warn(
@@ -227,12 +227,12 @@ function warnOfOtherHolders({ prior, config, warn }: PlanWork, holders: string |
   );
 }
 
-async function secondLeads({ prior, provider }: PlanWork): Promise<boolean> {
+async function secondLeads({ prior, provider }: Context): Promise<boolean> {
   if (prior === null || !hasSecondPlace(Object.keys(prior.members))) return false;
   return (await new FactsStore(provider.environment(prior.environment).store).read()).secondLeads;
 }
 
-async function returnOf({ config, provider }: PlanWork) {
+async function returnOf({ config, provider }: Context) {
   return typeof config.environment === 'string' ? await wantedReturn(provider.environment(config.environment)) : null;
 }
 

@@ -72,12 +72,12 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     set('status', 'running');
     if (prior.status === 'stopped') replace('status');
   },
-  create: async (work) => {
-    const { provider, config, signal, progress } = work;
+  create: async (ctx) => {
+    const { provider, config, signal, progress } = ctx;
     const environment = await provider.usable(config.environment);
     const hosting = await hostingOf(environment);
     if (config.bake !== null && !existsSync(imageDir(environment.paths.images, config.image))) {
-      await bakeOnDemand(work, config.bake);
+      await bakeOnDemand(ctx, config.bake);
     }
     const { imagePath } = await bootable(environment.paths.images, config.image);
     const told = seed.parse(JSON.parse(config.seed));

@@ -6,7 +6,7 @@ import { type DeclaredImage, imagesOf } from '../../platforms/index.js';
 import { imageDigestOf, QuorateError } from '../../schema/index.js';
 import { OWN_INPUTS, quorateImage } from '../../schema/resources/index.js';
 import { type Deployment, defineResource } from '../deployment.js';
-import type { Work } from '../framework/index.js';
+import type { HandlerContext } from '../framework/index.js';
 
 const { form, engine, architecture, base, base_image_id, packages, provision, plugins } = quorateImage.attributes;
 /** The attributes that determine the digest. */
@@ -40,8 +40,8 @@ export const image = defineResource(quorateImage).handledBy({
     if (!images?.assignsIds) set('ami', null);
     else if (!there) unknown('ami');
   },
-  create: async (work) => await bake(work, work.config),
-  update: async (work) => await bake(work, work.config),
+  create: async (ctx) => await bake(ctx, ctx.config),
+  update: async (ctx) => await bake(ctx, ctx.config),
   read: async ({ provider, prior }) => {
     const images = await imagesOf(prior.form);
     const { condition, id } = await images.find(prior, environmentPaths(provider.projectDir, '').images);
@@ -62,14 +62,14 @@ async function digestHere(
 }
 
 /** Bakes an image that was left to its machines, unless it is there. @param json the image's attributes */
-export async function bakeOnDemand(work: Work<Deployment>, json: string): Promise<void> {
+export async function bakeOnDemand(ctx: HandlerContext<Deployment>, json: string): Promise<void> {
   // Terraform has checked these attributes against the schema.
   const declared = JSON.parse(json) as DeclaredImage;
-  await inTurn(`image ${declared.digest}`, () => bake(work, declared));
+  await inTurn(`image ${declared.digest}`, () => bake(ctx, declared));
 }
 
 /** Checks the signature as well, if one is required: machines are created later, so none boots an unsigned image. */
-async function bake({ provider, signal, progress }: Work<Deployment>, config: DeclaredImage) {
+async function bake({ provider, signal, progress }: HandlerContext<Deployment>, config: DeclaredImage) {
   const { projectDir, assets } = provider;
   const { environment, form, digest } = config;
   const images = await imagesOf(form);

@@ -3,7 +3,7 @@ import { findBalancer, startBalancer, stopBalancer } from '../../drivers/index.j
 import { PORTS } from '../../schema/index.js';
 import { type ConfigOf, quorateLoadBalancer } from '../../schema/resources/index.js';
 import { type Deployment, defineResource } from '../deployment.js';
-import type { Work } from '../framework/index.js';
+import type { HandlerContext } from '../framework/index.js';
 import { assertBalancerUnneeded } from '../stop-guard.js';
 
 type BalancerConfig = ConfigOf<(typeof quorateLoadBalancer)['attributes']>;
@@ -13,13 +13,13 @@ export const loadBalancer = defineResource(quorateLoadBalancer).handledBy({
   plan: ({ prior, set }) => {
     if (prior === null || prior.status !== 'running') set('status', 'running');
   },
-  create: async (work) => {
-    const { address } = await start(work, work.config);
-    work.progress(`load balancer listens on ${address}`);
-    return { id: `${work.config.environment}-balancer`, address };
+  create: async (ctx) => {
+    const { address } = await start(ctx, ctx.config);
+    ctx.progress(`load balancer listens on ${address}`);
+    return { id: `${ctx.config.environment}-balancer`, address };
   },
-  update: async (work) => {
-    await start(work, work.config, work.prior.address);
+  update: async (ctx) => {
+    await start(ctx, ctx.config, ctx.prior.address);
     return {};
   },
   read: async ({ provider, prior }) => {
@@ -35,7 +35,7 @@ export const loadBalancer = defineResource(quorateLoadBalancer).handledBy({
 });
 
 async function start(
-  { provider, signal }: Work<Deployment>,
+  { provider, signal }: HandlerContext<Deployment>,
   config: BalancerConfig,
   known?: string,
 ): Promise<{ address: string }> {

@@ -5,7 +5,7 @@ import { QuorateError } from '../../schema/index.js';
 import { type ConfigOf, quorateSeal } from '../../schema/resources/index.js';
 import { bootable } from '../bootable.js';
 import { type Deployment, defineResource } from '../deployment.js';
-import type { Work } from '../framework/index.js';
+import type { HandlerContext } from '../framework/index.js';
 import { assertSealUnneeded } from '../stop-guard.js';
 
 type SealConfig = ConfigOf<(typeof quorateSeal)['attributes']>;
@@ -20,21 +20,21 @@ export const seal = defineResource(quorateSeal).handledBy({
   plan: ({ prior, set }) => {
     if (prior === null || prior.status !== 'running') set('status', 'running');
   },
-  create: async (work) => {
-    const environment = await work.provider.usableHere(work.config.environment);
-    const image = await bootable(environment.paths.images, work.config.image);
-    const spec = { ...specOf(work.config), ...image, assets: work.provider.assets };
-    const machine = await work.provider.first(takenUpOrMade(environment, spec, work.signal));
-    const server = await prepare(work, work.config, machine.id);
-    work.progress(`seal server ${server.id} answers on ${server.address}`);
+  create: async (ctx) => {
+    const environment = await ctx.provider.usableHere(ctx.config.environment);
+    const image = await bootable(environment.paths.images, ctx.config.image);
+    const spec = { ...specOf(ctx.config), ...image, assets: ctx.provider.assets };
+    const machine = await ctx.provider.first(takenUpOrMade(environment, spec, ctx.signal));
+    const server = await prepare(ctx, ctx.config, machine.id);
+    ctx.progress(`seal server ${server.id} answers on ${server.address}`);
     return server;
   },
-  update: async (work) => {
-    const { driver, paths } = work.provider.environment(work.config.environment);
+  update: async (ctx) => {
+    const { driver, paths } = ctx.provider.environment(ctx.config.environment);
     // Like every machine it keeps the image that it was created from.
-    const image = (await driver.get(work.prior.id))?.image ?? work.config.image;
-    await driver.start(work.prior.id, (await bootable(paths.images, image)).imagePath, work.signal);
-    await prepare(work, work.config, work.prior.id);
+    const image = (await driver.get(ctx.prior.id))?.image ?? ctx.config.image;
+    await driver.start(ctx.prior.id, (await bootable(paths.images, image)).imagePath, ctx.signal);
+    await prepare(ctx, ctx.config, ctx.prior.id);
     return {};
   },
   read: async ({ provider, prior, signal }) => {
@@ -62,7 +62,7 @@ async function takenUpOrMade(
   return known;
 }
 
-async function prepare({ provider }: Work<Deployment>, config: SealConfig, machineId: string) {
+async function prepare({ provider }: HandlerContext<Deployment>, config: SealConfig, machineId: string) {
   const environment = provider.environment(config.environment);
   const machine = await environment.driver.get(machineId);
   // The machine's own image, which may have another engine than the stack has now.

@@ -170,15 +170,15 @@ interface Attempt<T> {
 }
 
 /** Writes once, with the retries and redirects of the policy. Never throws: a failure is part of the measurement. */
-async function attempt<T>(client: EngineClient, work: Attempt<T>): Promise<Ending<T>> {
-  const { policy, signal, write } = work;
+async function attempt<T>(client: EngineClient, ctx: Attempt<T>): Promise<Ending<T>> {
+  const { policy, signal, write } = ctx;
   const call = { deadlineMs: policy.deadlineMs, signal };
   for (let tries = 1; ; tries++) {
     try {
       return { ok: true, receipt: await write(client, call), tries };
     } catch (error) {
       if (policy.redirects > 0 && error instanceof EngineError && error.status === 307) {
-        return await follow(error.location, work, tries);
+        return await follow(error.location, ctx, tries);
       }
       const last = tries > policy.retries || signal.aborted || !isRetried(error);
       if (last) return { ok: false, error: failureOf(error), tries };
@@ -187,12 +187,12 @@ async function attempt<T>(client: EngineClient, work: Attempt<T>): Promise<Endin
   }
 }
 
-async function follow<T>(location: string | null, work: Attempt<T>, sent: number): Promise<Ending<T>> {
-  const { policy, connect } = work;
+async function follow<T>(location: string | null, ctx: Attempt<T>, sent: number): Promise<Ending<T>> {
+  const { policy, connect } = ctx;
   if (location === null || !URL.canParse(location)) return { ok: false, error: 'http-307', tries: sent };
   const leader = connect(new URL(location).origin);
   try {
-    const ending = await attempt(leader, { ...work, policy: { ...policy, redirects: policy.redirects - 1 } });
+    const ending = await attempt(leader, { ...ctx, policy: { ...policy, redirects: policy.redirects - 1 } });
     return { ...ending, tries: sent + ending.tries };
   } finally {
     await leader.close();

@@ -65,29 +65,29 @@ export async function newMachines({ access, spec }: StepContext): Promise<readon
  * `QRT-DISK-FULL` when this one should and cannot
  */
 export async function openOnMachine(
-  work: StepContext,
+  ctx: StepContext,
   environment: Environment,
   { machine, manifest, image }: { machine: string; manifest: SnapshotManifest; image: CurrentImage | null },
   onIsolated: () => void,
 ): Promise<MachinePlace> {
-  const configuration = runtimeConfigurationOf(work.spec);
+  const configuration = runtimeConfigurationOf(ctx.spec);
   const { seal } = configuration;
   const { identity, transit, files = [], ...given } = await machineSealAccess(environment, seal, manifest, TRANSIT);
-  const agent = await work.access.platform.agent(machine);
+  const agent = await ctx.access.platform.agent(machine);
   const request = { configuration, key_services: [...sealEndpoints(seal)], identity };
-  const { openings, variables } = await agent.startTrial(request, work.signal);
+  const { openings, variables } = await agent.startTrial(request, ctx.signal);
   const line = await agent.dialTrial('control').catch(async (error: unknown) => {
     await agent.stopTrial().catch(() => undefined);
     throw error;
   });
-  const unit = new TrialUnit(machine, agent, line, work.signal);
+  const unit = new TrialUnit(machine, agent, line, ctx.signal);
   try {
     const found = await unit.open({ openings, ...(transit && { transit }) });
     onIsolated();
     const neighbour = found.neighbours.find(({ release }) => isSame(release, image?.release));
-    const local = neighbour || !image ? null : await binaryFor(work, environment, image, found.architecture);
+    const local = neighbour || !image ? null : await binaryFor(ctx, environment, image, found.architecture);
     await assertFree(machine, found, manifest, local);
-    if (local) work.progress(`copy ${local.release.name} ${local.release.version} to ${machine}`);
+    if (local) ctx.progress(`copy ${local.release.name} ${local.release.version} to ${machine}`);
     const current = neighbour ? { ...neighbour, isFromImage: true } : local && (await sent(unit, local));
     for (const [path, content] of files) await unit.write(path, content);
     return {

@@ -29,8 +29,8 @@ async function refreshed(observed: Observed, stored: ClusterSpec = DEPLOYED) {
       { ...DEPLOYED, down: [], ...state },
       { ...DEPLOYED, ...state, ...edit },
     ];
-    const work = { provider, prior, config, error: report('error'), warn: report('warning') };
-    await refuseEarly(work as unknown as Parameters<typeof refuseEarly>[0]).catch((error: { code?: string }) =>
+    const ctx = { provider, prior, config, error: report('error'), warn: report('warning') };
+    await refuseEarly(ctx as unknown as Parameters<typeof refuseEarly>[0]).catch((error: { code?: string }) =>
       found.push(`error ${error.code ?? error}`),
     );
     return found.join();

@@ -45,13 +45,13 @@ async function tried(fails: typeof world.fails): Promise<string> {
   const lines: string[] = [];
   const seal = { type: 'transit', address: 'https://seal.invalid' };
   const spec = { environment: 'prod', engine: { name: 'openbao', version: '90.1.1' }, seal };
-  const work = {
+  const ctx = {
     spec,
     from: '90.1.0',
     signal: new AbortController().signal,
     progress: (line: string) => void lines.push(line),
   };
-  await versionTrial({ paths: {} } as never)({} as never, work as never);
+  await versionTrial({ paths: {} } as never)({} as never, ctx as never);
   return lines.join('\n');
 }
 

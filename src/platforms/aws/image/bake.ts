@@ -44,14 +44,14 @@ async function bakeAnew(bake: Ec2Bake, digest: string, time: Time): Promise<Ec2I
   const { images, signal, progress } = bake;
   // The name of a draft is also the name of its run, and identifies its process.
   const draft = await draftOf(join(images, digest.slice(-16)));
-  const work = new BuilderBake({ ...bake, time }, digest, draft);
+  const baker = new BuilderBake({ ...bake, time }, digest, draft);
   const room = {
     name: 'make room',
     run: async () => void (await mkdir(draft, { recursive: true })),
     undo: () => rm(draft, { recursive: true, force: true }),
   };
-  await runSteps([room, ...work.steps()], signal, progress);
-  return work.image();
+  await runSteps([room, ...baker.steps()], signal, progress);
+  return baker.image();
 }
 
 interface CopyContext extends Ec2Context {

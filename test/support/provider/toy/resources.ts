@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
 import { PartialFailure } from '../../../../src/provider/framework/failure.js';
 import type { Resource } from '../../../../src/provider/framework/handlers.js';
-import { resourceDefiner, type Work } from '../../../../src/provider/framework/index.js';
+import { type HandlerContext, resourceDefiner } from '../../../../src/provider/framework/index.js';
 import { isUnknown } from '../../../../src/provider/protocol/index.js';
 import { toyGroup, toyThing } from './schemas.js';
 
@@ -22,7 +22,10 @@ function log({ root }: ToyWorld, line: string): void {
 }
 
 /** Obeys `control/hang-WHAT` (until aborted) and `control/fail-WHAT`. */
-async function obey({ provider, signal }: Pick<Work<ToyWorld>, 'provider' | 'signal'>, what: string): Promise<void> {
+async function obey(
+  { provider, signal }: Pick<HandlerContext<ToyWorld>, 'provider' | 'signal'>,
+  what: string,
+): Promise<void> {
   const control = (order: string) => existsSync(path.join(provider.root, 'control', `${order}-${what}`));
   if (control('hang')) {
     log(provider, `hanging ${what} ${process.pid}`);
@@ -143,14 +146,14 @@ interface GroupConfig {
   readonly members: Readonly<Record<string, { readonly thing_id: string }>>;
 }
 
-async function converge(work: Work<ToyWorld>, config: GroupConfig): Promise<{ id: string; present: number }> {
-  work.progress(`converging ${config.name}`);
-  log(work.provider, `converge ${config.name} start`);
-  await obey(work, 'converge');
+async function converge(ctx: HandlerContext<ToyWorld>, config: GroupConfig): Promise<{ id: string; present: number }> {
+  ctx.progress(`converging ${config.name}`);
+  log(ctx.provider, `converge ${config.name} start`);
+  await obey(ctx, 'converge');
   const ids = Object.entries(config.members).map(([slot, { thing_id }]) => [slot, thing_id]);
-  const file = fileOf(work.provider.root, 'groups', config.name);
+  const file = fileOf(ctx.provider.root, 'groups', config.name);
   writeFileSync(file, JSON.stringify({ members: Object.fromEntries(ids) }));
-  log(work.provider, `converge ${config.name} done`);
+  log(ctx.provider, `converge ${config.name} done`);
   return { id: config.name, present: ids.length };
 }
 

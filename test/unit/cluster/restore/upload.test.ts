@@ -22,17 +22,17 @@ async function way(agent: object = {}) {
   };
   const lines: string[] = [];
   const steps = context({ agents: { [NODE]: { fetchSnapshot, ...agent } }, storage });
-  const work: StepContext = {
+  const ctx: StepContext = {
     ...steps,
     access: { ...steps.access, snapshots },
     progress: (line) => lines.push(line),
   };
-  return { work, manifest, storage, disk, lines };
+  return { ctx, manifest, storage, disk, lines };
 }
 
 test('a snapshot without a copy is put into the storage, and fetched from there by the agent', async () => {
-  const { work, manifest, storage, disk, lines } = await way();
-  expect(await sendAhead(work, NODE, manifest)).not.toBeNull();
+  const { ctx, manifest, storage, disk, lines } = await way();
+  expect(await sendAhead(ctx, NODE, manifest)).not.toBeNull();
   expect([...storage.kept.keys()]).toEqual([manifest.id]);
   expect(await disk.list()).toEqual([manifest]);
   // It may be older than what retention keeps.
@@ -41,27 +41,27 @@ test('a snapshot without a copy is put into the storage, and fetched from there 
 });
 
 test('a snapshot that the machine can get by itself is not sent', async () => {
-  const { work, manifest, storage } = await way({ fetchSnapshot: async () => true });
-  expect(await sendAhead(work, NODE, manifest)).not.toBeNull();
+  const { ctx, manifest, storage } = await way({ fetchSnapshot: async () => true });
+  expect(await sendAhead(ctx, NODE, manifest)).not.toBeNull();
   expect(storage.kept.size).toBe(0);
 });
 
 test('a snapshot in escrow never goes to the storage', async () => {
-  const { work, manifest, storage } = await way();
-  expect(await sendAhead(work, NODE, { ...manifest, kind: 'escrow' })).toBeNull();
+  const { ctx, manifest, storage } = await way();
+  expect(await sendAhead(ctx, NODE, { ...manifest, kind: 'escrow' })).toBeNull();
   expect(storage.kept.size).toBe(0);
 });
 
 test('a snapshot is uploaded from here if the agent is of an earlier version', async () => {
-  const { work, manifest, lines } = await way({ fetchSnapshot: async () => false });
-  expect(await sendAhead(work, NODE, manifest)).toBeNull();
+  const { ctx, manifest, lines } = await way({ fetchSnapshot: async () => false });
+  expect(await sendAhead(ctx, NODE, manifest)).toBeNull();
   expect(lines).toEqual([]);
 });
 
 test('a snapshot is uploaded from here if the storage fails, and the command says so', async () => {
   const refused = new QuorateError('QRT-SNAPSHOT-STORAGE', 'the storage answers 503', 'Wait.');
-  const { work, manifest, lines } = await way({ fetchSnapshot: () => Promise.reject(refused) });
-  expect(await sendAhead(work, NODE, manifest)).toBeNull();
+  const { ctx, manifest, lines } = await way({ fetchSnapshot: () => Promise.reject(refused) });
+  expect(await sendAhead(ctx, NODE, manifest)).toBeNull();
   expect(lines).toEqual([expect.stringContaining('the storage answers 503')]);
 });
 
@@ -72,17 +72,17 @@ test('an agent gives its engine the snapshot with the token of the operator, and
     asked.push(request);
     throw other;
   };
-  const { work, manifest } = await way({ restoreSnapshot });
-  const agent = await sendAhead(work, NODE, manifest);
+  const { ctx, manifest } = await way({ restoreSnapshot });
+  const agent = await sendAhead(ctx, NODE, manifest);
   const engine = { tokenInUse: 'hvs.restore' } as EngineClient;
-  await expect(upload(work, manifest, { engine, agent, force: true })).rejects.toBe(other);
+  await expect(upload(ctx, manifest, { engine, agent, force: true })).rejects.toBe(other);
   expect(asked).toEqual([{ id: manifest.id, force: true, token: 'hvs.restore' }]);
 });
 
 test('nothing is restored once the lock is lost', async () => {
-  const { work, manifest } = await way({ restoreSnapshot: () => expect.unreachable('the lock is lost') });
-  const agent = await sendAhead(work, NODE, manifest);
-  const lock = { ...work.lock, assertHeld: () => Promise.reject(new Error('the lock was lost')) };
+  const { ctx, manifest } = await way({ restoreSnapshot: () => expect.unreachable('the lock is lost') });
+  const agent = await sendAhead(ctx, NODE, manifest);
+  const lock = { ...ctx.lock, assertHeld: () => Promise.reject(new Error('the lock was lost')) };
   const engine = { tokenInUse: 'hvs.restore' } as EngineClient;
-  await expect(upload({ ...work, lock }, manifest, { engine, agent, force: false })).rejects.toThrow('lock was lost');
+  await expect(upload({ ...ctx, lock }, manifest, { engine, agent, force: false })).rejects.toThrow('lock was lost');
 });

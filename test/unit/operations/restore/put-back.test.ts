@@ -34,18 +34,18 @@ function engineThat(...answers: readonly Answer[]) {
     return {};
   };
   const engine = { raft: { snapshotRestore: async () => undefined }, token: { lookupSelf } };
-  const work = context({
+  const ctx = context({
     engines: { [LEADER]: engine },
     agents: { [LEADER]: { restart: async () => restarted.push(LEADER) } },
   });
   const snapshots = { archiveOf: (id: string) => path.join(dir, `${id}.snap`) };
-  const logins = { ...work.access.logins, forget: () => undefined };
-  return { work: { ...work, access: { ...work.access, snapshots, logins } } as unknown as StepContext, restarted };
+  const logins = { ...ctx.access.logins, forget: () => undefined };
+  return { ctx: { ...ctx, access: { ...ctx.access, snapshots, logins } } as unknown as StepContext, restarted };
 }
 
 test('an engine that hangs after it accepted a snapshot is restarted, and the restore says so', async () => {
-  const { work, restarted } = engineThat('known', 'silent');
-  await expect(putBack(work, LEADER, MANIFEST, { force: false, hungMs: 250 })).rejects.toMatchObject({
+  const { ctx, restarted } = engineThat('known', 'silent');
+  await expect(putBack(ctx, LEADER, MANIFEST, { force: false, hungMs: 250 })).rejects.toMatchObject({
     code: 'QRT-NOT-REACHED',
     message: expect.stringContaining(`${LEADER} accepted the snapshot and then did not answer for 0.25 s`),
     fix: expect.stringContaining('Run the restore again'),
@@ -54,21 +54,21 @@ test('an engine that hangs after it accepted a snapshot is restarted, and the re
 });
 
 test('an engine that is silent for a while and answers again is not restarted', async () => {
-  const { work, restarted } = engineThat('known', 'silent', 'silent', 'known', 'silent', 'silent', 'forgotten');
-  await putBack(work, LEADER, MANIFEST, { force: false, hungMs: 10_000 });
+  const { ctx, restarted } = engineThat('known', 'silent', 'silent', 'known', 'silent', 'silent', 'forgotten');
+  await putBack(ctx, LEADER, MANIFEST, { force: false, hungMs: 10_000 });
   expect(restarted).toEqual([]);
 });
 
 test('an upload that the engine stops reading is given up, and the error does not say that it was accepted', async () => {
-  const { work, restarted } = engineThat('known');
+  const { ctx, restarted } = engineThat('known');
   const hangs = async (archive: Readable, _: object, { signal }: { readonly signal: AbortSignal }) => {
     await once(archive, 'readable');
     await once(signal, 'abort');
     throw signal.reason;
   };
-  const engine = await work.access.logins.as('restore', (await work.access.platform.machines())[0]?.address ?? '');
+  const engine = await ctx.access.logins.as('restore', (await ctx.access.platform.machines())[0]?.address ?? '');
   Object.assign(engine.raft, { snapshotRestore: hangs });
-  await expect(putBack(work, LEADER, MANIFEST, { force: false, hungMs: 100 })).rejects.toMatchObject({
+  await expect(putBack(ctx, LEADER, MANIFEST, { force: false, hungMs: 100 })).rejects.toMatchObject({
     code: 'QRT-NOT-REACHED',
     message: expect.stringContaining('upload of snapshot one stalled, and the engine did not answer for 0.1 s'),
   });

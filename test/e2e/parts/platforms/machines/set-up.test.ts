@@ -55,8 +55,8 @@ describe.runIf(HAS_RIG)('a stock server', { timeout }, () => {
         packages: [],
       };
       const { privateKey: sshKey } = await operatorKey(environment.working);
-      const work = { sshKey, architecture: USUAL_ARCHITECTURE, signal, progress: () => undefined };
-      await takeOn(environment, { ...machine, provision }, work);
+      const ctx = { sshKey, architecture: USUAL_ARCHITECTURE, signal, progress: () => undefined };
+      await takeOn(environment, { ...machine, provision }, ctx);
     };
     return { id, name, setUp };
   }

@@ -1,9 +1,9 @@
 import type { CallContext, Diagnostic } from '../protocol/index.js';
 import { diagnostic, failureDiagnostic } from './failure.js';
-import type { Work } from './handlers.js';
+import type { HandlerContext } from './handlers.js';
 
 /** Runs the handler of one call and collects its diagnostics. */
-export class CallWork<TContext> {
+export class HandlerCall<TContext> {
   readonly diagnostics: Diagnostic[] = [];
 
   constructor(
@@ -17,7 +17,7 @@ export class CallWork<TContext> {
   }
 
   /** @throws the handler's error, or Interrupted. */
-  run<T>(handler: (work: Work<TContext>) => T | Promise<T>): Promise<T> {
+  run<T>(handler: (ctx: HandlerContext<TContext>) => T | Promise<T>): Promise<T> {
     return this.context.run(async (signal) =>
       handler({
         provider: this.provider,
