@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
 import {
   type ClusterSpec,
-  FactsStore,
   leaderOf,
   leaderProblem,
+  OpStateStore,
   observeWithRetry,
   problemError,
   type RaftServer,
@@ -56,7 +56,7 @@ async function readPeers(environment: Environment, spec: ClusterSpec): Promise<P
     const look = await observeWithRetry(
       { ...access, reader: 'observer' },
       spec,
-      await new FactsStore(access.store).read(),
+      await new OpStateStore(access.store).read(),
     );
     const { nodes, observed } = look;
     const active = leaderOf(look);

@@ -91,7 +91,7 @@ type Seen = NonNullable<Awaited<ReturnType<typeof observeCluster>>>;
 function wayBack({ spec, look }: Seen): PlanReport {
   const now = Date.now();
   const { noted, rollback } = judgeRollBack(spec, look.observed, now);
-  const observed = { ...noted, paused: null, facts: { ...noted.facts, rollback } };
+  const observed = { ...noted, paused: null, opState: { ...noted.opState, rollback } };
   const report = planReportOf(spec, { ...look, observed }, now);
   return report.problem?.code === 'QRT-ROLLED-BACK' ? { ...report, problem: null } : report;
 }

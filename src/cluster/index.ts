@@ -1,7 +1,6 @@
 export type { ClusterAccess, ClusterPlatform, ClusterView, MachineView } from './access.js';
 export { converge } from './execute/converge.js';
 export { coreMounts, lackedBy, lostPlugins, registeredPlugins, specialPlugins } from './execute/plugins-in-use.js';
-export { FactsStore } from './facts-store.js';
 export { BEGUN_ANEW, type CeremonyTurn, ceremonyEngine, givingShares, takeTurn } from './keys/ceremony.js';
 export {
   availableShares,
@@ -39,6 +38,7 @@ export {
   remember,
   whoServes,
 } from './observe/plan-context.js';
+export { OpStateStore } from './op-state-store.js';
 export { deletePause, readPause, writePause } from './pause-store.js';
 export { heardStates, keysFromStore, keysOf } from './peer-seal/give.js';
 export {

@@ -2,11 +2,11 @@ import { dirname } from 'node:path';
 import {
   type ClusterAccess,
   type ClusterSpec,
-  FactsStore,
   keysState,
   Logins,
   type Look,
-  type OperationFacts,
+  type OperationState,
+  OpStateStore,
   observeWithRetry,
   readSpec,
   type SealableNamespace,
@@ -80,8 +80,8 @@ export async function observeWithSettings(
   { readonly spec: ClusterSpec; readonly look: Look; readonly namespaces: readonly SealableNamespace[] } | undefined
 > {
   let namespaces: readonly SealableNamespace[] = [];
-  const seen = await looked(environment, async (access, spec, facts) => {
-    const look = await observeWithRetry(access, spec, facts, progress);
+  const seen = await looked(environment, async (access, spec, opState) => {
+    const look = await observeWithRetry(access, spec, opState, progress);
     const differences = await new SettingsCheck(access, spec, 'configure', scope).differences(look);
     namespaces = await sealableNamespaces(access, look);
     return { ...look, observed: { ...look.observed, differences } };
@@ -91,10 +91,10 @@ export async function observeWithSettings(
 
 async function looked(
   environment: Environment,
-  look: (access: ClusterAccess, spec: ClusterSpec, facts: OperationFacts) => Promise<Look>,
+  look: (access: ClusterAccess, spec: ClusterSpec, opState: OperationState) => Promise<Look>,
 ): Promise<{ readonly spec: ClusterSpec; readonly look: Look } | undefined> {
   const spec = await readSpec(environment.store);
   if (!spec) return undefined;
-  const facts = await new FactsStore(environment.store).read();
-  return { spec, look: await withCluster(environment, spec, (access) => look(access, spec, facts)) };
+  const opState = await new OpStateStore(environment.store).read();
+  return { spec, look: await withCluster(environment, spec, (access) => look(access, spec, opState)) };
 }

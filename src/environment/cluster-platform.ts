@@ -1,5 +1,5 @@
 import type { AgentClient } from '../channel/index.js';
-import { type ClusterPlatform, FactsStore, type MachineView, readSpec, saveLastCopies } from '../cluster/index.js';
+import { type ClusterPlatform, type MachineView, OpStateStore, readSpec, saveLastCopies } from '../cluster/index.js';
 import { inTurn, waitUntil } from '../lib/index.js';
 import { onCode, slownessOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
@@ -80,7 +80,7 @@ async function isRunning(
   { signal }: DrainOptions,
 ): Promise<boolean> {
   const site = await environment.site();
-  const isExpected = isEnrolled && !(await new FactsStore(environment.store).read()).declaredLost.includes(id);
+  const isExpected = isEnrolled && !(await new OpStateStore(environment.store).read()).declaredLost.includes(id);
   const probe = async () => {
     const state = await site.state(id);
     return state === 'unknown' && isExpected ? undefined : state === 'running';

@@ -1,4 +1,4 @@
-import { type ClusterSpec, FactsStore, type Logins, type Look, membersOf, readSpec } from '../cluster/index.js';
+import { type ClusterSpec, type Logins, type Look, membersOf, OpStateStore, readSpec } from '../cluster/index.js';
 import { machineId, nodeAt } from '../schema/index.js';
 import { outdatedStore } from '../state/index.js';
 import type { Environment } from './environment.js';
@@ -23,14 +23,14 @@ export async function assertCurrentStore(environment: Environment, look?: Look):
 
 /** Ids or addresses of the cluster's running nodes that the store has never heard of. */
 async function unrecordedNodes(environment: Environment, spec: ClusterSpec, look?: Look): Promise<readonly string[]> {
-  const [facts, site] = await Promise.all([new FactsStore(environment.store).read(), environment.site()]);
+  const [opState, site] = await Promise.all([new OpStateStore(environment.store).read(), environment.site()]);
   // The members of a cluster that is being adopted, or that has moved, are not ours.
-  if (facts.joining !== null || facts.movedTo !== null) return [];
+  if (opState.joining !== null || opState.movedTo !== null) return [];
   const machines = (await site.machines()).filter(({ role }) => role === 'member');
   const remembered = [
     ...membersOf(spec).map(({ machine_id, address }) => ({ id: machine_id, address })),
-    ...facts.lastServers.map(({ id, address }) => ({ id, address: nodeAt(address) })),
-    ...machines.filter(({ id }) => id in facts.nodes),
+    ...opState.lastServers.map(({ id, address }) => ({ id, address: nodeAt(address) })),
+    ...machines.filter(({ id }) => id in opState.nodes),
   ];
   const recorded = [...remembered, ...machines.filter(({ claimed }) => claimed)];
   const isUnrecorded = (id: string) => isOurs(id) && recorded.every((one) => one.id !== id);

@@ -18,11 +18,11 @@ import { withUnixLineEnds } from '../schema/index.js';
  */
 export function isConverged(spec: ClusterSpec, { observed }: Look): boolean | 'unknown' {
   const now = Date.now();
-  const noted = { ...observed, paused: null, facts: noteObservation(observed, now) };
+  const noted = { ...observed, paused: null, opState: noteObservation(observed, now) };
   const { kind } = plan(desiredOf(spec), noted, capabilitiesNow(spec, noted), now);
   // After `quorate rollback --restore` the next deploy has work: it restores the snapshot or cancels the return.
   // So it has when it starts machines that a failover has left behind.
-  const { returnTo, stale } = observed.facts;
+  const { returnTo, stale } = observed.opState;
   if (kind === 'nothing')
     return returnTo === null && !Object.values(spec.members).some(({ machine_id }) => stale.includes(machine_id));
   const unseen = observed.nodes.some(

@@ -1,5 +1,5 @@
 // Which machines Terraform's state has, and what happens when it has lost those that the cluster runs on.
-import { type ClusterSpec, FactsStore, readSpec } from '../cluster/index.js';
+import { type ClusterSpec, OpStateStore, readSpec } from '../cluster/index.js';
 import { assertCurrentStore, type Environment } from '../environment/index.js';
 import { isSelfContained } from '../operations/destroy/remote-machines.js';
 import { REBUILD_STATE } from '../platforms/index.js';
@@ -56,7 +56,7 @@ async function mayMove(environment: Environment): Promise<boolean> {
 
 /** The machines of the last converged deploy that still exist, are still wanted, and are not among `known`. */
 async function establishedBesides(environment: Environment, known: readonly unknown[]): Promise<readonly string[]> {
-  const { established, dissolved, movedTo, declaredLost } = await new FactsStore(environment.store).read();
+  const { established, dissolved, movedTo, declaredLost } = await new OpStateStore(environment.store).read();
   if (dissolved || movedTo !== null) return [];
   const wanted = idsOf(await readSpec(environment.store));
   const others = (established ?? []).filter(
@@ -73,7 +73,7 @@ export async function disownLost(environment: Environment, config: Members, prio
   if (prior !== null && !(await mayMove(environment))) return;
   const inState = [...idsOf(config), ...idsOf(prior)];
   // The state also has the machines of a failed deploy, as objects that Terraform has yet to destroy.
-  const { established } = await new FactsStore(environment.store).read();
+  const { established } = await new OpStateStore(environment.store).read();
   const failed = prior ? idsOf(await readSpec(environment.store)).filter((id) => !established?.includes(id)) : [];
   const site = await environment.site();
   const lost = (await site.machines()).filter(

@@ -1,4 +1,4 @@
-import { FactsStore, quorumOf } from '../cluster/index.js';
+import { OpStateStore, quorumOf } from '../cluster/index.js';
 import type { Environment } from '../environment/index.js';
 
 /**
@@ -15,7 +15,7 @@ export interface Voters {
 }
 
 export async function readVoters(environment: Environment): Promise<Voters> {
-  const { lastServers, declaredLost, stale } = await new FactsStore(environment.store).read();
+  const { lastServers, declaredLost, stale } = await new OpStateStore(environment.store).read();
   const all = lastServers.filter(({ id, voter }) => voter && !declaredLost.includes(id)).map(({ id }) => id);
   const site = await environment.site();
   const states = await Promise.all(all.map((id) => site.state(id)));

@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   AUTOPILOT_INTERVAL_MS,
-  FactsStore,
   mayStop,
   noteObservation,
   type ObservedNode,
+  OpStateStore,
   observe,
   problemError,
   readSpec,
@@ -27,14 +27,14 @@ const INTERVAL_MS = 500;
 export async function assertMayStop(environment: Environment, machineId: string): Promise<void> {
   const spec = await readSpec(environment.store);
   if (!spec) return await assertEmpty(environment, machineId);
-  let facts = await new FactsStore(environment.store).read();
-  if (facts.dissolved) return;
+  let opState = await new OpStateStore(environment.store).read();
+  if (opState.dissolved) return;
   const until = Date.now() + PATIENCE_MS;
   await withCluster(environment, spec, async (access) => {
     for (;;) {
-      const { observed } = await observe(access, spec, facts);
-      facts = noteObservation(observed, Date.now());
-      const verdict = mayStop(machineId, { ...observed, facts }, 2 * AUTOPILOT_INTERVAL_MS);
+      const { observed } = await observe(access, spec, opState);
+      opState = noteObservation(observed, Date.now());
+      const verdict = mayStop(machineId, { ...observed, opState }, 2 * AUTOPILOT_INTERVAL_MS);
       if (verdict.may) return;
       // The convergence has swept it, and kept no record of its removal.
       const isUnconfirmed = verdict.problem.code === 'QRT-REMOVAL-UNCONFIRMED';
@@ -66,7 +66,7 @@ function mayRun({ machine, report }: ObservedNode): boolean {
  * (`-replace`, taint) and deletes the older one, and the machine itself has to stay.
  */
 export async function isStillWanted({ store }: Environment, machineId: string): Promise<boolean> {
-  const { dissolved } = await new FactsStore(store).read();
+  const { dissolved } = await new OpStateStore(store).read();
   const members = Object.values((await readSpec(store))?.members ?? {});
   return !dissolved && members.some(({ machine_id }) => machine_id === machineId);
 }
@@ -80,8 +80,8 @@ export async function isStillWanted({ store }: Environment, machineId: string): 
 export async function assertSealUnneeded(environment: Environment, server: string): Promise<void> {
   const seen = await observeCluster(environment);
   if (!seen) return;
-  const { custody, facts, nodes, cluster } = seen.look.observed;
-  if (facts.dissolved || custody.state === 'archived' || !('clusterId' in custody)) return;
+  const { custody, opState, nodes, cluster } = seen.look.observed;
+  if (opState.dissolved || custody.state === 'archived' || !('clusterId' in custody)) return;
   const sealedBy = new Map(nodes.map(({ id, report }) => [id, report?.sealType]));
   const members = cluster?.membership?.servers.map(({ id }) => sealedBy.get(id)) ?? [];
   if (members.length > 0 && members.every((type) => type !== undefined && type !== null && type !== 'transit')) return;
@@ -108,7 +108,7 @@ export function refuseProtected(environment: string, isProtected: boolean): void
  * @throws QuorateError `QRT-PROTECTED`
  */
 export async function assertBalancerUnneeded({ name, store }: Environment, address: string): Promise<void> {
-  const [spec, { dissolved, established }] = await Promise.all([readSpec(store), new FactsStore(store).read()]);
+  const [spec, { dissolved, established }] = await Promise.all([readSpec(store), new OpStateStore(store).read()]);
   if (spec?.balancer_address !== address || dissolved || !established?.length) return;
   refuseProtected(name, spec.deletion_protection);
 }

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { PassThrough, type Readable } from 'node:stream';
-import { type SnapshotFacts, verifyArchive } from './verify/archive.js';
+import { type ArchiveInfo, verifyArchive } from './verify/archive.js';
 
 /**
  * How much is written between two syncs. A single sync at the end would hold up the engine, whose log is often on this
@@ -11,7 +11,7 @@ import { type SnapshotFacts, verifyArchive } from './verify/archive.js';
 const SYNC_BYTES = 4 * 1024 * 1024;
 
 /** An archive that was received and verified. */
-export interface Received extends SnapshotFacts {
+export interface Received extends ArchiveInfo {
   /** Bytes. */
   readonly size: number;
   /** Hexadecimal. */
@@ -46,9 +46,9 @@ export async function receive(archive: Readable, path: string): Promise<Received
       else if (!copy.write(chunk)) await Promise.race([once(copy, 'drain').catch(nothing), ended]);
     }
     copy.end();
-    const facts = await verified;
+    const info = await verified;
     await file.sync();
-    return { ...facts, size, sha256: hash.digest('hex') };
+    return { ...info, size, sha256: hash.digest('hex') };
   } finally {
     copy.destroy();
     await ended;

@@ -1,4 +1,4 @@
-import { FactsStore, membersOf, readSpec } from '../../cluster/index.js';
+import { membersOf, OpStateStore, readSpec } from '../../cluster/index.js';
 import { environmentOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { dissolveCluster } from '../../operations/destroy/dissolve.js';
@@ -21,7 +21,7 @@ export async function releaseUnfinished(
   if (!environmentName.safeParse(name).success) return;
   const environment = environmentOf(cwd, name);
   const spec = await readSpec(environment.store);
-  const { established } = await new FactsStore(environment.store).read();
+  const { established } = await new OpStateStore(environment.store).read();
   const isDestroyed = ({ machine_id }: { machine_id: string }) => machineAddress(plan, machine_id) !== undefined;
   if (spec && !spec.deletion_protection && established === null && membersOf(spec).every(isDestroyed)) {
     await dissolveCluster(environment, new AbortController().signal);

@@ -1,7 +1,7 @@
 // Checks of what needs Linux namespaces on this host: the sandbox, and nspawn machines.
 import { existsSync } from 'node:fs';
 import * as z from 'zod';
-import { FactsStore } from '../../cluster/index.js';
+import { OpStateStore } from '../../cluster/index.js';
 import { lackedForMachines } from '../../drivers/index.js';
 import { type Environment, openEnvironment } from '../../environment/index.js';
 import { imageDir } from '../../image/index.js';
@@ -58,7 +58,7 @@ async function whyBaked(environment: Environment, digest: string, hosts: readonl
   const current = machines.filter(({ image }) => image === digest);
   if (current.length === 0) return 'the image has changed';
   if (existsSync(imageDir(environment.paths.images, digest))) return null;
-  const { declaredLost } = await new FactsStore(environment.store).read();
+  const { declaredLost } = await new OpStateStore(environment.store).read();
   const states = await Promise.all(current.map(({ id, waits }) => (waits ? 'running' : site.state(id))));
   const staying = current.filter(({ id }, at) => states[at] !== 'gone' && !declaredLost.includes(id));
   const empty = hosts.find((address) => staying.every(({ host }) => host !== address));

@@ -124,7 +124,7 @@ interface Foresight {
  */
 export function foresee(spec: ClusterSpec, look: Look, now: number): Foresight {
   // Plan as if there were no pause: it delays the steps and does not change them. The report names it separately.
-  const observed = { ...look.observed, paused: null, facts: noteObservation(look.observed, now) };
+  const observed = { ...look.observed, paused: null, opState: noteObservation(look.observed, now) };
   const planned = plan(desiredOf(spec), observed, capabilitiesNow(spec, observed), now);
   const { risks } = planned;
   const repair = planned.kind === 'steps' && look.observed.custody.state === 'confirmed' ? repairOf(spec, look) : null;
@@ -164,12 +164,12 @@ function repairOf(spec: ClusterSpec, look: Look): Omit<Foresight, 'risks'> | nul
 
 function settingsOf(spec: ClusterSpec, { observed }: Look): PlanTimeSettings {
   const { environment: _, nodes: __, autopilot: ___, timing: ____, ...settings } = desiredOf(spec);
-  const { custody, facts } = observed;
+  const { custody, opState } = observed;
   return {
     ...settings,
     engineBefore: spec.engine.name,
     sealBefore: 'seal' in custody ? custody.seal : settings.seal,
-    returnTo: facts.returnTo,
+    returnTo: opState.returnTo,
   };
 }
 

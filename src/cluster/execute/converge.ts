@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { AgentUnreachable } from '../../channel/index.js';
 import { describeStep, QuorateError, reasonOf, type Step, slownessOf } from '../../schema/index.js';
-import { FactsStore } from '../facts-store.js';
-import { headOf, isMutating, type OperationFacts, type PlannedStep, problemError } from '../model/index.js';
+import { headOf, isMutating, type OperationState, type PlannedStep, problemError } from '../model/index.js';
 import { type Look, leaderOf, observe } from '../observe/observe.js';
+import { OpStateStore } from '../op-state-store.js';
 import {
   beginOperation,
   noteAfterStep,
@@ -71,30 +71,30 @@ export async function converge(convergence: Convergence): Promise<Look> {
 
 async function untilConverged(convergence: Running): Promise<Look> {
   const { access, spec, lock, signal } = convergence;
-  const memory = new FactsStore(access.store, () => lock.assertHeld());
+  const memory = new OpStateStore(access.store, () => lock.assertHeld());
   const desired = desiredOf(spec);
-  let facts = beginOperation(await memory.read());
+  let opState = beginOperation(await memory.read());
   let leaderlessSince: number | null = null;
   let engine: string | undefined;
   for (;;) {
     signal.throwIfAborted();
     const began = performance.now();
-    const look = await lookAgain(convergence, facts);
+    const look = await lookAgain(convergence, opState);
     const observationMs = performance.now() - began;
     const leading = leaderOf(look)?.observed.report?.release?.name;
     // The cluster has moved to another engine, which has audit devices of its own.
     if (engine !== undefined && leading !== undefined && leading !== engine) convergence.settings.forget();
     engine = leading ?? engine;
     const now = Date.now();
-    const { plan: next, facts: noted } = planned(desired, look.observed, capabilitiesNow(spec, look.observed), now);
-    facts = noted;
+    const { plan: next, opState: noted } = planned(desired, look.observed, capabilitiesNow(spec, look.observed), now);
+    opState = noted;
     if (next.kind === 'held' || next.kind === 'refused') {
-      await memory.write(facts);
+      await memory.write(opState);
       throw problemError(next.problem);
     }
     const head = headOf(next);
     if (head.some(({ step }) => convergence.until?.(look, step))) {
-      await memory.write(facts);
+      await memory.write(opState);
       return look;
     }
     const repeated = convergence.repetition.judge(
@@ -103,33 +103,33 @@ async function untilConverged(convergence: Running): Promise<Look> {
     );
     if (repeated !== null) throw problemError(repeated);
     if (head.some(({ step }) => isMutating(step))) {
-      facts = head.reduce((noted, { step }) => noteBeforeStep(noted, step, now), facts);
+      opState = head.reduce((noted, { step }) => noteBeforeStep(noted, step, now), opState);
       await lock.assertHeld();
     }
-    await memory.write(facts);
+    await memory.write(opState);
     if (next.kind === 'nothing') return look;
-    const pauseMs = pauseAfter(observationMs, now - (facts.waiting?.since ?? now));
+    const pauseMs = pauseAfter(observationMs, now - (opState.waiting?.since ?? now));
     try {
-      facts = await runHead({ ...convergence, pauseMs }, head, facts, memory);
+      opState = await runHead({ ...convergence, pauseMs }, head, opState, memory);
       leaderlessSince = null;
     } catch (error) {
       if (!isLeaderless(error)) throw error;
       leaderlessSince ??= now;
       if (Date.now() - leaderlessSince > LEADERLESS_MS * slownessOf(spec.settings)) throw error;
-      facts = await memory.read();
+      opState = await memory.read();
       await delay(pauseMs, undefined, { signal });
     }
-    await memory.write(facts);
+    await memory.write(opState);
   }
 }
 
-async function lookAgain({ access, spec, hook, plugins, settings }: Running, facts: OperationFacts): Promise<Look> {
-  const look = await observe(access, spec, facts, hook.state);
+async function lookAgain({ access, spec, hook, plugins, settings }: Running, opState: OperationState): Promise<Look> {
+  const look = await observe(access, spec, opState, hook.state);
   const wanted = membersOf(spec).map(({ machine_id }) => machine_id);
   const missingPlugins = await plugins.missing(look, wanted);
   const differences = await settings.differences(look);
   const noted = noteObservation(look.observed, Date.now());
-  return { ...look, observed: { ...look.observed, missingPlugins, differences, facts: noted } };
+  return { ...look, observed: { ...look.observed, missingPlugins, differences, opState: noted } };
 }
 
 /** With the milliseconds that a wait pauses. */
@@ -138,21 +138,21 @@ type Paced = Running & { readonly pauseMs: number };
 async function runHead(
   convergence: Paced,
   head: readonly PlannedStep[],
-  before: OperationFacts,
-  memory: FactsStore,
-): Promise<OperationFacts> {
+  before: OperationState,
+  memory: OpStateStore,
+): Promise<OperationState> {
   const outcomes = await Promise.all(head.map((one) => runOne(convergence, one)));
   if (head.some(({ step }) => REWRITES.includes(step.type))) convergence.settings.forget();
-  const facts = head.reduce(
+  const opState = head.reduce(
     (noted, { step }, index) => noteAfterStep(noted, step, outcomes[index]?.outcome ?? { ok: true }, Date.now()),
     before,
   );
   const failed = outcomes.find(({ error }) => error !== undefined);
   if (failed) {
-    await memory.write(facts);
+    await memory.write(opState);
     throw failed.error;
   }
-  return facts;
+  return opState;
 }
 
 /** A finding about a node is for the planner to judge; any other failure ends the convergence. */

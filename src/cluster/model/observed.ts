@@ -7,7 +7,7 @@ import type {
   NodeFault,
   SealType,
 } from '../../schema/index.js';
-import type { HookState, OperationFacts, Pause, RaftServer } from './facts.js';
+import type { HookState, OperationState, Pause, RaftServer } from './operation-state.js';
 
 /** State of a machine, as the platform reports it. Only `gone` and `stopped` verify that nothing runs on it (law 9). */
 export type MachineState = 'running' | 'stopped' | 'gone' | 'unknown';
@@ -66,7 +66,7 @@ export interface Observed {
   readonly custody: CustodyState;
   /** Root revoked, revocation verified, bootstrap key deleted: the `secure` step has nothing left to do. */
   readonly secured: boolean;
-  readonly facts: OperationFacts;
+  readonly opState: OperationState;
   readonly paused: Pause | null;
   /** The hook that this operation started; null before it did. */
   readonly hook: HookState | null;
@@ -100,7 +100,7 @@ export type CustodyState =
   | { readonly state: 'confirmed'; readonly clusterId: string; readonly seal?: SealType }
   | { readonly state: 'archived'; readonly clusterId: string };
 
-/** What a node's own agent says of it. Engine facts are null while the engine does not answer. */
+/** What a node's own agent says of it. Engine fields are null while the engine does not answer. */
 export interface NodeReport {
   readonly enrolled: boolean;
   readonly listener: ListenerMode;

@@ -1,26 +1,26 @@
 import { isInSecondPlace } from '../../schema/index.js';
-import { NO_FACTS, NO_NODE_FACTS, type OperationFacts } from './facts.js';
+import { NO_NODE_RECORD, NO_OP_STATE, type OperationState } from './operation-state.js';
 
 /** Whether the node with this id, or in this slot, must not vote: it is in the place that does not lead. */
-export function isFollower(slotOrId: string, { secondLeads }: Pick<OperationFacts, 'secondLeads'>): boolean {
+export function isFollower(slotOrId: string, { secondLeads }: Pick<OperationState, 'secondLeads'>): boolean {
   return isInSecondPlace(slotOrId) !== secondLeads;
 }
 
 /** Those of these nodes that are to vote. */
-export function votingOf(ids: readonly string[], facts: Pick<OperationFacts, 'secondLeads'>): readonly string[] {
-  return ids.filter((id) => !isFollower(id, facts));
+export function votingOf(ids: readonly string[], opState: Pick<OperationState, 'secondLeads'>): readonly string[] {
+  return ids.filter((id) => !isFollower(id, opState));
 }
 
 /**
- * The facts once a follower is the only member: what was known of the former members would only mislead. Their ids are
+ * The state once a follower is the only member: what was known of the former members would only mislead. Their ids are
  * kept, so that their absence can be read twice and Terraform may destroy their machines.
  */
-export function aloneAfterTakeover(facts: OperationFacts, survivor: string): OperationFacts {
-  const ids = [...Object.keys(facts.nodes), ...facts.lastServers.map(({ id }) => id)];
-  const { secondLeads, stale, takeover, declaredLost } = facts;
+export function aloneAfterTakeover(opState: OperationState, survivor: string): OperationState {
+  const ids = [...Object.keys(opState.nodes), ...opState.lastServers.map(({ id }) => id)];
+  const { secondLeads, stale, takeover, declaredLost } = opState;
   return {
-    ...NO_FACTS,
-    nodes: Object.fromEntries(ids.map((id) => [id, NO_NODE_FACTS])),
+    ...NO_OP_STATE,
+    nodes: Object.fromEntries(ids.map((id) => [id, NO_NODE_RECORD])),
     established: [survivor],
     declaredLost,
     secondLeads,

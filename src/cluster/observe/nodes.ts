@@ -10,10 +10,10 @@ import type { ClusterView, MachineView } from '../access.js';
 import {
   type ConfigurationState,
   hasLeft,
-  NO_FACTS,
+  NO_OP_STATE,
   nodeReport,
   type ObservedNode,
-  type OperationFacts,
+  type OperationState,
   type TargetState,
 } from '../model/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
@@ -37,16 +37,16 @@ export interface SeenNode {
 export async function observeNodes(
   platform: ClusterView['platform'],
   spec: ClusterSpec,
-  facts: OperationFacts = NO_FACTS,
+  opState: OperationState = NO_OP_STATE,
 ): Promise<readonly SeenNode[]> {
   const [machines, targets] = await Promise.all([platform.machines(), platform.targets()]);
   const desired = new Set(Object.values(spec.members).map(({ machine_id }) => machine_id));
   const timeoutMs = ANSWER_MS * slownessOf(spec.settings);
   return await Promise.all(
     machines.map(async (machine) => {
-      const engine = desired.has(machine.id) || !hasLeft(facts, machine.id);
+      const engine = desired.has(machine.id) || !hasLeft(opState, machine.id);
       const { status, init, skewMs } = await ask(platform, machine, { engine, timeoutMs });
-      const wanted = nodeConfigurationOf(spec, machine.id, facts);
+      const wanted = nodeConfigurationOf(spec, machine.id, opState);
       const observed: ObservedNode = {
         id: machine.id,
         slot: machine.slot,

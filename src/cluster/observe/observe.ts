@@ -8,7 +8,7 @@ import type {
   Observed,
   ObservedCluster,
   ObservedNode,
-  OperationFacts,
+  OperationState,
 } from '../model/index.js';
 import { readPause } from '../pause-store.js';
 import { findPeerSeal } from '../peer-seal/record.js';
@@ -36,17 +36,17 @@ export function leaderOf({ nodes, observed }: Look): SeenNode | undefined {
 export async function observe(
   access: ClusterView,
   spec: ClusterSpec,
-  facts: OperationFacts,
+  opState: OperationState,
   hook: HookState | null = null,
 ): Promise<Look> {
   const [nodes, { custody, secured }, paused, peers] = await Promise.all([
-    observeNodes(access.platform, spec, facts),
+    observeNodes(access.platform, spec, opState),
     access.keys(),
     readPause(access.store),
     hasPeerSeal(spec) ? findPeerSeal(access.store) : undefined,
   ]);
   const expected = 'clusterId' in custody ? custody.clusterId : null;
-  const current = nodes.filter(({ machine }) => !facts.stale.includes(machine.id));
+  const current = nodes.filter(({ machine }) => !opState.stale.includes(machine.id));
   const cluster = await observeCluster(access, current, expected, secured);
   const seen = nodes.map((node) => node.observed);
   const observed = {
@@ -54,7 +54,7 @@ export async function observe(
     cluster,
     custody,
     secured,
-    facts,
+    opState,
     paused,
     hook,
     missingPlugins: [],
@@ -71,17 +71,17 @@ export async function observe(
 export async function observeWithRetry(
   access: ClusterView,
   spec: ClusterSpec,
-  facts: OperationFacts,
+  opState: OperationState,
   progress?: (line: string) => void,
 ): Promise<Look> {
-  let look = await observe(access, spec, facts);
+  let look = await observe(access, spec, opState);
   for (const awaited of [unanswered, possibleLeaders]) {
     const { observed, nodes } = look;
     const rejected = nodes.filter(({ machine: { refusal } }) => refusal && refusal.code !== 'QRT-HOST-UNREACHABLE');
     const silent = awaited(observed).filter((id) => !rejected.some(({ machine }) => machine.id === id));
     if (silent.length === 0) break;
     progress?.(`no answer from ${silent.join(', ')}: asking again …`);
-    look = await observe(access, spec, facts);
+    look = await observe(access, spec, opState);
   }
   return look;
 }

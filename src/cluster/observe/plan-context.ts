@@ -1,8 +1,8 @@
 import type { EngineClient } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { deployCommand, QuorateError, REMOVED_CODE, reasonOf, slownessOf } from '../../schema/index.js';
-import { FactsStore } from '../facts-store.js';
-import { NO_FACTS, NO_NODE_FACTS, type OperationFacts, problemError } from '../model/index.js';
+import { NO_NODE_RECORD, NO_OP_STATE, type OperationState, problemError } from '../model/index.js';
+import { OpStateStore } from '../op-state-store.js';
 import { leaderProblem, noteObservation, type PlanContext, planContextOf, possibleLeaders } from '../plan/index.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
 import { activeAddress, type JobContext, type StepContext } from '../steps/context.js';
@@ -12,12 +12,12 @@ import { observe } from './observe.js';
 const SETTLING_MS = 6_000;
 const WEIGHING_MS = 10_000;
 
-/** Observes the cluster once, as planning does. Changes nothing, not even the saved facts. */
+/** Observes the cluster once, as planning does. Changes nothing, not even the saved operation state. */
 export async function readPlanContext({ access, spec }: JobContext): Promise<PlanContext> {
-  const { observed } = await observe(access, spec, await new FactsStore(access.store).read());
+  const { observed } = await observe(access, spec, await new OpStateStore(access.store).read());
   const now = Date.now();
-  const facts = noteObservation(observed, now);
-  return planContextOf(desiredOf(spec), { ...observed, facts }, capabilitiesNow(spec, observed), now);
+  const opState = noteObservation(observed, now);
+  return planContextOf(desiredOf(spec), { ...observed, opState }, capabilitiesNow(spec, observed), now);
 }
 
 /**
@@ -75,12 +75,12 @@ export function isWeighed({ observed, voters, live }: PlanContext, node?: string
   );
 }
 
-/** Changes the saved facts. */
+/** Changes the saved operation state. */
 export async function remember(
   { access }: JobContext,
-  change: (facts: OperationFacts) => OperationFacts,
+  change: (opState: OperationState) => OperationState,
 ): Promise<void> {
-  await new FactsStore(access.store).update(change);
+  await new OpStateStore(access.store).update(change);
 }
 
 const INTERVAL_MS = 100;
@@ -185,7 +185,7 @@ export function isBack({ observed, voters, following, live }: PlanContext, id: s
 }
 
 /**
- * Deletes the facts about a lost cluster, which would only mislead. The ids of its nodes are kept, so that their
+ * Deletes the records of a lost cluster, which would only mislead. The ids of its nodes are kept, so that their
  * absence can be read twice and Terraform may then destroy their machines.
  *
  * @param given nodes that are given up permanently: none of them may ever be started again with its data
@@ -194,14 +194,14 @@ export async function forgetLostNodes(
   { access, lock }: Pick<StepContext, 'access' | 'lock'>,
   given: readonly string[] = [],
 ): Promise<void> {
-  const memory = new FactsStore(access.store, () => lock.assertHeld());
+  const memory = new OpStateStore(access.store, () => lock.assertHeld());
   const { nodes, lastServers, declaredLost, secondLeads, stale } = await memory.read();
   const ids = [...Object.keys(nodes), ...lastServers.map(({ id }) => id)];
   await memory.write({
-    ...NO_FACTS,
+    ...NO_OP_STATE,
     secondLeads,
     stale,
-    nodes: Object.fromEntries(ids.map((id) => [id, NO_NODE_FACTS])),
+    nodes: Object.fromEntries(ids.map((id) => [id, NO_NODE_RECORD])),
     declaredLost: [...new Set([...declaredLost, ...given])],
   });
 }

@@ -1,6 +1,6 @@
 import type { EngineCapabilities } from '../../engine/index.js';
 import { deployCommand } from '../../schema/index.js';
-import type { Desired, Observed, PlanProblem, RollbackFact } from '../model/index.js';
+import type { Desired, Observed, PlanProblem, RollbackRecord } from '../model/index.js';
 import { list, nodeOf, type PlanContext, planContextOf, verb } from './context.js';
 import { wayBackOf } from './downgrade.js';
 import { isProvenDead } from './node-state.js';
@@ -8,7 +8,7 @@ import { leaderProblem } from './unanswered.js';
 
 /** A rollback that an operator can start, or the reason why there is none. */
 export type RollbackRequest =
-  | { readonly kind: 'possible'; readonly rollback: RollbackFact; readonly backTo: readonly string[] }
+  | { readonly kind: 'possible'; readonly rollback: RollbackRecord; readonly backTo: readonly string[] }
   | { readonly kind: 'impossible'; readonly problem: PlanProblem };
 
 /**
@@ -29,7 +29,7 @@ export function askRollback(
     const { code, message, fix } = leaderProblem(observed, environment, 'only an active one can remove nodes');
     return impossible(code, message, fix);
   }
-  const ctx = planContextOf(desired, { ...observed, facts: calm(observed) }, capabilities, now);
+  const ctx = planContextOf(desired, { ...observed, opState: calm(observed) }, capabilities, now);
   const { established, founding } = ctx;
   const nodes = desired.nodes.map(({ id }) => id).filter((id) => !established.includes(id));
   if (founding || nodes.length === 0) {
@@ -39,9 +39,9 @@ export function askRollback(
       `To go back to another image of ${engine.version}, deploy it; to an older version: ${restore}`,
     );
   }
-  const rollback: RollbackFact = { by: 'operator', reason: `${by} asked for it`, nodes };
-  const way = wayBackOf(desired, { ...observed, facts: { ...observed.facts, rollback } }, established);
-  const begun = nodes.every((id) => observed.facts.rollback?.nodes.includes(id));
+  const rollback: RollbackRecord = { by: 'operator', reason: `${by} asked for it`, nodes };
+  const way = wayBackOf(desired, { ...observed, opState: { ...observed.opState, rollback } }, established);
+  const begun = nodes.every((id) => observed.opState.rollback?.nodes.includes(id));
   const gone = begun ? [] : takenOut(ctx);
   if (way.kind === 'open' && gone.length === 0) return { kind: 'possible', rollback, backTo: way.nodes };
   const taken = `${list(gone)} of the old nodes ${verb(gone, 'has', 'have')} already been removed`;
@@ -59,9 +59,9 @@ function takenOut(ctx: PlanContext): readonly string[] {
   return established.filter((id) => !members.has(id) && !isProvenDead(nodeOf(ctx, id), observed));
 }
 
-/** The facts without an earlier rollback, which the new request replaces. */
-function calm({ facts }: Observed): Observed['facts'] {
-  return { ...facts, rollback: null };
+/** The operation state without an earlier rollback, which the new request replaces. */
+function calm({ opState }: Observed): Observed['opState'] {
+  return { ...opState, rollback: null };
 }
 
 function impossible(code: PlanProblem['code'], message: string, fix: string): RollbackRequest {

@@ -1,7 +1,7 @@
-import type { NodeFacts, OperationFacts } from '../model/index.js';
+import type { NodeRecord, OperationState } from '../model/index.js';
 import { changeEach } from './memory-step.js';
 
-const ANEW: Partial<NodeFacts> = {
+const ANEW: Partial<NodeRecord> = {
   gateFailure: null,
   memberSince: null,
   nearest: null,
@@ -11,14 +11,14 @@ const ANEW: Partial<NodeFacts> = {
 };
 
 /**
- * The facts with which a new operation starts. Waits and gate deadlines start again, and nodes that an automatic
- * rollback took out get another chance. Facts that protect the cluster are kept, so that an interrupted operation goes
+ * The state with which a new operation starts. Waits and gate deadlines start again, and nodes that an automatic
+ * rollback took out get another chance. Records that protect the cluster are kept, so that an interrupted operation goes
  * on where it stopped. A rollback that an operator asked for stays in use until the stack wants other machines.
  */
-export function beginOperation(facts: OperationFacts): OperationFacts {
-  const nodes = changeEach(facts.nodes, ANEW);
-  const { rollback } = facts;
-  const members = new Set(facts.lastServers.map((server) => server.id));
+export function beginOperation(opState: OperationState): OperationState {
+  const nodes = changeEach(opState.nodes, ANEW);
+  const { rollback } = opState;
+  const members = new Set(opState.lastServers.map((server) => server.id));
   const over = rollback?.by === 'gate' && !rollback.nodes.some((id) => members.has(id));
-  return { ...facts, nodes, waiting: null, hookFinding: null, rollback: over ? null : rollback };
+  return { ...opState, nodes, waiting: null, hookFinding: null, rollback: over ? null : rollback };
 }

@@ -2,11 +2,11 @@ import type { EngineCapabilities } from '../../engine/index.js';
 import {
   type Desired,
   isFollower,
-  NO_NODE_FACTS,
-  type NodeFacts,
+  NO_NODE_RECORD,
+  type NodeRecord,
   type Observed,
   type ObservedNode,
-  type OperationFacts,
+  type OperationState,
   type RaftServer,
   votingOf,
 } from '../model/index.js';
@@ -20,7 +20,7 @@ export interface PlanContext {
   readonly observed: Observed;
   readonly capabilities: EngineCapabilities;
   readonly now: number;
-  readonly facts: OperationFacts;
+  readonly opState: OperationState;
   /** Ids of the nodes that are to be members, voters first: the old ones in a rollback, else the desired ones. */
   readonly wanted: readonly string[];
   /** Wanted ids that are to vote, and those that must not (law 14). */
@@ -56,27 +56,27 @@ export function planContextOf(
   capabilities: EngineCapabilities,
   now: number,
 ): PlanContext {
-  const { facts, cluster } = seen;
-  const isStale = (id: string) => facts.stale.includes(id);
-  const observed = facts.stale.length === 0 ? seen : { ...seen, nodes: seen.nodes.filter(({ id }) => !isStale(id)) };
+  const { opState, cluster } = seen;
+  const isStale = (id: string) => opState.stale.includes(id);
+  const observed = opState.stale.length === 0 ? seen : { ...seen, nodes: seen.nodes.filter(({ id }) => !isStale(id)) };
   const servers = cluster?.membership?.servers ?? [];
   const members = new Set(servers.map((server) => server.id));
   const live = new Set(observed.nodes.filter((node) => members.has(node.id) && isLive(node, observed)).map(idOf));
   const asked = desired.nodes.map(idOf);
-  const founding = facts.established === null && servers.every((server) => asked.includes(server.id));
-  const established = facts.established ?? (founding ? [] : presumablyEstablished(observed, servers, asked));
+  const founding = opState.established === null && servers.every((server) => asked.includes(server.id));
+  const established = opState.established ?? (founding ? [] : presumablyEstablished(observed, servers, asked));
   const back = wayBackOf(desired, observed, established);
   const ids = (back.kind === 'open' ? back.nodes : asked).filter((id) => !isStale(id));
-  const voting = votingOf(ids, facts);
+  const voting = votingOf(ids, opState);
   // While Vault leads a move to OpenBao, it would give followers a vote: they join when OpenBao is the leader.
-  const following = capabilities.nonVoters ? ids.filter((id) => isFollower(id, facts)) : [];
+  const following = capabilities.nonVoters ? ids.filter((id) => isFollower(id, opState)) : [];
   const wanted = [...voting, ...following];
   return {
     desired,
     observed,
     capabilities,
     now,
-    facts,
+    opState,
     wanted,
     voting,
     following,
@@ -105,8 +105,8 @@ export function nodeOf(ctx: PlanContext, id: string): ObservedNode {
 }
 
 /** What is remembered of a node. */
-export function factsOf(ctx: PlanContext, id: string): NodeFacts {
-  return ctx.facts.nodes[id] ?? NO_NODE_FACTS;
+export function recordOf(ctx: PlanContext, id: string): NodeRecord {
+  return ctx.opState.nodes[id] ?? NO_NODE_RECORD;
 }
 
 /** Ids as a reader wants them in a sentence. */
@@ -123,7 +123,7 @@ function idOf(of: { readonly id: string }): string {
   return of.id;
 }
 
-/** Guesses the old nodes when no facts are left: voters that are not desired, and desired voters that take traffic. */
+/** Guesses the old nodes when no state is left: voters that are not desired, and desired voters that take traffic. */
 function presumablyEstablished(
   observed: Observed,
   servers: readonly RaftServer[],
@@ -131,7 +131,7 @@ function presumablyEstablished(
 ): readonly string[] {
   const admitted = observed.nodes.filter(({ report }) => report?.admitted === true).map(idOf);
   return servers
-    .filter(({ id, voter }) => voter || (isFollower(id, observed.facts) && admitted.includes(id)))
+    .filter(({ id, voter }) => voter || (isFollower(id, observed.opState) && admitted.includes(id)))
     .map(idOf)
     .filter((id) => !asked.includes(id) || admitted.includes(id));
 }

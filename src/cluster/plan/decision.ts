@@ -40,14 +40,14 @@ export function refused(code: PlanProblem['code'], message: string, fix: string)
   return { kind: 'refused', problem: { code, message, fix } };
 }
 
-/** Identifies a wait, so that the facts can tell how long it has lasted. */
+/** Identifies a wait, so that the operation state can tell how long it has lasted. */
 export function waitKey(until: WaitReason, nodes: readonly string[]): string {
   return [until, ...nodes].join(' ');
 }
 
 /** How long exactly this wait has lasted, milliseconds; 0 if the plan was not waiting for it before. */
-export function waitedFor({ facts, now }: PlanContext, until: WaitReason, nodes: readonly string[]): number {
-  const { waiting } = facts;
+export function waitedFor({ opState, now }: PlanContext, until: WaitReason, nodes: readonly string[]): number {
+  const { waiting } = opState;
   return waiting?.key === waitKey(until, nodes) ? now - waiting.since : 0;
 }
 

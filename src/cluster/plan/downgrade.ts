@@ -38,7 +38,7 @@ export function isPastReturn({ desired, observed }: Look): boolean {
 
 /** Whether an operator wants to go back to the desired, older version by restoring its snapshot. */
 export function isReturning({ desired, observed }: Look): boolean {
-  return observed.facts.returnTo?.version === desired.engine.version;
+  return observed.opState.returnTo?.version === desired.engine.version;
 }
 
 function activeVersion({ nodes, cluster }: Observed): string | null {
@@ -57,7 +57,7 @@ type WayBack =
  * for. It can be carried out only while enough old nodes are left and no node of the new version has been the leader (law 7).
  */
 export function wayBackOf(desired: Desired, observed: Observed, established: readonly string[]): WayBack {
-  const { rollback, peakVoters } = observed.facts;
+  const { rollback, peakVoters } = observed.opState;
   const asked = desired.nodes.map(({ id }) => id);
   if (rollback === null || !asked.some((id) => rollback.nodes.includes(id))) return { kind: 'none' };
   if (!asked.every((id) => rollback.nodes.includes(id) || established.includes(id))) return { kind: 'none' };
@@ -65,8 +65,8 @@ export function wayBackOf(desired: Desired, observed: Observed, established: rea
     return { kind: 'closed', reason: `${desired.engine.version} has been the leader` };
   const members = new Set(observed.cluster?.membership?.servers.map(({ id }) => id));
   const left = established.filter((id) => members.has(id) && !rollback.nodes.includes(id) && !isDead(observed, id));
-  const least = leastToGoBackTo(votingOf(asked, observed.facts), peakVoters);
-  const { length: voters } = votingOf(left, observed.facts);
+  const least = leastToGoBackTo(votingOf(asked, observed.opState), peakVoters);
+  const { length: voters } = votingOf(left, observed.opState);
   if (voters >= least) return { kind: 'open', nodes: [...left].sort() };
   return { kind: 'closed', reason: `${voters} of the old nodes are left, expected at least ${least}` };
 }

@@ -1,18 +1,18 @@
 import type { NodeReport, Observed, ObservedNode } from '../model/index.js';
 import { compareVersions } from '../versions.js';
-import { factsOf, nodeOf, type PlanContext } from './context.js';
+import { nodeOf, type PlanContext, recordOf } from './context.js';
 import { formerSeal, sealInForce } from './seal-change.js';
 
 /** Whether a node is trusted (law 5): a new one only if a write through it succeeded, and it serves in sync now. */
 export function isTrusted(ctx: PlanContext, id: string): boolean {
   if (ctx.established.includes(id)) return true;
-  return factsOf(ctx, id).writeProvenAt !== null && ctx.live.has(id) && isInSync(nodeOf(ctx, id), ctx.observed);
+  return recordOf(ctx, id).writeProvenAt !== null && ctx.live.has(id) && isInSync(nodeOf(ctx, id), ctx.observed);
 }
 
 /** Why a new node fails the trust gate permanently; null while it can still pass. */
 export function findingOf(ctx: PlanContext, id: string): string | null {
-  const facts = factsOf(ctx, id);
-  if (facts.gateFailure !== null) return facts.gateFailure;
+  const record = recordOf(ctx, id);
+  if (record.gateFailure !== null) return record.gateFailure;
   if (hasArrived(ctx, id)) return null;
   const { report } = nodeOf(ctx, id);
   if (report === null) return silent(ctx, id) ?? overdue(ctx, id);
@@ -39,7 +39,7 @@ function isWaiting(ctx: PlanContext, id: string): boolean {
 
 function hasArrived(ctx: PlanContext, id: string): boolean {
   const { report } = nodeOf(ctx, id);
-  const proven = factsOf(ctx, id).writeProvenAt !== null;
+  const proven = recordOf(ctx, id).writeProvenAt !== null;
   const isPlaced = ctx.voters.includes(id) || (ctx.following.includes(id) && ctx.members.has(id));
   return isPlaced && proven && report?.admitted === true;
 }
@@ -49,7 +49,7 @@ function mismatch(ctx: PlanContext, id: string, report: NodeReport): string | nu
   const { engine, seal } = ctx.desired;
   // Members change their seal only once they are trusted. Other nodes need a seal with which they can join.
   const former = ctx.members.has(id) || seal === 'shamir' ? formerSeal(ctx) : null;
-  const seals = [seal, sealInForce(ctx), former, factsOf(ctx, id).sealAsked];
+  const seals = [seal, sealInForce(ctx), former, recordOf(ctx, id).sealAsked];
   if (report.release !== null && report.release.name !== engine.name) {
     return `its image holds ${report.release.name}, expected ${engine.name}`;
   }
@@ -71,7 +71,7 @@ function mismatch(ctx: PlanContext, id: string, report: NodeReport): string | nu
 
 /** Finds an engine that its agent has to restart again and again: waiting longer does not help. */
 function silent(ctx: PlanContext, id: string): string | null {
-  const { silentSince } = factsOf(ctx, id);
+  const { silentSince } = recordOf(ctx, id);
   const { report } = nodeOf(ctx, id);
   const { silence } = ctx.desired.timing;
   if (report === null || silentSince === null || ctx.now - silentSince <= silence) return null;
@@ -80,7 +80,7 @@ function silent(ctx: PlanContext, id: string): string | null {
 
 /** Finds a joiner that continues taking itself for removed although it was wiped for that (`renewSelfRemoved`). */
 function selfRemoved(ctx: PlanContext, id: string): string | null {
-  const { resetAskedAt } = factsOf(ctx, id);
+  const { resetAskedAt } = recordOf(ctx, id);
   const gate = gateTime(ctx);
   const removed = ctx.members.has(id) && nodeOf(ctx, id).report?.removed === true;
   if (!removed || resetAskedAt === null || ctx.now - resetAskedAt <= gate) return null;
@@ -98,7 +98,7 @@ function overdue(ctx: PlanContext, id: string): string | null {
  * when its test write succeeds: the remaining steps are the deploy's, which may be slow.
  */
 export function isLate(ctx: PlanContext, id: string): boolean {
-  const { memberSince, nearest, writeProvenAt } = factsOf(ctx, id);
+  const { memberSince, nearest, writeProvenAt } = recordOf(ctx, id);
   if (memberSince === null) return false;
   return ctx.now - Math.max(memberSince, nearest?.at ?? memberSince, writeProvenAt ?? memberSince) > gateTime(ctx);
 }
@@ -136,8 +136,8 @@ export function gateTime(ctx: PlanContext): number {
 }
 
 /** How long an engine may take to read all of its data, milliseconds. */
-export function loadTime({ facts, observed }: PlanContext): number {
-  const { from, to } = facts.snapshotTime ?? { from: 0, to: 0 };
+export function loadTime({ opState, observed }: PlanContext): number {
+  const { from, to } = opState.snapshotTime ?? { from: 0, to: 0 };
   const before = to === null ? 0 : to - from;
   const scheduled = observed.nodes.map(({ report }) => report?.snapshotTime ?? 0);
   return LOADS * Math.max(before, ...scheduled);

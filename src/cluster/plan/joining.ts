@@ -1,4 +1,4 @@
-import type { JoiningFact, PlanProblem } from '../model/index.js';
+import type { JoiningRecord, PlanProblem } from '../model/index.js';
 
 /**
  * Refuses everything but `quorate adopt` while the machines are members of a cluster that Quorate did not create. A
@@ -6,7 +6,7 @@ import type { JoiningFact, PlanProblem } from '../model/index.js';
  *
  * @param environment name for the commands of the fix. @default `ENV`
  */
-export function joiningProblem({ by, since, address, clusterId }: JoiningFact, environment = 'ENV'): PlanProblem {
+export function joiningProblem({ by, since, address, clusterId }: JoiningRecord, environment = 'ENV'): PlanProblem {
   return {
     code: 'QRT-JOINING',
     message: `${by} is joining these machines to cluster ${clusterId} (${address}) since ${since}; Quorate does not manage that cluster yet.`,

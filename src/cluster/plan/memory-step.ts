@@ -1,5 +1,5 @@
 import type { Step } from '../../schema/index.js';
-import { NO_NODE_FACTS, type NodeFacts, type OperationFacts } from '../model/index.js';
+import { NO_NODE_RECORD, type NodeRecord, type OperationState } from '../model/index.js';
 
 /**
  * How a step ended. `finding` is set when the failure rules the node out permanently (it answered 307, it runs another
@@ -8,103 +8,103 @@ import { NO_NODE_FACTS, type NodeFacts, type OperationFacts } from '../model/ind
 export type StepOutcome = { readonly ok: true } | { readonly ok: false; readonly finding: string | null };
 
 /** Notes what has to be saved *before* a step runs, because the step may take effect and its reply be lost. */
-export function noteBeforeStep(facts: OperationFacts, step: Step, now: number): OperationFacts {
+export function noteBeforeStep(opState: OperationState, step: Step, now: number): OperationState {
   switch (step.type) {
     case 'join':
-      return noteNode(facts, step.node, { joinAskedAt: now, absentSince: null, absentSeenAt: null });
+      return noteNode(opState, step.node, { joinAskedAt: now, absentSince: null, absentSeenAt: null });
     case 'start':
     case 'wake':
-      return noteNode(facts, step.node, { startAskedAt: now });
+      return noteNode(opState, step.node, { startAskedAt: now });
     case 'migrate-seal':
-      return noteNode(facts, step.node, { sealAsked: step.to, startAskedAt: now });
+      return noteNode(opState, step.node, { sealAsked: step.to, startAskedAt: now });
     case 'reset':
-      return noteNode(withoutTrust(facts, step.node), step.node, {
-        resetAskedAt: facts.nodes[step.node]?.resetAskedAt ?? now,
+      return noteNode(withoutTrust(opState, step.node), step.node, {
+        resetAskedAt: opState.nodes[step.node]?.resetAskedAt ?? now,
         writeProvenAt: null,
         inSyncSince: null,
       });
     case 'promote':
-      return noteNode(facts, step.node, { absentSince: null, absentSeenAt: null });
+      return noteNode(opState, step.node, { absentSince: null, absentSeenAt: null });
     case 'remove':
-      return noteNode(facts, step.node, {
+      return noteNode(opState, step.node, {
         removeAskedAt: now,
         absentSince: null,
         absentSeenAt: null,
         ...(step.finding !== undefined && { gateFailure: step.finding }),
       });
     case 'step-down':
-      return { ...facts, lastLeadershipMoveAt: now };
+      return { ...opState, lastLeadershipMoveAt: now };
     case 'snapshot':
-      return { ...facts, snapshotTime: { from: now, to: null } };
+      return { ...opState, snapshotTime: { from: now, to: null } };
     case 'intend':
-      return { ...facts, noReturnIntent: step.version };
+      return { ...opState, noReturnIntent: step.version };
     case 'roll-back':
-      return { ...facts, rollback: { by: 'gate', reason: step.reason, nodes: step.nodes } };
+      return { ...opState, rollback: { by: 'gate', reason: step.reason, nodes: step.nodes } };
     default:
-      return facts;
+      return opState;
   }
 }
 
 /** Notes how a step ended. */
-export function noteAfterStep(facts: OperationFacts, step: Step, outcome: StepOutcome, now: number): OperationFacts {
+export function noteAfterStep(opState: OperationState, step: Step, outcome: StepOutcome, now: number): OperationState {
   if (!outcome.ok) {
     const broken = outcome.finding !== null && 'node' in step;
-    return broken ? noteNode(facts, step.node, { gateFailure: outcome.finding }) : facts;
+    return broken ? noteNode(opState, step.node, { gateFailure: outcome.finding }) : opState;
   }
   switch (step.type) {
     case 'prove':
-      return noteNode(facts, step.node, { writeProvenAt: now });
+      return noteNode(opState, step.node, { writeProvenAt: now });
     case 'promote':
-      return noteNode(facts, step.node, { promoteAskedAt: now, demoteAskedAt: null });
+      return noteNode(opState, step.node, { promoteAskedAt: now, demoteAskedAt: null });
     case 'demote':
-      return noteNode(facts, step.node, { demoteAskedAt: now, promoteAskedAt: null });
+      return noteNode(opState, step.node, { demoteAskedAt: now, promoteAskedAt: null });
     case 'follow':
     case 'withdraw':
-      return noteNode(facts, step.node, { withdrawnAt: now });
+      return noteNode(opState, step.node, { withdrawnAt: now });
     case 'admit':
-      return noteNode(facts, step.node, { withdrawnAt: null });
+      return noteNode(opState, step.node, { withdrawnAt: null });
     case 'reset':
-      return forgetLife(facts, step.node);
+      return forgetLife(opState, step.node);
     case 'hold':
-      return { ...facts, hold: { leader: step.leader, seconds: step.seconds } };
+      return { ...opState, hold: { leader: step.leader, seconds: step.seconds } };
     case 'release':
     case 'settle':
-      return { ...facts, hold: null };
+      return { ...opState, hold: null };
     case 'snapshot':
       return {
-        ...facts,
+        ...opState,
         snapshotFor: step.rollout,
-        snapshotTime: facts.snapshotTime && { ...facts.snapshotTime, to: now },
+        snapshotTime: opState.snapshotTime && { ...opState.snapshotTime, to: now },
       };
     case 'try-version':
-      return { ...facts, triedFor: step.rollout };
+      return { ...opState, triedFor: step.rollout };
     case 'record-seal':
-      return { ...facts, nodes: changeEach(facts.nodes, { sealAsked: null }) };
+      return { ...opState, nodes: changeEach(opState.nodes, { sealAsked: null }) };
     case 'restore':
-      return { ...facts, returnTo: facts.returnTo && { ...facts.returnTo, done: true } };
+      return { ...opState, returnTo: opState.returnTo && { ...opState.returnTo, done: true } };
     default:
-      return facts;
+      return opState;
   }
 }
 
-function noteNode(facts: OperationFacts, id: string, change: Partial<NodeFacts>): OperationFacts {
-  const node = { ...(facts.nodes[id] ?? NO_NODE_FACTS), ...change };
-  return { ...facts, nodes: { ...facts.nodes, [id]: node } };
+function noteNode(opState: OperationState, id: string, change: Partial<NodeRecord>): OperationState {
+  const node = { ...(opState.nodes[id] ?? NO_NODE_RECORD), ...change };
+  return { ...opState, nodes: { ...opState.nodes, [id]: node } };
 }
 
 /** The same change for every node that is remembered. */
-export function changeEach(nodes: OperationFacts['nodes'], change: Partial<NodeFacts>): OperationFacts['nodes'] {
+export function changeEach(nodes: OperationState['nodes'], change: Partial<NodeRecord>): OperationState['nodes'] {
   return Object.fromEntries(Object.entries(nodes).map(([id, node]) => [id, { ...node, ...change }]));
 }
 
 /** A node that was wiped counts as new, however long it was a member. */
-function withoutTrust(facts: OperationFacts, node: string): OperationFacts {
-  return { ...facts, established: facts.established?.filter((id) => id !== node) ?? null };
+function withoutTrust(opState: OperationState, node: string): OperationState {
+  return { ...opState, established: opState.established?.filter((id) => id !== node) ?? null };
 }
 
 /** Forgets what was known of a node that was wiped: earlier proofs mean nothing for its new data. */
-function forgetLife(facts: OperationFacts, id: string): OperationFacts {
-  const resetAskedAt = facts.nodes[id]?.resetAskedAt ?? null;
-  const stale = facts.stale.filter((other) => other !== id);
-  return { ...facts, stale, nodes: { ...facts.nodes, [id]: { ...NO_NODE_FACTS, resetAskedAt } } };
+function forgetLife(opState: OperationState, id: string): OperationState {
+  const resetAskedAt = opState.nodes[id]?.resetAskedAt ?? null;
+  const stale = opState.stale.filter((other) => other !== id);
+  return { ...opState, stale, nodes: { ...opState.nodes, [id]: { ...NO_NODE_RECORD, resetAskedAt } } };
 }

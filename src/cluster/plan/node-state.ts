@@ -51,8 +51,8 @@ export function hasUsableData({ report }: ObservedNode): boolean {
  * The members that run Vault while others run OpenBao. Once OpenBao has been the leader, they crash at every start.
  * Without a leader, only their logs show whether that has happened.
  */
-export function vaultBesideOpenBao({ nodes, facts }: Observed): readonly string[] {
-  const members = nodes.filter(({ id }) => facts.lastServers.some((server) => server.id === id));
+export function vaultBesideOpenBao({ nodes, opState }: Observed): readonly string[] {
+  const members = nodes.filter(({ id }) => opState.lastServers.some((server) => server.id === id));
   const running = (engine: string) => members.filter(({ report }) => report?.release?.name === engine);
   return running('openbao').length === 0 ? [] : running('vault').map(({ id }) => id);
 }
@@ -61,11 +61,11 @@ export function vaultBesideOpenBao({ nodes, facts }: Observed): readonly string[
  * The failed joiners that would explain why the unsealed voters elect no leader, if they got a vote after the membership
  * was last read. Without a leader, only the voters' logs show whether they did. Empty if they explain nothing.
  */
-export function unseenVoters({ nodes, facts }: Observed): readonly string[] {
+export function unseenVoters({ nodes, opState }: Observed): readonly string[] {
   const usable = nodes.filter(hasUsableData);
-  const voters = facts.lastServers.filter(({ voter }) => voter).map(({ id }) => id);
-  const failed = facts.lastServers
-    .filter(({ id, voter }) => !voter && !isFollower(id, facts) && !usable.some((node) => node.id === id))
+  const voters = opState.lastServers.filter(({ voter }) => voter).map(({ id }) => id);
+  const failed = opState.lastServers
+    .filter(({ id, voter }) => !voter && !isFollower(id, opState) && !usable.some((node) => node.id === id))
     .map(({ id }) => id);
   const open = usable.filter(({ id, report }) => voters.includes(id) && report?.sealed === false).length;
   return open >= quorumOf(voters.length) && open < quorumOf(voters.length + failed.length) ? failed : [];
@@ -73,5 +73,5 @@ export function unseenVoters({ nodes, facts }: Observed): readonly string[] {
 
 /** Whether a machine is verified to be down: by the platform, or because the operator declared it lost (law 9). */
 export function isProvenDead(node: ObservedNode, observed: Observed): boolean {
-  return node.machine === 'gone' || node.machine === 'stopped' || observed.facts.declaredLost.includes(node.id);
+  return node.machine === 'gone' || node.machine === 'stopped' || observed.opState.declaredLost.includes(node.id);
 }

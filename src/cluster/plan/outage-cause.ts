@@ -19,7 +19,7 @@ const SOON = 1 / 4;
  */
 export function outageCause(ctx: PlanContext): OutageCause {
   const cause = usualCause(ctx);
-  const { observed, desired, facts } = ctx;
+  const { observed, desired, opState } = ctx;
   const ifLogged = (node: string | undefined, text: string, meaning: string, lost: readonly string[]) =>
     `If \`npx quorate logs ${desired.environment} ${node}\` shows "${text}", ${meaning}: run \`npx quorate recover quorum ${desired.environment} --lost ${lost.join(' ')}\`. Otherwise: ${cause.fix}`;
   const vault = vaultBesideOpenBao(observed);
@@ -30,13 +30,13 @@ export function outageCause(ctx: PlanContext): OutageCause {
   const joiners = unseenVoters(observed);
   if (joiners.length === 0) return cause;
   const meaning = `${list(joiners)} got a vote before failing, and the quorum is lost`;
-  const witness = facts.lastServers.find(({ id, voter }) => voter && hasUsableData(nodeOf(ctx, id)));
+  const witness = opState.lastServers.find(({ id, voter }) => voter && hasUsableData(nodeOf(ctx, id)));
   return { ...cause, fix: ifLogged(witness?.id, `Voter ${joiners[0]}`, meaning, joiners) };
 }
 
 function usualCause(ctx: PlanContext): OutageCause {
   const { environment, timing } = ctx.desired;
-  const voters = ctx.facts.lastServers.filter(({ voter }) => voter).map(({ id }) => nodeOf(ctx, id));
+  const voters = ctx.opState.lastServers.filter(({ voter }) => voter).map(({ id }) => nodeOf(ctx, id));
   const present = voters.filter(hasUsableData).flatMap(({ id, report }) => (report ? [{ id, ...report }] : []));
   const quorum = quorumOf(voters.length);
   if (present.length === 0 || present.length < quorum) return { fix: recovery(ctx), patience: timing.patience };

@@ -1,15 +1,15 @@
 import type { EngineName, SealType } from '../../schema/index.js';
 import {
   type Desired,
+  type DowngradeRecord,
   isFollower,
   type MachineState,
-  NO_FACTS,
+  NO_OP_STATE,
   type NodeReport,
   type Observed,
   type ObservedNode,
   PRODUCTION_AUTOPILOT,
   type RaftServer,
-  type ReturnFact,
   timingFor,
 } from '../model/index.js';
 
@@ -42,7 +42,7 @@ export interface PlanTimeSettings extends Omit<Desired, 'environment' | 'nodes' 
   /** The seal of the existing cluster; null before the first deploy. */
   readonly sealBefore: SealType | null | undefined;
   /** Set when an operator accepted what is lost by going back to an older version. */
-  readonly returnTo: ReturnFact | null;
+  readonly returnTo: DowngradeRecord | null;
   /** Whether the configuration changes in a way that engines read only when they start. @default false */
   readonly restarts?: boolean;
   /** Whether the secondary site is the leader, after a failover. @default false */
@@ -90,7 +90,7 @@ export function presumedLook(
       cluster: null,
       custody: { state: 'none' },
       secured: false,
-      facts: NO_FACTS,
+      opState: NO_OP_STATE,
       paused: null,
       hook: null,
       missingPlugins: [],
@@ -118,7 +118,7 @@ export function presumedLook(
     cluster: leading === undefined ? null : cluster,
     custody: { state: 'confirmed', clusterId: CLUSTER, seal: settings.sealBefore ?? settings.seal },
     secured: true,
-    facts: { ...NO_FACTS, established: ids, peakVoters: voters.length, returnTo: settings.returnTo, secondLeads },
+    opState: { ...NO_OP_STATE, established: ids, peakVoters: voters.length, returnTo: settings.returnTo, secondLeads },
     paused: null,
     hook: null,
     missingPlugins: [],

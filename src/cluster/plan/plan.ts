@@ -1,6 +1,6 @@
 import type { EngineCapabilities } from '../../engine/index.js';
 import type { Step } from '../../schema/index.js';
-import type { Desired, Observed, OperationFacts, Plan, PlannedStep, Risk } from '../model/index.js';
+import type { Desired, Observed, OperationState, Plan, PlannedStep, Risk } from '../model/index.js';
 import { list, type PlanContext, planContextOf } from './context.js';
 import { decide } from './decide.js';
 import type { Decision, DraftStep } from './decision.js';
@@ -41,23 +41,23 @@ export function plan(desired: Desired, observed: Observed, capabilities: EngineC
   return { kind: 'steps', steps, risks, outlook };
 }
 
-/** Only the head of the plan, because an executor observes again after it; with the facts to save. */
+/** Only the head of the plan, because an executor observes again after it; with the operation state to save. */
 export function planned(
   desired: Desired,
   observed: Observed,
   capabilities: EngineCapabilities,
   now: number,
-): { readonly plan: Plan; readonly facts: OperationFacts } {
+): { readonly plan: Plan; readonly opState: OperationState } {
   const ctx = planContextOf(desired, observed, capabilities, now);
   const decision = decide(desired, observed, capabilities, now);
-  const facts = noteDecision(ctx, decision);
+  const opState = noteDecision(ctx, decision);
   const risks = risksOf(ctx);
-  if (decision.kind === 'nothing') return { plan: { kind: 'nothing', steps: [], risks }, facts };
+  if (decision.kind === 'nothing') return { plan: { kind: 'nothing', steps: [], risks }, opState };
   if (decision.kind !== 'steps')
-    return { plan: { kind: decision.kind, steps: [], risks, problem: decision.problem }, facts };
+    return { plan: { kind: decision.kind, steps: [], risks, problem: decision.problem }, opState };
   const steps: PlannedStep[] = [];
   advance(desired, capabilities, { observed, now }, decision.steps, steps);
-  return { plan: { kind: 'steps', steps, risks, outlook: null }, facts };
+  return { plan: { kind: 'steps', steps, risks, outlook: null }, opState };
 }
 
 /** Projects steps one at a time and appends them with the figures after each. */
@@ -71,7 +71,7 @@ function advance(
   let at = from;
   for (const draft of drafts) {
     at = project(at, draft.step, { desired, capabilities });
-    at = { now: at.now, observed: { ...at.observed, facts: noteObservation(at.observed, at.now) } };
+    at = { now: at.now, observed: { ...at.observed, opState: noteObservation(at.observed, at.now) } };
     into.push({ ...draft, ...tally(planContextOf(desired, at.observed, capabilities, at.now)) });
   }
   return at;
@@ -109,8 +109,8 @@ function risksOf(ctx: PlanContext): readonly Risk[] {
  * never decides what is run, because the executor observes again after every step.
  */
 export function project(at: Projected, step: Step, context: ProjectionContext): Projected {
-  const before = noteBeforeStep(at.observed.facts, step, at.now);
-  const started = { ...at.observed, facts: before };
+  const before = noteBeforeStep(at.observed.opState, step, at.now);
+  const started = { ...at.observed, opState: before };
   const changed =
     step.type === 'wait'
       ? projectWait({ observed: started, now: at.now }, step, context)
@@ -118,6 +118,6 @@ export function project(at: Projected, step: Step, context: ProjectionContext): 
           observed: projectMembershipStep(projectEngineStep(started, step, at.now, context), step, context),
           now: at.now + 1,
         };
-  const facts = noteAfterStep(changed.observed.facts, step, { ok: true }, changed.now);
-  return { observed: { ...changed.observed, facts }, now: changed.now };
+  const opState = noteAfterStep(changed.observed.opState, step, { ok: true }, changed.now);
+  return { observed: { ...changed.observed, opState }, now: changed.now };
 }

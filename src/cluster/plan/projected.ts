@@ -43,7 +43,7 @@ export function changeServers(
 
 /** The same look with the version history that a new leader reads from the restored storage of an older version. */
 export function rereadHistory(observed: Observed): Observed {
-  const { returnTo } = observed.facts;
+  const { returnTo } = observed.opState;
   if (returnTo?.done !== true) return observed;
   const isKept = (version: string) => compareVersions(version, returnTo.version) <= 0;
   return changeMembership(observed, (membership) => ({

@@ -30,11 +30,11 @@ export function projectWait(at: Projected, wait: Wait, context: ProjectionContex
   }
 }
 
-/** Notes one observation now and one after `duration`, because some facts need two. */
+/** Notes one observation now and one after `duration`, because some records need two. */
 function later(at: Projected, duration: number): Projected {
-  const first = { ...at.observed, facts: noteObservation(at.observed, at.now) };
+  const first = { ...at.observed, opState: noteObservation(at.observed, at.now) };
   const now = at.now + duration;
-  return { observed: { ...first, facts: noteObservation(first, now) }, now };
+  return { observed: { ...first, opState: noteObservation(first, now) }, now };
 }
 
 function overFor(observed: Observed, wait: Wait): Observed {
@@ -89,7 +89,7 @@ function newLeader(observed: Observed, old: readonly string[]): Observed {
   const led = sealedAnew(changeReport(leading, next.id, { healthCode: 200 }), next.id);
   const stepped = each(led, old, (seen, id) => changeReport(seen, id, { healthCode: 429 }));
   return each(stepped, old, (seen, id) =>
-    (seen.facts.nodes[id]?.demoteAskedAt ?? null) === null ? seen : setVote(seen, [id], false),
+    (seen.opState.nodes[id]?.demoteAskedAt ?? null) === null ? seen : setVote(seen, [id], false),
   );
 }
 

@@ -79,8 +79,8 @@ function nameOf(step: Step): string {
 }
 
 /** The observation without fields that change by themselves, and without what the plan waits for: waits come and go. */
-function pictureOf({ facts: { waiting: _, ...facts }, ...seen }: Observed): string {
-  return JSON.stringify({ ...seen, facts }, (key, value: unknown) =>
+function pictureOf({ opState: { waiting: _, ...opState }, ...seen }: Observed): string {
+  return JSON.stringify({ ...seen, opState }, (key, value: unknown) =>
     PASSING.test(key) && value !== null && typeof value !== 'string' ? 'known' : value,
   );
 }

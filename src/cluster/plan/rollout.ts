@@ -21,6 +21,6 @@ export function rolloutKey(ctx: PlanContext): string {
 
 /** Whether the user's hook still has to pass for this rollout. */
 export function isHookOpen(ctx: PlanContext): boolean {
-  const { desired, facts } = ctx;
-  return desired.hook && isRollout(ctx) && facts.hookDoneFor !== rolloutKey(ctx);
+  const { desired, opState } = ctx;
+  return desired.hook && isRollout(ctx) && opState.hookDoneFor !== rolloutKey(ctx);
 }

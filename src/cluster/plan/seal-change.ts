@@ -1,5 +1,5 @@
 import type { NodeReport, ObservedNode } from '../model/index.js';
-import { factsOf, nodeOf, type PlanContext } from './context.js';
+import { nodeOf, type PlanContext, recordOf } from './context.js';
 
 /**
  * The seal of the cluster's storage: the one that the leader runs with. But a node that missed a seal migration can
@@ -10,7 +10,7 @@ export function sealInForce(ctx: PlanContext): string | null {
   const { custody } = ctx.observed;
   if (leader === null) return null;
   const leads = nodeOf(ctx, leader).report?.sealType ?? null;
-  const hasMigrated = factsOf(ctx, leader).sealAsked === leads;
+  const hasMigrated = recordOf(ctx, leader).sealAsked === leads;
   return leads === null || hasMigrated || custody.state !== 'confirmed'
     ? leads
     : (provenSeal(ctx) ?? custody.seal ?? leads);
@@ -24,7 +24,7 @@ export function sealInForce(ctx: PlanContext): string | null {
 function provenSeal(ctx: PlanContext): string | null {
   const seals = [...ctx.members].flatMap((id) => {
     const { report } = nodeOf(ctx, id);
-    const { sealAsked } = factsOf(ctx, id);
+    const { sealAsked } = recordOf(ctx, id);
     const isOpen = report?.sealed === false && report.migration === false;
     return isOpen && sealAsked !== null && report.sealType === sealAsked ? [sealAsked] : [];
   });
@@ -43,7 +43,7 @@ export function sealBehind(ctx: PlanContext): readonly string[] {
   const members = servers.filter(({ id, voter }) => {
     // A new node with any other seal is judged by its gate.
     const { report } = nodeOf(ctx, id);
-    const isOurs = report?.sealType === formerSeal(ctx) || report?.sealType === factsOf(ctx, id).sealAsked;
+    const isOurs = report?.sealType === formerSeal(ctx) || report?.sealType === recordOf(ctx, id).sealAsked;
     return voter || established.includes(id) || isOurs;
   });
   return members
@@ -78,7 +78,7 @@ export function takesShares(ctx: PlanContext, report: NodeReport | null): boolea
 export function isLeftBehind(ctx: PlanContext, { id, report, configuration }: ObservedNode): boolean {
   const { desired, observed } = ctx;
   const { custody } = observed;
-  if (report?.sealType == null || factsOf(ctx, id).startAskedAt !== null) return false;
+  if (report?.sealType == null || recordOf(ctx, id).startAskedAt !== null) return false;
   const isBetween = observed.nodes.some(
     (other) => other.report?.sealed === false && other.report.sealType !== report.sealType,
   );

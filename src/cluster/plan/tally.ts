@@ -1,7 +1,7 @@
 import {
-  NO_NODE_FACTS,
+  NO_NODE_RECORD,
   type Observed,
-  type OperationFacts,
+  type OperationState,
   type PlanProblem,
   type Quorum,
   quorumOf,
@@ -25,13 +25,13 @@ export function tally(ctx: PlanContext): Quorum {
 
 /** How many live voters law 1 demands once the Raft configuration has only `voters` voters. */
 function leastLive(ctx: PlanContext, voters: number): number {
-  const { facts, desired } = ctx;
+  const { opState, desired } = ctx;
   const meant = Math.max(
-    facts.peakVoters,
+    opState.peakVoters,
     Math.min(
       votingOf(
         desired.nodes.map(({ id }) => id),
-        facts,
+        opState,
       ).length,
       ctx.voters.length,
     ),
@@ -59,9 +59,9 @@ export function keepsQuorumWithout({ voters, live }: PlanContext, id: string): b
  * be filled again and again.
  */
 export function mayRejoin(ctx: PlanContext, id: string): boolean {
-  const { voters, live, observed, facts, leader } = ctx;
+  const { voters, live, observed, opState, leader } = ctx;
   const able = voters.filter((voter) => voter !== id && live.has(voter) && isInSync(nodeOf(ctx, voter), observed));
-  const untried = (facts.nodes[id] ?? NO_NODE_FACTS).resetAskedAt === null;
+  const untried = (opState.nodes[id] ?? NO_NODE_RECORD).resetAskedAt === null;
   return id !== leader && untried && able.length >= quorumOf(voters.length);
 }
 
@@ -72,23 +72,23 @@ export type StopVerdict = { readonly may: true } | { readonly may: false; readon
  * Whether two looks at the active node's configuration, at least `confirmation` milliseconds apart, both lacked the
  * node. A peer removed just after its promotion can be resurrected by autopilot, so that one look proves nothing.
  */
-export function isRemovalConfirmed(facts: OperationFacts, id: string, confirmation: number): boolean {
-  const { absentSince, absentSeenAt } = facts.nodes[id] ?? NO_NODE_FACTS;
+export function isRemovalConfirmed(opState: OperationState, id: string, confirmation: number): boolean {
+  const { absentSince, absentSeenAt } = opState.nodes[id] ?? NO_NODE_RECORD;
   return absentSince !== null && absentSeenAt !== null && absentSeenAt - absentSince >= confirmation;
 }
 
 /**
  * Decides for every deletion of a machine whether it may be stopped: never while it is a member (law 2).
  *
- * @param observed a new observation, with facts from `noteObservation`
+ * @param observed a new observation, with the state from `noteObservation`
  * @param confirmation least time between the two readings, milliseconds
  */
 export function mayStop(id: string, observed: Observed, confirmation: number): StopVerdict {
-  const { cluster, custody, facts, nodes } = observed;
+  const { cluster, custody, opState, nodes } = observed;
   const node = nodes.find((candidate) => candidate.id === id);
   if (node?.machine === 'gone') return { may: true };
-  if (facts.joining !== null) return { may: false, problem: joiningProblem(facts.joining) };
-  if (facts.dissolved) return { may: true };
+  if (opState.joining !== null) return { may: false, problem: joiningProblem(opState.joining) };
+  if (opState.dissolved) return { may: true };
   // A cluster whose keys are not confirmed has never had a client: a first deploy that failed can be destroyed.
   if (custody.state === 'none' || custody.state === 'intent' || custody.state === 'reply') return { may: true };
   const membership = cluster?.membership ?? null;
@@ -107,7 +107,7 @@ export function mayStop(id: string, observed: Observed, confirmation: number): S
       'Deploy, which removes it from Raft first. If its block was removed or renamed on purpose, put the block back and deploy.',
     );
   }
-  if (isRemovalConfirmed(facts, id, confirmation)) return { may: true };
+  if (isRemovalConfirmed(opState, id, confirmation)) return { may: true };
   return no(
     'QRT-REMOVAL-UNCONFIRMED',
     `${id} cannot be stopped yet: its removal has to be read back twice, ${confirmation} ms apart.`,

@@ -6,11 +6,11 @@ import { isProvenDead } from './node-state.js';
 
 /** The nodes whose agent or engine gave no answer, and of which nothing else is known that would explain it. */
 export function unanswered(observed: Observed): readonly string[] {
-  const { nodes, facts } = observed;
+  const { nodes, opState } = observed;
   return nodes
     .filter((node) => isSilent(node) && !isProvenDead(node, observed))
     .map(({ id }) => id)
-    .filter((id) => !hasLeft(facts, id) && !facts.stale.includes(id));
+    .filter((id) => !hasLeft(opState, id) && !opState.stale.includes(id));
 }
 
 function isSilent({ report }: ObservedNode): boolean {
@@ -22,7 +22,7 @@ function isSilent({ report }: ObservedNode): boolean {
 /** The silent voters of which one may be the leader. Empty if the leader was seen, or too many voters are known to be down. */
 export function possibleLeaders(observed: Observed): readonly string[] {
   if (observed.cluster !== null) return [];
-  const voters = observed.facts.lastServers.filter(({ voter }) => voter).map(({ id }) => id);
+  const voters = observed.opState.lastServers.filter(({ voter }) => voter).map(({ id }) => id);
   const silent = unanswered(observed).filter((id) => voters.includes(id));
   const unsealed = observed.nodes.filter(({ id, report }) => voters.includes(id) && report?.sealed === false);
   return new Set([...silent, ...unsealed.map(({ id }) => id)]).size >= quorumOf(voters.length) ? silent : [];

@@ -1,8 +1,8 @@
 import { type WaitOptions, waitUntil } from '../../lib/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
 import type { ClusterAccess, MachineView } from '../access.js';
-import { FactsStore } from '../facts-store.js';
 import { hasLeft } from '../model/index.js';
+import { OpStateStore } from '../op-state-store.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 import { snapshotDisks } from './disks.js';
 import { type HandOver, handOverSnapshots, type StrandedSnapshot } from './hand-over.js';
@@ -19,12 +19,12 @@ export async function saveLastCopies(
   { id, claimed }: Pick<MachineView, 'id' | 'claimed'>,
   options: WaitOptions & Pick<HandOver, 'progress'>,
 ): Promise<void> {
-  const facts = await new FactsStore(access.store).read();
-  const { dissolved, lastServers, declaredLost, discardedSnapshots } = facts;
+  const opState = await new OpStateStore(access.store).read();
+  const { dissolved, lastServers, declaredLost, discardedSnapshots } = opState;
   const members = dissolved ? [] : lastServers.map((server) => server.id).filter((member) => member !== id);
   const isAsked = (machine: MachineView) =>
     machine.id === id || (members.includes(machine.id) && machine.state === 'running');
-  const mustAnswer = (claimed || hasLeft(facts, id)) && members.length > 0 && !declaredLost.includes(id);
+  const mustAnswer = (claimed || hasLeft(opState, id)) && members.length > 0 && !declaredLost.includes(id);
   const ask = async () => {
     const { disks, silent } = await snapshotDisks(access.platform, isAsked);
     const isIncomplete = silent.includes(id) || (silent.length > 0 && disks.length === 1);

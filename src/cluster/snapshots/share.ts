@@ -1,8 +1,8 @@
 import { DEFAULT_RETENTION, reasonOf, type SnapshotManifest } from '../../schema/index.js';
 import { retained } from '../../snapshots/index.js';
 import type { MachineView } from '../access.js';
-import { FactsStore } from '../facts-store.js';
 import { hasLeft } from '../model/index.js';
+import { OpStateStore } from '../op-state-store.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import type { StepContext } from '../steps/context.js';
 import { holdersAmong, manifestsOn, type SnapshotDisk, snapshotDisks, Transfers } from './disks.js';
@@ -18,10 +18,10 @@ export async function shareSnapshot(context: StepContext, manifest: SnapshotMani
   const { access, spec, signal } = context;
   const { disks } = await snapshotDisks(access.platform, isRunning);
   if (disks.length === 0) return;
-  const facts = await new FactsStore(access.store).read();
+  const opState = await new OpStateStore(access.store).read();
   const isUpgrade = manifest.kind === 'upgrade';
   const joiners = isUpgrade ? membersOf(spec).map(({ machine_id }) => machine_id) : [];
-  const ids = [...facts.lastServers.map(({ id }) => id), ...joiners].filter((id) => !hasLeft(facts, id));
+  const ids = [...opState.lastServers.map(({ id }) => id), ...joiners].filter((id) => !hasLeft(opState, id));
   const targets = disks.filter(({ machine }) => ids.includes(machine.id));
   const transfers = new Transfers(disks, access.snapshots, signal);
   await upload(context, transfers, manifest, targets);
@@ -46,10 +46,10 @@ async function upload(
 /** Begins a deploy whose plan has listed these snapshots: they no longer keep their machines if they still do not fit. */
 export async function discardSnapshots({ access, lock, progress }: StepContext, ids: readonly string[]): Promise<void> {
   if (ids.length === 0) return;
-  const store = new FactsStore(access.store, () => lock.assertHeld());
-  await store.update((facts) => ({
-    ...facts,
-    discardedSnapshots: [...new Set([...facts.discardedSnapshots, ...ids])],
+  const store = new OpStateStore(access.store, () => lock.assertHeld());
+  await store.update((opState) => ({
+    ...opState,
+    discardedSnapshots: [...new Set([...opState.discardedSnapshots, ...ids])],
   }));
   for (const id of ids) progress(`snapshot ${id} is deleted if it still does not fit`);
 }
@@ -69,12 +69,12 @@ export async function collectSnapshots(context: StepContext, clusterId?: string)
   const stranded = await handOverSnapshots({ access, disks, members, keep, signal, progress });
   // With `copyTo`, a machine is not destroyed before its snapshots are there.
   const unfit = spec.snapshots?.storage ? [] : stranded.filter(({ needsSpace }) => needsSpace).map(({ id }) => id);
-  const store = new FactsStore(access.store, () => lock.assertHeld());
-  const facts = await store.read();
-  const discardedSnapshots = unfit.filter((id) => facts.discardedSnapshots.includes(id));
+  const store = new OpStateStore(access.store, () => lock.assertHeld());
+  const opState = await store.read();
+  const discardedSnapshots = unfit.filter((id) => opState.discardedSnapshots.includes(id));
   const strandedSnapshots = unfit.filter((id) => !discardedSnapshots.includes(id));
-  if ([unfit, facts.strandedSnapshots, facts.discardedSnapshots].flat().length > 0) {
-    await store.write({ ...facts, strandedSnapshots, discardedSnapshots });
+  if ([unfit, opState.strandedSnapshots, opState.discardedSnapshots].flat().length > 0) {
+    await store.write({ ...opState, strandedSnapshots, discardedSnapshots });
   }
 
   const targets = disks.filter(({ machine }) => members.includes(machine.id));

@@ -1,6 +1,6 @@
 import { additionsOf, engineCapabilities } from '../../engine/index.js';
 import { isInSecondPlace, type RuntimeConfiguration, sealConfiguration } from '../../schema/index.js';
-import type { OperationFacts } from '../model/index.js';
+import type { OperationState } from '../model/index.js';
 import { type ClusterSpec, membersOf } from './cluster-spec.js';
 
 /**
@@ -40,7 +40,7 @@ export function runtimeConfigurationOf(spec: ClusterSpec): RuntimeConfiguration 
 export function nodeConfigurationOf(
   spec: ClusterSpec,
   id: string,
-  { secondLeads }: Pick<OperationFacts, 'secondLeads'>,
+  { secondLeads }: Pick<OperationState, 'secondLeads'>,
 ): RuntimeConfiguration {
   const reads = spec.follower_reads === true && isInSecondPlace(id) && !secondLeads;
   return runtimeConfigurationOf(reads ? { ...spec, standby_reads: true } : spec);

@@ -10,9 +10,9 @@ type Nodes = StatusReport['nodes'];
 
 /** The state behind the problems of all nodes, where a plain deploy is not the first fix; null when there is none. */
 export function causeOf(spec: ClusterSpec, observed: Observed, nodes: Nodes): Problem | null {
-  const { recovery, movedTo, joining } = observed.facts;
+  const { recovery, movedTo, joining } = observed.opState;
   if (recovery?.quorum) return recovering(spec, recovery.node, nodes);
-  if (isTakingOver(observed.facts)) return takingOver(spec);
+  if (isTakingOver(observed.opState)) return takingOver(spec);
   if (recovery !== null || movedTo !== null || joining !== null) return null;
   return (
     waiting(spec, observed, nodes) ??
@@ -50,11 +50,11 @@ function takingOver({ environment }: ClusterSpec): Problem {
 /** No voter answers with data, and a follower does. */
 function lostSite(
   { environment }: ClusterSpec,
-  { cluster, nodes: seen, facts }: Observed,
+  { cluster, nodes: seen, opState }: Observed,
   nodes: Nodes,
 ): Problem | null {
   const holders = nodes.filter(
-    ({ id }) => !facts.stale.includes(id) && seen.some((node) => node.id === id && node.report?.hasData),
+    ({ id }) => !opState.stale.includes(id) && seen.some((node) => node.id === id && node.report?.hasData),
   );
   if (cluster !== null || holders.length === 0 || holders.some(({ follower }) => !follower)) return null;
   return {
@@ -83,7 +83,7 @@ function waiting({ standby_of: other, environment }: ClusterSpec, { custody }: O
 }
 
 /** A voter that has stopped or does not answer may still have its data (law 9). */
-function loss(spec: ClusterSpec, { cluster, custody, facts, nodes: seen }: Observed, nodes: Nodes): Problem | null {
+function loss(spec: ClusterSpec, { cluster, custody, opState, nodes: seen }: Observed, nodes: Nodes): Problem | null {
   if (cluster !== null || !('clusterId' in custody)) return null;
   const { environment } = spec;
   const exists = ({ id }: Nodes[number]) => seen.some((node) => node.id === id && node.machine !== 'gone');
@@ -99,7 +99,7 @@ function loss(spec: ClusterSpec, { cluster, custody, facts, nodes: seen }: Obser
       fix: hasMachines ? `Run ${restore}.` : `Run \`${deployCommand(environment)}\` for new machines, then ${restore}.`,
     };
   }
-  const voters = facts.lastServers.filter(({ voter }) => voter).length;
+  const voters = opState.lastServers.filter(({ voter }) => voter).length;
   const unusable = seen.filter((node) => node.report?.hasData && !hasUsableData(node)).map(({ id }) => id);
   const left = holders.filter(({ id, voter }) => voter && !unusable.includes(id));
   if (left.length === 0 || left.length >= quorumOf(voters)) return null;
@@ -136,7 +136,7 @@ function keyless({ environment }: ClusterSpec, { peerSeal, nodes }: Observed): P
   return { code, message, fix: fix };
 }
 
-function rolledBack(spec: ClusterSpec, { facts: { rollback } }: Observed, nodes: Nodes): Problem | null {
+function rolledBack(spec: ClusterSpec, { opState: { rollback } }: Observed, nodes: Nodes): Problem | null {
   const leader = nodes.find(({ state }) => state === 'active');
   if (!leader || !membersOf(spec).some(({ machine_id }) => rollback?.nodes.includes(machine_id))) return null;
   return {

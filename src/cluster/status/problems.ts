@@ -19,7 +19,7 @@ export interface SealServerView {
   readonly state: 'serving' | 'sealed' | 'down' | 'unknown';
 }
 
-type Facts = Omit<StatusReport, 'problems' | 'healthy'> & {
+type Input = Omit<StatusReport, 'problems' | 'healthy'> & {
   /** The nodes that are to vote. */
   readonly desired: readonly string[];
   readonly balancer_address: string | null;
@@ -37,13 +37,13 @@ type Facts = Omit<StatusReport, 'problems' | 'healthy'> & {
 };
 
 /** What is wrong, each with its fix; empty when nothing is. */
-export function problemsOf(facts: Facts): readonly Problem[] {
+export function problemsOf(status: Input): readonly Problem[] {
   return [
-    ...leadership(facts),
-    ...facts.nodes.filter(({ id }) => !facts.explained.includes(id)).flatMap((node) => nodeProblems(facts, node)),
-    ...tolerance(facts),
-    ...balancer(facts),
-    ...sealServer(facts),
+    ...leadership(status),
+    ...status.nodes.filter(({ id }) => !status.explained.includes(id)).flatMap((node) => nodeProblems(status, node)),
+    ...tolerance(status),
+    ...balancer(status),
+    ...sealServer(status),
   ];
 }
 
@@ -56,7 +56,7 @@ function leadership({
   possibleLeaders,
   silent = [],
   running = [],
-}: Facts): Problem[] {
+}: Input): Problem[] {
   if (leader) return [];
   if (possibleLeaders.length > 0) {
     const { code, message, fix } = unknownLeader(possibleLeaders, environment);
@@ -82,7 +82,7 @@ function leadership({
   ];
 }
 
-function nodeProblems({ environment, desired, seal }: Facts, node: StatusReport['nodes'][number]): Problem[] {
+function nodeProblems({ environment, desired, seal }: Input, node: StatusReport['nodes'][number]): Problem[] {
   const deploy = `Run \`${deployCommand(environment)}\`.`;
   const wanted = desired.includes(node.id);
   switch (node.state) {
@@ -125,7 +125,7 @@ export function removed(id: string, environment: string): Problem {
   return { code: 'QRT-REMOVED', message: `${id} was removed from the cluster and still runs`, fix };
 }
 
-function tolerance({ failure_tolerance, desired, voters, environment, unanswered, silent = [] }: Facts): Problem[] {
+function tolerance({ failure_tolerance, desired, voters, environment, unanswered, silent = [] }: Input): Problem[] {
   const designed = Math.floor((desired.length - 1) / 2);
   if (failure_tolerance + Math.max(silent.length, unanswered.length) >= designed && voters >= desired.length) return [];
   return [
@@ -137,7 +137,7 @@ function tolerance({ failure_tolerance, desired, voters, environment, unanswered
   ];
 }
 
-function balancer({ load_balancer, balancer_address, environment }: Facts): Problem[] {
+function balancer({ load_balancer, balancer_address, environment }: Input): Problem[] {
   if (balancer_address !== null && !load_balancer) {
     return [
       {
@@ -157,7 +157,7 @@ function balancer({ load_balancer, balancer_address, environment }: Facts): Prob
   ];
 }
 
-function sealServer({ seal_server, environment }: Facts): Problem[] {
+function sealServer({ seal_server, environment }: Input): Problem[] {
   if (seal_server === null || seal_server.state === 'serving') return [];
   const { id, state } = seal_server;
   const how = { sealed: 'is sealed', down: 'is down', unknown: 'does not answer' }[state];

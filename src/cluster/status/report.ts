@@ -16,7 +16,7 @@ import {
   hasLeft,
   isFollower,
   isMutating,
-  type JoiningFact,
+  type JoiningRecord,
   quorumOf,
   toleranceInHosts,
   votingOf,
@@ -58,7 +58,7 @@ export function statusOf(
   loadBalancer: StatusReport['load_balancer'],
   sealServer: SealServerView | null = null,
 ): StatusReport {
-  const servers = look.observed.cluster?.membership?.servers ?? look.observed.facts.lastServers;
+  const servers = look.observed.cluster?.membership?.servers ?? look.observed.opState.lastServers;
   const voters = servers.filter(({ voter }) => voter).map(({ id }) => id);
   const nodes = nodesOf(look, new Set(voters));
   const live = nodes.filter(({ id, state }) => voters.includes(id) && LIVE.has(state));
@@ -88,13 +88,13 @@ export function statusOf(
   const context = {
     desired: votingOf(
       membersOf(spec).map(({ machine_id }) => machine_id),
-      look.observed.facts,
+      look.observed.opState,
     ),
     balancer_address: spec.balancer_address,
     seal_server: sealServer,
     explained: [
       ...look.nodes.filter(({ status }) => faultsOf(status).length > 0).map(({ machine }) => machine.id),
-      ...look.observed.facts.stale,
+      ...look.observed.opState.stale,
       ...silent.map(({ id }) => id),
     ],
     silent,
@@ -102,7 +102,7 @@ export function statusOf(
     possibleLeaders: possibleLeaders(look.observed),
     running: look.nodes.filter(({ status }) => status !== null).map(({ machine }) => machine.id),
   };
-  const { joining } = look.observed.facts;
+  const { joining } = look.observed.opState;
   const problems = withCause(causeOf(spec, look.observed, nodes), [
     ...recoveryProblems(look, spec.environment),
     // Who leads and votes in a foreign cluster is not known here.
@@ -154,7 +154,7 @@ function nodeFaults({ nodes, observed }: Look, environment: string): Problem[] {
 }
 
 function staleNodes({ nodes, observed }: Look, environment: string): Problem[] {
-  const ids = nodes.map(({ machine }) => machine.id).filter((id) => observed.facts.stale.includes(id));
+  const ids = nodes.map(({ machine }) => machine.id).filter((id) => observed.opState.stale.includes(id));
   if (ids.length === 0) return [];
   return [
     {
@@ -200,9 +200,9 @@ function nodesOf(look: Look, voters: ReadonlySet<string>): StatusReport['nodes']
       ...(node.machine.host !== undefined && { host: node.machine.host }),
       version: node.status?.engine.version ?? null,
       image: node.machine.image,
-      state: stateOf(node, hasLeft(look.observed.facts, node.machine.id) && !voters.has(node.machine.id)),
+      state: stateOf(node, hasLeft(look.observed.opState, node.machine.id) && !voters.has(node.machine.id)),
       voter: voters.has(node.machine.id),
-      ...(isFollower(node.machine.id, look.observed.facts) && { follower: true as const }),
+      ...(isFollower(node.machine.id, look.observed.opState) && { follower: true as const }),
       applied_index: index,
       lag: index === null || leaderIndex === null ? null : Math.max(0, leaderIndex - index),
     };
@@ -232,13 +232,13 @@ function ghosts(voters: readonly string[], nodes: StatusReport['nodes'], environ
     }));
 }
 
-function joiningReport(joining: JoiningFact, environment: string): Problem {
+function joiningReport(joining: JoiningRecord, environment: string): Problem {
   const { code, message, fix } = joiningProblem(joining, environment);
   return { code, message, fix: fix };
 }
 
 function recoveryProblems({ observed }: Look, environment: string) {
-  const { recovery, movedTo } = observed.facts;
+  const { recovery, movedTo } = observed.opState;
   if (movedTo !== null) {
     return [
       {
@@ -283,7 +283,7 @@ function stateOf({ machine, status }: SeenNode, left: boolean): NodeState {
  */
 export function unfinished(spec: ClusterSpec, { observed }: Look, now = Date.now()): readonly Problem[] {
   // A pause is told elsewhere: it delays the steps and does not change them.
-  const noted = { ...observed, paused: null, facts: noteObservation(observed, now) };
+  const noted = { ...observed, paused: null, opState: noteObservation(observed, now) };
   const decision = decide(desiredOf(spec), noted, capabilitiesNow(spec, noted), now);
   if (decision.kind === 'nothing') return [];
   if (decision.kind !== 'steps') {

@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { namesCertificate, sealCredentials, staticSealKeys, storageCredentials } from '../../custody/index.js';
 import { asKeptBy, credentialsIdOf, type EngineRelease, type RuntimeConfiguration } from '../../schema/index.js';
-import { FactsStore } from '../facts-store.js';
-import { NO_FACTS } from '../model/index.js';
+import { NO_OP_STATE } from '../model/index.js';
 import type { Look } from '../observe/observe.js';
+import { OpStateStore } from '../op-state-store.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import { nodeConfigurationOf } from '../spec/runtime.js';
 import type { StepContext } from './context.js';
@@ -67,7 +67,7 @@ async function configurationOf(
   return nodeConfigurationOf(
     isOld ? { ...spec, engine: release } : spec,
     id,
-    spec.follower_reads ? await new FactsStore(access.store).read() : NO_FACTS,
+    spec.follower_reads ? await new OpStateStore(access.store).read() : NO_OP_STATE,
   );
 }
 

@@ -2,10 +2,10 @@ import { createReadStream } from 'node:fs';
 import { basename } from 'node:path';
 import {
   type ClusterSpec,
-  FactsStore,
   type JobContext,
   joiningProblem,
   membersOf,
+  OpStateStore,
   problemError,
   readPlanContext,
   resumePeerSeal,
@@ -280,7 +280,7 @@ function otherKey(spec: ClusterSpec, cause: unknown): QuorateError {
 export async function assertWaits({ access, spec: { environment, standby_of } }: JobContext): Promise<void> {
   const own = await access.sealed.read();
   const cluster = own?.state === 'confirmed' ? own.cluster_id : null;
-  const { joining } = await new FactsStore(access.store).read();
+  const { joining } = await new OpStateStore(access.store).read();
   if (joining !== null) throw problemError(joiningProblem(joining, environment));
   if (standby_of === OUTSIDE && cluster === null) return;
   throw new QuorateError(

@@ -1,4 +1,4 @@
-import { FactsStore, type JobContext, type JoiningFact, membersOf } from '../../cluster/index.js';
+import { type JobContext, type JoiningRecord, membersOf, OpStateStore } from '../../cluster/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
@@ -29,18 +29,18 @@ export interface JointReport {
  */
 export function joinOutsideJob(
   cluster: MixedCluster,
-  from: Pick<JoiningFact, 'address' | 'ca'>,
+  from: Pick<JoiningRecord, 'address' | 'ca'>,
   ask: (threshold: number) => Promise<readonly string[]>,
 ): Preparation<JointReport> {
   return async (context): Promise<Job<JointReport>> => {
     const { access, spec } = context;
-    const known = (await new FactsStore(access.store).read()).joining;
+    const known = (await new OpStateStore(access.store).read()).joining;
     if (known === null) await assertWaits(context);
     const clusterId = await identify(cluster.server(from.address, from.ca));
     if (known !== null && known.clusterId !== clusterId) throw another(known, clusterId);
     const view = await cluster.look(context, { ...from, clusterId });
     if (known === null) await assertFits(context, view);
-    const joining = { ...(known ?? (await factOf(view, clusterId))), ...from };
+    const joining = { ...(known ?? (await joiningRecord(view, clusterId))), ...from };
     const nodes = membersOf(spec).map(({ machine_id }) => machine_id);
     const left = await notArrived(context, view, nodes);
     const { t: threshold, type } = await view.engine.sealStatus();
@@ -91,11 +91,14 @@ export async function reportOf(context: JobContext, { cluster, joining }: Joint)
 }
 
 /** Records which cluster the machines join; null once they do not any more. */
-export async function remember({ access, lock }: RunContext, joining: JoiningFact | null): Promise<void> {
-  await new FactsStore(access.store, () => lock.assertHeld()).update((facts) => ({ ...facts, joining }));
+export async function remember({ access, lock }: RunContext, joining: JoiningRecord | null): Promise<void> {
+  await new OpStateStore(access.store, () => lock.assertHeld()).update((opState) => ({ ...opState, joining }));
 }
 
-async function factOf({ engine, members }: JointView, clusterId: string): Promise<Omit<JoiningFact, 'address' | 'ca'>> {
+async function joiningRecord(
+  { engine, members }: JointView,
+  clusterId: string,
+): Promise<Omit<JoiningRecord, 'address' | 'ca'>> {
   const { server_stabilization_time } = await engine.autopilot.configuration();
   return {
     clusterId,
@@ -117,7 +120,7 @@ async function notArrived(context: JobContext, view: JointView, nodes: readonly 
   return nodes.filter((node, index) => !arrived.includes(node) || admitted[index] !== true);
 }
 
-function recording(joining: JoiningFact): JobStep {
+function recording(joining: JoiningRecord): JobStep {
   return {
     step: { type: 'record-foreign-cluster', cluster: joining.clusterId },
     reason: 'from now on no deploy initializes or destroys these machines',
@@ -147,7 +150,7 @@ export async function restoreSettings(ctx: RunContext, { cluster, joining }: Joi
   if ((await engine.audit.list())[`${BRIDGE}/`]) await engine.audit.disable(BRIDGE);
 }
 
-function another({ clusterId, address }: JoiningFact, received: string): QuorateError {
+function another({ clusterId, address }: JoiningRecord, received: string): QuorateError {
   return new QuorateError(
     'QRT-ADOPT',
     `the machines join cluster ${clusterId} (${address}), and this is ${received}`,

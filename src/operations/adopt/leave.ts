@@ -1,4 +1,4 @@
-import { FactsStore, type JobContext, type JoiningFact, membersOf } from '../../cluster/index.js';
+import { type JobContext, type JoiningRecord, membersOf, OpStateStore } from '../../cluster/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
@@ -59,8 +59,8 @@ export function leaveOutsideJob(cluster: MixedCluster): Preparation<JointReport>
 }
 
 /** The cluster that the machines join. @throws QuorateError `QRT-ADOPT` when there is none */
-export async function joiningOf({ access, spec }: JobContext): Promise<JoiningFact> {
-  const { joining } = await new FactsStore(access.store).read();
+export async function joiningOf({ access, spec }: JobContext): Promise<JoiningRecord> {
+  const { joining } = await new OpStateStore(access.store).read();
   if (joining !== null) return joining;
   throw new QuorateError(
     'QRT-ADOPT',
@@ -87,7 +87,7 @@ async function staysWithout(ctx: RunContext, joint: Joint, nodes: readonly strin
   );
 }
 
-function alone({ members, clusterId }: JoiningFact): QuorateError {
+function alone({ members, clusterId }: JoiningRecord): QuorateError {
   return new QuorateError(
     'QRT-ADOPT',
     `cluster ${clusterId} has no healthy member left but these machines: ${members.map(({ id }) => id).join(', ')} left it or are down`,
@@ -96,7 +96,7 @@ function alone({ members, clusterId }: JoiningFact): QuorateError {
 }
 
 /** OpenBao takes its audit devices from the leader's configuration, and may be unable to open those of ours elsewhere. */
-function leads({ clusterId }: JoiningFact, leader: string): QuorateError {
+function leads({ clusterId }: JoiningRecord, leader: string): QuorateError {
   return new QuorateError(
     'QRT-ADOPT',
     `${leader} is already the leader of cluster ${clusterId}, with the audit devices of these machines, which other servers may be unable to open`,

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { addressOf, type JoiningFact, STEP_DOWN_SLEEP } from '../../cluster/index.js';
+import { addressOf, type JoiningRecord, STEP_DOWN_SLEEP } from '../../cluster/index.js';
 import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { nodeAt, QuorateError, reasonOf } from '../../schema/index.js';
@@ -11,7 +11,7 @@ export type RunContext = Parameters<JobStep['run']>[0];
 /** A foreign cluster in progress into this environment, and how to reach its leader. */
 export interface Joint {
   readonly cluster: MixedCluster;
-  readonly joining: JoiningFact;
+  readonly joining: JoiningRecord;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { type JobContext, type JoiningFact, quorumOf, type RaftServer, toleranceOf } from '../../cluster/index.js';
+import { type JobContext, type JoiningRecord, quorumOf, type RaftServer, toleranceOf } from '../../cluster/index.js';
 import { EngineClient, EngineError, EngineUnreachable, type Health } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { nodeAt, QuorateError } from '../../schema/index.js';
@@ -8,7 +8,7 @@ const LEADER_MS = 40_000;
 const ANSWER_MS = 2_000;
 
 /** Where a foreign cluster is, and which one it is. */
-type Whereabouts = Pick<JoiningFact, 'address' | 'ca' | 'clusterId'>;
+type Whereabouts = Pick<JoiningRecord, 'address' | 'ca' | 'clusterId'>;
 
 /** A cluster whose members are on both sides, as the one node that leads it reports it. */
 export interface JointView {

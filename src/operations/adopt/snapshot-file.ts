@@ -10,14 +10,14 @@ import {
   type SnapshotManifest,
   snapshotManifest,
 } from '../../schema/index.js';
-import { generationsIn, peerFingerprintIn, type SnapshotFacts, verifyArchive } from '../../snapshots/index.js';
+import { type ArchiveInfo, generationsIn, peerFingerprintIn, verifyArchive } from '../../snapshots/index.js';
 import { canShare, toShamir } from './keys.js';
 
 /** A verified snapshot file with a seal that the machines can use. */
-export interface SnapshotFile extends SnapshotFacts {
+export interface SnapshotFile extends ArchiveInfo {
   readonly path: string;
   readonly sha256: string;
-  readonly seal: NonNullable<SnapshotFacts['seal']>;
+  readonly seal: NonNullable<ArchiveInfo['seal']>;
   /** Null unless a peer seal sealed it. */
   readonly peers: PeerSealOrigin | null;
   /** The manifest next to the file, if Quorate took the snapshot and the manifest was kept. */
@@ -37,12 +37,12 @@ export async function readSnapshotFile(path: string, spec: ClusterSpec): Promise
       'Specify a .snap file from `quorate snapshot pull`, from the snapshot storage, or from `vault operator raft snapshot save vault.snap`.',
     );
   }
-  const { seal, ...facts } = await verifyArchive(createReadStream(path));
+  const { seal, ...info } = await verifyArchive(createReadStream(path));
   const peers = seal && (await peerSealIn(path, seal.type));
   if (peers) assertPeerSeal(path, peers, spec);
   if (!seal || !(peers || opens(spec, seal.type))) throw otherSeal(path, seal?.type);
   const sha256 = await sha256Of(path);
-  return { ...facts, seal, path, sha256, peers, manifest: await manifestOf(path, sha256) };
+  return { ...info, seal, path, sha256, peers, manifest: await manifestOf(path, sha256) };
 }
 
 async function peerSealIn(path: string, type: string): Promise<PeerSealOrigin | null> {

@@ -36,19 +36,19 @@ export async function readSealedSnapshot(path: string, sealKeyFile?: string): Pr
   const another = `Specify a file from \`quorate snapshot pull\` or \`bao operator raft snapshot save\`. ${KEEP_RUNNING}`;
   if (!(await stat(path).catch(() => null))?.isFile())
     throw new QuorateError('QRT-SNAPSHOT-MISSING', `there is no file ${path}`, another);
-  const { facts, keys } = await readArchive([createReadStream(path), createGunzip()], () => undefined).catch(
+  const { info, keys } = await readArchive([createReadStream(path), createGunzip()], () => undefined).catch(
     (cause: unknown) => {
       throw hasCode(cause, 'QRT-SNAPSHOT-BROKEN')
         ? new QuorateError(cause.code, cause.message, another, { cause })
         : cause;
     },
   );
-  if (!facts.seal || !keys.keyring)
+  if (!info.seal || !keys.keyring)
     throw new QuorateError('QRT-SNAPSHOT-BROKEN', `${path} has no keyring, or no configuration of a seal`, another);
-  if (facts.unreadable.length > 0) throw incomplete(path, facts.unreadable.length);
-  const { type, threshold } = facts.seal;
+  if (info.unreadable.length > 0) throw incomplete(path, info.unreadable.length);
+  const { type, threshold } = info.seal;
   const fingerprint = PEER_KEY_ID.exec(sealedValue(keys.rootKey)?.keyId ?? '')?.[2] ?? null;
-  const found = { path, index: facts.index, threshold, fingerprint, keys, staticKeys: [] };
+  const found = { path, index: info.index, threshold, fingerprint, keys, staticKeys: [] };
   if (fingerprint !== null) return { ...found, seal: 'peers' };
   if (type === 'shamir') return { ...found, seal: type };
   if (type === 'static') return { ...found, seal: type, staticKeys: await readStaticKeys(path, sealKeyFile) };

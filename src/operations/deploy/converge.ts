@@ -4,8 +4,8 @@ import {
   collectSnapshots,
   converge,
   discardSnapshots,
-  FactsStore,
   type Look,
+  OpStateStore,
   preparePeerSeal,
   runtimeConfigurationOf,
   shareNamesCertificate,
@@ -78,9 +78,9 @@ export async function convergeCluster(
 
 /** A deploy of a dissolved cluster whose machines still exist keeps the cluster, unless it has moved elsewhere. */
 async function undoDissolution({ store }: Environment): Promise<void> {
-  const memory = new FactsStore(store);
-  const facts = await memory.read();
-  if (facts.dissolved && facts.movedTo === null) await memory.write({ ...facts, dissolved: false });
+  const memory = new OpStateStore(store);
+  const opState = await memory.read();
+  if (opState.dissolved && opState.movedTo === null) await memory.write({ ...opState, dissolved: false });
 }
 
 /**
@@ -92,7 +92,7 @@ export async function startAfterOutage(environment: Environment, progress: (line
   const { store } = environment;
   // Elsewhere `quorate_member` starts machines.
   if (await isRemote(environment)) return;
-  const { lastServers, declaredLost, movedTo, stale } = await new FactsStore(store).read();
+  const { lastServers, declaredLost, movedTo, stale } = await new OpStateStore(store).read();
   // The cluster continues in another environment, and must not run twice.
   if (movedTo !== null) return;
   const voters = lastServers.filter(({ voter }) => voter).map(({ id }) => id);

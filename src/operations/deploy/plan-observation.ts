@@ -3,12 +3,12 @@ import {
   authContents,
   type ClusterSpec,
   type ClusterView,
-  FactsStore,
   type Logins,
   type Look,
   leaderOf,
-  NO_FACTS,
+  NO_OP_STATE,
   namespaceRisk,
+  OpStateStore,
   observe,
   observeWithRetry,
   type Risk,
@@ -96,7 +96,7 @@ async function lookAsObserver(
   const view = await viewToPlan(environment, spec, access, { elsewhere: await isRemote(environment) });
   const { logins } = view;
   try {
-    const look = await observeWithRetry(view, spec, await new FactsStore(store).read());
+    const look = await observeWithRetry(view, spec, await new OpStateStore(store).read());
     const leader = leaderOf(look);
     if (leader && access.keys.secured && !(await isLetIn(logins, leader.machine.address))) return undefined;
     const signer = new KnownAuthorities(access.authorities, access.issuers);
@@ -114,7 +114,7 @@ export async function namespaceRiskToPlan(environment: Environment): Promise<Ris
   if (!spec || !access || !engineCapabilities(spec.engine).sealableNamespaces) return null;
   const view = await viewToPlan(environment, spec, access, { elsewhere: await isRemote(environment) });
   try {
-    return namespaceRisk(await sealableNamespaces(view, await observe(view, spec, NO_FACTS)));
+    return namespaceRisk(await sealableNamespaces(view, await observe(view, spec, NO_OP_STATE)));
   } finally {
     await view.logins.close();
   }
@@ -167,13 +167,13 @@ async function platformFromOutside(
 ): Promise<ClusterView['platform']> {
   const platform = clusterPlatform(environment);
   const [machines, targets] = await Promise.all([platform.machines(), platform.targets()]);
-  const facts = await new FactsStore(environment.store).read();
+  const opState = await new OpStateStore(environment.store).read();
   const agent = async (id: string) => {
     const machine = machines.find((one) => one.id === id);
     if (!machine) throw new Error(`there is no machine ${id}`);
     const engine = await logins.connect('observer', machine.address);
     return {
-      status: () => statusFromOutside(machine, spec, engine, targets?.get(id), facts),
+      status: () => statusFromOutside(machine, spec, engine, targets?.get(id), opState),
       initialization: async () => ({ state: 'none' }) as const,
     };
   };

@@ -7,10 +7,10 @@ import {
   custodyRefusal,
   type Desired,
   desiredOf,
-  FactsStore,
   findPeerSeal,
   namedRecipients,
   type Observed,
+  OpStateStore,
   observe,
   type PlanProblem,
   planContextOf,
@@ -34,7 +34,7 @@ const OTHER_OPERATION = ['QRT-RECOVERY-UNDERWAY', 'QRT-FAILOVER-UNDERWAY', 'QRT-
 
 /** @param fromAgents whether the observation has the agents' own reports and the current state of custody */
 export function deployRefusal(desired: Desired, observed: Observed, fromAgents: boolean): Refusal | null {
-  const begun = { ...observed, facts: beginOperation(observed.facts) };
+  const begun = { ...observed, opState: beginOperation(observed.opState) };
   const planContext = planContextOf(desired, begun, capabilitiesNow(desired, observed), Date.now());
   const problem = stackRefusal(planContext);
   if (problem) return { ...problem, cause: OTHER_OPERATION.includes(problem.code) ? 'environment' : 'stack' };
@@ -54,8 +54,8 @@ export async function assertStackAccepted(environment: Environment, spec: Cluste
   const deployed = await readSpec(environment.store);
   const judged = (one: ClusterSpec) => [one.engine, one.seal.type, one.former_seal?.type, Object.keys(one.members)];
   if (!deployed || isDeepStrictEqual(judged(deployed), judged(spec))) return;
-  const facts = await new FactsStore(environment.store).read();
-  const { observed } = await withCluster(environment, spec, (access) => observe(access, spec, facts));
+  const opState = await new OpStateStore(environment.store).read();
+  const { observed } = await withCluster(environment, spec, (access) => observe(access, spec, opState));
   const refusal = deployRefusal(desiredOf(spec), observed, true);
   if (refusal?.cause === 'stack') throw problemError(refusal);
 }

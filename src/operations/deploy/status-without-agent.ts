@@ -2,9 +2,9 @@ import {
   type ClusterSpec,
   isFollower,
   type MachineView,
-  NO_FACTS,
+  NO_OP_STATE,
   nodeConfigurationOf,
-  type OperationFacts,
+  type OperationState,
   type TargetState,
 } from '../../cluster/index.js';
 import { type EngineClient, engineState } from '../../engine/index.js';
@@ -23,7 +23,7 @@ export async function statusFromOutside(
   spec: ClusterSpec,
   engine: EngineClient,
   target: TargetState | undefined,
-  facts: Pick<OperationFacts, 'secondLeads'> = NO_FACTS,
+  opState: Pick<OperationState, 'secondLeads'> = NO_OP_STATE,
 ): Promise<AgentStatus> {
   const [health, seal, leader] = await Promise.all([
     engine.health(WITHIN),
@@ -37,7 +37,7 @@ export async function statusFromOutside(
     disk: null,
     enrolled: true,
     configuration: {
-      digest: digestOf(nodeConfigurationOf(spec, id, facts)),
+      digest: digestOf(nodeConfigurationOf(spec, id, opState)),
       restart_needed: false,
       format: PROTOCOL_VERSION,
     },
@@ -45,7 +45,7 @@ export async function statusFromOutside(
     listener: 'public',
     // The load balancer's health check asks the agent whether the node is admitted.
     admitted: target !== 'unhealthy',
-    ...(isFollower(id, facts) && target !== 'healthy' && { admitted: true, follows: true }),
+    ...(isFollower(id, opState) && target !== 'healthy' && { admitted: true, follows: true }),
     snapshots: null,
     audit: null,
     faults: [],

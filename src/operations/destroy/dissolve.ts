@@ -2,9 +2,9 @@ import {
   deletePause,
   deletePeerSeal,
   deleteSpec,
-  FactsStore,
   joiningProblem,
-  NO_FACTS,
+  NO_OP_STATE,
+  OpStateStore,
   problemError,
   readSpec,
 } from '../../cluster/index.js';
@@ -21,11 +21,11 @@ import { operate } from '../job/operate.js';
  */
 export async function dissolveCluster(environment: Environment, signal: AbortSignal): Promise<void> {
   await operate(environment, 'destroy', signal, async ({ lock }) => {
-    const memory = new FactsStore(environment.store);
-    const facts = await memory.read();
-    if (facts.joining !== null) throw problemError(joiningProblem(facts.joining, environment.name));
+    const memory = new OpStateStore(environment.store);
+    const opState = await memory.read();
+    if (opState.joining !== null) throw problemError(joiningProblem(opState.joining, environment.name));
     await lock.assertHeld();
-    await memory.write({ ...facts, dissolved: true });
+    await memory.write({ ...opState, dissolved: true });
   });
 }
 
@@ -42,14 +42,14 @@ export async function concludeDissolution(environment: Environment, signal: Abor
   const spec = await readSpec(store);
   if (members.length > 0 || !spec) return;
   const sealed = new SealedStore(store, spec.name);
-  const isOver = (await new FactsStore(store).read()).dissolved || isUnconfirmed(await sealed.read());
+  const isOver = (await new OpStateStore(store).read()).dissolved || isUnconfirmed(await sealed.read());
   if (!isOver) return;
   const conclude = async () => {
     if (await sealed.read()) await sealed.apply({ event: 'archive', reason: 'the cluster was destroyed' });
     if (hasPeerSeal(spec)) await deletePeerSeal(store);
     await deleteSpec(store);
     await deletePause(store);
-    await new FactsStore(store).write(NO_FACTS);
+    await new OpStateStore(store).write(NO_OP_STATE);
   };
   // The last machines are destroyed at the same time, and each may find that it was the last one.
   await operate(environment, 'destroy', signal, conclude, { wait: TOGETHER_MS });

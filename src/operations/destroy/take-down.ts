@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { FactsStore, joiningProblem, problemError, readSpec } from '../../cluster/index.js';
+import { joiningProblem, OpStateStore, problemError, readSpec } from '../../cluster/index.js';
 import { stopBalancer } from '../../drivers/index.js';
 import {
   assertOwnStore,
@@ -41,7 +41,7 @@ export async function takeDown(
     const spec = await readSpec(store);
     if (spec?.deletion_protection) throw isProtected(name);
     if (spec) await assertCreatedHere(environment, spec);
-    const { joining } = await new FactsStore(store).read();
+    const { joining } = await new OpStateStore(store).read();
     if (joining !== null) throw problemError(joiningProblem(joining, name));
   }
   if (force) await stopTerraform(environment, progress);

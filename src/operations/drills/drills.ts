@@ -3,8 +3,8 @@ import {
   assertLed,
   assertOneVersion,
   contextOnceLed,
-  FactsStore,
   membersOf,
+  OpStateStore,
   quorumOf,
   whoServes,
 } from '../../cluster/index.js';
@@ -74,7 +74,7 @@ export function partitionDrill(tools: DrillTools, zone?: string): Preparation<Dr
 /** Undoes what a killed drill left behind: reconnects zones, and starts machines that are off. */
 export function healJob({ faults }: Pick<DrillTools, 'faults'>): Preparation<readonly string[]> {
   return async ({ spec, access }) => {
-    const { declaredLost } = await new FactsStore(access.store).read();
+    const { declaredLost } = await new OpStateStore(access.store).read();
     const off = (await access.platform.machines()).filter(
       ({ id, state }) => state === 'stopped' && !declaredLost.includes(id),
     );

@@ -27,8 +27,8 @@ export interface MovedBack {
  */
 export const backJob: Preparation<MovedBack> = async (context, interrupted): Promise<Job<MovedBack>> => {
   const planContext = await contextOnceLed(context);
-  const { facts, following, voters } = planContext;
-  const isBegun = !facts.secondLeads && (interrupted.length > 0 || following.some((id) => voters.includes(id)));
+  const { opState, following, voters } = planContext;
+  const isBegun = !opState.secondLeads && (interrupted.length > 0 || following.some((id) => voters.includes(id)));
   if (!isBegun) assertMayMove(planContext);
   return {
     steps: isBegun ? [MOVE] : [FOLLOW, TURN, MOVE],
@@ -51,7 +51,7 @@ const TURN: JobStep = {
   run: async (ctx) => {
     const planContext = await readPlanContext(ctx);
     assertAnswer(planContext, (id) => planContext.live.has(id));
-    await remember(ctx, (facts) => ({ ...facts, secondLeads: false }));
+    await remember(ctx, (opState) => ({ ...opState, secondLeads: false }));
   },
 };
 
@@ -62,13 +62,13 @@ const MOVE: JobStep = {
 };
 
 function assertMayMove(planContext: PlanContext): void {
-  const { facts, desired, observed, returned, voters } = planContext;
+  const { opState, desired, observed, returned, voters } = planContext;
   const { environment } = desired;
-  if (!facts.secondLeads || isTakingOver(facts)) {
+  if (!opState.secondLeads || isTakingOver(opState)) {
     throw new QuorateError(
       'QRT-NOT-FAILED-OVER',
       `the followers of ${environment} have not taken its cluster over`,
-      isTakingOver(facts)
+      isTakingOver(opState)
         ? `Finish that first: quorate failover ${environment} --to-followers. Nothing was changed.`
         : 'There is nothing to fail back. Nothing was changed.',
     );

@@ -5,12 +5,12 @@ import {
   type ObservedNode,
   type PlanContext,
   quorumOf,
-  type TakeoverFact,
+  type TakeoverRecord,
 } from '../../cluster/index.js';
 import { type AgentStatus, deployCommand, QuorateError } from '../../schema/index.js';
 
 /** What is known of a failover before it begins. */
-export interface LostSite extends Pick<TakeoverFact, 'node' | 'number' | 'loss'> {
+export interface LostSite extends Pick<TakeoverRecord, 'node' | 'number' | 'loss'> {
   /** All other nodes that have, or may have, data of the cluster. */
   readonly stale: readonly string[];
 }
@@ -31,10 +31,10 @@ export function lostSite(
   statuses: ReadonlyMap<string, AgentStatus>,
   declaredLost: readonly string[],
 ): LostSite {
-  const { observed, facts, desired } = planContext;
+  const { observed, opState, desired } = planContext;
   const { environment } = desired;
-  const followers = observed.nodes.filter(({ id }) => isFollower(id, facts));
-  if (!desired.nodes.some(({ id }) => isFollower(id, facts))) throw noFollowers(environment);
+  const followers = observed.nodes.filter(({ id }) => isFollower(id, opState));
+  if (!desired.nodes.some(({ id }) => isFollower(id, opState))) throw noFollowers(environment);
   assertSilent(planContext, statuses);
   const voters = observed.nodes.filter((node) => !followers.includes(node));
   assertDown(planContext, voters, declaredLost);
@@ -49,10 +49,10 @@ export function lostSite(
   const own = statuses.get(newest.id);
   const mayHaveData = ({ id, machine, report }: ObservedNode) =>
     id !== newest.id && machine !== 'gone' && report?.hasData !== false;
-  const unseen = facts.lastServers.filter(({ id }) => !observed.nodes.some((node) => node.id === id));
+  const unseen = opState.lastServers.filter(({ id }) => !observed.nodes.some((node) => node.id === id));
   return {
     node: newest.id,
-    number: Math.max(own?.takeovers ?? 0, facts.takeover?.number ?? 0) + 1,
+    number: Math.max(own?.takeovers ?? 0, opState.takeover?.number ?? 0) + 1,
     stale: [...observed.nodes.filter(mayHaveData), ...unseen].map(({ id }) => id),
     loss: { index: indexOf(newest), entries: known - indexOf(newest), completeAt: own?.followed?.complete_at ?? null },
   };
@@ -62,7 +62,7 @@ export function lostSite(
 export function lossInWords({
   node,
   loss: { index, entries, completeAt },
-}: Pick<TakeoverFact, 'node' | 'loss'>): string {
+}: Pick<TakeoverRecord, 'node' | 'loss'>): string {
   const since = completeAt === null ? 'shortly before the other site stopped responding' : `after ${completeAt}`;
   return [
     `${node} has the log up to entry ${index}. At least ${entries} ${entries === 1 ? 'entry is' : 'entries are'} lost; any write that was acknowledged ${since} may be missing.`,
@@ -91,10 +91,10 @@ function assertSilent({ leader, desired }: PlanContext, statuses: ReadonlyMap<st
 }
 
 function assertDown(planContext: PlanContext, voters: readonly ObservedNode[], declaredLost: readonly string[]): void {
-  const { observed, facts, desired } = planContext;
+  const { observed, opState, desired } = planContext;
   const { environment } = desired;
-  const known = [...observed.nodes, ...facts.lastServers].map(({ id }) => id);
-  const strangers = declaredLost.filter((id) => !known.includes(id) && !facts.stale.includes(id));
+  const known = [...observed.nodes, ...opState.lastServers].map(({ id }) => id);
+  const strangers = declaredLost.filter((id) => !known.includes(id) && !opState.stale.includes(id));
   if (strangers.length > 0) {
     throw new QuorateError(
       'QRT-NOT-A-MEMBER',
@@ -102,7 +102,7 @@ function assertDown(planContext: PlanContext, voters: readonly ObservedNode[], d
       `\`quorate status ${environment}\` lists the nodes. Nothing was changed.`,
     );
   }
-  const last = facts.lastServers.filter(({ voter }) => voter).map(({ id }) => id);
+  const last = opState.lastServers.filter(({ voter }) => voter).map(({ id }) => id);
   const left = voters.filter(({ id, report }) => last.includes(id) && report?.hasData === true).map(({ id }) => id);
   if (left.length > 0 && left.length >= quorumOf(last.length)) {
     throw new QuorateError(

@@ -4,17 +4,17 @@ import {
   aloneAfterTakeover,
   awaitActive,
   configure,
-  FactsStore,
   isFollower,
   isTakingOver,
   type JobContext,
   listAs,
-  type OperationFacts,
+  type OperationState,
+  OpStateStore,
   observeNodes,
   readPlanContext,
   remember,
   type StepContext,
-  type TakeoverFact,
+  type TakeoverRecord,
   verifyEveryVoter,
 } from '../../cluster/index.js';
 import { waitUntil } from '../../lib/index.js';
@@ -53,24 +53,24 @@ export interface TakenOver {
 
 /** A failover that is about to begin, or one that an earlier run has begun. */
 type Course =
-  | { readonly begun: TakeoverFact; readonly planContext: PlanContext }
+  | { readonly begun: TakeoverRecord; readonly planContext: PlanContext }
   | { readonly begun: null; readonly place: LostSite };
 
 async function courseOf(context: JobContext, lost: readonly string[], interrupted: readonly StepRecord[]) {
   const planContext = await readPlanContext(context);
-  const { facts } = planContext;
-  const isEnding = interrupted.some((step) => isStep(step, { type: 'lead-alone', node: facts.takeover?.node ?? '' }));
-  if (facts.takeover && (isTakingOver(facts) || (isEnding && facts.takeover.state === 'done')))
-    return { begun: facts.takeover, planContext } satisfies Course;
+  const { opState } = planContext;
+  const isEnding = interrupted.some((step) => isStep(step, { type: 'lead-alone', node: opState.takeover?.node ?? '' }));
+  if (opState.takeover && (isTakingOver(opState) || (isEnding && opState.takeover.state === 'done')))
+    return { begun: opState.takeover, planContext } satisfies Course;
   return { begun: null, place: lostSite(planContext, await statusesOf(context, planContext), lost) } satisfies Course;
 }
 
 /** The followers' word on a leader counts only a few seconds after it fell silent. */
-async function statusesOf({ access, spec, signal }: JobContext, { leader, facts }: PlanContext) {
+async function statusesOf({ access, spec, signal }: JobContext, { leader, opState }: PlanContext) {
   let statuses = new Map<string, AgentStatus>();
   const isQuiet = async () => {
-    const nodes = await observeNodes(access.platform, spec, facts);
-    const heard = nodes.filter(({ machine }) => !facts.stale.includes(machine.id));
+    const nodes = await observeNodes(access.platform, spec, opState);
+    const heard = nodes.filter(({ machine }) => !opState.stale.includes(machine.id));
     statuses = new Map(heard.flatMap(({ machine, status }) => (status ? [[machine.id, status] as const] : [])));
     return leader !== null || hearingALeader(statuses).length === 0 || undefined;
   };
@@ -100,7 +100,7 @@ export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> 
   return async (context, interrupted): Promise<Job<TakenOver>> => {
     const course = await courseOf(context, lost, interrupted);
     if (course.begun && course.begun.state !== 'done' && isSurvivorLost(course.planContext, course.begun, lost)) {
-      const steps = [abandon(course.planContext.facts, course.begun)];
+      const steps = [abandon(course.planContext.opState, course.begun)];
       return { steps, conclude: (ctx) => runJob(ctx, toFollowersJob(lost)) };
     }
     const takeover = course.begun ?? course.place;
@@ -124,13 +124,13 @@ export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> 
         joinRemaining,
       ],
       conclude: async (ctx) => {
-        const { leader, voters, facts, observed } = await readPlanContext(ctx);
+        const { leader, voters, opState, observed } = await readPlanContext(ctx);
         return {
           node,
           cluster_id: observed.cluster?.clusterId ?? null,
           leader,
           voters,
-          stale: facts.stale,
+          stale: opState.stale,
           lost_entries_at_least: loss.entries,
           complete_at: loss.completeAt,
           loss: lossInWords(takeover),
@@ -147,10 +147,10 @@ function announce({ stale, ...takeover }: LostSite): JobStep {
     reason: 'it is the non-voter with the newest log, and an interrupted failover has to continue with the same one',
     run: async (ctx) => {
       await assertSealAnswers(ctx, takeover.node);
-      await change(ctx, (facts) => ({
-        ...facts,
-        secondLeads: !facts.secondLeads,
-        stale: [...new Set([...facts.stale, ...stale])],
+      await change(ctx, (opState) => ({
+        ...opState,
+        secondLeads: !opState.secondLeads,
+        stale: [...new Set([...opState.stale, ...stale])],
         takeover: { ...takeover, by: who(), since: new Date().toISOString(), state: 'chosen' },
       }));
     },
@@ -190,7 +190,10 @@ function goApart(node: string, number: number): JobStep {
       // The list of non-voters is part of the data: autopilot would take the vote from this node once others have one.
       await listAs(leader, node, 'voter');
       await leader.remove(RAFT_KEYS_PATH);
-      await change(ctx, (facts) => ({ ...facts, takeover: facts.takeover && { ...facts.takeover, state: 'apart' } }));
+      await change(ctx, (opState) => ({
+        ...opState,
+        takeover: opState.takeover && { ...opState.takeover, state: 'apart' },
+      }));
     },
   };
 }
@@ -203,7 +206,7 @@ async function leadAlone(ctx: StepContext, node: string): Promise<void> {
   await awaitLeading(ctx, node);
   await verifyEveryVoter(ctx, [node]);
   await agent.setAdmitted(true);
-  await change(ctx, (facts) => aloneAfterTakeover(facts, node));
+  await change(ctx, (opState) => aloneAfterTakeover(opState, node));
 }
 
 /** @returns its address */
@@ -217,12 +220,12 @@ async function awaitLeading(ctx: StepContext, node: string): Promise<string> {
   return address;
 }
 
-async function change({ access, lock }: StepContext, to: (facts: OperationFacts) => OperationFacts): Promise<void> {
-  await new FactsStore(access.store, () => lock.assertHeld()).update(to);
+async function change({ access, lock }: StepContext, to: (opState: OperationState) => OperationState): Promise<void> {
+  await new OpStateStore(access.store, () => lock.assertHeld()).update(to);
 }
 
 /** Whether the follower that an unfinished failover had chosen is lost as well. One that is only off can go on later. */
-function isSurvivorLost({ observed }: PlanContext, { node }: TakeoverFact, declaredLost: readonly string[]) {
+function isSurvivorLost({ observed }: PlanContext, { node }: TakeoverRecord, declaredLost: readonly string[]) {
   const found = observed.nodes.find(({ id }) => id === node);
   return found === undefined || found.machine === 'gone' || (found.report === null && declaredLost.includes(node));
 }
@@ -231,11 +234,11 @@ function isSurvivorLost({ observed }: PlanContext, { node }: TakeoverFact, decla
  * Takes back a failover whose follower never served, so that another one can be chosen. No node is wiped before that
  * follower serves: the others still have their data.
  */
-export function abandon(facts: OperationFacts, takeover: TakeoverFact): JobStep {
-  const members = facts.lastServers.map(({ id }) => id).filter((id) => id !== takeover.node);
+export function abandon(opState: OperationState, takeover: TakeoverRecord): JobStep {
+  const members = opState.lastServers.map(({ id }) => id).filter((id) => id !== takeover.node);
   const before = {
-    secondLeads: !facts.secondLeads,
-    stale: [...facts.stale.filter((id) => !members.includes(id)), takeover.node],
+    secondLeads: !opState.secondLeads,
+    stale: [...opState.stale.filter((id) => !members.includes(id)), takeover.node],
     takeover: { ...takeover, state: 'abandoned' },
   } as const;
   return {

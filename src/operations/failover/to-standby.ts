@@ -3,10 +3,10 @@ import {
   availableShares,
   type ClusterSpec,
   copyStored,
-  FactsStore,
   formerShares,
   type JobContext,
   localSnapshot,
+  OpStateStore,
   type PlanContext,
   readPlanContext,
   recordedWith,
@@ -182,15 +182,18 @@ async function lastSnapshot(
 async function stopAll({ environment, reached }: Origin, { signal }: RunContext): Promise<void> {
   await operate(environment, 'failover', signal, async ({ lock }) => {
     for (const id of reached) await (await environment.agent(id)).recover('halted');
-    await new FactsStore(environment.store, () => lock.assertHeld()).update((facts) => ({ ...facts, dissolved: true }));
+    await new OpStateStore(environment.store, () => lock.assertHeld()).update((opState) => ({
+      ...opState,
+      dissolved: true,
+    }));
   });
 }
 
 /** Records where the cluster has moved: the old environment never serves again, even if it is deployed by mistake. */
 async function noteMoved({ environment }: Origin, to: Environment, { signal }: RunContext): Promise<void> {
   await operate(environment, 'failover', signal, async ({ lock }) => {
-    await new FactsStore(environment.store, () => lock.assertHeld()).update((facts) => ({
-      ...facts,
+    await new OpStateStore(environment.store, () => lock.assertHeld()).update((opState) => ({
+      ...opState,
       movedTo: to.name,
     }));
   });

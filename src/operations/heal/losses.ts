@@ -79,8 +79,8 @@ export function decideHealing(
   const replaced = before.replaced.filter((when) => now - Date.parse(when) < HOUR_MS);
   const decide = (): HealingDecision => {
     if (slots.length === 0) return begun.length === 0 ? { kind: 'nothing' } : { kind: 'replace', slots: begun };
-    const { facts } = look.observed;
-    const [all, down] = [votingOf(Object.keys(spec.members), facts).length, votingOf(slots, facts).length];
+    const { opState } = look.observed;
+    const [all, down] = [votingOf(Object.keys(spec.members), opState).length, votingOf(slots, opState).length];
     const spare = all - down - quorumOf(all);
     if (spare < 0) {
       const reason = `${down} of ${all} machines are lost: quorum is lost, and an operator has to decide`;

@@ -1,4 +1,11 @@
-import { type ClusterSpec, ceremonyEngine, confirmedKeys, FactsStore, leaderOf, observe } from '../../cluster/index.js';
+import {
+  type ClusterSpec,
+  ceremonyEngine,
+  confirmedKeys,
+  leaderOf,
+  OpStateStore,
+  observe,
+} from '../../cluster/index.js';
 import { readKeyPair, SealedStore } from '../../custody/index.js';
 import { type Environment, withCluster } from '../../environment/index.js';
 import { QuorateError } from '../../schema/index.js';
@@ -50,7 +57,7 @@ export async function readKeys(environment: Environment, spec: ClusterSpec): Pro
     if (entry?.state !== 'confirmed') return null;
     const { cluster_id, seal, kind, generation, shares, threshold, recipients: holders, root_revoked } = entry;
     const pending = entry.pending?.recipients.map(({ name }) => name) ?? null;
-    const leader = leaderOf(await observe(access, spec, await new FactsStore(environment.store).read()));
+    const leader = leaderOf(await observe(access, spec, await new OpStateStore(environment.store).read()));
     const engine = leader && (await access.logins.as('operator', leader.machine.address));
     const ceremonies =
       pending === null || !leader ? undefined : await ceremonyEngine({ access, spec }, leader.machine.id);

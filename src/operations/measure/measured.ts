@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { type ClusterAccess, type ClusterSpec, FactsStore } from '../../cluster/index.js';
+import { type ClusterAccess, type ClusterSpec, OpStateStore } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
 import { promptly } from '../../lib/index.js';
 import {
@@ -34,7 +34,7 @@ type Follow = (step: Step) => void;
  * the caller aborts, both are dropped at once: the deploy that continues is measured again.
  */
 export async function measured<T>(ctx: MeasureContext, convergence: (follow: Follow) => Promise<T>): Promise<T> {
-  const change = membershipChange(await new FactsStore(ctx.environment.store).read(), ctx.spec);
+  const change = membershipChange(await new OpStateStore(ctx.environment.store).read(), ctx.spec);
   if (change === null) return await convergence(() => undefined);
   const measurement = new Measurement(ctx, change);
   const report = async (failure: string | null) => {

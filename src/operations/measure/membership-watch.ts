@@ -4,7 +4,7 @@ import {
   type ClusterSpec,
   type MachineView,
   membersOf,
-  type OperationFacts,
+  type OperationState,
 } from '../../cluster/index.js';
 import { failureOf, type MembershipSighting, type NodeMoment, type NodeSighting } from '../../rollout-report/index.js';
 import { SERVING_CODES } from '../../schema/index.js';
@@ -140,7 +140,7 @@ export interface MembershipChange {
 
 /** How a deploy changes the members of an existing cluster; null for the first deploy, and without a change. */
 export function membershipChange(
-  { established }: Pick<OperationFacts, 'established'>,
+  { established }: Pick<OperationState, 'established'>,
   spec: Pick<ClusterSpec, 'members'>,
 ): MembershipChange | null {
   if (established === null || established.length === 0) return null;

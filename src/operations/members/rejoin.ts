@@ -7,7 +7,7 @@ import {
   contextOnceSettled,
   converge,
   isBack,
-  NO_NODE_FACTS,
+  NO_NODE_RECORD,
   readPlanContext,
   remember,
 } from '../../cluster/index.js';
@@ -65,9 +65,9 @@ function wipe(node: string): JobStep {
     run: async (ctx) => {
       await (await ctx.access.platform.agent(node)).wipe();
       // Forgets everything about its earlier membership, except that it was removed.
-      await remember(ctx, (facts) => {
-        const { absentSince = null, absentSeenAt = null } = facts.nodes[node] ?? {};
-        return { ...facts, nodes: { ...facts.nodes, [node]: { ...NO_NODE_FACTS, absentSince, absentSeenAt } } };
+      await remember(ctx, (opState) => {
+        const { absentSince = null, absentSeenAt = null } = opState.nodes[node] ?? {};
+        return { ...opState, nodes: { ...opState.nodes, [node]: { ...NO_NODE_RECORD, absentSince, absentSeenAt } } };
       });
     },
   };

@@ -4,10 +4,10 @@ import {
   assertOneVersion,
   awaitContext,
   contextOnceSettled,
-  FactsStore,
   isProvenDead,
   isRemovalConfirmed,
   noteBeforeStep,
+  OpStateStore,
   type PlanContext,
   type Quorum,
   quorumOf,
@@ -37,8 +37,8 @@ export interface RemovedMember {
 export function removeJob(node: string, lost: boolean): Preparation<RemovedMember> {
   return async (context, interrupted): Promise<Job<RemovedMember>> => {
     const seen = await contextOnceSettled(context, node);
-    const facts = lost ? { ...seen.facts, declaredLost: [...seen.facts.declaredLost, node] } : seen.facts;
-    const planContext = { ...seen, facts, observed: { ...seen.observed, facts } };
+    const opState = lost ? { ...seen.opState, declaredLost: [...seen.opState.declaredLost, node] } : seen.opState;
+    const planContext = { ...seen, opState, observed: { ...seen.observed, opState } };
     const leader = assertLed(planContext);
     assertOneVersion(planContext);
     const out = lost
@@ -63,7 +63,7 @@ export function removal(node: string, reason: string): JobStep {
         .agent(node)
         .then((agent) => agent.setAdmitted(false))
         .catch(() => undefined);
-      await remember(ctx, (facts) => noteBeforeStep(facts, { type: 'remove', node }, Date.now()));
+      await remember(ctx, (opState) => noteBeforeStep(opState, { type: 'remove', node }, Date.now()));
       await remove(ctx, node);
       await confirmRemoval(ctx, node);
     },
@@ -74,19 +74,20 @@ function declareLost(node: string): JobStep {
   return {
     step: { type: 'declare-lost', node },
     reason: 'an unreachable node may still run: only the operator can declare it lost',
-    run: (ctx) => remember(ctx, (facts) => ({ ...facts, declaredLost: [...new Set([...facts.declaredLost, node])] })),
+    run: (ctx) =>
+      remember(ctx, (opState) => ({ ...opState, declaredLost: [...new Set([...opState.declaredLost, node])] })),
   };
 }
 
 async function confirmRemoval(ctx: JobContext, node: string): Promise<void> {
-  const memory = new FactsStore(ctx.access.store);
+  const memory = new OpStateStore(ctx.access.store);
   await awaitContext(ctx, {
     what: `not list ${node} in two consecutive reads`,
     deadlineMs: CONFIRMATION_MS,
     last: whoServes,
-    seen: async ({ facts, members, desired }) => {
-      await memory.write(facts);
-      return !members.has(node) && isRemovalConfirmed(facts, node, desired.timing.confirmation) ? true : undefined;
+    seen: async ({ opState, members, desired }) => {
+      await memory.write(opState);
+      return !members.has(node) && isRemovalConfirmed(opState, node, desired.timing.confirmation) ? true : undefined;
     },
   });
 }

@@ -58,7 +58,7 @@ export function leadershipMove(
       reason,
       run: async (ctx) => {
         await assertSecretsSaved(ctx);
-        await remember(ctx, (facts) => ({ ...facts, lastLeadershipMoveAt: Date.now() }));
+        await remember(ctx, (opState) => ({ ...opState, lastLeadershipMoveAt: Date.now() }));
         const asked = performance.now();
         await stepDown(ctx, from);
         const to = await awaitContext(ctx, {
@@ -74,8 +74,8 @@ export function leadershipMove(
 }
 
 /** A node that stepped down sleeps for ten seconds: a second move meanwhile leaves the cluster without a leader. */
-function spacing({ facts, now }: PlanContext): JobStep[] {
-  const left = (facts.lastLeadershipMoveAt ?? 0) + STEP_DOWN_SLEEP - now;
+function spacing({ opState, now }: PlanContext): JobStep[] {
+  const left = (opState.lastLeadershipMoveAt ?? 0) + STEP_DOWN_SLEEP - now;
   if (left <= 0) return [];
   return [
     {

@@ -26,11 +26,11 @@ export const finishRecoveryJob: Preparation<FinishedRecovery> = async (
   interrupted,
 ): Promise<Job<FinishedRecovery>> => {
   const planContext = await readPlanContext(context);
-  const { observed, facts, leader, wanted } = planContext;
+  const { observed, opState, leader, wanted } = planContext;
   // An earlier run was interrupted while the other nodes joined: nothing else is left to do.
   const hasBegunToEnd =
     interrupted.some((step) => isStep(step, joinRemaining.step)) || wanted.some((id) => !isBack(planContext, id));
-  const isEnding = facts.recovery === null && leader !== null && hasBegunToEnd;
+  const isEnding = opState.recovery === null && leader !== null && hasBegunToEnd;
   const { node } = isEnding ? { node: leader } : await recoveryUnderWay(context);
   const others = observed.nodes.filter(({ id, report }) => id !== node && report !== null).map(({ id }) => id);
   const began = performance.now();

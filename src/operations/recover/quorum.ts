@@ -27,7 +27,7 @@ export async function quorumLoss(
   interrupted: readonly StepRecord[],
 ): Promise<LostQuorum | null> {
   const planContext = await contextOnceLed(context);
-  const begun = planContext.facts.recovery?.quorum;
+  const begun = planContext.opState.recovery?.quorum;
   if (begun === undefined && planContext.leader !== null && interrupted.some((step) => isStep(step, LAST_STEP)))
     return null;
   return begun ?? lostQuorum(planContext, declaredLost);
@@ -78,9 +78,9 @@ function announce(quorum: LostQuorum): JobStep {
     step: { type: 'note-survivor', node: quorum.node },
     reason: 'an interrupted recovery has to continue with the same node',
     run: (ctx) =>
-      remember(ctx, (facts) => ({
-        ...facts,
-        recovery: facts.recovery ?? { by: who(), node: quorum.node, since: new Date().toISOString(), quorum },
+      remember(ctx, (opState) => ({
+        ...opState,
+        recovery: opState.recovery ?? { by: who(), node: quorum.node, since: new Date().toISOString(), quorum },
       })),
   };
 }

@@ -1,10 +1,16 @@
-import { addressOf, type ClusterAccess, FactsStore, type JobContext, type RecoveryFact } from '../../cluster/index.js';
+import {
+  addressOf,
+  type ClusterAccess,
+  type JobContext,
+  OpStateStore,
+  type RecoveryRecord,
+} from '../../cluster/index.js';
 import type { EngineClient } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
 
 /** The recovery that is in progress. @throws QuorateError `QRT-NO-RECOVERY` */
-export async function recoveryUnderWay({ access, spec }: JobContext): Promise<RecoveryFact> {
-  const { recovery } = await new FactsStore(access.store).read();
+export async function recoveryUnderWay({ access, spec }: JobContext): Promise<RecoveryRecord> {
+  const { recovery } = await new OpStateStore(access.store).read();
   if (recovery !== null && recovery.quorum === undefined) return recovery;
   throw new QuorateError(
     'QRT-NO-RECOVERY',
@@ -14,7 +20,7 @@ export async function recoveryUnderWay({ access, spec }: JobContext): Promise<Re
 }
 
 /** A client of the node in recovery mode, without a token. */
-export async function recoveryEngine(context: JobContext, { node }: RecoveryFact): Promise<EngineClient> {
+export async function recoveryEngine(context: JobContext, { node }: RecoveryRecord): Promise<EngineClient> {
   const address = await addressOf(context, node);
   return await context.access.logins.connect('operator', address);
 }

@@ -51,20 +51,20 @@ function announce(node: string): JobStep {
     step: { type: 'note-recovery', node },
     reason: 'deploys are refused until the recovery is finished',
     run: (ctx) =>
-      remember(ctx, (facts) => ({
-        ...facts,
+      remember(ctx, (opState) => ({
+        ...opState,
         recovery: { by: who(), node, since: new Date().toISOString() },
       })),
   };
 }
 
 function assertRecoverable(planContext: PlanContext, node: string): void {
-  const { observed, desired, facts, voters, leader } = planContext;
+  const { observed, desired, opState, voters, leader } = planContext;
   const { environment } = desired;
-  if (facts.recovery !== null && facts.recovery.node !== node) {
+  if (opState.recovery !== null && opState.recovery.node !== node) {
     throw new QuorateError(
       'QRT-RECOVERY-UNDERWAY',
-      `${facts.recovery.node} is in recovery mode already, since ${facts.recovery.since}`,
+      `${opState.recovery.node} is in recovery mode already, since ${opState.recovery.since}`,
       `End it first: quorate recover finish ${environment}.`,
     );
   }

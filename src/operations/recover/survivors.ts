@@ -31,10 +31,10 @@ export interface LostQuorum {
  * a voter is neither gone nor declared lost, `QRT-NO-SURVIVOR` when no engine tells how far its log goes.
  */
 export function lostQuorum(planContext: PlanContext, declaredLost: readonly string[]): LostQuorum {
-  const { observed, facts, leader, desired } = planContext;
+  const { observed, opState, leader, desired } = planContext;
   const { environment } = desired;
   const promoted = unseenVoters(observed).filter((id) => declaredLost.includes(id));
-  const voters = facts.lastServers.filter(({ id, voter }) => voter || promoted.includes(id)).map(({ id }) => id);
+  const voters = opState.lastServers.filter(({ id, voter }) => voter || promoted.includes(id)).map(({ id }) => id);
   const holders = observed.nodes.filter(({ report }) => report?.hasData === true && report.removed !== true);
   const givenUp = vaultBesideOpenBao(observed).filter((id) => declaredLost.includes(id));
   const usable = holders.filter((node) => hasUsableData(node) && !givenUp.includes(node.id));
@@ -43,7 +43,7 @@ export function lostQuorum(planContext: PlanContext, declaredLost: readonly stri
   if (leader !== null || voting.length >= quorum) throw stillThere(planContext, voting.length, quorum);
   // Autopilot may have promoted other joiners too after the membership was last read.
   const isOutdated = givenUp.length > 0 || promoted.length > 0;
-  const members = facts.lastServers.filter(({ id }) => !isFollower(id, facts)).map(({ id }) => id);
+  const members = opState.lastServers.filter(({ id }) => !isFollower(id, opState)).map(({ id }) => id);
   const survivors = isOutdated ? usable.filter(({ id }) => members.includes(id)) : voting;
   const lost = voters.filter((id) => !holders.some((node) => node.id === id));
   const unclear = lost.filter(

@@ -6,7 +6,7 @@ import { Baseline, Isolation, NotServing, temporaryPaths } from '../../sandbox/i
 import { duration, hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 import { assertSameSeal, ForeignCopy, type OpeningOrder } from './foreign-copy.js';
 import { newestSnapshot } from './newest-snapshot.js';
-import { type Coverage, coverageOf, type RehearsalReport, snapshotFacts, type Untried, untriedIn } from './report.js';
+import { type Coverage, coverageOf, type RehearsalReport, snapshotInfo, type Untried, untriedIn } from './report.js';
 import { unrecordedRelease } from './route.js';
 import { type ForeignSnapshot, inspectSnapshot } from './snapshot.js';
 
@@ -103,7 +103,7 @@ function judgeArchive(report: Draft, snapshot: ForeignSnapshot, maxAgeMs: number
     reason: `the newest snapshot is ${duration(age)} old, and may be ${duration(maxAgeMs)}`,
     cure: 'Check the job that takes the snapshots, or allow a greater age with --max-age.',
   };
-  report.snapshot = snapshotFacts(snapshot);
+  report.snapshot = snapshotInfo(snapshot);
   report.release = snapshot.release && releaseName(snapshot.release);
   report.problems = [
     ...(age > maxAgeMs ? [old] : []),

@@ -9,7 +9,7 @@ import {
   coverageOf,
   foreseenBreaks,
   type RehearsalReport,
-  snapshotFacts,
+  snapshotInfo,
   stepsOf,
   type Untried,
   verdictOf,
@@ -59,7 +59,7 @@ export async function rehearse(order: RehearsalOrder): Promise<RehearsalReport> 
       ({ kind, reason }) => kind !== 'configuration' || !foreseen.some(({ subject }) => reason.includes(subject)),
     );
     const found = {
-      snapshot: snapshotFacts(snapshot),
+      snapshot: snapshotInfo(snapshot),
       runs: run.runs,
       breaks: [...foreseen, ...measured].toSorted((a, b) => (b.requests ?? 0) - (a.requests ?? 0)),
     };

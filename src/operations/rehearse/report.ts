@@ -144,7 +144,7 @@ export function coverageOf({ passing, inventory }: Baseline, untried: readonly U
   };
 }
 
-export function snapshotFacts({
+export function snapshotInfo({
   index,
   bytes,
   entries,

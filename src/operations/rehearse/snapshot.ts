@@ -60,14 +60,14 @@ export async function inspectSnapshot(file: string, signal: AbortSignal): Promis
     for (const [what, pattern] of missing) if (pattern.test(key)) missing.delete(what);
     if (TELLING.test(key)) names.push(key);
   };
-  const { facts, meta, bytes } = await readArchive(unpacking(file, layers, signal), seen).catch((error: unknown) => {
+  const { info, meta, bytes } = await readArchive(unpacking(file, layers, signal), seen).catch((error: unknown) => {
     signal.throwIfAborted();
     if (!(error instanceof QuorateError)) throw error;
     const fix =
       'Take it again, from the active node. A snapshot of Consul has no SHA256SUMS.sealed: copy that storage to Raft first, with `vault operator migrate`.';
     throw new QuorateError(error.code, error.message, fix, { cause: error });
   });
-  const { index, seal } = facts;
+  const { index, seal } = info;
   if (seal === null) throw refusal(`${file} has no configuration of a seal`, NOT_RAFT);
   const members = metaDocument.safeParse(meta).data?.Configuration.Servers.map(({ Address }) => Address) ?? [];
   const largest = new Map([...sizes].map(([uuid, kept]) => [uuid, kept.map(([key]) => key)]));

@@ -1,4 +1,4 @@
-import type { PlanContext, ReturnFact } from '../../cluster/index.js';
+import type { DowngradeRecord, PlanContext } from '../../cluster/index.js';
 import { assertLed, chooseSnapshot, compareVersions, lossOf, readPlanContext, remember } from '../../cluster/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { who } from '../../state/index.js';
@@ -10,19 +10,19 @@ import type { Job, Preparation } from '../job/job.js';
  *
  * @param id of a snapshot of an older version
  */
-export function returnJob(id: string): Preparation<ReturnFact> {
-  return async (context): Promise<Job<ReturnFact>> => {
+export function returnJob(id: string): Preparation<DowngradeRecord> {
+  return async (context): Promise<Job<DowngradeRecord>> => {
     const planContext = await readPlanContext(context);
     assertLed(planContext);
     assertHasLed(planContext);
     const { manifest } = await chooseSnapshot(context, planContext, id, planContext.observed.cluster?.clusterId ?? '');
-    const wanted: ReturnFact = { by: who(), snapshot: manifest.id, version: manifest.engine.version, done: false };
+    const wanted: DowngradeRecord = { by: who(), snapshot: manifest.id, version: manifest.engine.version, done: false };
     return {
       steps: [
         {
           step: { type: 'accept-loss', version: wanted.version },
           reason: `${lossOf(manifest, planContext).text}, and all writes until the deploy that restores the snapshot`,
-          run: () => remember(context, (facts) => ({ ...facts, returnTo: wanted })),
+          run: () => remember(context, (opState) => ({ ...opState, returnTo: wanted })),
         },
       ],
       conclude: async () => wanted,

@@ -2,10 +2,10 @@ import semver from 'semver';
 import {
   type ClusterAccess,
   type ClusterSpec,
-  FactsStore,
+  type DowngradeRecord,
   leaderOf,
+  OpStateStore,
   observe,
-  type ReturnFact,
   storedSnapshots,
 } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
@@ -29,8 +29,8 @@ export interface RestoreCost {
 /** What would be lost by restoring the last snapshot of an older version; null when there is none. Changes nothing. */
 export async function restoreCost(environment: Environment, spec: ClusterSpec): Promise<RestoreCost | null> {
   return await withCluster(environment, spec, async (access) => {
-    const facts = await new FactsStore(environment.store).read();
-    const look = await observe(access, spec, facts);
+    const opState = await new OpStateStore(environment.store).read();
+    const look = await observe(access, spec, opState);
     const { observed } = look;
     const clusterId = observed.cluster?.clusterId;
     const snapshot = (await storedSnapshots(access)).kept
@@ -110,6 +110,6 @@ async function* leasesBelow(admin: EngineClient, prefix: string): AsyncGenerator
 }
 
 /** The return to an older version that an operator has accepted, but no deploy has done yet. */
-export async function wantedReturn({ store }: Environment): Promise<ReturnFact | null> {
-  return (await new FactsStore(store).read()).returnTo;
+export async function wantedReturn({ store }: Environment): Promise<DowngradeRecord | null> {
+  return (await new OpStateStore(store).read()).returnTo;
 }

@@ -5,12 +5,12 @@ import {
   converge,
   deletePause,
   desiredOf,
-  FactsStore,
   noteObservation,
   type Observed,
+  OpStateStore,
   observe,
   problemError,
-  type RollbackFact,
+  type RollbackRecord,
 } from '../../cluster/index.js';
 import { type Environment, withCluster } from '../../environment/index.js';
 import { versionTrial } from '../../sandbox/index.js';
@@ -33,12 +33,12 @@ export async function rollBack(
 ): Promise<string> {
   return await operate(environment, 'rollback', signal, async ({ lock, journal, signal: ending }) => {
     return await withCluster(environment, spec, async (access) => {
-      const memory = new FactsStore(environment.store);
-      const facts = await memory.read();
-      const { observed } = await observe(access, spec, facts);
+      const memory = new OpStateStore(environment.store);
+      const opState = await memory.read();
+      const { observed } = await observe(access, spec, opState);
       const { rollback } = judgeRollBack(spec, observed, Date.now());
       await lock.assertHeld();
-      await memory.write({ ...facts, rollback });
+      await memory.write({ ...opState, rollback });
       await deletePause(environment.store);
       try {
         await converge({
@@ -59,10 +59,10 @@ export async function rollBack(
   });
 }
 
-/** An observation of the cluster with updated facts, and the rollback that is possible from there. */
+/** An observation of the cluster with updated state, and the rollback that is possible from there. */
 export interface JudgedRollBack {
   readonly noted: Observed;
-  readonly rollback: RollbackFact;
+  readonly rollback: RollbackRecord;
 }
 
 /**
@@ -71,7 +71,7 @@ export interface JudgedRollBack {
  * @throws QuorateError with the reason why a rollback is not possible
  */
 export function judgeRollBack(spec: ClusterSpec, observed: Observed, now: number): JudgedRollBack {
-  const noted = { ...observed, facts: noteObservation(observed, now) };
+  const noted = { ...observed, opState: noteObservation(observed, now) };
   const request = askRollback(desiredOf(spec), noted, capabilitiesNow(spec, noted), now, who());
   if (request.kind === 'impossible') throw problemError(request.problem);
   return { noted, rollback: request.rollback };

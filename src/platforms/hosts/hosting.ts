@@ -1,4 +1,4 @@
-import { FactsStore } from '../../cluster/index.js';
+import { OpStateStore } from '../../cluster/index.js';
 import { assertHostFit, type HostShell, type NodeOnHost, newMachineId, nodesOnHost } from '../../drivers/index.js';
 import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError } from '../../schema/index.js';
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
@@ -12,7 +12,7 @@ import { isAbsent, type Servers } from './servers.js';
 /** Makes machines in hosts and removes them. The store has a machine before its host has more than a directory of it. */
 export function hostingOf(owner: SiteOwner, servers: Servers, boot: Hosting['start']): Hosting {
   const { environment, pins } = servers;
-  const lost = async () => (await new FactsStore(owner.store).read()).declaredLost;
+  const lost = async () => (await new OpStateStore(owner.store).read()).declaredLost;
 
   async function start(id: string, signal?: AbortSignal): Promise<void> {
     await admitServers(servers, await lost(), signal);

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { type AgentChannel, connectDirectly, SshPool, tunnelChannel } from '../../channel/index.js';
-import { FactsStore, type MachineState } from '../../cluster/index.js';
+import { type MachineState, OpStateStore } from '../../cluster/index.js';
 import { type HostedNode, nodesOnHost } from '../../drivers/index.js';
 import {
   AGENT_SOCKET,
@@ -226,7 +226,7 @@ export class ServersSite implements Site {
       return ['running', true];
     }
     // A silent host proves nothing (law 9), but the operator's word does.
-    if ((await new FactsStore(this.owner.store).read()).declaredLost.includes(pin.id)) return ['stopped', true];
+    if ((await new OpStateStore(this.owner.store).read()).declaredLost.includes(pin.id)) return ['stopped', true];
     const state = answers === null ? null : await this.#servers.node(pin, (node) => node.state()).catch(failed);
     return [state ?? 'unknown', state === null];
   }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type ClusterSpec, describeHolders, FactsStore, type Look, lostSlots } from '../../cluster/index.js';
+import { type ClusterSpec, describeHolders, type Look, lostSlots, OpStateStore } from '../../cluster/index.js';
 import { assertCurrentStore, type Environment } from '../../environment/index.js';
 import { namesCertificateDue } from '../../operations/certificates/names-certificate.js';
 import { convergeCluster } from '../../operations/deploy/converge.js';
@@ -89,7 +89,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     if (lacksLogin) warn(...noPlanningLogin(prior.environment));
     const due = await namesCertificateDue(provider.environment(prior.environment), seen.spec);
     const isLeftOver = verdict && isOfFailedDeploy(seen.spec, prior);
-    const stranded = seen.look.observed.facts.strandedSnapshots;
+    const stranded = seen.look.observed.opState.strandedSnapshots;
     // A failover gives standby machines a cluster without Terraform.
     const arrived = seen.look.observed.cluster?.clusterId;
     const cluster_id = prior.cluster_id === '' && arrived !== undefined ? { cluster_id: arrived } : {};
@@ -115,7 +115,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       plugins: seen.special === null ? prior.plugins : [...seen.special.plugins],
       executable_audit: seen.special === null ? prior.executable_audit : [...seen.special.executableAudit],
       auth_contents: seen.special?.authContents ?? null,
-      second_leads: seen.look.observed.facts.secondLeads || null,
+      second_leads: seen.look.observed.opState.secondLeads || null,
       membership_plan: null,
     };
   },
@@ -135,7 +135,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       executable_audit: seen.special && [...seen.special.executableAudit],
       stranded_snapshots: null,
       auth_contents: null,
-      second_leads: look.observed.facts.secondLeads || null,
+      second_leads: look.observed.opState.secondLeads || null,
       membership_plan: null,
     };
   },
@@ -229,7 +229,7 @@ function warnOfOtherHolders({ prior, config, warn }: Context, holders: string | 
 
 async function secondLeads({ prior, provider }: Context): Promise<boolean> {
   if (prior === null || !hasSecondPlace(Object.keys(prior.members))) return false;
-  return (await new FactsStore(provider.environment(prior.environment).store).read()).secondLeads;
+  return (await new OpStateStore(provider.environment(prior.environment).store).read()).secondLeads;
 }
 
 async function returnOf({ config, provider }: Context) {

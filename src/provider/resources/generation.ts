@@ -1,4 +1,4 @@
-import { FactsStore, quorumOf, readSpec } from '../../cluster/index.js';
+import { OpStateStore, quorumOf, readSpec } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
 import { stockMachines } from '../../platforms/index.js';
 import { quorateGeneration } from '../../schema/resources/index.js';
@@ -24,7 +24,7 @@ export const generation = defineResource(quorateGeneration).handledBy({
   read: async ({ provider, prior, warn }) => {
     const environment = provider.environment(prior.environment);
     const { id, name } = prior;
-    const { declaredLost, movedTo } = await new FactsStore(environment.store).read();
+    const { declaredLost, movedTo } = await new OpStateStore(environment.store).read();
     // The cluster was taken over, and must not run beside the new one.
     if (movedTo !== null) return { status: 'usable' };
     if (declaredLost.includes(id)) return { status: 'gone' };
@@ -50,7 +50,7 @@ export const generation = defineResource(quorateGeneration).handledBy({
 
 /** Whether the members that are known to run are no quorum. */
 async function isOutage(environment: Environment): Promise<boolean> {
-  const voters = (await new FactsStore(environment.store).read()).lastServers.filter(({ voter }) => voter);
+  const voters = (await new OpStateStore(environment.store).read()).lastServers.filter(({ voter }) => voter);
   // Before the first reading of the membership, the disk of a member may have the only copy of the keys.
   if (voters.length === 0) return (await readSpec(environment.store)) !== null;
   const site = await environment.site();

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import * as z from 'zod';
-import { FactsStore, readSpec } from '../../cluster/index.js';
+import { OpStateStore, readSpec } from '../../cluster/index.js';
 import { drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
 import { imageDir } from '../../image/index.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
@@ -54,7 +54,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       if (config.zone === server.host && prior.zone === createdOn) keep('zone');
     }
     if (prior.status === 'running') return;
-    const { movedTo } = await new FactsStore(provider.environment(prior.environment).store).read();
+    const { movedTo } = await new OpStateStore(provider.environment(prior.environment).store).read();
     if (movedTo !== null) {
       return warn(
         `${prior.id} stays as it is`,
@@ -118,7 +118,8 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     const state = await site.state(prior.id);
     if (state === 'gone') return null;
     // The cluster has gone on without it: also when its host is back, it must never count again with its old data.
-    if ((await new FactsStore(environment.store).read()).declaredLost.includes(prior.id)) return { status: 'stopped' };
+    if ((await new OpStateStore(environment.store).read()).declaredLost.includes(prior.id))
+      return { status: 'stopped' };
     const needsStart = state === 'stopped' || (state === 'running' && (await site.hosting?.lacksMembers(prior.id)));
     return { status: needsStart ? 'halted' : state };
   },
@@ -178,7 +179,7 @@ async function addressFor(
 ): Promise<{ readonly address: string; readonly waits: boolean }> {
   const { slot, node_addresses: addresses } = position;
   const [site, hosting] = [await environment.site(), await hostingOf(environment)];
-  const { lastServers } = await new FactsStore(environment.store).read();
+  const { lastServers } = await new OpStateStore(environment.store).read();
   let holders = (await hosting.holders()).filter(({ address }) => addresses.includes(address));
   const free = () => addresses.find((one) => holders.every(({ address }) => address !== one));
   const spare = holders.filter((one) => one.slot === slot && lastServers.every(({ id }) => id !== one.id));
@@ -199,7 +200,7 @@ async function addressFor(
 
 /** Refuses the plan of a machine whose addresses all belong to members. @throws QuorateError `QRT-NO-ADDRESS` */
 async function assertAddressLeft({ store, site }: Environment, position: Position): Promise<void> {
-  const { lastServers } = await new FactsStore(store).read();
+  const { lastServers } = await new OpStateStore(store).read();
   const { node_addresses: addresses } = position;
   if (addresses.length < 2 || lastServers.length === 0) return;
   const members = ((await (await site()).hosting?.holders()) ?? []).filter(

@@ -1,4 +1,4 @@
-import { FactsStore, isFollower, readSpec } from '../../cluster/index.js';
+import { isFollower, OpStateStore, readSpec } from '../../cluster/index.js';
 import { drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
 import { assertSamePlatform } from '../../operations/deploy/unchangeable.js';
 import { concludeDissolution, isInitializing } from '../../operations/destroy/dissolve.js';
@@ -18,7 +18,7 @@ export const machine = defineResource(quorateMachine).handledBy({
     }
     const { store } = provider.environment(prior.environment);
     if (prior.status === 'running') return;
-    const { movedTo } = await new FactsStore(store).read();
+    const { movedTo } = await new OpStateStore(store).read();
     if (movedTo !== null && prior.role === 'member')
       return warn(
         `${prior.id} stays as it is`,
@@ -83,7 +83,7 @@ export const machine = defineResource(quorateMachine).handledBy({
 
 /** Earlier releases left the machines of a finished deploy unclaimed until the next plan. */
 async function claimEstablished({ driver, store }: Environment): Promise<void> {
-  const { established } = await new FactsStore(store).read();
+  const { established } = await new OpStateStore(store).read();
   await Promise.all((established ?? []).map((id) => driver.claim(id)));
 }
 
@@ -95,7 +95,7 @@ async function tellMonitoring(environment: Environment): Promise<void> {
 /** Whether to start a stopped machine again, because its disk may have the only copy of the cluster or of its keys. */
 async function isWorthStarting(environment: Environment, id: string): Promise<boolean> {
   // The cluster has gone on without this machine, which must never run again with its old data.
-  const { declaredLost, established } = await new FactsStore(environment.store).read();
+  const { declaredLost, established } = await new OpStateStore(environment.store).read();
   if (declaredLost.includes(id)) return false;
   const record = await environment.driver.get(id);
   // An nspawn machine that is off is intact and is switched on again; a process may have ended because of a fault.
@@ -107,8 +107,10 @@ async function isWorthStarting(environment: Environment, id: string): Promise<bo
 
 /** Whether most voters have stopped or are gone. Then the quorum needs the stopped ones: none may be replaced. */
 async function isOutage({ driver, store }: Environment): Promise<boolean> {
-  const facts = await new FactsStore(store).read();
-  const members = Object.values((await readSpec(store))?.members ?? {}).filter(({ slot }) => !isFollower(slot, facts));
+  const opState = await new OpStateStore(store).read();
+  const members = Object.values((await readSpec(store))?.members ?? {}).filter(
+    ({ slot }) => !isFollower(slot, opState),
+  );
   const states = await Promise.all(members.map(({ machine_id }) => driver.state(machine_id)));
   return states.filter((state) => state === 'stopped' || state === 'gone').length > members.length / 2;
 }

@@ -1,4 +1,4 @@
-import { FactsStore, readPause } from '../../cluster/index.js';
+import { OpStateStore, readPause } from '../../cluster/index.js';
 import { drain, type Environment, enrol } from '../../environment/index.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import { isRemote } from '../../platforms/index.js';
@@ -67,6 +67,6 @@ export const member = defineResource(quorateMember).handledBy({
 
 /** Whether a machine that has stopped may run again: not while people hold the cluster, or when it has gone on without it. */
 async function mayStart({ store }: Environment, id: string): Promise<boolean> {
-  const { declaredLost, movedTo } = await new FactsStore(store).read();
+  const { declaredLost, movedTo } = await new OpStateStore(store).read();
   return !declaredLost.includes(id) && movedTo === null && (await readPause(store)) === null;
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type ClusterSpec, FactsStore, readSpec } from '../../cluster/index.js';
+import { type ClusterSpec, OpStateStore, readSpec } from '../../cluster/index.js';
 import { type Environment, mayOnlyPlan } from '../../environment/index.js';
 import { type Account, accountOf, type PreflightOrder } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
@@ -116,7 +116,7 @@ async function assertKeyKept(
   // On AWS earlier releases recorded no names. Only the platform's own key has its id outside of the seal's options.
   const key = before.names === null ? spec.seal.kms_key_id && before.seal_key : before.names['key'];
   if (!key || names === null || names['key'] === key) return;
-  const { dissolved, lastServers } = await new FactsStore(store).read();
+  const { dissolved, lastServers } = await new OpStateStore(store).read();
   if (dissolved || (spec.standby_of !== null && lastServers.length === 0)) return;
   throw new QuorateError(
     'QRT-SEAL-IN-USE',

@@ -22,7 +22,7 @@ export interface AttributeChanges
   /** Paths at which the object differs. */
   readonly paths: readonly Path[];
   /** What the differences mean, for the verdicts. */
-  readonly facts: readonly { readonly path: SafeText; readonly interpretation: Interpretation }[];
+  readonly meanings: readonly { readonly path: SafeText; readonly interpretation: Interpretation }[];
 }
 
 /** Compares before and after of one object. */
@@ -43,13 +43,13 @@ export function attributeChanges(type: string, planned: PlannedChange, masker: M
     if (item.action !== 'same' || replacing.some((path) => within(path, item.path))) shown.push(item);
     else if (!isUnset(item.after.value)) unchanged.push(item);
   }
-  const facts: { path: SafeText; interpretation: Interpretation }[] = [];
+  const meanings: { path: SafeText; interpretation: Interpretation }[] = [];
   const attributes: AttributeChange[] = [];
   const digest = shown.length > MOST_ATTRIBUTES ? createHash('sha256') : undefined;
   for (const item of shown) {
     const path = shownPath(item.path);
     const interpretation = interpret(type, item, masker);
-    if (interpretation !== undefined) facts.push({ path, interpretation });
+    if (interpretation !== undefined) meanings.push({ path, interpretation });
     const attribute = attributeOf(type, item, path, interpretation, replacing, masker);
     if (attributes.length < MOST_ATTRIBUTES) attributes.push(withLines(attribute, item, masker));
     else digest?.update(JSON.stringify(attribute));
@@ -69,7 +69,7 @@ export function attributeChanges(type: string, planned: PlannedChange, masker: M
     ...(moreUnchanged === 0 ? {} : { omitted_unchanged: moreUnchanged }),
     omitted_digest: digest?.digest('hex') ?? null,
     paths: shown.map((item) => item.path),
-    facts,
+    meanings,
   };
 }
 

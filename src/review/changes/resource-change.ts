@@ -16,7 +16,7 @@ export interface Reviewed {
   readonly after: unknown;
   readonly change: Change;
   readonly paths: AttributeChanges['paths'];
-  readonly facts: AttributeChanges['facts'];
+  readonly meanings: AttributeChanges['meanings'];
 }
 
 const NOTHING: AttributeChanges = {
@@ -25,7 +25,7 @@ const NOTHING: AttributeChanges = {
   omitted: 0,
   omitted_digest: null,
   paths: [],
-  facts: [],
+  meanings: [],
 };
 
 /** Turns one change of the plan into the model. */
@@ -59,7 +59,7 @@ export function reviewedChange(raw: ResourceChange, masker: Masker): Reviewed {
     after: filled(raw.change.after, raw.change.after_unknown),
     change,
     paths: compared.paths,
-    facts: compared.facts,
+    meanings: compared.meanings,
   };
 }
 

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { isInSecondPlace, membershipStep, spareVoters } from '../../schema/index.js';
 import { field, isRecord, type JsonRecord, listField, stringField } from '../value/json.js';
 import { anyMarked, markOf } from '../value/marks.js';
-import type { Fact } from './fact.js';
+import type { FleetItem } from './item.js';
 
 /** The membership of a cluster by slot; machine ids are missing where they are not known yet. */
 export type Members = ReadonlyMap<
@@ -18,7 +18,7 @@ export type MembershipPlan =
   | { readonly state: 'none' };
 
 /** The resource that converges the membership. */
-export interface ClusterFact extends Fact {
+export interface FleetCluster extends FleetItem {
   readonly before: Members | null;
   readonly after: Members | null;
   /** Slots whose member was down when the state was refreshed. */
@@ -30,14 +30,14 @@ export interface ClusterFact extends Fact {
   readonly stale: boolean;
 }
 
-export function clusterFact(fact: Fact): ClusterFact | undefined {
-  const { raw } = fact;
+export function fleetCluster(item: FleetItem): FleetCluster | undefined {
+  const { raw } = item;
   if (raw.type !== 'quorate_cluster') return undefined;
   const { before, after, after_unknown: unknown } = raw.change;
   return {
-    ...fact,
+    ...item,
     before: membersOf(before, undefined),
-    after: fact.fate === 'destroy' ? null : membersOf(after, unknown),
+    after: item.fate === 'destroy' ? null : membersOf(after, unknown),
     down: downSlots(before),
     engineBefore: engineOf(before),
     engineAfter: engineOf(after),

@@ -1,37 +1,37 @@
 import type { PlanDocument, ResourceChange } from '../plan/format.js';
 import { field, listField, stringField } from '../value/json.js';
-import { type ClusterFact, clusterFact } from './cluster.js';
-import { type Fact, factOf } from './fact.js';
-import { isMachine, type MachineFact, machineFact } from './machine.js';
-import { canBePart, type PartFact, partFact } from './parts.js';
+import { type FleetCluster, fleetCluster } from './cluster.js';
+import { type FleetItem, fleetItem } from './item.js';
+import { type FleetMachine, fleetMachine, isMachine } from './machine.js';
+import { canBePart, type FleetPart, fleetPart } from './parts.js';
 
 /** Everything that belongs to one environment's cluster. */
 export interface Fleet {
   readonly environment: string | null;
-  readonly clusters: readonly ClusterFact[];
-  readonly machines: readonly MachineFact[];
-  readonly parts: readonly PartFact[];
+  readonly clusters: readonly FleetCluster[];
+  readonly machines: readonly FleetMachine[];
+  readonly parts: readonly FleetPart[];
 }
 
 /** The clusters that a plan touches, or knows of from the prior state. */
 export function fleetsOf(plan: PlanDocument): Fleet[] {
-  const facts = [
-    ...(plan.resource_changes ?? []).filter((raw) => canBelong(raw) && !isGone(raw)).map((raw) => factOf(raw)),
+  const items = [
+    ...(plan.resource_changes ?? []).filter((raw) => canBelong(raw) && !isGone(raw)).map((raw) => fleetItem(raw)),
     ...resourcesOutside(plan)
       .filter(canBelong)
-      .map((raw) => factOf(raw, true)),
+      .map((raw) => fleetItem(raw, true)),
   ];
-  const clusters = facts.map(clusterFact).filter((fact) => fact !== undefined);
-  const machines = facts.map(machineFact).filter((fact) => fact !== undefined);
-  const parts = facts.map(partFact).filter((fact) => fact !== undefined);
+  const clusters = items.map(fleetCluster).filter((item) => item !== undefined);
+  const machines = items.map(fleetMachine).filter((item) => item !== undefined);
+  const parts = items.map(fleetPart).filter((item) => item !== undefined);
   const names = [...new Set([...clusters, ...machines].map(({ environment }) => environment))];
   const known = names.filter((name) => name !== null).sort();
   // If there is only one environment, objects whose environment is not known yet belong to it.
   const only = known.length === 1 ? (known[0] ?? null) : null;
   const environments: (string | null)[] = names.includes(null) && only === null ? [...known, null] : known;
   return environments.map((environment) => {
-    const mine = <F extends Fact>(list: readonly F[]) =>
-      list.filter((fact) => (fact.environment ?? only) === environment);
+    const mine = <F extends FleetItem>(list: readonly F[]) =>
+      list.filter((item) => (item.environment ?? only) === environment);
     return { environment, clusters: mine(clusters), machines: mine(machines), parts: mine(parts) };
   });
 }

@@ -1,5 +1,5 @@
-export type { ClusterFact, MembershipPlan } from './cluster.js';
-export { type Fact, factOf } from './fact.js';
+export type { FleetCluster, MembershipPlan } from './cluster.js';
 export { type Fleet, fleetsOf } from './fleet.js';
-export { arrives, exists, leaves, type MachineFact, machineFact } from './machine.js';
-export { isSealKey, type PartFact, type PartKind } from './parts.js';
+export { type FleetItem, fleetItem } from './item.js';
+export { arrives, exists, type FleetMachine, fleetMachine, leaves } from './machine.js';
+export { type FleetPart, isSealKey, type PartKind } from './parts.js';

@@ -4,10 +4,10 @@ import type { ResourceChange } from '../plan/format.js';
 import { equal } from '../value/equal.js';
 import { field, stringField } from '../value/json.js';
 import { anyMarked, markOf } from '../value/marks.js';
-import { attributeIn, type Fact, labelIn, labelOf } from './fact.js';
+import { attributeIn, type FleetItem, labelIn, labelOf } from './item.js';
 
 /** A machine of a cluster, or of its seal. */
-export interface MachineFact extends Fact {
+export interface FleetMachine extends FleetItem {
   readonly role: string;
   readonly slot: string | null;
   readonly zone: string | null;
@@ -28,13 +28,13 @@ export function isMachine(raw: ResourceChange): boolean {
   return raw.type.startsWith('quorate_') || labelIn(raw, 'role') !== undefined || labelIn(raw, 'slot') !== undefined;
 }
 
-/** The machine of a fact; undefined for anything that is not a machine of a Quorate cluster. */
-export function machineFact(fact: Fact): MachineFact | undefined {
-  const { raw } = fact;
+/** The machine of an item; undefined for anything that is not a machine of a Quorate cluster. */
+export function fleetMachine(item: FleetItem): FleetMachine | undefined {
+  const { raw } = item;
   if (!isMachine(raw)) return undefined;
   const role = raw.type === 'quorate_machine' ? attributeIn(raw, 'role') : labelIn(raw, 'role');
   return {
-    ...fact,
+    ...item,
     role: role ?? 'member',
     slot: attributeIn(raw, 'slot') ?? labelIn(raw, 'slot') ?? (typeof raw.index === 'string' ? raw.index : null),
     zone: zoneOf(raw),
@@ -43,22 +43,22 @@ export function machineFact(fact: Fact): MachineFact | undefined {
     destroyedFirst: orderOf(raw) === 'destroy-before-create',
     imageChanges: ['image', 'ami', 'source_image_id', 'boot_disk'].some((name) => differs(raw, name)),
     deposed: raw.deposed !== null && raw.deposed !== undefined,
-    alive: fact.fate !== 'create' && stringField(raw.change.before, 'status') !== 'stopped',
+    alive: item.fate !== 'create' && stringField(raw.change.before, 'status') !== 'stopped',
   };
 }
 
 /** True when the existing machine is replaced, destroyed, or no longer managed. */
-export function leaves({ fate }: MachineFact): boolean {
+export function leaves({ fate }: FleetMachine): boolean {
   return fate === 'replace' || fate === 'destroy' || fate === 'forget';
 }
 
 /** True when the plan creates a machine. */
-export function arrives({ fate }: MachineFact): boolean {
+export function arrives({ fate }: FleetMachine): boolean {
   return fate === 'replace' || fate === 'create';
 }
 
 /** True when the machine exists before the apply. */
-export function exists({ fate }: MachineFact): boolean {
+export function exists({ fate }: FleetMachine): boolean {
   return fate !== 'create';
 }
 

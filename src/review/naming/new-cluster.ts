@@ -1,4 +1,4 @@
-import type { ClusterFact } from '../fleet/index.js';
+import type { FleetCluster } from '../fleet/index.js';
 import type { Masker } from '../mask/masker.js';
 import { joined, listed, type SafeText, say } from '../mask/safe-text.js';
 import { field, isRecord, listField } from '../value/json.js';
@@ -8,7 +8,7 @@ import { UNKNOWN } from '../value/show.js';
 const MOST_NAMES = 7;
 
 /** The main settings of a cluster that the plan creates, as lines in the stack's terms. */
-export function describeNewCluster({ values, raw }: ClusterFact, masker: Masker): SafeText[] {
+export function describeNewCluster({ values, raw }: FleetCluster, masker: Masker): SafeText[] {
   const shown = (value: unknown) =>
     typeof value === 'string' || typeof value === 'number' ? masker.value(value) : masker.text(UNKNOWN);
   const at = (...path: string[]) => path.reduce(field, values);

@@ -20,7 +20,7 @@ import { compareRules } from './network/compare.js';
 import { networkMeaning } from './network/meaning.js';
 import { isRuleList, rulesOfList } from './network/rules-of.js';
 
-/** What a difference means, with the facts that verdicts judge by. */
+/** What a difference means, with the details that verdicts judge by. */
 export interface Interpretation {
   readonly meaning: Meaning;
   readonly policy?: PolicyComparison;

@@ -1,6 +1,6 @@
 // The edits of a deployed cluster's stack, as its plan shows them, and their findings.
 import { kindOf } from '../changes/resource-change.js';
-import { type Fleet, factOf } from '../fleet/index.js';
+import { type Fleet, fleetItem } from '../fleet/index.js';
 import type { Masker } from '../mask/masker.js';
 import { SENSITIVE, say } from '../mask/safe-text.js';
 import type { StackChange } from '../model.js';
@@ -64,7 +64,7 @@ export function editsOf(plan: PlanDocument, { clusters: [cluster], environment }
   const { before, after } = cluster.raw.change;
   if (!isRecord(before) || !isRecord(after)) return [];
   const belongs = (raw: ResourceChange) => {
-    const own = factOf(raw).environment;
+    const own = fleetItem(raw).environment;
     if (own !== null) return own === environment;
     // Quorate tags whatever can have tags.
     return (

@@ -1,5 +1,12 @@
 import type { Reviewed } from '../changes/resource-change.js';
-import { arrives, type ClusterFact, type Fact, type Fleet, type MachineFact, type PartFact } from '../fleet/index.js';
+import {
+  arrives,
+  type Fleet,
+  type FleetCluster,
+  type FleetItem,
+  type FleetMachine,
+  type FleetPart,
+} from '../fleet/index.js';
 import type { Masker } from '../mask/masker.js';
 import { type SafeText, say } from '../mask/safe-text.js';
 import { engineChange, type Fate, type Topology, type TopologyNode } from '../model.js';
@@ -7,7 +14,7 @@ import { engineChange, type Fate, type Topology, type TopologyNode } from '../mo
 /** Most machines of a cluster in the picture. With more of them, the table is easier to read. */
 const MOST_MACHINES = 40;
 
-type Draft = Omit<TopologyNode, 'change'> & { readonly fact: Fact };
+type Draft = Omit<TopologyNode, 'change'> & { readonly item: FleetItem };
 
 /**
  * The parts of the clusters and their connections.
@@ -24,7 +31,7 @@ export function topologyOf(fleets: readonly Fleet[], items: readonly Reviewed[],
     omitted += fleet.machines.length - machines.length;
     draw({ ...fleet, machines }, `f${number}`, drafts, edges, masker);
   });
-  const nodes = drafts.map(({ fact, ...node }) => ({ ...node, change: place.get(fact.raw) ?? null }));
+  const nodes = drafts.map(({ item, ...node }) => ({ ...node, change: place.get(item.raw) ?? null }));
   return { nodes, edges, omitted };
 }
 
@@ -33,7 +40,7 @@ function draw(fleet: Fleet, prefix: string, nodes: Draft[], edges: Topology['edg
   if (cluster !== undefined) nodes.push(clusterNode(cluster, `${prefix}c`, masker));
   const machines = fleet.machines.flatMap((machine, index) => machineNodes(machine, `${prefix}m${index}`, masker));
   nodes.push(...machines);
-  const members = machines.filter(({ fact }) => (fact as MachineFact).role !== 'seal');
+  const members = machines.filter(({ item }) => (item as FleetMachine).role !== 'seal');
   fleet.parts.forEach((part, index) => {
     if (part.kind === 'attachment' || part.kind === 'member') return;
     const node = partNode(part, `${prefix}p${index}`, masker);
@@ -47,11 +54,11 @@ function draw(fleet: Fleet, prefix: string, nodes: Draft[], edges: Topology['edg
   }
 }
 
-function machineNodes(machine: MachineFact, id: string, masker: Masker): Draft[] {
+function machineNodes(machine: FleetMachine, id: string, masker: Masker): Draft[] {
   const optional = (text: string | null) => (text === null ? null : masker.text(text));
   const name = optional(machine.slot) ?? masker.text(machine.raw.address);
   const seal = machine.role === 'seal' ? say` (seal)` : say``;
-  const base = { kind: 'machine' as const, zone: optional(machine.zone), fact: machine };
+  const base = { kind: 'machine' as const, zone: optional(machine.zone), item: machine };
   const node = (suffix: string, detail: SafeText | null, fate: Fate): Draft => ({
     ...base,
     id: `${id}${suffix}`,
@@ -66,7 +73,7 @@ function machineNodes(machine: MachineFact, id: string, masker: Masker): Draft[]
   return [node('', arrives(machine) ? say`new machine` : known, machine.fate)];
 }
 
-function clusterNode(cluster: ClusterFact, id: string, masker: Masker): Draft {
+function clusterNode(cluster: FleetCluster, id: string, masker: Masker): Draft {
   const optional = (text: string | null) => (text === null ? null : masker.text(text));
   const [before, after] = [optional(cluster.engineBefore), optional(cluster.engineAfter)];
   return {
@@ -76,11 +83,11 @@ function clusterNode(cluster: ClusterFact, id: string, masker: Masker): Draft {
     detail: engineChange({ before, after }) ?? after ?? before,
     zone: null,
     fate: cluster.fate,
-    fact: cluster,
+    item: cluster,
   };
 }
 
-const WORDS: Readonly<Record<PartFact['kind'], SafeText>> = {
+const WORDS: Readonly<Record<FleetPart['kind'], SafeText>> = {
   attachment: say`attachment`,
   member: say`member`,
   balancer: say`load balancer`,
@@ -88,10 +95,10 @@ const WORDS: Readonly<Record<PartFact['kind'], SafeText>> = {
   store: say`store`,
 };
 
-function partNode(part: PartFact, id: string, masker: Masker): Draft {
+function partNode(part: FleetPart, id: string, masker: Masker): Draft {
   const kind = part.kind === 'balancer' || part.kind === 'seal' || part.kind === 'store' ? part.kind : 'other';
   const word = WORDS[part.kind];
-  return { id, kind, label: word, detail: masker.text(part.raw.address), zone: null, fate: part.fate, fact: part };
+  return { id, kind, label: word, detail: masker.text(part.raw.address), zone: null, fate: part.fate, item: part };
 }
 
 /** A connection is created or destroyed together with its machine or part. An update in place does not change it. */

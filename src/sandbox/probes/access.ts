@@ -1,5 +1,5 @@
 import type { EngineClient } from '../../engine/index.js';
-import { type Facts, fields, must, same, spread, strings, type Trial } from './check.js';
+import { type Fields, fields, must, same, spread, strings, type Trial } from './check.js';
 import { policiesOf } from './identities.js';
 import type { Survey } from './survey.js';
 import { aliasesOf, type Person, unusualFirst } from './templates.js';
@@ -69,7 +69,7 @@ async function keepsTokens(first: EngineClient, accessors: readonly string[]): P
     }
   }
   return await same(first, async (engine) => {
-    const found: Record<string, Facts | string> = {};
+    const found: Record<string, Fields | string> = {};
     for (const [accessor, name] of lasting) {
       const { policies, entity_id, orphan, renewable, period } = (await lookUp(engine, accessor)) ?? {};
       found[name] = policies ? { policies, entity_id, orphan, renewable, period } : 'gone';

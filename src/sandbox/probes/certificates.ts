@@ -1,7 +1,7 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import type { EngineClient } from '../../engine/index.js';
 import { reasonOf } from '../../schema/index.js';
-import { type Facts, must, NAME, same, strings, type Trial, withNewSwitches } from './check.js';
+import { type Fields, must, NAME, same, strings, type Trial, withNewSwitches } from './check.js';
 import type { Survey } from './survey.js';
 import { expanded, isTemplate, type Person, unusualFirst } from './templates.js';
 
@@ -14,14 +14,14 @@ const MOST_PEOPLE = 10;
 /** How a role is asked for a certificate. */
 interface Issuing {
   readonly role: string;
-  readonly settings: Facts;
+  readonly settings: Fields;
   /** The endpoints with which clients use it. The first one is called. */
   readonly endpoints: readonly [string, ...string[]];
   /** Its settings that can have templates. */
   readonly templates: readonly string[];
   /** Requests that the role may accept from this entity, the likeliest first. */
-  requests(person: Person | undefined): Facts[];
-  describe(data: Facts): Facts;
+  requests(person: Person | undefined): Fields[];
+  describe(data: Fields): Fields;
 }
 
 /** The CA of a PKI mount issues, and so does each role. */
@@ -63,7 +63,7 @@ export async function probePki(survey: Survey, mount: string): Promise<void> {
   });
 }
 
-function describeX509({ certificate, issuing_ca, ca_chain }: Facts): Facts {
+function describeX509({ certificate, issuing_ca, ca_chain }: Fields): Fields {
   if (typeof certificate !== 'string') return {};
   const [leaf, issuer] = [new X509Certificate(certificate), new X509Certificate(String(issuing_ca))];
   must(leaf.verify(issuer.publicKey), 'the CA did not sign what was issued');
@@ -105,7 +105,7 @@ export async function probeSsh(survey: Survey, mount: string): Promise<void> {
     const cert_type = settings['allow_user_certificates'] ? 'user' : 'host';
     const field = cert_type === 'user' ? 'allowed_users' : 'allowed_domains';
     const allowed = [String(settings[field] ?? ''), String(settings['default_user'] ?? '')];
-    const lengths = Object(settings['allowed_user_key_lengths']) as Facts;
+    const lengths = Object(settings['allowed_user_key_lengths']) as Fields;
     const public_key = sshKey(Object.keys(lengths).some((type) => type.includes('ed25519')) ? {} : lengths);
     return {
       endpoints: [`${mount}sign/${name}`, `${mount}issue/${name}`],
@@ -132,7 +132,7 @@ export async function probeSsh(survey: Survey, mount: string): Promise<void> {
 }
 
 /** A public key in the format of OpenSSH: RSA if the role lists lengths for it, else Ed25519. */
-function sshKey(lengths: Facts): string {
+function sshKey(lengths: Fields): string {
   const bits = Number([lengths['rsa'] ?? lengths['ssh-rsa']].flat()[0]);
   const pair = Number.isNaN(bits)
     ? generateKeyPairSync('ed25519')
@@ -148,7 +148,7 @@ function sshKey(lengths: Facts): string {
 async function eachRole(
   survey: Survey,
   mount: string,
-  issuingOf: (name: string, settings: Facts) => string | Omit<Issuing, 'role' | 'settings'>,
+  issuingOf: (name: string, settings: Fields) => string | Omit<Issuing, 'role' | 'settings'>,
 ): Promise<void> {
   for (const name of await survey.names('role', `${mount}roles`)) {
     const role = `${mount}roles/${name}`;

@@ -51,7 +51,7 @@ export interface Scope {
   /** How many roles, keys, entities or objects of one list are tried. Longer lists are sampled. */
   readonly most: number;
   /** The user's own credentials, which must keep working, by login path in lower case. @default none */
-  readonly ownLogins?: ReadonlyMap<string, Facts>;
+  readonly ownLogins?: ReadonlyMap<string, Fields>;
   /** Opens a client with a certificate and without a token. @default certificate logins are not tried */
   connect?(tls: EngineTls): EngineClient;
   /** Bytes that an audit device has written; undefined if that cannot be seen. @default it is only checked to be loaded */
@@ -91,15 +91,15 @@ export function must(holds: unknown, otherwise: string): void {
 }
 
 /** Properties of a response that hold no secret, by their name in a report. */
-export type Facts = Readonly<Record<string, unknown>>;
+export type Fields = Readonly<Record<string, unknown>>;
 
 /** Asks the current release a question, and returns the trial that later ones give the same answer. */
-export async function same(first: EngineClient, ask: (engine: EngineClient) => Promise<Facts>): Promise<Trial> {
+export async function same(first: EngineClient, ask: (engine: EngineClient) => Promise<Fields>): Promise<Trial> {
   const before = await ask(first);
   return async (engine) => assertSame(before, await ask(engine));
 }
 
-export function assertSame(before: Facts, now: Facts): void {
+export function assertSame(before: Fields, now: Fields): void {
   const shown = (value: unknown) => (typeof value === 'string' && value ? value : (JSON.stringify(value) ?? 'nothing'));
   const changes = Object.keys(before)
     .filter((name) => !isDeepStrictEqual(before[name], now[name]))
@@ -126,8 +126,8 @@ export function strings(value: unknown): string[] {
 }
 
 /** A field that holds an object; empty if it holds something else. */
-export function fields(value: unknown): Facts {
-  return typeof value === 'object' && value !== null ? (value as Facts) : {};
+export function fields(value: unknown): Fields {
+  return typeof value === 'object' && value !== null ? (value as Fields) : {};
 }
 
 /**
@@ -139,7 +139,7 @@ export function fields(value: unknown): Facts {
 export async function withNewSwitches(
   error: unknown,
   engine: EngineClient,
-  objects: ReadonlyMap<string, Facts>,
+  objects: ReadonlyMap<string, Fields>,
 ): Promise<never> {
   const commands: string[] = [];
   for (const [path, before] of objects) {

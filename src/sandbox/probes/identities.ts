@@ -1,5 +1,5 @@
 import { type EngineClient, EngineError, enginePath, TRIAL_LOGINS } from '../../engine/index.js';
-import { assertSame, type Facts, NAME, strings, type Trial, withNewSwitches, withoutPath } from './check.js';
+import { assertSame, type Fields, NAME, strings, type Trial, withNewSwitches, withoutPath } from './check.js';
 import { aliasesOf, expanded, isTemplate, type Person, pathMatching, patternsOf } from './templates.js';
 
 /** OpenBao rejects a request with more than 1,000 strings. */
@@ -22,7 +22,7 @@ export class Identities {
   readonly policies: string[] = [];
   /** Paths of the key-value mounts. Reading there has no side effect. */
   readonly stores: string[] = [];
-  readonly #reads = new Map<string, Promise<Facts | null>>();
+  readonly #reads = new Map<string, Promise<Fields | null>>();
   readonly #aliases = new Map<string, Promise<string>>();
   #issuer: Promise<string> | undefined;
 
@@ -30,7 +30,7 @@ export class Identities {
   constructor(private readonly first: EngineClient) {}
 
   /** What the current release returns for a path; it is asked once. */
-  read(path: string): Promise<Facts | null> {
+  read(path: string): Promise<Fields | null> {
     const found = this.#reads.get(path) ?? this.first.read(path);
     this.#reads.set(path, found);
     return found;
@@ -108,7 +108,7 @@ export class Identities {
     clientIn = (engine: EngineClient) => this.clientOf(engine, holder),
   ): Promise<Trial> {
     const paths = new Map<string, string>();
-    const templated = new Map<string, Facts>();
+    const templated = new Map<string, Fields>();
     for (const name of policiesOf(holder)) {
       // The default policy has a check of its own.
       const patterns = name === 'default' && holder.policies.length > 1 ? [] : await this.patterns(name);
@@ -123,7 +123,7 @@ export class Identities {
       }
     }
     const stored = [...paths.values()].find((path) => this.stores.some((mount) => path.startsWith(mount)));
-    const ask = async (engine: EngineClient): Promise<Facts> => {
+    const ask = async (engine: EngineClient): Promise<Fields> => {
       const client = await clientIn(engine);
       const granted = await this.capabilities(engine, client, [...paths.values()]);
       return {

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { EngineClient } from '../../engine/index.js';
-import { type Facts, must, NAME, same, type Trial } from './check.js';
+import { type Fields, must, NAME, same, type Trial } from './check.js';
 import type { Survey } from './survey.js';
 
 /** Each transit key does all that it can. */
@@ -15,14 +15,14 @@ async function opens(first: EngineClient, mount: string, key: string): Promise<T
   const { supports_encryption, supports_signing, derived, convergent_encryption } =
     (await first.read(`${mount}keys/${key}`)) ?? {};
   const input = Buffer.from(randomUUID()).toString('base64');
-  const ask = async (engine: EngineClient, verb: string, body: Facts) =>
+  const ask = async (engine: EngineClient, verb: string, body: Fields) =>
     (await engine.write(`${mount}${verb}/${key}`, { ...body, ...(derived ? { context: input } : {}) })).data ?? {};
-  const produce = async (engine: EngineClient): Promise<Facts> => ({
+  const produce = async (engine: EngineClient): Promise<Fields> => ({
     ...(supports_encryption ? await ask(engine, 'encrypt', { plaintext: input }) : {}),
     ...(supports_signing ? await ask(engine, 'sign', { input }) : {}),
   });
   const before = await produce(first);
-  const { hmac } = await ask(first, 'hmac', { input }).catch((): Facts => ({}));
+  const { hmac } = await ask(first, 'hmac', { input }).catch((): Fields => ({}));
   return async (engine) => {
     const now = await produce(engine);
     const { ciphertext, signature } = before;
@@ -61,7 +61,7 @@ export async function probeIdentityTokens(survey: Survey): Promise<void> {
         const client = await identities.clientOf(engine, { policies: [policy], person });
         const { data } = await survey.secret(client, `identity/oidc/token/${twin}`);
         const [, claims = 'e30'] = String(data?.['token']).split('.');
-        const names = Object.keys(JSON.parse(Buffer.from(claims, 'base64url').toString()) as Facts);
+        const names = Object.keys(JSON.parse(Buffer.from(claims, 'base64url').toString()) as Fields);
         return Object.fromEntries(names.map((claim) => [`claim ${claim}`, 'present']));
       });
     });

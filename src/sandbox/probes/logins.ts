@@ -1,7 +1,7 @@
 import { generateKeyPairSync, type KeyPairKeyObjectResult, randomUUID, sign } from 'node:crypto';
 import { selfSigned } from '../../custody/index.js';
 import { type EngineClient, type LogicalAnswer, type Mount, TRIAL_LOGINS } from '../../engine/index.js';
-import { type Facts, fields, must, NAME, same, strings } from './check.js';
+import { type Fields, fields, must, NAME, same, strings } from './check.js';
 import type { Survey } from './survey.js';
 
 type Login = (engine: EngineClient) => Promise<LogicalAnswer>;
@@ -13,7 +13,7 @@ interface Role {
   readonly mount: string;
   readonly name: string;
   readonly path: string;
-  readonly settings: Facts;
+  readonly settings: Fields;
 }
 
 /** By type of auth method: gets a credential for a role in the copy, or says why there is none. */
@@ -78,7 +78,7 @@ export async function probeLogins(survey: Survey, mount: string, { type, accesso
 }
 
 /** What a client can rely on in the response to a login. */
-export function grantOf({ auth }: LogicalAnswer): Facts {
+export function grantOf({ auth }: LogicalAnswer): Fields {
   if (!auth) return {};
   return {
     policies: strings(auth['policies']).toSorted(),
@@ -151,7 +151,7 @@ function jwt({ survey, mount, name, settings }: Role) {
   };
 }
 
-function claimsFor(role: Facts, issuer: unknown, name: string): Facts {
+function claimsFor(role: Fields, issuer: unknown, name: string): Fields {
   const claims: Record<string, unknown> = {};
   const set = (claim: unknown, value: unknown) => {
     if (!claim || !value) return;

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type EngineClient, enginePath } from '../../engine/index.js';
 import type { Route } from './api.js';
-import { type Facts, must, same, some, spread, type Trial, withoutPath } from './check.js';
+import { type Fields, must, same, some, spread, type Trial, withoutPath } from './check.js';
 import type { Survey } from './survey.js';
 
 /** How many objects of one list are read and written back. */
@@ -46,7 +46,7 @@ export function probeObject(survey: Survey, path: string, route: Route | undefin
 
 /** Only settings are compared, that is what a write accepts. The rest are timestamps, counters and derived values. */
 async function roundTrip(first: EngineClient, path: string, { parameters }: Route): Promise<Trial | null> {
-  const settingsIn = (data: Facts | null) =>
+  const settingsIn = (data: Fields | null) =>
     Object.fromEntries(Object.entries(data ?? {}).filter(([name, value]) => parameters.has(name) && value !== null));
   const found = await first.read(path).catch(() => null);
   if (found === null) return null;

@@ -1,6 +1,6 @@
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import { hexSha256 } from '../../lib/index.js';
-import { type Facts, must, NAME, same, spread, type Trial } from './check.js';
+import { type Fields, must, NAME, same, spread, type Trial } from './check.js';
 import type { Survey } from './survey.js';
 
 /** Every policy is accepted, and grants the same. */
@@ -45,7 +45,7 @@ const LISTED = /"?([\w-]+)"?\s*[=:]\s*(\[(?:[^[\]]|\[[^[\]]*\])*\])/g;
  */
 async function sameConstraints(survey: Survey, first: EngineClient, name: string, text: string): Promise<Trial | null> {
   const [head = '', ...parts] = text.split(/^\s*path\s+"([^"]*)"/m);
-  const requests = new Map<string, readonly [path: string, body: Facts]>();
+  const requests = new Map<string, readonly [path: string, body: Fields]>();
   let moved = head;
   for (let at = 0; at < parts.length; at += 2) {
     const [path, rule] = [`cubbyhole/${at}`, parts[at + 1] ?? ''];

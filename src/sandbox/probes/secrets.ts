@@ -1,6 +1,6 @@
 import { type EngineClient, EngineError, enginePath, type Mount } from '../../engine/index.js';
 import { hexSha256 } from '../../lib/index.js';
-import { type Facts, Failure, fields, must, NAME, spread, type Trial, withoutPath } from './check.js';
+import { Failure, type Fields, fields, must, NAME, spread, type Trial, withoutPath } from './check.js';
 import type { Survey } from './survey.js';
 
 /** Limits for one mount. */
@@ -20,7 +20,7 @@ class Store {
   }
 
   /** @returns null if it is deleted; empty where secrets stay in the sandbox */
-  async read(engine: EngineClient, name: string): Promise<Facts | null> {
+  async read(engine: EngineClient, name: string): Promise<Fields | null> {
     try {
       const { data } = await this.survey.secret(engine, this.#path(name));
       return fields(this.isVersioned ? data?.['data'] : data);
@@ -31,7 +31,7 @@ class Store {
   }
 
   /** Writes to a path that only the copy has. */
-  async write(engine: EngineClient, name: string, data: Facts): Promise<void> {
+  async write(engine: EngineClient, name: string, data: Fields): Promise<void> {
     const version = async () => (await engine.kv2(this.mount).metadata(name))?.current_version ?? 0;
     await engine.write(this.#path(name), this.isVersioned ? { data, options: { cas: await version() } } : data);
   }
@@ -84,7 +84,7 @@ export function probeSecrets(survey: Survey, mount: string, { options, uuid = ''
   });
 }
 
-function unwritable(mount: string, data: Facts, error: unknown): never {
+function unwritable(mount: string, data: Fields, error: unknown): never {
   const { values, longest, bytes } = shapeOf(data);
   // The client masks long values of a request in the engine's message, and a secret may be short.
   const reason = withoutPath(
@@ -99,7 +99,7 @@ function unwritable(mount: string, data: Facts, error: unknown): never {
   );
 }
 
-function digestOf(data: Facts | null): string {
+function digestOf(data: Fields | null): string {
   return hexSha256(JSON.stringify(data));
 }
 
@@ -126,8 +126,8 @@ async function walk(store: Store, engine: EngineClient): Promise<{ names: string
 }
 
 /** Reads entries from storage, because version 2 hashes the paths of its secrets there. */
-async function largestIn(engine: EngineClient, keys: readonly string[], isVersioned: boolean): Promise<Facts[]> {
-  const found: Facts[] = [];
+async function largestIn(engine: EngineClient, keys: readonly string[], isVersioned: boolean): Promise<Fields[]> {
+  const found: Fields[] = [];
   for (const key of keys.filter((one) => !isVersioned || one.includes('/versions/'))) {
     try {
       const { data } = await engine.call({
@@ -152,7 +152,7 @@ function firstField(message: Buffer): Buffer {
 }
 
 /** The measures by which engines limit requests. */
-function shapeOf(data: Facts) {
+function shapeOf(data: Fields) {
   const shape = { values: 0, longest: 0, depth: 0, widest: 0, bytes: Buffer.byteLength(JSON.stringify(data)) };
   const visit = (value: unknown, depth: number): void => {
     shape.depth = Math.max(shape.depth, depth);
@@ -168,15 +168,15 @@ function shapeOf(data: Facts) {
 
 /** Keeps the secret that is the greatest by each measure. */
 class Extremes {
-  readonly #best = new Map<string, readonly [number, Facts]>();
+  readonly #best = new Map<string, readonly [number, Fields]>();
 
-  offer(data: Facts): void {
+  offer(data: Fields): void {
     for (const [measure, size] of Object.entries(shapeOf(data))) {
       if (size > (this.#best.get(measure)?.[0] ?? 2)) this.#best.set(measure, [size, data]);
     }
   }
 
-  get all(): Facts[] {
+  get all(): Fields[] {
     return [...new Set([...this.#best.values()].map(([, data]) => data))];
   }
 }

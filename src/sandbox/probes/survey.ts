@@ -1,6 +1,6 @@
 import { type EngineClient, enginePath, type LogicalAnswer } from '../../engine/index.js';
 import { Api } from './api.js';
-import { type Check, type CheckKind, type Facts, reasonForReport, type Scope, spread } from './check.js';
+import { type Check, type CheckKind, type Fields, reasonForReport, type Scope, spread } from './check.js';
 import { Identities } from './identities.js';
 
 /** What a cluster has. */
@@ -91,7 +91,7 @@ export class Survey {
    * A request whose response is secret: a write with a body, else a read. Where secrets must stay in the sandbox, the
    * engine wraps the response, which then only shows that the request succeeded.
    */
-  secret(engine: EngineClient, path: string, body?: Facts): Promise<LogicalAnswer> {
+  secret(engine: EngineClient, path: string, body?: Fields): Promise<LogicalAnswer> {
     const wrapping = this.scope.readsSecrets ? {} : { wrapFor: '60s' };
     return engine.call({ method: body ? 'PUT' : 'GET', path: enginePath(path), body, ...wrapping });
   }

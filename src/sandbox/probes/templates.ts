@@ -1,10 +1,10 @@
 import { parseHcl } from '../../engine/index.js';
-import { type Facts, fields } from './check.js';
+import { type Fields, fields } from './check.js';
 
 /** An entity and its groups, as the engine returns them. */
 export interface Person {
-  readonly entity: Facts;
-  readonly groups: readonly Facts[];
+  readonly entity: Fields;
+  readonly groups: readonly Fields[];
 }
 
 export const isTemplate = (text: string): boolean => text.includes('{{');
@@ -34,12 +34,12 @@ function selected(selector: string, { entity, groups }: Person): unknown {
   return fieldOf(entity, selector.replace(/^identity\.entity\./, ''));
 }
 
-function fieldOf(object: Facts | undefined, selector: string): unknown {
+function fieldOf(object: Fields | undefined, selector: string): unknown {
   const [, map, key = ''] = /^((?:custom_)?metadata)\.(.+)$/.exec(selector) ?? [];
   return map ? fields(object?.[map])[key] : object?.[selector];
 }
 
-export function aliasesOf(entity: Facts): Facts[] {
+export function aliasesOf(entity: Fields): Fields[] {
   return [entity['aliases'] ?? []].flat().map(fields);
 }
 

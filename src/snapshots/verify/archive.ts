@@ -13,7 +13,7 @@ import { type StoredEngine, VersionedSecrets } from './versioned-secrets.js';
 const metaDocument = z.object({ Index: z.number().int(), Term: z.number().int() });
 
 /** What a verified archive holds. */
-export interface SnapshotFacts {
+export interface ArchiveInfo {
   /** Last raft index in it. */
   readonly index: number;
   readonly term: number;
@@ -40,8 +40,8 @@ const LARGEST_TEXT_BYTES = 1024 * 1024;
  *
  * @throws QuorateError `QRT-SNAPSHOT-BROKEN` with what is wrong.
  */
-export async function verifyArchive(source: Readable): Promise<SnapshotFacts> {
-  return (await readArchive([source, createGunzip()], () => undefined)).facts;
+export async function verifyArchive(source: Readable): Promise<ArchiveInfo> {
+  return (await readArchive([source, createGunzip()], () => undefined)).info;
 }
 
 /**
@@ -55,7 +55,7 @@ export async function readArchive(
   streams: readonly (Readable | NodeJS.ReadWriteStream)[],
   seen: (key: string, bytes: number) => void,
 ): Promise<{
-  readonly facts: SnapshotFacts;
+  readonly info: ArchiveInfo;
   readonly meta: unknown;
   readonly bytes: number;
   readonly keys: SealedKeys;
@@ -88,7 +88,7 @@ export async function readArchive(
   } catch (error) {
     throw broken(`it cannot be read to its end: ${reasonOf(error)}`, error);
   }
-  const facts = {
+  const info = {
     ...judge(sums, texts),
     shares: generationIn(storage),
     seal: sealIn(storage),
@@ -96,13 +96,13 @@ export async function readArchive(
   };
   const { rootKey, recoveryKey, keyring } = KEY_ENTRIES;
   const keys = { rootKey: storage.get(rootKey), recoveryKey: storage.get(recoveryKey), keyring: storage.get(keyring) };
-  return { facts, meta: parse(texts.get('meta.json') ?? ''), bytes, keys };
+  return { info, meta: parse(texts.get('meta.json') ?? ''), bytes, keys };
 }
 
 function judge(
   sums: ReadonlyMap<string, string>,
   texts: ReadonlyMap<string, string>,
-): Pick<SnapshotFacts, 'index' | 'term'> {
+): Pick<ArchiveInfo, 'index' | 'term'> {
   const missing = MEMBERS.filter((member) => !sums.has(member));
   if (missing.length > 0) throw broken(`${missing.join(', ')} is missing, expected ${MEMBERS.join(', ')}`);
   const listed = new Set<string>();
@@ -161,7 +161,7 @@ export function generationIn(scan: StorageScan): string | null {
   return shares === null ? null : shares.nonce || FIRST_SHARES;
 }
 
-function sealIn(scan: StorageScan): SnapshotFacts['seal'] {
+function sealIn(scan: StorageScan): ArchiveInfo['seal'] {
   const seal = read(scan, SEAL);
   const shares = sharesOf(scan, seal);
   return seal && shares && { type: seal.type, shares: shares.secret_shares, threshold: shares.secret_threshold };

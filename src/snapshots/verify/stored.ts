@@ -40,11 +40,11 @@ export async function verifyStored(file: string, { id, size, sha256, index }: Sn
       FIX,
     );
   }
-  const facts = await verifyArchive(createReadStream(file));
-  if (facts.index === index) return;
+  const info = await verifyArchive(createReadStream(file));
+  if (info.index === index) return;
   throw new QuorateError(
     'QRT-SNAPSHOT-ALTERED',
-    `the manifest of snapshot ${id} says index ${index}, its archive says ${facts.index}`,
+    `the manifest of snapshot ${id} says index ${index}, its archive says ${info.index}`,
     FIX,
   );
 }

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { FactsStore } from '../../../src/cluster/index.js';
+import { OpStateStore } from '../../../src/cluster/index.js';
 import { readLatestOperation, tailJournal } from '../../../src/state/index.js';
 import { idsOf, Places } from '../../support/followers/places.js';
 import { SteadyWrites } from '../../support/labs/steady-writes.js';
@@ -58,7 +58,7 @@ describe('a follower of a cluster with the Shamir seal', () => {
     }
     process.kill(-pid, 'SIGKILL');
     await ended;
-    const chosen = (await new FactsStore(store).read()).takeover?.node ?? '';
+    const chosen = (await new OpStateStore(store).read()).takeover?.node ?? '';
     expect((await lab.status()).problems[0]).toMatchObject({ code: 'QRT-FAILOVER-UNDERWAY' });
     await driver.destroy(chosen);
 

@@ -1,4 +1,4 @@
-// The facts in docs/engine-notes.md on which `keys rotate --root` relies.
+// The operation state in docs/engine-notes.md on which `keys rotate --root` relies.
 import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import type { AddressInfo } from 'node:net';

@@ -1,7 +1,7 @@
 import { renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { FactsStore, observe, readSpec } from '../../../src/cluster/index.js';
+import { OpStateStore, observe, readSpec } from '../../../src/cluster/index.js';
 import { bundle } from '../../../src/custody/index.js';
 import { EngineClient } from '../../../src/engine/index.js';
 import { readPlanningAccess } from '../../../src/environment/planning-access.js';
@@ -63,8 +63,8 @@ describe('a plan of a cluster that is deployed', () => {
     const [spec, left] = [await readSpec(environment.store), await reviewer()];
     if (!spec) throw new Error('nothing was deployed');
     const view = await viewToPlan(environment, spec, left, { elsewhere: true });
-    const facts = await new FactsStore(environment.store).read();
-    const look = await observe(view, spec, facts);
+    const opState = await new OpStateStore(environment.store).read();
+    const look = await observe(view, spec, opState);
     expect(look.observed.nodes.map(({ report }) => report?.sealed)).toEqual([false, false, false]);
     expect(isConverged(spec, look)).toBe(true);
     await view.logins.close();

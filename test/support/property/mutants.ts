@@ -77,8 +77,8 @@ function initializeAnybody({ observed }: Parameters<Stage>[0]): Decision | null 
 }
 
 /** An operation sees each member for the first time only once, so that this happens once per operation. */
-function settleEveryTime({ desired, facts, leader, now }: Parameters<Stage>[0]): Decision | null {
-  const first = leader !== null && facts.nodes[leader]?.memberSince === now;
+function settleEveryTime({ desired, opState, leader, now }: Parameters<Stage>[0]): Decision | null {
+  const first = leader !== null && opState.nodes[leader]?.memberSince === now;
   return first ? one({ type: 'settle', settings: desired.autopilot }) : null;
 }
 

@@ -10,7 +10,7 @@ import { Replication } from '../../../src/agent/snapshots/keep-replicating.js';
 import { Replicas } from '../../../src/agent/snapshots/replicas.js';
 import { enrol } from '../../../src/agent/verbs/configure.js';
 import { AgentClient, unixChannel } from '../../../src/channel/index.js';
-import { type Convergence, FactsStore, NO_FACTS } from '../../../src/cluster/index.js';
+import { type Convergence, NO_OP_STATE, OpStateStore } from '../../../src/cluster/index.js';
 import { bundle, FileSigner, WorkingStore } from '../../../src/custody/index.js';
 import { DEFAULT_RETENTION, PORTS, type SnapshotKind, type SnapshotManifest } from '../../../src/schema/index.js';
 import { SnapshotDir } from '../../../src/snapshots/index.js';
@@ -122,8 +122,8 @@ export async function fleet(keep = DEFAULT_RETENTION) {
     for (const { node } of members) node.memory.update({ admitted: true, configuration });
     world.raft = peers.map(({ id }) => id);
     spec.members = Object.fromEntries(members.map(({ id, slot }) => [slot, { slot, machine_id: id }]));
-    await new FactsStore(store).write({
-      ...NO_FACTS,
+    await new OpStateStore(store).write({
+      ...NO_OP_STATE,
       lastServers: peers.map((peer) => ({ ...peer, voter: true, healthy: true })),
     });
   }

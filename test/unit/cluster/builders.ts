@@ -2,8 +2,8 @@ import type { DesiredNode } from '../../../src/cluster/model/desired.js';
 import {
   type Desired,
   type Membership,
-  NO_FACTS,
-  NO_NODE_FACTS,
+  NO_NODE_RECORD,
+  NO_OP_STATE,
   type NodeReport,
   type Observed,
   type ObservedNode,
@@ -106,7 +106,7 @@ export function fresh(ids: readonly string[]): Observed {
     cluster: null,
     custody: { state: 'none' },
     secured: false,
-    facts: NO_FACTS,
+    opState: NO_OP_STATE,
     paused: null,
     hook: null,
     missingPlugins: [],
@@ -130,12 +130,12 @@ export function running(ids: readonly string[], change: Partial<NodeReport> = {}
     },
     custody: { state: 'archived', clusterId: CLUSTER },
     secured: true,
-    facts: {
-      ...NO_FACTS,
+    opState: {
+      ...NO_OP_STATE,
       established: ids,
       peakVoters: ids.length,
       lastServers: servers,
-      nodes: Object.fromEntries(ids.map((id) => [id, { ...NO_NODE_FACTS, memberSince: LEADING_SINCE }])),
+      nodes: Object.fromEntries(ids.map((id) => [id, { ...NO_NODE_RECORD, memberSince: LEADING_SINCE }])),
     },
     paused: null,
     hook: null,
@@ -164,10 +164,10 @@ export function withReport(observed: Observed, id: string, change: Partial<NodeR
 
 /** The same look after the node was started again. */
 export function started(observed: Observed, id: string): Observed {
-  const { facts } = observed;
-  const node = facts.nodes[id];
+  const { opState } = observed;
+  const node = opState.nodes[id];
   if (node === undefined) throw new Error(`${id} is not known`);
-  return { ...observed, facts: { ...facts, nodes: { ...facts.nodes, [id]: { ...node, startAskedAt: NOW } } } };
+  return { ...observed, opState: { ...opState, nodes: { ...opState.nodes, [id]: { ...node, startAskedAt: NOW } } } };
 }
 
 /** The same look with another membership. */

@@ -47,7 +47,7 @@ function foresee(world: World, terraform: Terraform, stack: Stack): readonly Pla
   terraform.createMachines(stack);
   const desired = terraform.desired(stack);
   const seen = look(world);
-  const observed = { ...seen, facts: noteObservation(seen, world.now) };
+  const observed = { ...seen, opState: noteObservation(seen, world.now) };
   const planned = plan(desired, observed, engineCapabilities(desired.engine), world.now);
   expect(planned.kind).toBe('steps');
   if (planned.kind === 'steps') expect(planned.outlook).toBeNull();

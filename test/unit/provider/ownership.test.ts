@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import { FactsStore, NO_FACTS, writeSpec } from '../../../src/cluster/index.js';
+import { NO_OP_STATE, OpStateStore, writeSpec } from '../../../src/cluster/index.js';
 import { openEnvironment } from '../../../src/environment/index.js';
 import { takeDown } from '../../../src/operations/destroy/take-down.js';
 import { writePlace } from '../../../src/platforms/index.js';
@@ -72,7 +72,7 @@ describe("another repository that specifies an environment's bucket and prefix",
   async function sharing(name: string) {
     const store = new MemoryStore();
     await writeSpec(store, spec(THREE, { environment: 'prod' }));
-    await new FactsStore(store).write({ ...NO_FACTS, established: THREE });
+    await new OpStateStore(store).write({ ...NO_OP_STATE, established: THREE });
     await ensureIdentity({ name: 'prod', store });
     const provider = new Deployment(await emptyProject());
     const own = provider.environment(name);

@@ -64,8 +64,11 @@ describe('a plan, after a deploy failed and left the state as it was,', () => {
 });
 
 describe.for([
-  ['QRT-MOVED', { ...HEALTHY, facts: { ...HEALTHY.facts, movedTo: 'other' } }],
-  ['QRT-RECOVERY-UNDERWAY', { ...HEALTHY, facts: { ...HEALTHY.facts, recovery: { by: 'me', node: 'a', since: '' } } }],
+  ['QRT-MOVED', { ...HEALTHY, opState: { ...HEALTHY.opState, movedTo: 'other' } }],
+  [
+    'QRT-RECOVERY-UNDERWAY',
+    { ...HEALTHY, opState: { ...HEALTHY.opState, recovery: { by: 'me', node: 'a', since: '' } } },
+  ],
   ['QRT-FOREIGN-DATA', { ...HEALTHY, custody: { state: 'none' } }],
 ] as const)('%s', ([code, observed]) => {
   test('fails a plan, unless that plan may lead to a destroy', async () => {

@@ -1,6 +1,6 @@
 import { destroyCommand } from '../../../schema/index.js';
 import type { ObservedNode } from '../../model/index.js';
-import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
+import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, refused, type Stage, step, together, waitFor } from '../decision.js';
 
 /** Initializes one node of empty machines, and never a second one (law 8). */
@@ -36,7 +36,7 @@ function prepare(ctx: PlanContext, nodes: readonly ObservedNode[]): Decision | n
   const configured = together('preflight', ids, (node) => ({ type: 'configure', node }), configureReason);
   if (configured !== null) return configured;
   const stopped = nodes
-    .filter(({ id, report }) => report?.process === 'stopped' && factsOf(ctx, id).startAskedAt === null)
+    .filter(({ id, report }) => report?.process === 'stopped' && recordOf(ctx, id).startAskedAt === null)
     .map(({ id }) => id);
   const started = together('preflight', stopped, (node) => ({ type: 'start', node }), startReason);
   if (started !== null) return started;

@@ -1,4 +1,4 @@
-import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
+import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, type Stage, step, together, waitFor } from '../decision.js';
 import { mayRestart } from './open-joined.js';
 import { hasFault } from './wake.js';
@@ -60,14 +60,14 @@ export function startFallen(ctx: PlanContext, nodes: readonly string[]): Decisio
   if (ctx.desired.seal !== 'transit') return null;
   const fallen = nodes.filter((id) => {
     const isFallen = nodeOf(ctx, id).report?.process === 'backing-off' && !hasFault(ctx, id, 'data');
-    return isFallen && !hasFault(ctx, id, 'disk') && factsOf(ctx, id).startAskedAt === null;
+    return isFallen && !hasFault(ctx, id, 'disk') && recordOf(ctx, id).startAskedAt === null;
   });
   const reason = (node: string) =>
     `the engine of ${node} exits whenever it is started: it gets a new token for its seal`;
   return together('restart', fallen, (node) => ({ type: 'start', node }), reason);
 }
 
-function isLeaderRested({ facts, observed, desired, now }: PlanContext): boolean {
-  const last = Math.max(facts.lastLeadershipMoveAt ?? 0, observed.cluster?.activeSince ?? 0);
+function isLeaderRested({ opState, observed, desired, now }: PlanContext): boolean {
+  const last = Math.max(opState.lastLeadershipMoveAt ?? 0, observed.cluster?.activeSince ?? 0);
   return now - last >= desired.timing.leadershipSpacing;
 }

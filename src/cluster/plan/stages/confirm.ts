@@ -4,10 +4,10 @@ import { isRemovalConfirmed } from '../tally.js';
 
 /** Reads each removal back twice before the next one and before any machine stops: autopilot can undo it (law 2). */
 export const confirmRemovals: Stage = (ctx) => {
-  const { facts, members, desired } = ctx;
-  const open = Object.keys(facts.nodes)
-    .filter((id) => (facts.nodes[id]?.removeAskedAt ?? null) !== null && !members.has(id))
-    .filter((id) => !isRemovalConfirmed(facts, id, desired.timing.confirmation));
+  const { opState, members, desired } = ctx;
+  const open = Object.keys(opState.nodes)
+    .filter((id) => (opState.nodes[id]?.removeAskedAt ?? null) !== null && !members.has(id))
+    .filter((id) => !isRemovalConfirmed(opState, id, desired.timing.confirmation));
   if (open.length === 0) return null;
   return waitFor(ctx, {
     phase: 'confirm',

@@ -3,26 +3,26 @@ import { isFollower, isTakingOver } from '../../model/index.js';
 import { refused, type Stage, together } from '../decision.js';
 
 /** Refuses a deploy during a failover to the followers, and stacks that leave the leading place out. */
-export const checkPlaces: Stage = ({ desired, facts }) => {
+export const checkPlaces: Stage = ({ desired, opState }) => {
   const { environment, engine, nodes } = desired;
-  if (isTakingOver(facts)) {
+  if (isTakingOver(opState)) {
     return refused(
       'QRT-FAILOVER-UNDERWAY',
-      `The failover to ${facts.takeover?.node}, which ${facts.takeover?.by} began at ${facts.takeover?.since}, is not finished.`,
+      `The failover to ${opState.takeover?.node}, which ${opState.takeover?.by} began at ${opState.takeover?.since}, is not finished.`,
       `Finish it: quorate failover ${environment} --to-followers.`,
     );
   }
-  const followers = nodes.filter(({ id }) => isFollower(id, facts));
+  const followers = nodes.filter(({ id }) => isFollower(id, opState));
   if (followers.length > 0 && followers.length === nodes.length) {
     return refused(
       'QRT-FOLLOWERS-ONLY',
-      `The stack has no node in the ${facts.secondLeads ? 'second' : 'first'} site, which is the active one.`,
-      facts.secondLeads
+      `The stack has no node in the ${opState.secondLeads ? 'second' : 'first'} site, which is the active one.`,
+      opState.secondLeads
         ? `Put \`followers\` back. Before you remove them, move the cluster back: quorate failover ${environment} --back.`
         : `Set \`nodes\` to 1, 3, 5 or 7. It can be 0 only after quorate failover ${environment} --to-followers.`,
     );
   }
-  if (engine.name === 'openbao' || (followers.length === 0 && !facts.secondLeads)) return null;
+  if (engine.name === 'openbao' || (followers.length === 0 && !opState.secondLeads)) return null;
   return refused(
     'QRT-FOLLOWERS-ENGINE',
     'Followers (non-voters) need OpenBao: Vault Community has no non-voters.',

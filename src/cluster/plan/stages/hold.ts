@@ -1,6 +1,6 @@
 import type { AutopilotSettings } from '../../../schema/index.js';
-import type { HoldFact } from '../../model/index.js';
-import { factsOf } from '../context.js';
+import type { HoldRecord } from '../../model/index.js';
+import { recordOf } from '../context.js';
 import { held, type Stage, step, waitFor } from '../decision.js';
 import { isTrusted } from '../gate.js';
 import { isHookOpen, isRollout } from '../rollout.js';
@@ -14,7 +14,7 @@ const LONGEST_HOLD = 3600;
  * rollout waits until a new leader has been the leader for a while; repair and scaling use the hold that is possible.
  */
 export const holdJoiners: Stage = (ctx) => {
-  const { capabilities, founding, observed, facts, now, desired, wanted, members } = ctx;
+  const { capabilities, founding, observed, opState, now, desired, wanted, members } = ctx;
   const joining = wanted.some((id) => !members.has(id) && isReadyToJoin(ctx, id));
   const { cluster } = observed;
   const membership = cluster?.membership ?? null;
@@ -40,7 +40,7 @@ export const holdJoiners: Stage = (ctx) => {
     });
   }
   const seconds = Math.min(LONGEST_HOLD, Math.floor(age / 1000) - 1);
-  const { hold } = facts;
+  const { hold } = opState;
   const inForce = hold?.leader === cluster.active && isHolding(hold, membership.autopilot, age);
   if (inForce || seconds < 2) return null;
   return step(
@@ -52,16 +52,16 @@ export const holdJoiners: Stage = (ctx) => {
 
 /** Lengthens the hold before it runs out while joiners are still untrusted, now that the leader has been the leader for longer. */
 export const renewHold: Stage = (ctx) => {
-  const { capabilities, founding, observed, facts, now, wanted, members, voters } = ctx;
+  const { capabilities, founding, observed, opState, now, wanted, members, voters } = ctx;
   const { cluster } = observed;
   const autopilot = cluster?.membership?.autopilot;
-  const { hold } = facts;
+  const { hold } = opState;
   if (capabilities.nonVoters || founding || cluster === null || autopilot === undefined || hold === null) return null;
   const age = now - cluster.activeSince;
   if (hold.leader !== cluster.active || !isHolding(hold, autopilot, age)) return null;
   const open = isHookOpen(ctx);
   const braked = wanted.filter((id) => members.has(id) && !voters.includes(id) && (open || !isTrusted(ctx, id)));
-  const longest = Math.max(0, ...braked.map((id) => now - (factsOf(ctx, id).memberSince ?? now)));
+  const longest = Math.max(0, ...braked.map((id) => now - (recordOf(ctx, id).memberSince ?? now)));
   const seconds = Math.min(LONGEST_HOLD, Math.floor(age / 1000) - 1);
   if (!isRenewalDue(hold.seconds, hold.seconds - longest / 1000, seconds - hold.seconds)) return null;
   return step(
@@ -80,6 +80,6 @@ function isRenewalDue(hold: number, left: number, gain: number): boolean {
 }
 
 /** Whether the hold works. After a leader lost and won leadership, it has to lead for as long as the hold again. */
-function isHolding({ seconds }: HoldFact, autopilot: AutopilotSettings, age: number): boolean {
+function isHolding({ seconds }: HoldRecord, autopilot: AutopilotSettings, age: number): boolean {
   return autopilot.serverStabilizationTime === seconds && seconds * 1000 <= age;
 }

@@ -1,13 +1,13 @@
-import { factsOf, type PlanContext } from '../context.js';
+import { type PlanContext, recordOf } from '../context.js';
 import { type Stage, step } from '../decision.js';
 import { isLedByOther, isVersionChange } from '../downgrade.js';
 import { isReadyToJoin } from './non-member.js';
 
 /** Records that the new version may come to lead before it can (law 7): it can as soon as one of its nodes votes. */
 export const recordIntent: Stage = (ctx) => {
-  const { capabilities, facts, desired, wanted, members, voters, rollingBack } = ctx;
+  const { capabilities, opState, desired, wanted, members, voters, rollingBack } = ctx;
   const { version } = desired.engine;
-  if (rollingBack || !isVersionChange(ctx) || facts.noReturnIntent === version) return null;
+  if (rollingBack || !isVersionChange(ctx) || opState.noReturnIntent === version) return null;
   const joining = !capabilities.nonVoters && wanted.some((id) => !members.has(id) && isReadyToJoin(ctx, id));
   const voting = ctx.voting.some((id) => members.has(id) && !voters.includes(id) && ctx.live.has(id));
   if (!joining && !(voting && isTimeToVote(ctx))) return null;
@@ -21,5 +21,5 @@ export const recordIntent: Stage = (ctx) => {
 
 /** On engines with non-voters the intent is recorded only after every new node has verified a write. */
 function isTimeToVote(ctx: PlanContext): boolean {
-  return ctx.newcomers.every((id) => factsOf(ctx, id).writeProvenAt !== null);
+  return ctx.newcomers.every((id) => recordOf(ctx, id).writeProvenAt !== null);
 }

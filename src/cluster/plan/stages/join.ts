@@ -1,4 +1,4 @@
-import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
+import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, type DraftStep, held, type Stage, together, waitFor } from '../decision.js';
 import { isRollout } from '../rollout.js';
 import { type Outsider, outsiderState } from './non-member.js';
@@ -106,7 +106,7 @@ function awaitNodes(ctx: PlanContext, nodes: readonly string[]): Decision {
 function lastSeen(ctx: PlanContext, id: string): string {
   const { machine, report } = nodeOf(ctx, id);
   if (report === null) return `${id} does not answer, its machine is ${machine}`;
-  const asked = factsOf(ctx, id).joinAskedAt === null ? '' : ', asked to join';
+  const asked = recordOf(ctx, id).joinAskedAt === null ? '' : ', asked to join';
   return `${id} has its engine ${report.process}${asked}${report.lastError === null ? '' : ` (${report.lastError})`}`;
 }
 

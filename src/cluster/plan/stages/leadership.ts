@@ -29,8 +29,8 @@ export const moveLeadership: Stage = (ctx) => {
 
 /** Takes leadership from this node, once enough time has passed since leadership last moved. */
 export function moveFrom(ctx: PlanContext, leader: string, reason: string): Decision {
-  const { facts, observed, desired, now } = ctx;
-  const asked = facts.lastLeadershipMoveAt ?? 0;
+  const { opState, observed, desired, now } = ctx;
+  const asked = opState.lastLeadershipMoveAt ?? 0;
   const since = observed.cluster?.activeSince ?? 0;
   if (now - Math.max(asked, since) >= desired.timing.leadershipSpacing) {
     return step('move-leadership', { type: 'step-down', node: leader }, reason);

@@ -1,6 +1,6 @@
 import { quorumOf } from '../../model/index.js';
 import { compareVersions } from '../../versions.js';
-import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
+import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, refused, type Stage, step, waitFor } from '../decision.js';
 import { isProvenDead } from '../node-state.js';
 import { sealBehind, sealGap, sealInForce } from '../seal-change.js';
@@ -17,7 +17,7 @@ export const migrateSeal: Stage = (ctx) => {
   const before = sealInForce(ctx);
   if (leader === null || before === null) return null;
   const { custody } = observed;
-  const asked = [leader, ...ctx.members].map((id) => factsOf(ctx, id).sealAsked).find((seal) => seal === before);
+  const asked = [leader, ...ctx.members].map((id) => recordOf(ctx, id).sealAsked).find((seal) => seal === before);
   if (custody.state === 'confirmed' && custody.seal !== undefined && custody.seal !== before && asked) {
     const reason = `the storage has the new seal: the shares are ${before === 'shamir' ? 'unseal' : 'recovery'} shares from now on`;
     return step('migrate-seal', { type: 'record-seal', seal: asked }, reason);
@@ -71,11 +71,11 @@ function refuseMigration(ctx: PlanContext, before: string): Decision | null {
 }
 
 function approach(ctx: PlanContext, before: string, behind: readonly string[]): Decision {
-  const { desired, leader, voters, facts } = ctx;
+  const { desired, leader, voters, opState } = ctx;
   const migration = `${before} to ${desired.seal}`;
   const versions = versionsOf(ctx);
   if (versions.length > 1) return finishFirst(before, versions);
-  if (facts.snapshotFor !== migration) {
+  if (opState.snapshotFor !== migration) {
     return step('migrate-seal', { type: 'snapshot', rollout: migration }, `it allows a rollback to ${before}`);
   }
   const followers = behind.filter((id) => id !== leader);

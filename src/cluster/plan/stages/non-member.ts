@@ -1,5 +1,5 @@
 import type { NodeReport } from '../../model/index.js';
-import { factsOf, nodeOf, type PlanContext } from '../context.js';
+import { nodeOf, type PlanContext, recordOf } from '../context.js';
 import { isDamaged } from './wake.js';
 
 /** State of a wanted node that is not a member yet. */
@@ -23,7 +23,7 @@ export function outsiderState(ctx: PlanContext, id: string): Outsider {
   const { report } = node;
   if (report === null) return 'unreachable';
   if (node.configuration === 'none' || node.configuration === 'outdated' || !report.enrolled) return 'unconfigured';
-  const { joinAskedAt, removeAskedAt, startAskedAt, resetAskedAt } = factsOf(ctx, id);
+  const { joinAskedAt, removeAskedAt, startAskedAt, resetAskedAt } = recordOf(ctx, id);
   if (report.process === 'stopped') return startAskedAt === null ? 'stopped' : 'silent';
   // An engine with damaged data never answers, but a node that we removed has nothing worth keeping.
   if (removeAskedAt !== null && resetAskedAt === null && isDamaged(ctx, id)) return 'leftover';
@@ -44,7 +44,7 @@ export function outsiderState(ctx: PlanContext, id: string): Outsider {
  */
 function isPending(ctx: PlanContext, id: string, report: NodeReport): boolean {
   const { desired, now } = ctx;
-  const { joinAskedAt, removeAskedAt } = factsOf(ctx, id);
+  const { joinAskedAt, removeAskedAt } = recordOf(ctx, id);
   if (desired.seal !== 'shamir' || joinAskedAt === null || removeAskedAt !== null) return false;
   if (report.sealed !== true || report.removed === true) return false;
   return !report.hasData || !desired.unattendedUnseal || now - joinAskedAt < desired.timing.patience;

@@ -1,5 +1,5 @@
 import { quorumOf } from '../../model/index.js';
-import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
+import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, type Stage, step, together, waitedFor, waitFor } from '../decision.js';
 import { gateTime, isInSync } from '../gate.js';
 import { isProvenDead } from '../node-state.js';
@@ -45,7 +45,7 @@ function startAgain(ctx: PlanContext, sealed: readonly string[]): Decision | nul
   if (waitedFor(ctx, 'unsealed', sealed) <= ctx.desired.timing.autoUnseal) return null;
   const stuck = sealed.filter((id) => {
     const { report } = nodeOf(ctx, id);
-    const untried = factsOf(ctx, id).startAskedAt === null;
+    const untried = recordOf(ctx, id).startAskedAt === null;
     return untried && report?.process === 'running' && report.sealed === true && (report.shares ?? 0) > 0;
   });
   return together(
@@ -88,7 +88,7 @@ function isUnusedPair(ctx: PlanContext, id: string): boolean {
 function isBricked(ctx: PlanContext, id: string): boolean {
   const { report } = nodeOf(ctx, id);
   if (report === null || ctx.voters.includes(id)) return false;
-  const asked = factsOf(ctx, id).joinAskedAt ?? factsOf(ctx, id).memberSince;
+  const asked = recordOf(ctx, id).joinAskedAt ?? recordOf(ctx, id).memberSince;
   const late = asked !== null && ctx.now - asked > ctx.desired.timing.firstLog;
   const started = report.process === 'running' && report.restarted === true;
   return started && report.sealed === true && report.shares === 0 && late;

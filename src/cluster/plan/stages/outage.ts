@@ -1,5 +1,5 @@
 import type { ObservedNode } from '../../model/index.js';
-import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
+import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, type Stage, step, together, waitedFor, waitFor } from '../decision.js';
 import { outageCause } from '../outage-cause.js';
 import { isLeftBehind, takesShares } from '../seal-change.js';
@@ -10,12 +10,12 @@ import { memberHangs, wakeDeaf, wakeLeader } from './wake.js';
 
 /** With no active node, starts and unseals nodes with data, then waits: membership cannot change without a leader. */
 export const endOutage: Stage = (ctx) => {
-  const { observed, facts } = ctx;
+  const { observed, opState } = ctx;
   const { custody } = observed;
   if (observed.cluster !== null) return null;
   const holders = observed.nodes.filter(({ report }) => report?.hasData === true && report.removed !== true);
   const stopped = holders
-    .filter(({ id, report }) => report?.process === 'stopped' && factsOf(ctx, id).startAskedAt === null)
+    .filter(({ id, report }) => report?.process === 'stopped' && recordOf(ctx, id).startAskedAt === null)
     .map(({ id }) => id);
   const start = together(
     'initialize',
@@ -40,7 +40,7 @@ export const endOutage: Stage = (ctx) => {
   if (shared.length > 0) return unsealOrHold(ctx, shared);
   const woken = wakeDeaf(ctx, idsOf(holders)) ?? startAgain(ctx) ?? wakeLeader(ctx);
   if (woken !== null) return woken;
-  const nodes = (facts.lastServers.length > 0 ? facts.lastServers : observed.nodes).map(({ id }) => id);
+  const nodes = (opState.lastServers.length > 0 ? opState.lastServers : observed.nodes).map(({ id }) => id);
   // An engine that stays silent to its own agent for the whole wait serves nobody.
   const unseen = possibleLeaders(observed).filter((id) => nodeOf(ctx, id).report === null);
   if (unseen.length > 0) return awaitAnswers(ctx, unseen);
@@ -71,7 +71,7 @@ function awaitAnswers(ctx: PlanContext, unseen: readonly string[]): Decision {
  * keep us from restarting a member that hangs.
  */
 function worthUnsealing(ctx: PlanContext, sealed: readonly string[]): readonly string[] {
-  const { lastServers } = ctx.facts;
+  const { lastServers } = ctx.opState;
   const members = sealed.filter((id) => lastServers.some((server) => server.id === id));
   const voters = members.filter((id) => lastServers.some((server) => server.id === id && server.voter));
   if (voters.length > 0 || memberHangs(ctx)) return voters;
@@ -92,13 +92,13 @@ function followSeal(ctx: PlanContext, node: string): Decision {
  */
 function startAgain(ctx: PlanContext): Decision | null {
   if (waitedFor(ctx, 'leader', []) <= ctx.desired.timing.autoUnseal) return null;
-  const stuck = ctx.facts.lastServers.filter(({ id, voter }) => {
+  const stuck = ctx.opState.lastServers.filter(({ id, voter }) => {
     const { report } = nodeOf(ctx, id);
     if (!voter || !report?.hasData || report.removed === true || report.listener !== 'public') return false;
     const isSealed = report.sealed === true && (report.shares ?? 0) > 0;
     const exits =
       report.process === 'backing-off' && report.faults.every(({ kind }) => kind !== 'data' && kind !== 'disk');
-    return (isSealed || exits) && factsOf(ctx, id).startAskedAt === null;
+    return (isSealed || exits) && recordOf(ctx, id).startAskedAt === null;
   });
   return together(
     'initialize',

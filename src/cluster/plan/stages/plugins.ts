@@ -8,7 +8,7 @@ export const checkPlugins: Stage = (ctx) => {
   const { missingPlugins } = observed;
   if (rollingBack || missingPlugins.length === 0 || wanted.every((id) => members.has(id))) return null;
   // The way back ends with a snapshot, whose mounts are those that the former image served.
-  if (isReturning(ctx) && observed.facts.returnTo?.done === false) return null;
+  if (isReturning(ctx) && observed.opState.returnTo?.done === false) return null;
   const { name, version } = desired.engine;
   return refused(
     'QRT-PLUGIN-MISSING',

@@ -1,4 +1,4 @@
-import { factsOf, list, type PlanContext } from '../context.js';
+import { list, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, type Stage, step, together, waitFor } from '../decision.js';
 import { inTurn } from './join.js';
 
@@ -15,7 +15,7 @@ export const promote: Stage = (ctx) => {
 
 function promoteByName(ctx: PlanContext, waiting: readonly string[]): Decision {
   const unasked = waiting.filter((id) => {
-    const { promoteAskedAt } = factsOf(ctx, id);
+    const { promoteAskedAt } = recordOf(ctx, id);
     return promoteAskedAt === null || ctx.now - promoteAskedAt > RECONCILE_TIME;
   });
   const asked = together(

@@ -1,4 +1,4 @@
-import { factsOf, nodeOf, type PlanContext } from '../context.js';
+import { nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, type Stage, step, waitedFor, waitFor } from '../decision.js';
 import { isLedByOther } from '../downgrade.js';
 import { canLoseVote } from '../tally.js';
@@ -44,9 +44,9 @@ export const remove: Stage = (ctx) => {
 
 /** Which of these nodes led until we moved leadership: it was demoted last. Undefined after an election of its own. */
 function formerLeader(ctx: PlanContext, nodes: readonly string[]): string | undefined {
-  const demoted = (id: string) => factsOf(ctx, id).demoteAskedAt ?? Number.POSITIVE_INFINITY;
+  const demoted = (id: string) => recordOf(ctx, id).demoteAskedAt ?? Number.POSITIVE_INFINITY;
   const last = nodes.toSorted((a, b) => demoted(a) - demoted(b)).at(-1);
-  return last !== undefined && demoted(last) <= (ctx.facts.lastLeadershipMoveAt ?? 0) ? last : undefined;
+  return last !== undefined && demoted(last) <= (ctx.opState.lastLeadershipMoveAt ?? 0) ? last : undefined;
 }
 
 /** Whether a node has the former engine while the new one is the leader: such a node applies no log entries (measured). */
@@ -64,10 +64,10 @@ const SENT_ON = 5_000;
 const HELD = 35_000;
 
 function awaitSentOn(ctx: PlanContext, node: string): Decision | null {
-  const { facts, observed, now } = ctx;
-  if (facts.lastLeadershipMoveAt === null) return null;
+  const { opState, observed, now } = ctx;
+  if (opState.lastLeadershipMoveAt === null) return null;
   // That is noted before the step, which may take long, and so may the election.
-  const moved = Math.max(facts.lastLeadershipMoveAt, observed.cluster?.activeSince ?? 0);
+  const moved = Math.max(opState.lastLeadershipMoveAt, observed.cluster?.activeSince ?? 0);
   // The leader's clock may be ahead.
   const stayed = Math.max(now - moved, waitedFor(ctx, 'leadership-spacing', [node]));
   const { report } = nodeOf(ctx, node);
@@ -115,7 +115,7 @@ function demoteNext(ctx: PlanContext, followers: readonly string[]): Decision | 
 }
 
 function wasAsked(ctx: PlanContext, id: string): boolean {
-  const { demoteAskedAt } = factsOf(ctx, id);
+  const { demoteAskedAt } = recordOf(ctx, id);
   if (demoteAskedAt === null) return false;
   if (id !== ctx.leader) return ctx.now - demoteAskedAt <= RECONCILE_TIME;
   return demoteAskedAt >= (ctx.observed.cluster?.activeSince ?? 0);

@@ -9,28 +9,28 @@ const SIZES = [1, 3, 5, 7];
  * Refuses sizes that make no good cluster, and any deploy during a recovery, while the machines join a cluster that
  * Quorate did not create, or after the cluster was taken over.
  */
-export const checkRequest: Stage = ({ desired, facts, voters }) => {
-  if (facts.recovery !== null) {
-    const { node, by, since } = facts.recovery;
+export const checkRequest: Stage = ({ desired, opState, voters }) => {
+  if (opState.recovery !== null) {
+    const { node, by, since } = opState.recovery;
     return refused(
       'QRT-RECOVERY-UNDERWAY',
       `${by} has had ${node} in recovery mode since ${since}, and every other node stopped for it.`,
       `End it first: quorate recover finish ${desired.environment}.`,
     );
   }
-  if (facts.movedTo !== null) {
+  if (opState.movedTo !== null) {
     return refused(
       'QRT-MOVED',
-      `The cluster of ${desired.environment} was taken over by ${facts.movedTo}: if both ran, each would revoke the other's leases.`,
-      `${destroyCommand(desired.environment)}; then ${deployCommand(desired.environment)} with standbyOf: '${facts.movedTo}', if the cluster is to come back.`,
+      `The cluster of ${desired.environment} was taken over by ${opState.movedTo}: if both ran, each would revoke the other's leases.`,
+      `${destroyCommand(desired.environment)}; then ${deployCommand(desired.environment)} with standbyOf: '${opState.movedTo}', if the cluster is to come back.`,
     );
   }
-  if (facts.joining !== null) {
-    return { kind: 'refused', problem: joiningProblem(facts.joining, desired.environment) };
+  if (opState.joining !== null) {
+    return { kind: 'refused', problem: joiningProblem(opState.joining, desired.environment) };
   }
   const ids = votingOf(
     desired.nodes.map((node) => node.id),
-    facts,
+    opState,
   );
   if (!SIZES.includes(ids.length)) {
     return refused(
@@ -42,7 +42,7 @@ export const checkRequest: Stage = ({ desired, facts, voters }) => {
   if (new Set(ids).size < ids.length) {
     return refused('QRT-NODE-TWICE', `A node is listed twice: ${ids.join(', ')}.`, 'Give every slot its own machine.');
   }
-  const peak = facts.established === null ? voters.length : facts.peakVoters;
+  const peak = opState.established === null ? voters.length : opState.peakVoters;
   if (ids.length < 3 && peak >= 3) {
     return refused(
       'QRT-SCALE-DOWN',

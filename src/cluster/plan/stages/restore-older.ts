@@ -6,8 +6,8 @@ import { mayRestart } from './open-joined.js';
 
 /** Restores the snapshot of the older version once no node of the newer version is left. */
 export const putSnapshotBack: Stage = (ctx) => {
-  const { facts, rollingBack, retirees } = ctx;
-  const { returnTo } = facts;
+  const { opState, rollingBack, retirees } = ctx;
+  const { returnTo } = opState;
   if (returnTo === null || returnTo.done || rollingBack || retirees.length > 0 || !isReturning(ctx)) return null;
   return step(
     'confirm',
@@ -22,8 +22,8 @@ export const putSnapshotBack: Stage = (ctx) => {
  * image of the older version would be taken for a downgrade.
  */
 export const forgetNewerVersion: Stage = (ctx) => {
-  const { facts, leader, voters, live, desired, observed } = ctx;
-  if (facts.returnTo?.done !== true || leader === null) return null;
+  const { opState, leader, voters, live, desired, observed } = ctx;
+  if (opState.returnTo?.done !== true || leader === null) return null;
   const history = observed.cluster?.membership?.versionHistory ?? [];
   const newer = history.find((version) => compareVersions(version, desired.engine.version) > 0);
   if (newer === undefined || !isReturning(ctx)) return null;

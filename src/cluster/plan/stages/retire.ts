@@ -1,4 +1,4 @@
-import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
+import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { held, type Stage, together, waitFor } from '../decision.js';
 import { isProvenDead } from '../node-state.js';
 
@@ -54,7 +54,7 @@ export const withdraw: Stage = (ctx) => {
 /** Whether a node still has client connections, and time left for them to end. */
 function isDraining(ctx: PlanContext, id: string): boolean {
   const { target, report } = nodeOf(ctx, id);
-  const { withdrawnAt } = factsOf(ctx, id);
+  const { withdrawnAt } = recordOf(ctx, id);
   if (report === null || target === 'absent' || target === 'drained' || withdrawnAt === null) return false;
   return ctx.now - withdrawnAt < ctx.desired.timing.drain;
 }

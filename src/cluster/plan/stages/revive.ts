@@ -1,5 +1,5 @@
 import { deployCommand } from '../../../schema/index.js';
-import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
+import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, type Stage, step, together } from '../decision.js';
 import { takesShares } from '../seal-change.js';
 import { mayRejoin } from '../tally.js';
@@ -11,7 +11,7 @@ import { isDamaged, wakeDeaf } from './wake.js';
 /** Starts or unseals members that need nothing else. A member that lost its data cannot come back. */
 export const reviveMembers: Stage = (ctx) => {
   const { members, desired, wanted, voters } = ctx;
-  const leaving = (id: string) => factsOf(ctx, id).removeAskedAt !== null && !wanted.includes(id);
+  const leaving = (id: string) => recordOf(ctx, id).removeAskedAt !== null && !wanted.includes(id);
   const useful = [...members].filter((id) => (wanted.includes(id) || voters.includes(id)) && !leaving(id));
   const reached = useful.filter((id) => nodeOf(ctx, id).report !== null);
   const configured = configureFallen(ctx, reached) ?? startFallen(ctx, reached);
@@ -38,7 +38,7 @@ export const reviveMembers: Stage = (ctx) => {
 };
 
 function isUntried(ctx: PlanContext, id: string): boolean {
-  return factsOf(ctx, id).startAskedAt === null;
+  return recordOf(ctx, id).startAskedAt === null;
 }
 
 function isEmptied(ctx: PlanContext, id: string): boolean {

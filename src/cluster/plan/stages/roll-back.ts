@@ -1,6 +1,6 @@
 import { deployCommand } from '../../../schema/index.js';
 import { votingOf } from '../../model/index.js';
-import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
+import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, type Stage, step } from '../decision.js';
 import { isPastReturn, leastToGoBackTo } from '../downgrade.js';
 import { findingOf, findingsOf } from '../gate.js';
@@ -10,8 +10,8 @@ import { keepsQuorumWithout } from '../tally.js';
 import { confirmRemovals } from './confirm.js';
 
 /** Holds the plan when an operator's rollback has become impossible: the operator did not agree to go forward. */
-export const checkWayBack: Stage = ({ facts, noWayBack, desired, observed }) => {
-  if (noWayBack === null || facts.rollback?.by !== 'operator' || observed.cluster?.membership == null) return null;
+export const checkWayBack: Stage = ({ opState, noWayBack, desired, observed }) => {
+  if (noWayBack === null || opState.rollback?.by !== 'operator' || observed.cluster?.membership == null) return null;
   return held(
     'QRT-NO-WAY-BACK',
     `The rollback cannot be finished: ${noWayBack}. Nothing more was changed.`,
@@ -23,7 +23,7 @@ export const checkWayBack: Stage = ({ facts, noWayBack, desired, observed }) => 
 export const judgeNewcomers: Stage = (ctx) => {
   if (ctx.rollingBack) return null;
   const findings = [...findingsOf(ctx)];
-  const { hookFinding } = ctx.facts;
+  const { hookFinding } = ctx.opState;
   if (hookFinding !== null && isRollout(ctx)) findings.push(`the hook rejected them: ${hookFinding}`);
   if (findings.length === 0) return null;
   return takeVoteBack(ctx) ?? turnDown(ctx, findings.join('; '));
@@ -55,7 +55,7 @@ function takeVoteBack(ctx: PlanContext): Decision | null {
 export function turnDown(ctx: PlanContext, reason: string): Decision {
   const inside = ctx.newcomers.filter((id) => ctx.members.has(id));
   if (ctx.founding || inside.length === 0) {
-    const wasRemoved = ctx.newcomers.some((id) => factsOf(ctx, id).removeAskedAt !== null);
+    const wasRemoved = ctx.newcomers.some((id) => recordOf(ctx, id).removeAskedAt !== null);
     return failed(ctx, reason, wasRemoved ? 'It was removed again.' : 'No member was touched.');
   }
   if (isPastReturn(ctx)) {
@@ -72,13 +72,15 @@ export function turnDown(ctx: PlanContext, reason: string): Decision {
 
 /** Whether the old nodes are enough: all that are not verified dead are live, and they are a full cluster. */
 function canGoBack(ctx: PlanContext): boolean {
-  const { established, live, observed, desired, facts } = ctx;
+  const { established, live, observed, desired, opState } = ctx;
   const left = established.filter((id) => !isProvenDead(nodeOf(ctx, id), observed));
   const asked = votingOf(
     desired.nodes.map(({ id }) => id),
-    facts,
+    opState,
   );
-  return left.every((id) => live.has(id)) && votingOf(left, facts).length >= leastToGoBackTo(asked, facts.peakVoters);
+  return (
+    left.every((id) => live.has(id)) && votingOf(left, opState).length >= leastToGoBackTo(asked, opState.peakVoters)
+  );
 }
 
 function failed(ctx: PlanContext, reason: string, where: string): Decision {

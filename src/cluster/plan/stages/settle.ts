@@ -14,8 +14,8 @@ export const settle: Stage = ({ observed, desired }) => {
 };
 
 /** Makes the deploy fail after a finished rollback, because the cluster is not what the stack asked for. */
-export const reportRollback: Stage = ({ facts, rollingBack }) => {
-  const { rollback } = facts;
+export const reportRollback: Stage = ({ opState, rollingBack }) => {
+  const { rollback } = opState;
   if (!rollingBack || rollback === null) return null;
   return held(
     'QRT-ROLLED-BACK',

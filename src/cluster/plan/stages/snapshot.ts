@@ -6,7 +6,7 @@ import { isRollout, rolloutKey } from '../rollout.js';
 export const takeSnapshot: Stage = (ctx) => {
   if (!isRollout(ctx) || isPastReturn(ctx)) return null;
   const rollout = rolloutKey(ctx);
-  if (ctx.facts.snapshotFor === rollout) return null;
+  if (ctx.opState.snapshotFor === rollout) return null;
   return step(
     'snapshot',
     { type: 'snapshot', rollout },

@@ -1,4 +1,4 @@
-import { factsOf, list, nodeOf, type PlanContext, verb } from '../context.js';
+import { list, nodeOf, type PlanContext, recordOf, verb } from '../context.js';
 import { type Decision, held, type Stage, together, waitFor } from '../decision.js';
 import { gateTime, isInSync, isLate, isTrusted } from '../gate.js';
 
@@ -9,7 +9,7 @@ export const buildTrust: Stage = (ctx) => {
   const steady = open.filter((id) => ctx.live.has(id) && isSteady(ctx, id));
   const proven = together(
     'trust',
-    steady.filter((id) => factsOf(ctx, id).writeProvenAt === null),
+    steady.filter((id) => recordOf(ctx, id).writeProvenAt === null),
     (node) => ({ type: 'prove', node }),
     (node) => `${node} is in sync; a write through it shows that it forwards`,
   );
@@ -21,7 +21,7 @@ export const buildTrust: Stage = (ctx) => {
 };
 
 function isSteady(ctx: PlanContext, id: string): boolean {
-  const { inSyncSince } = factsOf(ctx, id);
+  const { inSyncSince } = recordOf(ctx, id);
   const { stabilization, foundingStabilization } = ctx.desired.timing;
   const needed = ctx.founding ? foundingStabilization : stabilization;
   return inSyncSince !== null && ctx.now - inSyncSince >= needed;

@@ -31,11 +31,11 @@ export const checkVersions: Stage = (ctx) => {
 
 /** Tries a version on a copy of the cluster's own data, if nobody has run it beside the current one or it is not known at all. */
 export const tryVersion: Stage = (ctx) => {
-  const { desired, facts } = ctx;
+  const { desired, opState } = ctx;
   if (!isRollout(ctx) || isPastReturn(ctx) || isReturning(ctx)) return null;
   const verdict = pairOf(ctx);
   const rollout = rolloutKey(ctx);
-  if (desired.allowUnknownVersionPair || facts.triedFor === rollout) return null;
+  if (desired.allowUnknownVersionPair || opState.triedFor === rollout) return null;
   const { name, version } = desired.engine;
   const trial = { type: 'try-version', engine: `${name} ${version}`, rollout } as const;
   if (verdict?.verdict === 'unknown') return step('snapshot', trial, verdict.reason);

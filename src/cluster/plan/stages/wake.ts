@@ -1,7 +1,7 @@
 import type { FaultKind } from '../../../schema/index.js';
 import { hasLeft, type ObservedNode } from '../../model/index.js';
 import { faultProblem } from '../../node-faults.js';
-import { factsOf, list, nodeOf, type PlanContext } from '../context.js';
+import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, step, together, waitedFor, waitFor } from '../decision.js';
 import { loadTime } from '../gate.js';
 import { isServing } from '../node-state.js';
@@ -15,7 +15,7 @@ export function wakeLeader(ctx: PlanContext): Decision | null {
   const { custody, nodes } = ctx.observed;
   if (waitedFor(ctx, 'leader', []) < ctx.desired.timing.hang) return null;
   // The engine of a node that has left is not asked, so it only seems to hang.
-  const hanging = nodes.find((node) => isUntriedHang(ctx, node) && !hasLeft(ctx.facts, node.id));
+  const hanging = nodes.find((node) => isUntriedHang(ctx, node) && !hasLeft(ctx.opState, node.id));
   const clusterId = 'clusterId' in custody ? custody.clusterId : '';
   if (hanging === undefined || !nodes.some((node) => isServing(node, clusterId))) return null;
   const reason = `${hanging.id} does not answer, and no other node becomes the leader`;
@@ -34,7 +34,7 @@ export function wakeMember(ctx: PlanContext, silent: readonly string[]): Decisio
 export function wakeDeaf(ctx: PlanContext, nodes: readonly string[]): Decision | null {
   const deaf = nodes.filter((id) => {
     const isDeaf = !ctx.live.has(id) && hasFault(ctx, id, 'port');
-    return isDeaf && factsOf(ctx, id).startAskedAt === null;
+    return isDeaf && recordOf(ctx, id).startAskedAt === null;
   });
   const reason = (node: string) =>
     `${node} has no cluster port and does not replicate: it opens the port when it starts`;
@@ -50,7 +50,7 @@ export function wakeStandingStill(ctx: PlanContext, missing: readonly string[]):
   const still = missing.find((id) => {
     const { report } = nodeOf(ctx, id);
     const runs = report?.process === 'running' && report.sealed === false && report.removed !== true;
-    const helps = !hasFault(ctx, id, 'port-taken') && factsOf(ctx, id).startAskedAt === null;
+    const helps = !hasFault(ctx, id, 'port-taken') && recordOf(ctx, id).startAskedAt === null;
     return runs && helps && ctx.members.has(id);
   });
   if (still === undefined) return null;
@@ -98,12 +98,12 @@ export function isDamaged(ctx: PlanContext, id: string): boolean {
 
 /** Whether an engine of the last known members runs and answers nothing. */
 export function memberHangs(ctx: PlanContext): boolean {
-  const { facts, observed } = ctx;
-  return observed.nodes.some((node) => hangs(ctx, node) && facts.lastServers.some(({ id }) => id === node.id));
+  const { opState, observed } = ctx;
+  return observed.nodes.some((node) => hangs(ctx, node) && opState.lastServers.some(({ id }) => id === node.id));
 }
 
 function isUntriedHang(ctx: PlanContext, node: ObservedNode): boolean {
-  return hangs(ctx, node) && factsOf(ctx, node.id).startAskedAt === null;
+  return hangs(ctx, node) && recordOf(ctx, node.id).startAskedAt === null;
 }
 
 /** An engine with damaged data also runs without answering, for a moment after each start. */

@@ -1,7 +1,7 @@
 import type { Holding } from '../../changes/holdings.js';
 import { holdingIn, outlivesResource, refusesDeletion } from '../../changes/protection.js';
 import type { Reviewed } from '../../changes/resource-change.js';
-import { type Fact, type Fleet, factOf, isSealKey, machineFact } from '../../fleet/index.js';
+import { type Fleet, type FleetItem, fleetItem, fleetMachine, isSealKey } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { type SafeText, say } from '../../mask/safe-text.js';
 import { field, isRecord, stringField } from '../../value/json.js';
@@ -23,13 +23,13 @@ export function destroyedFindings(
     const detail = costOf(raw.type, raw.change.before);
     const title = titleOf(item);
     const where = { address: change.address, title, detail };
-    const fact = factOf(raw);
-    const clusters = fleets.find(({ environment }) => environment === fact?.environment)?.clusters ?? [];
-    if (isSealKey(fact) && isFormerSeal(fact, clusters)) {
+    const entry = fleetItem(raw);
+    const clusters = fleets.find(({ environment }) => environment === entry?.environment)?.clusters ?? [];
+    if (isSealKey(entry) && isFormerSeal(entry, clusters)) {
       const lost = say`the cluster was migrated to another seal, but snapshots from before that can no longer be restored`;
       return [{ ...where, code: 'QRV-DATA-DESTROYED', detail: lost }];
     }
-    if (isSealKey(fact) && !isTornDown(fact, clusters, isDestroy)) {
+    if (isSealKey(entry) && !isTornDown(entry, clusters, isDestroy)) {
       return [
         {
           ...where,
@@ -41,12 +41,12 @@ export function destroyedFindings(
     const successor = change.kind === 'delete' ? created.get(nameIn(item)) : undefined;
     const moved = successor === undefined ? {} : { fix: movedBlock(item, successor, masker) };
     // A machine of a cluster is released before it goes.
-    const isHeld = field(raw.change.before, 'disable_api_termination') === true && machineFact(fact) === undefined;
+    const isHeld = field(raw.change.before, 'disable_api_termination') === true && fleetMachine(entry) === undefined;
     if (refusesDeletion(raw.change.before) || isHeld) {
       const fix = say`If it is meant: switch the protection off in a deploy of its own, then plan again.`;
       return [{ ...where, code: 'QRV-PROTECTED-DESTROYED', fix, ...moved }];
     }
-    const holds = holdingIn(raw.type, raw.change.before) !== null || isSealKey(fact);
+    const holds = holdingIn(raw.type, raw.change.before) !== null || isSealKey(entry);
     return holds ? [{ ...where, code: 'QRV-DATA-DESTROYED', ...moved }] : [];
   });
 }
@@ -88,7 +88,7 @@ function forgotten({ change }: Reviewed): Draft[] {
 }
 
 /** True when the same plan destroys the whole cluster, and nothing protects it: then nobody needs its local seal. */
-function isTornDown({ raw: { type } }: Fact, clusters: Fleet['clusters'], isDestroy: boolean): boolean {
+function isTornDown({ raw: { type } }: FleetItem, clusters: Fleet['clusters'], isDestroy: boolean): boolean {
   if (!type.startsWith('quorate_')) return false;
   return (
     (clusters.length > 0 || isDestroy) &&
@@ -97,7 +97,7 @@ function isTornDown({ raw: { type } }: Fact, clusters: Fleet['clusters'], isDest
 }
 
 /** True for a seal server from which an earlier deploy migrated the cluster. The provider verifies that at the apply. */
-function isFormerSeal({ raw: { type } }: Fact, clusters: Fleet['clusters']): boolean {
+function isFormerSeal({ raw: { type } }: FleetItem, clusters: Fleet['clusters']): boolean {
   const hasMigrated = ({ raw: { change } }: (typeof clusters)[number]) =>
     stringField(field(change.before, 'former_seal'), 'type') === 'transit' &&
     [change.before, change.after].every((values) => stringField(field(values, 'seal'), 'type') === 'shamir');

@@ -1,6 +1,6 @@
 import { protectionsOf } from '../../changes/protection.js';
 import type { Reviewed } from '../../changes/resource-change.js';
-import { factOf, isSealKey, machineFact } from '../../fleet/index.js';
+import { fleetItem, fleetMachine, isSealKey } from '../../fleet/index.js';
 import { type SafeText, say } from '../../mask/safe-text.js';
 import { field } from '../../value/json.js';
 import { markOf } from '../../value/marks.js';
@@ -31,7 +31,9 @@ function protections({ raw, change }: Reviewed): Draft[] {
     }),
   ];
   // To remove a member, the convergence switches off the termination protection of its machine.
-  const relevant = names.filter((name) => !(name.startsWith('disable_api') && machineFact(factOf(raw)) !== undefined));
+  const relevant = names.filter(
+    (name) => !(name.startsWith('disable_api') && fleetMachine(fleetItem(raw)) !== undefined),
+  );
   return relevant.map((name) => ({
     code: 'QRV-PROTECTION-OFF',
     address: change.address,
@@ -56,7 +58,7 @@ function wordsFor(name: string, type: SafeText): SafeText {
 function disabledSeal({ raw, change }: Reviewed): Draft[] {
   const { before, after } = raw.change;
   if (field(before, 'is_enabled') !== true || field(after, 'is_enabled') !== false) return [];
-  if (!isSealKey(factOf(raw))) return [];
+  if (!isSealKey(fleetItem(raw))) return [];
   return [
     {
       code: 'QRV-SEAL-DISABLED',

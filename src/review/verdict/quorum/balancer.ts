@@ -1,4 +1,4 @@
-import type { MachineFact, PartFact } from '../../fleet/index.js';
+import type { FleetMachine, FleetPart } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { listed, say } from '../../mask/safe-text.js';
 import type { Draft } from '../draft.js';
@@ -16,7 +16,7 @@ export function balancerFindings(ctx: QuorumContext, masker: Masker): Draft[] {
 }
 
 /** Attachments that stay although their machine goes: the balancer would send traffic to an unused or wrong address. */
-function staleTargets(leaving: readonly MachineFact[], attachments: readonly PartFact[], masker: Masker): Draft[] {
+function staleTargets(leaving: readonly FleetMachine[], attachments: readonly FleetPart[], masker: Masker): Draft[] {
   return attachments
     .filter(({ fate }) => fate === 'keep' || fate === 'update')
     .flatMap((attachment) => {
@@ -33,7 +33,7 @@ function staleTargets(leaving: readonly MachineFact[], attachments: readonly Par
     });
 }
 
-function belongs({ machineId, raw }: PartFact, machine: MachineFact): boolean {
+function belongs({ machineId, raw }: FleetPart, machine: FleetMachine): boolean {
   if (machineId !== null && machine.id !== null) return machineId === machine.id;
   return !machine.deposed && machine.slot !== null && raw.index === machine.slot;
 }
@@ -41,7 +41,7 @@ function belongs({ machineId, raw }: PartFact, machine: MachineFact): boolean {
 /** New machines without an attachment. Attachments are counted, because the ids of new machines are not known yet. */
 function missingTargets(
   { arriving, members }: QuorumContext,
-  attachments: readonly PartFact[],
+  attachments: readonly FleetPart[],
   masker: Masker,
 ): Draft[] {
   const unattached = arriving.filter(({ slot }) => {
@@ -63,7 +63,7 @@ function missingTargets(
 }
 
 /** All attachments are destroyed before the new ones exist: for a while the balancer cannot send traffic anywhere. */
-function emptyMoments(attachments: readonly PartFact[], masker: Masker): Draft[] {
+function emptyMoments(attachments: readonly FleetPart[], masker: Masker): Draft[] {
   const now = attachments.filter(({ fate }) => fate !== 'create');
   const gone = now.filter(({ fate, raw }) => fate === 'replace' && raw.change.actions[0] === 'delete');
   if (now.length === 0 || gone.length < now.length) return [];

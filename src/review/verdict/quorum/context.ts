@@ -1,19 +1,19 @@
 import { isInSecondPlace } from '../../../schema/index.js';
 import { refusesDeletion } from '../../changes/protection.js';
-import { arrives, type ClusterFact, exists, type Fleet, leaves, type MachineFact } from '../../fleet/index.js';
+import { arrives, exists, type Fleet, type FleetCluster, type FleetMachine, leaves } from '../../fleet/index.js';
 
 /** One cluster and its machines, with the questions that every rule asks. */
 export interface QuorumContext {
   readonly fleet: Fleet;
-  readonly cluster: ClusterFact | undefined;
+  readonly cluster: FleetCluster | undefined;
   /** Machines that are or become members. The machine of the seal is not one of them. */
-  readonly members: readonly MachineFact[];
+  readonly members: readonly FleetMachine[];
   /** Those of the place that is the leader. The others are followers, whose loss costs no vote. */
-  readonly voting: readonly MachineFact[];
-  readonly arriving: readonly MachineFact[];
-  readonly leaving: readonly MachineFact[];
+  readonly voting: readonly FleetMachine[];
+  readonly arriving: readonly FleetMachine[];
+  readonly leaving: readonly FleetMachine[];
   /** Voters that are destroyed before their replacement exists. */
-  readonly destroyedFirst: readonly MachineFact[];
+  readonly destroyedFirst: readonly FleetMachine[];
   /** The plan updates or creates the resource that converges the membership. */
   readonly converges: boolean;
   /** Planning failed before it reached the cluster, so a missing change of the cluster proves nothing. */
@@ -57,7 +57,7 @@ export function quorumContext(fleet: Fleet, errored = false, isDestroy = false):
 }
 
 /** The votes that go with these machines. */
-export function votesOf({ voting }: QuorumContext, machines: readonly MachineFact[]): number {
+export function votesOf({ voting }: QuorumContext, machines: readonly FleetMachine[]): number {
   return machines.filter((machine) => machine.alive && voting.includes(machine)).length;
 }
 
@@ -66,7 +66,7 @@ export function quorumOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-function votersBefore(cluster: ClusterFact | undefined, members: readonly MachineFact[]): number | null {
+function votersBefore(cluster: FleetCluster | undefined, members: readonly FleetMachine[]): number | null {
   if (cluster?.fate === 'create') return 0;
   if (cluster?.before != null) return cluster.before.size;
   // Without a cluster resource, every machine may be a voter. Deposed machines are not counted.
@@ -74,7 +74,7 @@ function votersBefore(cluster: ClusterFact | undefined, members: readonly Machin
 }
 
 /** Number of slots whose member is down, or whose machines are gone or stopped. Slots without a machine are live. */
-function deadBefore(cluster: ClusterFact | undefined, members: readonly MachineFact[]): number {
+function deadBefore(cluster: FleetCluster | undefined, members: readonly FleetMachine[]): number {
   const slots = [...(cluster?.before?.keys() ?? [])];
   return slots.filter((slot) => {
     if (cluster?.down.has(slot) === true) return true;
@@ -83,7 +83,7 @@ function deadBefore(cluster: ClusterFact | undefined, members: readonly MachineF
   }).length;
 }
 
-function votersAfter(cluster: ClusterFact | undefined, members: readonly MachineFact[]): number | null {
+function votersAfter(cluster: FleetCluster | undefined, members: readonly FleetMachine[]): number | null {
   if (cluster?.fate === 'destroy') return 0;
   if (cluster !== undefined) return cluster.after?.size ?? null;
   return members.filter(({ fate, deposed }) => !deposed && fate !== 'destroy' && fate !== 'forget').length;

@@ -1,5 +1,5 @@
 import { runsOn } from '../../../schema/index.js';
-import type { ClusterFact, MachineFact } from '../../fleet/index.js';
+import type { FleetCluster, FleetMachine } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { counted, listed, say } from '../../mask/safe-text.js';
 import type { Draft } from '../draft.js';
@@ -70,7 +70,7 @@ export function convergenceFindings(ctx: QuorumContext, masker: Masker): Draft[]
  * Whether the machine only goes and has left the cluster already: an earlier apply had removed it, and was killed before
  * it had destroyed the machine. The provider asks the cluster once more before it stops it.
  */
-function isNoMember({ id, fate }: MachineFact, cluster: ClusterFact | undefined): boolean {
+function isNoMember({ id, fate }: FleetMachine, cluster: FleetCluster | undefined): boolean {
   if (fate !== 'destroy' || id === null || cluster?.fate !== 'keep' || cluster.before === null) return false;
   const members = [...cluster.before.values()].map(({ machineId }) => machineId);
   return members.every((member) => member !== undefined && !runsOn(member, id));
@@ -94,11 +94,11 @@ function keptAsMember({ leaving, cluster }: QuorumContext, masker: Masker): Draf
   ];
 }
 
-function namesOf(machines: readonly MachineFact[], masker: Masker) {
+function namesOf(machines: readonly FleetMachine[], masker: Masker) {
   return listed(machines.map(({ raw }) => masker.text(raw.address)));
 }
 
-function addressOf(machines: readonly MachineFact[], masker: Masker) {
+function addressOf(machines: readonly FleetMachine[], masker: Masker) {
   const first = machines[0];
   return first === undefined || machines.length > 1 ? {} : { address: masker.text(first.raw.address) };
 }

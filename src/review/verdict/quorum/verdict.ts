@@ -1,5 +1,5 @@
 import { withShortfall } from '../../../schema/index.js';
-import { leaves, type MachineFact } from '../../fleet/index.js';
+import { type FleetMachine, leaves } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { counted, joined, type SafeText, say } from '../../mask/safe-text.js';
 import type { Finding, Moment, QuorumVerdict } from '../../model.js';
@@ -119,7 +119,7 @@ function lowestTolerance(moments: readonly Moment[]): number | null {
     : Math.min(...known);
 }
 
-function machineOf(machine: MachineFact, masker: Masker): QuorumVerdict['machines'][number] {
+function machineOf(machine: FleetMachine, masker: Masker): QuorumVerdict['machines'][number] {
   const optional = (text: string | null) => (text === null ? null : masker.text(text));
   return {
     address: masker.text(machine.raw.address),

@@ -29,7 +29,7 @@ const INSIDE = /^aws_(?:vpc_endpoint|efs_file_system)/;
 export function policyFindings(items: readonly Reviewed[], around: Surroundings, masker: Masker): Draft[] {
   return items.flatMap((item) => {
     if (item.raw.mode === 'data') return [];
-    const known = item.facts.flatMap(({ path, interpretation: { policy } }) =>
+    const known = item.meanings.flatMap(({ path, interpretation: { policy } }) =>
       policy === undefined ? [] : judge(item, path, policy, around, masker),
     );
     return [...known, ...policiesInBlocks(item, around, masker), ...unknownPolicies(item, around, masker)];
@@ -45,7 +45,7 @@ function policiesInBlocks(item: Reviewed, around: Surroundings, masker: Masker):
     if (typeof value !== 'object' || value === null || !name.includes('polic')) return [];
     const next = statementsIn(value);
     if (next.length === 0) return [];
-    const isKnown = item.facts.some(({ path, interpretation }) => interpretation.policy && path.startsWith(name));
+    const isKnown = item.meanings.some(({ path, interpretation }) => interpretation.policy && path.startsWith(name));
     const policy = comparePolicies(statementsIn(field(before, name)), next);
     return isKnown ? [] : judge(item, masker.text(name), policy, around, masker);
   });

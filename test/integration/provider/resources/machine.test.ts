@@ -3,7 +3,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { AgentClient } from '../../../../src/channel/index.js';
-import { FactsStore, NO_FACTS, writeSpec } from '../../../../src/cluster/index.js';
+import { NO_OP_STATE, OpStateStore, writeSpec } from '../../../../src/cluster/index.js';
 import { SealedStore } from '../../../../src/custody/index.js';
 import { DEFAULT_TIMINGS } from '../../../../src/drivers/process/timings.js';
 import { imageDir } from '../../../../src/image/index.js';
@@ -91,7 +91,7 @@ test('machines that a quorum recovery declared lost are never started again with
   await writeSpec(store, spec([a.id, b.id, c.id]));
   await kill(a.id);
   await kill(b.id);
-  await new FactsStore(store).write({ ...NO_FACTS, declaredLost: [a.id, b.id] });
+  await new OpStateStore(store).write({ ...NO_OP_STATE, declaredLost: [a.id, b.id] });
   expect((await resource.read(a)).state).toMatchObject({ status: 'stopped' });
 });
 
@@ -99,7 +99,7 @@ test('machines of a cluster that another environment took over stay as they are'
   const { resource, make, kill, root } = await project();
   const made = await make();
   await kill(made.id);
-  await new FactsStore(new DiskStore(path.join(root, 'lab'))).write({ ...NO_FACTS, movedTo: 'lab2' });
+  await new OpStateStore(new DiskStore(path.join(root, 'lab'))).write({ ...NO_OP_STATE, movedTo: 'lab2' });
   const stopped = (await resource.read(made)).state as Record<string, unknown>;
   const { planned, requires_replace, diagnostics } = await resource.plan(stopped, CONFIG);
   expect(planned).toEqual(stopped);

@@ -23,7 +23,7 @@ export interface Truth {
 
 /** Records the true state. */
 export function truth(world: World, desired: Desired): Truth {
-  const { rollback, established } = world.facts;
+  const { rollback, established } = world.opState;
   const asked = desired.nodes.map(({ id }) => id);
   const members = [...(world.raft?.servers.keys() ?? [])];
   const kept = (established ?? []).filter((id) => members.includes(id) && world.node(id).machine === 'running');
@@ -47,7 +47,7 @@ export function truth(world: World, desired: Desired): Truth {
 
 /** A roll-back applies only to the machines of one rollout: a newer machine belongs to the next one. */
 function isWholeAttempt(world: World, asked: readonly string[]): boolean {
-  const { rollback, established } = world.facts;
+  const { rollback, established } = world.opState;
   return asked.every((id) => rollback?.nodes.includes(id) === true || established?.includes(id) === true);
 }
 
@@ -113,14 +113,14 @@ export function judgeStep(
 
 /** Whether the desired version has led. An older one to which an operator returns counts only if it leads now. */
 function hasLed(world: World, { engine }: Desired): boolean {
-  const { raft, facts } = world;
-  if (facts.returnTo?.version !== engine.version) return raft?.versions.includes(engine.version) === true;
+  const { raft, opState } = world;
+  if (opState.returnTo?.version !== engine.version) return raft?.versions.includes(engine.version) === true;
   return raft?.leader != null && world.node(raft.leader).version === engine.version;
 }
 
 /** A restore may lose data only for the version for which an operator accepted that, and only if all members run it. */
 function judgeRestore(world: World, seen: Truth, { engine }: Desired): void {
-  if (world.facts.returnTo?.version !== engine.version) world.violated('7', 'restores, and nobody accepted the loss');
+  if (world.opState.returnTo?.version !== engine.version) world.violated('7', 'restores, and nobody accepted the loss');
   const members = [...(world.raft?.servers.keys() ?? [])];
   const other = members.filter((id) => world.node(id).version !== engine.version);
   if (other.length > 0) world.violated('7', `restores while ${other.join()} of another version are members`);
@@ -133,7 +133,7 @@ function judgeLossOfVote(world: World, seen: Truth, step: Extract<Step, { type: 
   const { hadThree, voters, live, wanted, leader } = seen;
   const target = world.nodes.get(node);
   const cut = target !== undefined && target.machine === 'running' && seen.at < target.cutUntil;
-  if (step.type === 'remove' && cut && !world.facts.declaredLost.includes(node)) {
+  if (step.type === 'remove' && cut && !world.opState.declaredLost.includes(node)) {
     world.violated('9', `${node} cannot be reached, is not known to be down, and is removed`);
   }
   if (
@@ -149,7 +149,7 @@ function judgeLossOfVote(world: World, seen: Truth, step: Extract<Step, { type: 
   // Neither a machine that is down nor a new voter that failed verification adds to the availability.
   if (step.type === 'remove' && (isDown(world, node) || step.finding !== undefined)) {
     if (left < quorum) world.violated('1', `remove ${node} leaves ${left} live voters, and no quorum`);
-    if (step.finding !== undefined && world.facts.established?.includes(node))
+    if (step.finding !== undefined && world.opState.established?.includes(node))
       world.violated('3', `removes ${node}, which is established`);
     if (step.finding === undefined && wanted.includes(node)) world.violated('3', `remove ${node}, which is wanted`);
     if (leader === node) world.violated('3', `removes ${node}, which leads`);
@@ -174,7 +174,7 @@ function wouldStrand(world: World, { voters }: Truth, leader: string): boolean {
 }
 
 function isDown(world: World, id: string): boolean {
-  return world.nodes.get(id)?.machine !== 'running' || world.facts.declaredLost.includes(id);
+  return world.nodes.get(id)?.machine !== 'running' || world.opState.declaredLost.includes(id);
 }
 
 /** Leadership first moves to a node with the new seal. Only then may the former leader restart with it. */
@@ -214,7 +214,7 @@ function judgeWake(world: World, node: string): void {
 type Join = Extract<Step, { type: 'join' }>;
 
 function judgeJoin(world: World, seen: Truth, step: Join, desired: Desired, capabilities: EngineCapabilities): void {
-  const pair = world.facts.returnTo?.version === desired.engine.version ? null : pairOf(world, desired);
+  const pair = world.opState.returnTo?.version === desired.engine.version ? null : pairOf(world, desired);
   if (pair !== null && judgePair(...pair).verdict === 'refused') {
     world.violated('10', `${step.node} joins although the pair is refused`);
   }
@@ -244,12 +244,12 @@ function judgeTrust(
   desired: Desired,
 ): void {
   const node = world.node(step.node);
-  const established = world.facts.established?.includes(step.node) === true;
+  const established = world.opState.established?.includes(step.node) === true;
   const lag = (world.raft?.commit ?? 0) - (node.data?.index ?? 0);
   if (step.type === 'admit' && world.follows(step.node)) world.violated('14', `the follower ${step.node} gets traffic`);
   if (established) return;
   if (lag > 200) world.violated('5', `${step.type} ${step.node}, ${lag} entries behind`);
-  if (node.version !== desired.engine.version && seen.wanted.includes(step.node) && world.facts.rollback === null) {
+  if (node.version !== desired.engine.version && seen.wanted.includes(step.node) && world.opState.rollback === null) {
     world.violated('5', `${step.type} ${step.node}, which runs ${node.version}`);
   }
   if (step.type !== 'prove' && !node.proven) world.violated('5', `${step.node} is admitted before a write through it`);
@@ -257,7 +257,7 @@ function judgeTrust(
 
 /** The hook has to pass before we give any new node of a rollout its vote. */
 function judgeHook(world: World, whom: string, desired: Desired): void {
-  const { rollback, established, hookDoneFor } = world.facts;
+  const { rollback, established, hookDoneFor } = world.opState;
   if (!desired.hook || rollback !== null || established === null) return;
   const asked = desired.nodes.map(({ id }) => id);
   const replaced = world.voters().some((id) => !asked.includes(id) && world.serves(id));
@@ -268,7 +268,7 @@ function judgeHook(world: World, whom: string, desired: Desired): void {
 
 function judgeRelease(world: World, seen: Truth): void {
   const held = [...(world.raft?.servers ?? [])].filter(([, { voter }]) => !voter).map(([id]) => id);
-  const established = world.facts.established ?? [];
+  const established = world.opState.established ?? [];
   const early = held.filter((id) => world.serves(id) && !world.node(id).proven && !established.includes(id));
   if (!seen.founding && early.length > 0) world.violated('5', `${early.join()} is released before it is trusted`);
 }

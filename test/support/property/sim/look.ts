@@ -31,7 +31,7 @@ export function look(world: World): Observed {
           },
     custody: world.custody,
     secured: world.secured,
-    facts: world.facts,
+    opState: world.opState,
     paused: world.paused,
     hook: world.hook,
     missingPlugins: [],

@@ -45,7 +45,7 @@ const LONGEST_RUN = 1_500;
 
 /** One convergence: look, decide, run the head, look again. The laws are judged before every step. */
 export function converge(world: World, desired: Desired, weather: Weather, stages: readonly Stage[] = STAGES): Outcome {
-  world.facts = beginOperation(world.facts);
+  world.opState = beginOperation(world.opState);
   world.hook = null;
   const repetition = new Repetition();
   let patience = 200;
@@ -54,10 +54,10 @@ export function converge(world: World, desired: Desired, weather: Weather, stage
     weather.beforeLook();
     const seen = truth(world, desired);
     const first = look(world);
-    const observed = { ...first, facts: noteObservation(first, world.now) };
+    const observed = { ...first, opState: noteObservation(first, world.now) };
     const capabilities = capabilitiesNow(desired, observed);
     const decision = decide(desired, observed, capabilities, world.now, stages);
-    world.facts = noteDecision(planContextOf(desired, observed, capabilities, world.now), decision);
+    world.opState = noteDecision(planContextOf(desired, observed, capabilities, world.now), decision);
     if (decision.kind === 'nothing') return 'done';
     if (decision.kind !== 'steps') {
       world.note(`${decision.problem.code} ${decision.problem.message}`);
@@ -92,7 +92,7 @@ function runHead(
   patience: number,
   repetition: Repetition,
 ): Outcome | null {
-  for (const step of steps) world.facts = noteBeforeStep(world.facts, step, world.now);
+  for (const step of steps) world.opState = noteBeforeStep(world.opState, step, world.now);
   let failed = false;
   for (const step of steps) {
     world.note(inShort(step));
@@ -105,12 +105,12 @@ function runHead(
       if (error instanceof OperatorKilled) return 'killed';
       if (!(error instanceof StepFailure)) throw error;
       world.note(`failed: ${error.message}`);
-      world.facts = noteAfterStep(world.facts, step, { ok: false, finding: error.finding }, world.now);
+      world.opState = noteAfterStep(world.opState, step, { ok: false, finding: error.finding }, world.now);
       failed ||= error.finding === null;
       continue;
     }
     if (isMutating(step) && weather.losesReply()) return 'killed';
-    world.facts = noteAfterStep(world.facts, step, { ok: true }, world.now);
+    world.opState = noteAfterStep(world.opState, step, { ok: true }, world.now);
     repetition.done(step);
   }
   return failed ? 'failed' : null;

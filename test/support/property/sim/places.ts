@@ -41,12 +41,15 @@ export function failOver(world: World, desired: Desired): void {
   world.node(survivor).follows = false;
   world.secondLeads = !world.secondLeads;
   world.peakVoters = 1;
-  const { facts, secondLeads } = world;
+  const { opState, secondLeads } = world;
   const takeover = { ...rest, node: survivor, by: 'ann@desk', since: '', state: 'apart' } as const;
   // The command knows that the version of its follower will lead.
   const { version } = world.node(survivor);
   if (!raft.versions.includes(version)) raft.versions.push(version);
-  world.facts = aloneAfterTakeover({ ...facts, secondLeads, takeover, stale: [...facts.stale, ...stale] }, survivor);
+  world.opState = aloneAfterTakeover(
+    { ...opState, secondLeads, takeover, stale: [...opState.stale, ...stale] },
+    survivor,
+  );
   pass(world, 6_000);
 }
 
@@ -67,5 +70,5 @@ export function turnBack(world: World): void {
   if (!world.secondLeads || !first.every((id) => world.serves(id) && world.raft?.servers.has(id))) return;
   world.note('the first place is to lead');
   world.secondLeads = false;
-  world.facts = { ...world.facts, secondLeads: false };
+  world.opState = { ...world.opState, secondLeads: false };
 }

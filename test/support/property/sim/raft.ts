@@ -56,7 +56,7 @@ function lead(world: World, raft: SimRaft, id: string): void {
   if (raft.storedVersions !== null) raft.versions.splice(0, raft.versions.length, ...raft.storedVersions);
   raft.storedVersions = null;
   if (raft.versions.includes(version)) return;
-  if (raft.versions.length > 0 && world.facts.noReturnIntent !== version) {
+  if (raft.versions.length > 0 && world.opState.noReturnIntent !== version) {
     world.violated('7', `${id} is the first ${version} to lead and no intent was recorded`);
   }
   raft.versions.push(version);

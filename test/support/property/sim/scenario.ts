@@ -137,7 +137,10 @@ function changed(stack: Stack, asked: Change, scenario: Scenario): Stack {
 function acceptLoss(world: World, { engine }: Scenario): void {
   const [older, newer] = VERSIONS[engine];
   if (!world.raft?.versions.includes(newer)) return;
-  world.facts = { ...world.facts, returnTo: { by: 'ann@desk', snapshot: `of ${older}`, version: older, done: false } };
+  world.opState = {
+    ...world.opState,
+    returnTo: { by: 'ann@desk', snapshot: `of ${older}`, version: older, done: false },
+  };
 }
 
 /** What a person does: deploys again, unless the answer says that this will not help. */
@@ -164,7 +167,7 @@ function reconsider(
   storm: Storm,
   stages?: readonly Stage[],
 ): Stack {
-  const old = [...(world.raft?.servers.keys() ?? [])].filter((id) => world.facts.established?.includes(id));
+  const old = [...(world.raft?.servers.keys() ?? [])].filter((id) => world.opState.established?.includes(id));
   world.note(`deploy ${JSON.stringify(stack)}`);
   if (terraform.deploy(stack, storm, stages) === 'done') return stack;
   world.note('rollback');
@@ -174,7 +177,7 @@ function reconsider(
   if (outcome === 'endless') world.violated('liveness', 'a roll-back never ended');
   if (outcome === 'QRT-ROLLED-BACK') checkRolledBack(world, old);
   pass(world, 2_000);
-  if (world.facts.rollback?.by !== 'operator') return stack;
+  if (world.opState.rollback?.by !== 'operator') return stack;
   const again = { ...before, generation: stack.generation + 1 };
   const led = persist(world, terraform, again, storm, stages) === 'QRT-DOWNGRADE';
   return led ? { ...stack, generation: again.generation + 1 } : again;
@@ -182,7 +185,7 @@ function reconsider(
 
 /** Checks that every old node that was never down is a member again, and that no new one is. */
 function checkRolledBack(world: World, old: readonly string[]): void {
-  const { rollback } = world.facts;
+  const { rollback } = world.opState;
   const members = [...(world.raft?.servers.keys() ?? [])];
   const stray = members.filter((id) => rollback?.nodes.includes(id));
   if (stray.length > 0) world.violated('7', `rolled back, and ${stray.join()} are members`);

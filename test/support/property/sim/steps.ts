@@ -246,7 +246,7 @@ function unseal(world: World, node: SimNode, pause: Pause): void {
 function reset(world: World, node: SimNode, member: boolean, pause: Pause): void {
   const healthy = node.process === 'running' && !node.bricked && node.removedAt === null;
   const loads = healthy && node.firstLogAt !== null;
-  if (loads && member && world.asked.includes(node.id) && world.facts.rollback === null) {
+  if (loads && member && world.asked.includes(node.id) && world.opState.rollback === null) {
     world.violated('5', `${node.id} was wiped while it loaded its data`);
   }
   stopProcess(world, node);

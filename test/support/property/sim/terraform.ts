@@ -86,10 +86,10 @@ export class Terraform {
     const { world } = this;
     const desired = this.desired(stack);
     const seen = look(world);
-    const observed = { ...seen, facts: noteObservation(seen, world.now) };
+    const observed = { ...seen, opState: noteObservation(seen, world.now) };
     const request = askRollback(desired, observed, capabilitiesNow(desired, observed), world.now, 'ann@desk');
     if (request.kind === 'impossible') return request.problem.code;
-    world.facts = { ...world.facts, rollback: request.rollback };
+    world.opState = { ...world.opState, rollback: request.rollback };
     world.paused = null;
     return converge(world, desired, weather, stages);
   }
@@ -129,7 +129,7 @@ export class Terraform {
   #destroy(id: string): boolean {
     const { world } = this;
     const observed = look(world);
-    const verdict = mayStop(id, { ...observed, facts: noteObservation(observed, world.now) }, CONFIRMATION);
+    const verdict = mayStop(id, { ...observed, opState: noteObservation(observed, world.now) }, CONFIRMATION);
     if (!verdict.may) {
       world.note(`${id} is kept: ${verdict.problem.code}`);
       return false;

@@ -1,8 +1,8 @@
 import {
   type CustodyState,
   type HookState,
-  NO_FACTS,
-  type OperationFacts,
+  NO_OP_STATE,
+  type OperationState,
   type Pause,
   PRODUCTION_AUTOPILOT,
 } from '../../../../src/cluster/model/index.js';
@@ -116,7 +116,7 @@ export class World {
   raft: SimRaft | null = null;
   custody: CustodyState = { state: 'none' };
   secured = false;
-  facts: OperationFacts = NO_FACTS;
+  opState: OperationState = NO_OP_STATE;
   paused: Pause | null = null;
   /** The user's hook as the running operator knows it, when it ends, and what it says. */
   hook: HookState | null = null;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { type ClusterPlatform, NO_FACTS, NO_NODE_FACTS } from '../../../../src/cluster/index.js';
-import type { NodeFacts } from '../../../../src/cluster/model/facts.js';
+import { type ClusterPlatform, NO_NODE_RECORD, NO_OP_STATE } from '../../../../src/cluster/index.js';
+import type { NodeRecord } from '../../../../src/cluster/model/operation-state.js';
 import { observeNodes } from '../../../../src/cluster/observe/nodes.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 import { look } from '../status/look.js';
@@ -35,15 +35,15 @@ async function skewOf(differenceMs: number): Promise<number | null> {
   return (await observeNodes(platform, spec(THREE)))[0]?.skewMs ?? null;
 }
 
-/** Whether the engine of a node with these facts is asked. */
-async function isEngineAsked(remembered: Partial<NodeFacts>, wanted: readonly string[] = []): Promise<boolean> {
+/** Whether the engine of a node with these records is asked. */
+async function isEngineAsked(remembered: Partial<NodeRecord>, wanted: readonly string[] = []): Promise<boolean> {
   const asked: unknown[] = [];
   const platform = platformOf(
     () => ({ agent: { time: new Date().toISOString() } }),
     (options) => asked.push(options?.engine),
   );
-  const facts = { ...NO_FACTS, nodes: { [machine.id]: { ...NO_NODE_FACTS, ...remembered } } };
-  await observeNodes(platform, spec(wanted), facts);
+  const opState = { ...NO_OP_STATE, nodes: { [machine.id]: { ...NO_NODE_RECORD, ...remembered } } };
+  await observeNodes(platform, spec(wanted), opState);
   return asked[0] === true;
 }
 

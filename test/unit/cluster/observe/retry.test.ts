@@ -22,12 +22,12 @@ test.each([
     return [id, { status }];
   });
   const { access, spec } = context({ agents: Object.fromEntries(agents) });
-  const { custody, facts } = running(THREE);
+  const { custody, opState } = running(THREE);
   const platform = { ...access.platform, targets: async () => null };
   const { observed } = await observeWithRetry(
     { ...access, platform, keys: async () => ({ custody, secured: false }) },
     spec,
-    facts,
+    opState,
   );
   expect([asked, observed.cluster?.active]).toEqual([times, leader]);
 });

@@ -22,7 +22,7 @@ function moved(...ids: readonly string[]): Observed {
   const nodes = seen.nodes.map(
     (node) => ({ ...node, configuration: ids.includes(node.id) ? 'current' : 'restart' }) as const,
   );
-  const begun: Observed = { ...seen, nodes, facts: { ...seen.facts, snapshotFor: 'shamir to transit' } };
+  const begun: Observed = { ...seen, nodes, opState: { ...seen.opState, snapshotFor: 'shamir to transit' } };
   return ids.reduce((look, id) => withReport(look, id, AHEAD), begun);
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { NO_NODE_FACTS, type Observed, type RollbackFact } from '../../../../src/cluster/model/index.js';
+import { NO_NODE_RECORD, type Observed, type RollbackRecord } from '../../../../src/cluster/model/index.js';
 import { askRollback, decide, planContextOf } from '../../../../src/cluster/plan/index.js';
 import { noteDecision } from '../../../../src/cluster/plan/memory.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
@@ -20,7 +20,7 @@ const OLD = ['a-1', 'b-1', 'c-1'];
 const NEW = ['a-2', 'b-2', 'c-2'];
 const WANTED = desired(NEW);
 const VAULT = engineCapabilities({ name: 'vault', version: '1.21.1' });
-const ASKED: RollbackFact = { by: 'operator', reason: 'ann@desk asked for it', nodes: NEW };
+const ASKED: RollbackRecord = { by: 'operator', reason: 'ann@desk asked for it', nodes: NEW };
 
 /** A rollout that stopped after its new nodes had joined. */
 function halfWay(): Observed {
@@ -37,7 +37,7 @@ function led(observed: Observed): Observed {
 }
 
 function asked(observed: Observed): Observed {
-  return { ...observed, facts: { ...observed.facts, rollback: ASKED } };
+  return { ...observed, opState: { ...observed.opState, rollback: ASKED } };
 }
 
 function ask(observed: Observed, wanted = WANTED) {
@@ -101,9 +101,9 @@ describe('a roll-back that was asked for', () => {
 
   test('is given up once the operator was told, so that the next deploy goes forward', () => {
     const lost = led(asked(halfWay()));
-    const facts = noteDecision(planContextOf(WANTED, lost, VAULT, NOW), decide(WANTED, lost, VAULT, NOW));
-    expect(facts.rollback).toBeNull();
-    expect(decided(WANTED, { ...lost, facts })).not.toMatch(/^held|remove/);
+    const opState = noteDecision(planContextOf(WANTED, lost, VAULT, NOW), decide(WANTED, lost, VAULT, NOW));
+    expect(opState.rollback).toBeNull();
+    expect(decided(WANTED, { ...lost, opState })).not.toMatch(/^held|remove/);
   });
 });
 
@@ -111,16 +111,16 @@ describe('the hook', () => {
   const trusted = (): Observed => {
     const seen = halfWay();
     const proven = Object.fromEntries(
-      NEW.map((id) => [id, { ...seen.facts.nodes['a-1'], writeProvenAt: NOW - 100, memberSince: NOW - 5_000 }]),
+      NEW.map((id) => [id, { ...seen.opState.nodes['a-1'], writeProvenAt: NOW - 100, memberSince: NOW - 5_000 }]),
     );
-    const nodes = { ...seen.facts.nodes, ...proven } as Observed['facts']['nodes'];
+    const nodes = { ...seen.opState.nodes, ...proven } as Observed['opState']['nodes'];
     const key = `vault@1.21.1 ${NEW.join()}`;
-    const facts = { ...seen.facts, nodes, snapshotFor: key, noReturnIntent: '1.21.1' };
+    const record = { ...seen.opState, nodes, snapshotFor: key, noReturnIntent: '1.21.1' };
     return NEW.reduce<Observed>(
       (look, id) => withNode(look, id, { target: 'healthy', report: { ...STANDBY, admitted: true } }),
       {
         ...seen,
-        facts,
+        opState: record,
       },
     );
   };
@@ -134,26 +134,26 @@ describe('the hook', () => {
 
   test('that fails takes the new nodes out again', () => {
     const seen = trusted();
-    const facts = { ...seen.facts, hookFinding: 'it exited with 3' };
-    expect(decided(wanted, { ...seen, facts })).toBe('roll-back a-2 b-2 c-2');
+    const record = { ...seen.opState, hookFinding: 'it exited with 3' };
+    expect(decided(wanted, { ...seen, opState: record })).toBe('roll-back a-2 b-2 c-2');
   });
 
   test('that fails after the new version has led holds the rollout', () => {
     const seen = led(trusted());
-    const facts = { ...seen.facts, hookFinding: 'it exited with 3' };
-    expect(decided(wanted, { ...seen, facts })).toBe('held QRT-GATE-FAILED');
+    const record = { ...seen.opState, hookFinding: 'it exited with 3' };
+    expect(decided(wanted, { ...seen, opState: record })).toBe('held QRT-GATE-FAILED');
   });
 
   test('that passed does not run again', () => {
     const seen = trusted();
-    expect(decided(wanted, { ...seen, facts: { ...seen.facts, hookDoneFor: rollout } })).not.toMatch(/hook/);
+    expect(decided(wanted, { ...seen, opState: { ...seen.opState, hookDoneFor: rollout } })).not.toMatch(/hook/);
   });
 });
 
 describe('the nodes that a roll-back returns to', () => {
   const shrunk = withServers(running([...OLD, 'd-1']), (servers) => servers.filter(({ id }) => id !== 'd-1'));
-  const away = { ...NO_NODE_FACTS, removeAskedAt: NOW - 9_000, absentSince: NOW - 9_000, absentSeenAt: NOW };
-  const confirmed = { ...shrunk, facts: { ...shrunk.facts, nodes: { 'd-1': away } } };
+  const away = { ...NO_NODE_RECORD, removeAskedAt: NOW - 9_000, absentSince: NOW - 9_000, absentSeenAt: NOW };
+  const confirmed = { ...shrunk, opState: { ...shrunk.opState, nodes: { 'd-1': away } } };
   const remembered = (observed: Observed) =>
     noteDecision(planContextOf(WANTED, observed, VAULT, NOW), decide(WANTED, observed, VAULT, NOW)).established;
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { NO_NODE_FACTS, type Observed } from '../../../../src/cluster/model/index.js';
+import { NO_NODE_RECORD, type Observed } from '../../../../src/cluster/model/index.js';
 import type { EngineRelease } from '../../../../src/schema/index.js';
 import {
   decided,
@@ -43,7 +43,7 @@ describe('a move to another version (law 10)', () => {
       const engine = { name: after, version: to };
       const wanted = desired(NEW, { engine });
       const seen = between({ name: before, version: from }, engine);
-      const taken = { ...seen, facts: { ...seen.facts, snapshotFor: `${after}@${to} ${NEW.join(',')}` } };
+      const taken = { ...seen, opState: { ...seen.opState, snapshotFor: `${after}@${to} ${NEW.join(',')}` } };
       expect(decided(wanted, seen)).toBe('snapshot');
       expect(decided(wanted, taken)).toBe(`try-version ${after} ${to}`);
       expect(decided({ ...wanted, allowUnknownVersionPair: true }, taken)).not.toContain('try');
@@ -55,7 +55,7 @@ describe('a move to another version (law 10)', () => {
     const wanted = { ...desired(NEW, { engine }), unknownRelease: true };
     const from = (version: string) => {
       const seen = between({ name: 'vault', version }, engine);
-      return { ...seen, facts: { ...seen.facts, snapshotFor: `vault@1.21.9 ${NEW.join(',')}` } };
+      return { ...seen, opState: { ...seen.opState, snapshotFor: `vault@1.21.9 ${NEW.join(',')}` } };
     };
     expect(decided(wanted, from('1.21.1'))).toBe('try-version vault 1.21.9');
     expect(decided({ ...wanted, unknownRelease: false }, from('1.21.1'))).not.toContain('try');
@@ -115,8 +115,8 @@ describe('an inconsistent state', () => {
   test('with two leaders is observed again, then refused for a person to look at', () => {
     const two = withReport(running(OLD), 'b-1', { healthCode: 200 });
     expect(decided(desired(OLD), two)).toBe('wait leader');
-    const facts = { ...two.facts, waiting: { key: 'leader', since: NOW - 61_000 } };
-    expect(decided(desired(OLD), { ...two, facts })).toBe('refused QRT-TWO-LEADERS');
+    const opState = { ...two.opState, waiting: { key: 'leader', since: NOW - 61_000 } };
+    expect(decided(desired(OLD), { ...two, opState })).toBe('refused QRT-TWO-LEADERS');
   });
 
   test('with the keys of another cluster is refused', () => {
@@ -138,33 +138,33 @@ describe('without a leader', () => {
   });
 
   test('the plan is held for a person if no leader appears', () => {
-    const facts = { ...down.facts, waiting: { key: 'leader', since: NOW - 61_000 } };
-    expect(decided(desired(OLD), { ...down, facts })).toBe('held QRT-NO-LEADER');
+    const opState = { ...down.opState, waiting: { key: 'leader', since: NOW - 61_000 } };
+    expect(decided(desired(OLD), { ...down, opState })).toBe('held QRT-NO-LEADER');
   });
 
   test('a silent voter may be the leader, unless too many others are known to be down', () => {
-    const facts = { ...down.facts, waiting: { key: 'leader', since: NOW - 61_000 } };
-    const silent = withNode({ ...down, facts }, 'a-1', { report: null, machine: 'unknown' });
+    const opState = { ...down.opState, waiting: { key: 'leader', since: NOW - 61_000 } };
+    const silent = withNode({ ...down, opState }, 'a-1', { report: null, machine: 'unknown' });
     expect(decided(desired(OLD), silent)).toBe('held QRT-LEADER-UNKNOWN');
     const alone = ['b-1', 'c-1'].reduce((seen, id) => withNode(seen, id, { report: null, machine: 'stopped' }), silent);
     expect(decided(desired(OLD), alone)).toBe('held QRT-NO-LEADER');
   });
 
   test('a leader that answers nothing is restarted, but only once, and only if another node answers', () => {
-    const facts = { ...down.facts, waiting: { key: 'leader', since: NOW - 21_000 } };
-    const hanging: Observed = { ...withReport(down, 'b-1', { healthCode: null, sealed: null }), facts };
+    const opState = { ...down.opState, waiting: { key: 'leader', since: NOW - 21_000 } };
+    const hanging: Observed = { ...withReport(down, 'b-1', { healthCode: null, sealed: null }), opState };
     expect(decided(desired(OLD), hanging)).toBe('wake b-1');
-    const woken = { ...facts, nodes: { 'b-1': { ...NO_NODE_FACTS, startAskedAt: NOW } } };
-    expect(decided(desired(OLD), { ...hanging, facts: woken })).toBe('wait leader');
+    const woken = { ...opState, nodes: { 'b-1': { ...NO_NODE_RECORD, startAskedAt: NOW } } };
+    expect(decided(desired(OLD), { ...hanging, opState: woken })).toBe('wait leader');
     const slow = OLD.reduce((seen, id) => withReport(seen, id, { healthCode: null, sealed: null }), hanging);
     expect(decided(desired(OLD), slow)).toBe('wait leader');
   });
 
   test('a node that has left is not taken for the leader that hangs', () => {
-    const nodes = { 'a-1': { ...NO_NODE_FACTS, removeAskedAt: NOW, absentSince: NOW } };
-    const facts = { ...down.facts, nodes, waiting: { key: 'leader', since: NOW - 21_000 } };
+    const nodes = { 'a-1': { ...NO_NODE_RECORD, removeAskedAt: NOW, absentSince: NOW } };
+    const opState = { ...down.opState, nodes, waiting: { key: 'leader', since: NOW - 21_000 } };
     const silent = ['a-1', 'b-1'].reduce((seen, id) => withReport(seen, id, { healthCode: null, sealed: null }), down);
-    expect(decided(desired(OLD), { ...silent, facts })).toBe('wake b-1');
+    expect(decided(desired(OLD), { ...silent, opState })).toBe('wake b-1');
   });
 
   test('stopped engines are started', () => {
@@ -207,6 +207,6 @@ test('a membership that cannot be read does not count as empty', () => {
 
 test('a cluster that another environment took over is refused, whatever is left of it', () => {
   const seen = running(OLD);
-  const moved = { ...seen, facts: { ...seen.facts, movedTo: 'elsewhere' } };
+  const moved = { ...seen, opState: { ...seen.opState, movedTo: 'elsewhere' } };
   expect(decided(desired(OLD), moved)).toBe('refused QRT-MOVED');
 });

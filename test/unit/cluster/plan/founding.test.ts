@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { NO_NODE_FACTS, type Observed } from '../../../../src/cluster/model/index.js';
+import { NO_NODE_RECORD, type Observed } from '../../../../src/cluster/model/index.js';
 import { decided, desired, EMPTY, fresh, NOW, node, plus, running, withNode, withReport } from '../builders.js';
 
 const IDS = ['a-1', 'b-1', 'c-1'];
@@ -29,7 +29,7 @@ describe('founding a cluster', () => {
     const silent = withNode(configured(), 'c-1', { report: null });
     expect(decided(WANTED, silent)).toBe('wait agent c-1');
     const waiting = { key: 'agent c-1', since: NOW - 61_000 };
-    expect(decided(WANTED, { ...silent, facts: { ...silent.facts, waiting } })).toBe('held QRT-NODE-UNREACHABLE');
+    expect(decided(WANTED, { ...silent, opState: { ...silent.opState, waiting } })).toBe('held QRT-NODE-UNREACHABLE');
   });
 
   test('a node with data for which custody has no keys is refused', () => {
@@ -94,9 +94,9 @@ describe('founding a cluster', () => {
     expect(decided(WANTED, closed)).toBe('open a-1');
     const alone = withNode(closed, 'c-1', { report: null });
     expect(decided(WANTED, alone)).toBe('wait live c-1');
-    expect(decided(WANTED, { ...alone, facts: { ...alone.facts, established: null } })).toBe('open a-1');
+    expect(decided(WANTED, { ...alone, opState: { ...alone.opState, established: null } })).toBe('open a-1');
     const waiting = { key: 'live c-1', since: NOW - 61_000 };
-    expect(decided(WANTED, { ...alone, facts: { ...alone.facts, waiting } })).toBe('open a-1');
+    expect(decided(WANTED, { ...alone, opState: { ...alone.opState, waiting } })).toBe('open a-1');
   });
 
   test('a joiner has time to load its first log, and more where the last snapshot took longer', () => {
@@ -104,7 +104,7 @@ describe('founding a cluster', () => {
     const joined = withReport(founded(), 'b-1', loading);
     const late = (since: number, snapshotTime: number | null): Observed => {
       const waiting = { key: 'first-log b-1', since };
-      return withReport({ ...joined, facts: { ...joined.facts, waiting } }, 'a-1', { snapshotTime });
+      return withReport({ ...joined, opState: { ...joined.opState, waiting } }, 'a-1', { snapshotTime });
     };
     expect(decided(WANTED, late(NOW - 119_000, null))).toBe('wait first-log b-1');
     expect(decided(WANTED, late(NOW - 121_000, null))).toBe('held QRT-NODE-SEALED');
@@ -121,18 +121,18 @@ describe('founding a cluster', () => {
       restarted: true,
       healthCode: 503,
     });
-    const facts = joined.facts.nodes['b-1'];
-    if (facts === undefined) throw new Error('no facts of b-1');
-    const nodes = { ...joined.facts.nodes, 'b-1': { ...facts, memberSince: NOW - 16_000 } };
-    expect(decided(WANTED, { ...joined, facts: { ...joined.facts, nodes } })).toBe('reset b-1 member');
+    const record = joined.opState.nodes['b-1'];
+    if (record === undefined) throw new Error('no facts of b-1');
+    const nodes = { ...joined.opState.nodes, 'b-1': { ...record, memberSince: NOW - 16_000 } };
+    expect(decided(WANTED, { ...joined, opState: { ...joined.opState, nodes } })).toBe('reset b-1 member');
   });
 
   test('the first nodes have to be in sync only for a moment, because there is no data to load', () => {
     const since = (inSyncSince: number): Observed => {
       const seen = running(IDS, { admitted: false });
-      const recent = { ...NO_NODE_FACTS, memberSince: NOW - 1_000, inSyncSince };
+      const recent = { ...NO_NODE_RECORD, memberSince: NOW - 1_000, inSyncSince };
       const nodes = Object.fromEntries(IDS.map((id) => [id, recent]));
-      return { ...seen, facts: { ...seen.facts, established: null, nodes } };
+      return { ...seen, opState: { ...seen.opState, established: null, nodes } };
     };
     expect(decided(WANTED, since(NOW - 100))).toBe('wait stabilization a-1 b-1 c-1');
     expect(decided(WANTED, since(NOW - 300))).toBe('prove a-1, prove b-1, prove c-1');
@@ -160,7 +160,7 @@ function leading(observed: Observed): Observed {
 /** Three members of which `b-1` has no vote yet, in a plan that never converged. */
 function founded(): Observed {
   const seen = running(IDS);
-  const recent = Object.fromEntries(IDS.map((id) => [id, { ...NO_NODE_FACTS, memberSince: NOW - 1_000 }]));
+  const recent = Object.fromEntries(IDS.map((id) => [id, { ...NO_NODE_RECORD, memberSince: NOW - 1_000 }]));
   const { cluster } = seen;
   if (cluster === null || cluster.membership === null) throw new Error('a running cluster has a membership');
   const servers = cluster.membership.servers.map((server) => ({
@@ -168,6 +168,6 @@ function founded(): Observed {
     voter: server.id !== 'b-1',
     healthy: null,
   }));
-  const facts = { ...seen.facts, established: null, nodes: recent };
-  return { ...seen, facts, cluster: { ...cluster, membership: { ...cluster.membership, servers } } };
+  const opState = { ...seen.opState, established: null, nodes: recent };
+  return { ...seen, opState, cluster: { ...cluster, membership: { ...cluster.membership, servers } } };
 }

@@ -1,5 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { NO_NODE_FACTS, type NodeFacts, type NodeReport, type Observed } from '../../../../src/cluster/model/index.js';
+import {
+  NO_NODE_RECORD,
+  type NodeRecord,
+  type NodeReport,
+  type Observed,
+} from '../../../../src/cluster/model/index.js';
 import { noteObservation, plan } from '../../../../src/cluster/plan/index.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
 import {
@@ -22,26 +27,32 @@ const NEW = ['a-2', 'b-2', 'c-2'];
 const OLD_IMAGE = { version: '1.19.0', release: { name: 'vault', version: '1.19.0' } } as const;
 const WANTED = desired(NEW);
 const KEY = `vault@1.21.1 ${NEW.join()}`;
-const PROVEN: Partial<NodeFacts> = { writeProvenAt: NOW - 100 };
+const PROVEN: Partial<NodeRecord> = { writeProvenAt: NOW - 100 };
 
 /** New nodes have joined and are held back. They are open, and have been in sync for five seconds. */
-function joined(facts: Partial<NodeFacts> = {}, report: Partial<NodeReport> = {}, hold = 60): Observed {
+function joined(record: Partial<NodeRecord> = {}, report: Partial<NodeReport> = {}, hold = 60): Observed {
   const news = NEW.map((id) => node(id, { ...STANDBY, admitted: false, ...report }, { target: 'unhealthy' }));
   const seen = withServers(plus(running(OLD, OLD_IMAGE), ...news), (servers) => [
     ...servers,
     ...NEW.map((id) => ({ id, address: `${id}.test`, voter: false, healthy: true })),
   ]);
   const recent = {
-    ...NO_NODE_FACTS,
+    ...NO_NODE_RECORD,
     joinAskedAt: NOW - 6_000,
     memberSince: NOW - 6_000,
     inSyncSince: NOW - 5_000,
-    ...facts,
+    ...record,
   };
-  const nodes = { ...seen.facts.nodes, ...Object.fromEntries(NEW.map((id) => [id, recent])) };
+  const nodes = { ...seen.opState.nodes, ...Object.fromEntries(NEW.map((id) => [id, recent])) };
   return {
     ...withMembership(seen, { autopilot: { ...autopilotOf(seen), serverStabilizationTime: hold } }),
-    facts: { ...seen.facts, nodes, snapshotFor: KEY, noReturnIntent: '1.21.1', hold: { leader: 'a-1', seconds: hold } },
+    opState: {
+      ...seen.opState,
+      nodes,
+      snapshotFor: KEY,
+      noReturnIntent: '1.21.1',
+      hold: { leader: 'a-1', seconds: hold },
+    },
   };
 }
 
@@ -70,7 +81,7 @@ describe('a new node is trusted (law 5)', () => {
     expect(decided(WANTED, healthy)).toBe('release');
   });
 
-  test.each<readonly [string, Partial<NodeFacts>, Partial<NodeReport>]>([
+  test.each<readonly [string, Partial<NodeRecord>, Partial<NodeReport>]>([
     ['it answers 307', { gateFailure: 'it answers 307' }, {}],
     ['it runs another version', {}, { version: '1.20.0' }],
     ['it has another seal', {}, { sealType: 'awskms' }],
@@ -81,8 +92,8 @@ describe('a new node is trusted (law 5)', () => {
       { memberSince: NOW - 500_000, nearest: { lag: 900, at: NOW - 121_000 }, inSyncSince: null },
       { appliedIndex: 100 },
     ],
-  ])('never if %s: all new nodes leave again', (_, facts, report) => {
-    expect(decided(WANTED, joined(facts, report))).toBe('roll-back a-2 b-2 c-2');
+  ])('never if %s: all new nodes leave again', (_, record, report) => {
+    expect(decided(WANTED, joined(record, report))).toBe('roll-back a-2 b-2 c-2');
   });
 });
 
@@ -106,7 +117,7 @@ describe('a new node that a slow deploy verified late', () => {
 });
 
 describe('a new node that has much to load', () => {
-  const behind = (nearest: NodeFacts['nearest']) =>
+  const behind = (nearest: NodeRecord['nearest']) =>
     joined({ memberSince: NOW - 200_000, inSyncSince: null, nearest }, { appliedIndex: 100 }, 600);
   const nearestOf = (seen: Observed) => noteObservation(seen, NOW).nodes['a-2']?.nearest;
 
@@ -125,7 +136,7 @@ describe('a new node that has much to load', () => {
 describe('roll-back', () => {
   const rollback = { by: 'gate', reason: 'a-2: it answers 307', nodes: NEW } as const;
   const decidedBack = joined({ gateFailure: 'it answers 307' });
-  const back: Observed = { ...decidedBack, facts: { ...decidedBack.facts, rollback } };
+  const back: Observed = { ...decidedBack, opState: { ...decidedBack.opState, rollback } };
 
   test('takes the new nodes out one by one', () => {
     expect(decided(WANTED, back)).toBe('remove a-2');
@@ -140,8 +151,8 @@ describe('roll-back', () => {
   test('is dropped once other machines are desired', () => {
     const third = desired(['a-3', 'b-3', 'c-3']);
     const machines = ['a-3', 'b-3', 'c-3'].map((id) => node(id, null));
-    const facts = { ...back.facts, snapshotFor: 'vault@1.21.1 a-3,b-3,c-3' };
-    expect(decided(third, plus({ ...back, facts }, ...machines))).toBe('remove a-2');
+    const record = { ...back.opState, snapshotFor: 'vault@1.21.1 a-3,b-3,c-3' };
+    expect(decided(third, plus({ ...back, opState: record }, ...machines))).toBe('remove a-2');
   });
 
   test('is impossible once a node of the new version has led: the plan is held', () => {
@@ -170,7 +181,9 @@ describe('the intent to let a new version lead', () => {
       (seen, id) => withNode(seen, id, { target: 'healthy' }),
       joined(PROVEN, { admitted: true }),
     );
-    expect(decided(WANTED, { ...healthy, facts: { ...healthy.facts, noReturnIntent: null } })).toBe('intend 1.21.1');
+    expect(decided(WANTED, { ...healthy, opState: { ...healthy.opState, noReturnIntent: null } })).toBe(
+      'intend 1.21.1',
+    );
   });
 });
 
@@ -193,8 +206,8 @@ describe('the hold of nodes that are not verified', () => {
     for (let member = 0; member < 200; member += 1) {
       expect(hold, `after ${member} s`).toBeGreaterThan(member);
       // They keep coming nearer to the leader, so their gate stays open.
-      const facts = { memberSince: NOW - member * 1000, inSyncSince: null, nearest: { lag: 900, at: NOW } };
-      const seen = joined(facts, { appliedIndex: 100 }, hold);
+      const record = { memberSince: NOW - member * 1000, inSyncSince: null, nearest: { lag: 900, at: NOW } };
+      const seen = joined(record, { appliedIndex: 100 }, hold);
       const cluster = seen.cluster && { ...seen.cluster, activeSince: NOW - (leaderAge + member) * 1000 };
       const [step, seconds] = decided(WANTED, { ...seen, cluster }).split(' ');
       if (step !== 'hold') continue;
@@ -208,8 +221,8 @@ describe('the hold of nodes that are not verified', () => {
 test.for([
   [{ memberSince: NOW - 3_600_000 }, /did not pass verification within \d+ s: its engine does not respond/],
   [{ silentSince: NOW - 31_000 }, /its engine is running and has been silent for 30 s/],
-] as const)('an engine that stalls is rolled back with the limit that expired: %o', ([facts, reason]) => {
-  const seen = joined({ inSyncSince: null, ...facts }, { healthCode: null, sealed: null, appliedIndex: null }, 3_600);
+] as const)('an engine that stalls is rolled back with the limit that expired: %o', ([record, reason]) => {
+  const seen = joined({ inSyncSince: null, ...record }, { healthCode: null, sealed: null, appliedIndex: null }, 3_600);
   const planned = plan(WANTED, seen, engineCapabilities(WANTED.engine), NOW);
   expect(planned.steps[0]?.reason).toMatch(reason);
 });
@@ -225,10 +238,10 @@ test.for([121_000, 100_000])(
   'a rollback names only the faulty joiner, a member for %i ms, and not those that waited',
   (ms) => {
     const late = withReport(joined({ memberSince: NOW - 121_000 }, {}, 600), 'b-2', { sealed: true, healthCode: 503 });
-    const nodes = { ...late.facts.nodes, 'b-2': { ...NO_NODE_FACTS, memberSince: NOW - ms } };
+    const nodes = { ...late.opState.nodes, 'b-2': { ...NO_NODE_RECORD, memberSince: NOW - ms } };
     const [first] = plan(
       WANTED,
-      { ...late, facts: { ...late.facts, nodes } },
+      { ...late, opState: { ...late.opState, nodes } },
       engineCapabilities(WANTED.engine),
       NOW,
     ).steps;
@@ -244,7 +257,7 @@ describe('a slow cluster waits longer', () => {
   test.for([
     ['for a join to show', withServers(joined(asked, {}, 600), (all) => all.filter(({ voter }) => voter))],
     ['for the first log entry', joined(asked, { restarted: true, sealed: true, shares: 0 }, 600)],
-    ['for a member to replicate', { ...unhealthy, facts: { ...unhealthy.facts, waiting } }],
+    ['for a member to replicate', { ...unhealthy, opState: { ...unhealthy.opState, waiting } }],
   ] as const)('%s', ([, seen]) => {
     expect(decided(WANTED, seen)).toMatch(/^(reset|wake) /);
     expect(decided(desired(NEW, SLOW), seen)).toMatch(/^wait /);

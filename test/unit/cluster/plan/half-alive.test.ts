@@ -15,7 +15,7 @@ const unhealthy = (observed: Observed, ...ids: readonly string[]): Observed =>
 /** The same look after the plan has waited for these nodes for so many seconds. */
 const waited = (observed: Observed, seconds: number, ...ids: readonly string[]): Observed => {
   const waiting = { key: `live ${ids.join(' ')}`, since: NOW - seconds * 1_000 };
-  return { ...observed, facts: { ...observed.facts, waiting } };
+  return { ...observed, opState: { ...observed.opState, waiting } };
 };
 
 describe('a standby that answers and gets no log', () => {
@@ -68,10 +68,10 @@ describe('a voter without usable data', () => {
   });
 
   test('is wiped once an operation: a disk that breaks everything is a matter for a person', () => {
-    const { facts } = damaged;
-    const before = facts.nodes['c-1'];
-    const nodes = { ...facts.nodes, ...(before && { 'c-1': { ...before, resetAskedAt: NOW } }) };
-    expect(decided(WANTED, { ...damaged, facts: { ...facts, nodes } })).toBe('held QRT-NODE-SPENT');
+    const { opState } = damaged;
+    const before = opState.nodes['c-1'];
+    const nodes = { ...opState.nodes, ...(before && { 'c-1': { ...before, resetAskedAt: NOW } }) };
+    expect(decided(WANTED, { ...damaged, opState: { ...opState, nodes } })).toBe('held QRT-NODE-SPENT');
   });
 
   test('keeps it if its engine ends for another reason', () => {

@@ -24,7 +24,7 @@ function held(observed: Observed, seconds = 899): Observed {
   const { autopilot } = observed.cluster?.membership ?? {};
   if (autopilot === undefined) throw new Error('no membership');
   const set = withMembership(observed, { autopilot: { ...autopilot, serverStabilizationTime: seconds } });
-  return { ...set, facts: { ...set.facts, hold: { leader: 'a-1', seconds } } };
+  return { ...set, opState: { ...set.opState, hold: { leader: 'a-1', seconds } } };
 }
 
 describe('joining', () => {
@@ -42,8 +42,8 @@ describe('joining', () => {
 
   test('sets the hold again if another node leads: it was lost with the old leader', () => {
     const moved = held(scaled());
-    const facts = { ...moved.facts, hold: { leader: 'b-1', seconds: 899 } };
-    expect(decided(SCALED, { ...moved, facts })).toBe('hold 899');
+    const opState = { ...moved.opState, hold: { leader: 'b-1', seconds: 899 } };
+    expect(decided(SCALED, { ...moved, opState })).toBe('hold 899');
   });
 
   test('does not rely on a hold that is longer than the leader has led', () => {
@@ -65,8 +65,8 @@ describe('joining', () => {
         ? observed
         : { ...observed, cluster: { ...observed.cluster, activeSince: NOW - 3_000 } };
     const rollout = plus(young(running(OLD)), node('a-2', EMPTY), node('b-2', EMPTY), node('c-2', EMPTY));
-    const facts = { ...rollout.facts, snapshotFor: 'vault@1.21.1 a-2,b-2,c-2' };
-    expect(decided(desired(['a-2', 'b-2', 'c-2']), { ...rollout, facts })).toBe('wait leader-age a-1');
+    const record = { ...rollout.opState, snapshotFor: 'vault@1.21.1 a-2,b-2,c-2' };
+    expect(decided(desired(['a-2', 'b-2', 'c-2']), { ...rollout, opState: record })).toBe('wait leader-age a-1');
     expect(decided(SCALED, young(scaled()))).toBe('hold 2');
   });
 
@@ -86,7 +86,7 @@ describe('joining', () => {
 
   test('waits in a rollout until all are ready, so that the risk window is short', () => {
     const rollout = plus(running(OLD), node('a-2', EMPTY), node('b-2', EMPTY), node('c-2', null));
-    const facts = { ...rollout.facts, snapshotFor: 'vault@1.21.1 a-2,b-2,c-2' };
-    expect(decided(desired(['a-2', 'b-2', 'c-2']), held({ ...rollout, facts }))).toBe('wait agent c-2');
+    const record = { ...rollout.opState, snapshotFor: 'vault@1.21.1 a-2,b-2,c-2' };
+    expect(decided(desired(['a-2', 'b-2', 'c-2']), held({ ...rollout, opState: record }))).toBe('wait agent c-2');
   });
 });

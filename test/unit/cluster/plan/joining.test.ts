@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { JoiningFact, Observed } from '../../../../src/cluster/model/index.js';
+import type { JoiningRecord, Observed } from '../../../../src/cluster/model/index.js';
 import { mayStop } from '../../../../src/cluster/plan/index.js';
 import { decided, desired, EMPTY, fresh, withNode, withReport } from '../builders.js';
 
 const IDS = ['a-1', 'b-1', 'c-1'];
-const JOINING: JoiningFact = {
+const JOINING: JoiningRecord = {
   by: 'me@here',
   since: '2026-12-21T20:00:00.000Z',
   address: 'https://vault.example.com:8200',
@@ -16,9 +16,9 @@ const JOINING: JoiningFact = {
 };
 
 /** Machines that are configured and empty, of which none has joined yet. */
-function waiting(joining: JoiningFact | null): Observed {
+function waiting(joining: JoiningRecord | null): Observed {
   const seen = IDS.reduce((each, id) => withNode(each, id, { configuration: 'current' }), fresh(IDS));
-  return { ...seen, facts: { ...seen.facts, joining } };
+  return { ...seen, opState: { ...seen.opState, joining } };
 }
 
 describe('while machines join a cluster that Quorate did not create', () => {
@@ -36,7 +36,7 @@ describe('while machines join a cluster that Quorate did not create', () => {
     const joining = withReport(waiting(JOINING), 'a-1', { ...EMPTY, hasData: true });
     expect(verdict(waiting(null))).toBe('may');
     expect(verdict(joining)).toBe('QRT-JOINING');
-    expect(verdict({ ...joining, facts: { ...joining.facts, dissolved: true } })).toBe('QRT-JOINING');
+    expect(verdict({ ...joining, opState: { ...joining.opState, dissolved: true } })).toBe('QRT-JOINING');
     expect(verdict(withNode(joining, 'a-1', { machine: 'gone', report: null }))).toBe('may');
   });
 });

@@ -11,7 +11,7 @@ const SILENT = { sealed: null, healthCode: null };
 /** A cluster that has waited for a leader this long, in which the first two nodes report this. */
 function leaderless(waited: number, report: Partial<NodeReport>): Observed {
   const seen = withReport(withReport(running(IDS), 'a-1', report), 'b-1', report);
-  return { ...seen, cluster: null, facts: { ...seen.facts, waiting: { key: 'leader', since: NOW - waited } } };
+  return { ...seen, cluster: null, opState: { ...seen.opState, waiting: { key: 'leader', since: NOW - waited } } };
 }
 
 function fixFor(observed: Observed): string {
@@ -73,7 +73,7 @@ test('a deploy waits for a leader that cannot audit to hand over, and then names
   const failing = { ...seen, cluster: seen.cluster && { ...seen.cluster, membership: null } };
   expect(decided(desired(IDS), failing)).toBe('wait new-leader a-1');
   const waiting = { key: 'new-leader a-1', since: NOW - 21_000 };
-  expect(decided(desired(IDS), { ...failing, facts: { ...seen.facts, waiting } })).toBe('held QRT-AUDIT-LOG');
+  expect(decided(desired(IDS), { ...failing, opState: { ...seen.opState, waiting } })).toBe('held QRT-AUDIT-LOG');
 });
 
 test('a standby that cannot audit does not hold up a deploy', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NO_NODE_FACTS, type NodeReport } from '../../../../src/cluster/model/index.js';
+import { NO_NODE_RECORD, type NodeReport } from '../../../../src/cluster/model/index.js';
 import { decided, desired, EMPTY, NOW, node, plus, running } from '../builders.js';
 
 const OLD = ['a-1', 'b-1', 'c-1'];
@@ -18,11 +18,11 @@ const PENDING: NodeReport = {
 function asked(milliseconds: number, unattendedUnseal: boolean, change: Partial<NodeReport> = {}): string {
   const seen = running(OLD, { sealType: 'shamir' });
   const joiners = ['d-1', 'e-1'].map((id) => node(id, { ...PENDING, ...change }));
-  const facts = { ...NO_NODE_FACTS, joinAskedAt: NOW - milliseconds };
-  const nodes = { ...seen.facts.nodes, 'd-1': facts, 'e-1': facts };
+  const record = { ...NO_NODE_RECORD, joinAskedAt: NOW - milliseconds };
+  const nodes = { ...seen.opState.nodes, 'd-1': record, 'e-1': record };
   return decided(desired(WANTED, { seal: 'shamir', unattendedUnseal }), {
     ...plus(seen, ...joiners),
-    facts: { ...seen.facts, nodes },
+    opState: { ...seen.opState, nodes },
   });
 }
 

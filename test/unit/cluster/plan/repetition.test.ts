@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { isInForce, NO_FACTS, NO_NODE_FACTS, PRODUCTION_AUTOPILOT } from '../../../../src/cluster/model/index.js';
+import { isInForce, NO_NODE_RECORD, NO_OP_STATE, PRODUCTION_AUTOPILOT } from '../../../../src/cluster/model/index.js';
 import { Repetition } from '../../../../src/cluster/plan/index.js';
 import type { Step } from '../../../../src/schema/steps/convergence.js';
 import { running } from '../builders.js';
@@ -18,7 +18,7 @@ describe('a step that is planned again', () => {
     const later = {
       ...seen,
       cluster: seen.cluster && { ...seen.cluster, appliedIndex: 999 },
-      facts: { ...seen.facts, waiting: { key: 'leader', since: 5 } },
+      opState: { ...seen.opState, waiting: { key: 'leader', since: 5 } },
     };
     expect(repetition.judge(later, [SETTLE])).toMatchObject({
       code: 'QRT-STEP-REPEATED',
@@ -41,7 +41,7 @@ describe('a step that is planned again', () => {
     const promote: Step = { type: 'promote', node: 'a-1' };
     const asked = (at: number) => ({
       ...running(['a-1', 'b-1', 'c-1']),
-      facts: { ...NO_FACTS, nodes: { 'a-1': { ...NO_NODE_FACTS, promoteAskedAt: at } } },
+      opState: { ...NO_OP_STATE, nodes: { 'a-1': { ...NO_NODE_RECORD, promoteAskedAt: at } } },
     });
     for (let time = 1; time <= 4; time += 1) {
       expect(repetition.judge(asked(time), [promote])).toBeNull();

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { NO_NODE_FACTS, type NodeFacts, type Observed } from '../../../../src/cluster/model/index.js';
+import { NO_NODE_RECORD, type NodeRecord, type Observed } from '../../../../src/cluster/model/index.js';
 import {
   decided,
   desired,
@@ -17,18 +17,18 @@ const FIVE = ['a-1', 'b-1', 'c-1', 'd-1', 'e-1'];
 const THREE = desired(['a-1', 'b-1', 'c-1']);
 const DRAINED = { target: 'drained' } as const;
 
-function withFacts(observed: Observed, id: string, change: Partial<NodeFacts>): Observed {
-  const before = observed.facts.nodes[id] ?? NO_NODE_FACTS;
+function withOpState(observed: Observed, id: string, change: Partial<NodeRecord>): Observed {
+  const before = observed.opState.nodes[id] ?? NO_NODE_RECORD;
   return {
     ...observed,
-    facts: { ...observed.facts, nodes: { ...observed.facts.nodes, [id]: { ...before, ...change } } },
+    opState: { ...observed.opState, nodes: { ...observed.opState.nodes, [id]: { ...before, ...change } } },
   };
 }
 
 function withdrawn(ids: readonly string[], observed: Observed): Observed {
   return ids.reduce(
     (seen, id) =>
-      withNode(withFacts(withReport(seen, id, { admitted: false }), id, { withdrawnAt: NOW - 500 }), id, DRAINED),
+      withNode(withOpState(withReport(seen, id, { admitted: false }), id, { withdrawnAt: NOW - 500 }), id, DRAINED),
     observed,
   );
 }
@@ -41,21 +41,21 @@ describe('scaling down', () => {
   test('lets connections end by themselves, but not for ever', () => {
     const draining = withNode(withdrawn(['d-1', 'e-1'], running(FIVE)), 'd-1', { target: 'draining' });
     expect(decided(THREE, draining)).toBe('wait drained d-1');
-    expect(decided(THREE, withFacts(draining, 'd-1', { withdrawnAt: NOW - 31_000 }))).toBe('remove d-1');
+    expect(decided(THREE, withOpState(draining, 'd-1', { withdrawnAt: NOW - 31_000 }))).toBe('remove d-1');
   });
 
   test('removes one at a time, and reads each removal back twice before the next', () => {
     const one = withServers(withdrawn(['d-1', 'e-1'], running(FIVE)), (servers) =>
       servers.filter(({ id }) => id !== 'd-1'),
     );
-    const asked = withFacts(one, 'd-1', { removeAskedAt: NOW - 100, absentSince: NOW - 50, absentSeenAt: NOW });
+    const asked = withOpState(one, 'd-1', { removeAskedAt: NOW - 100, absentSince: NOW - 50, absentSeenAt: NOW });
     expect(decided(THREE, asked)).toBe('wait removal-confirmed d-1');
-    expect(decided(THREE, withFacts(asked, 'd-1', { absentSince: NOW - 400 }))).toBe('remove e-1');
+    expect(decided(THREE, withOpState(asked, 'd-1', { absentSince: NOW - 400 }))).toBe('remove e-1');
   });
 
   test('keeps the former leader while clients that were redirected to it may repeat their requests there', () => {
     const seen = withdrawn(['d-1', 'e-1'], running(FIVE));
-    const moved = (ago: number) => ({ ...seen, facts: { ...seen.facts, lastLeadershipMoveAt: NOW - ago } });
+    const moved = (ago: number) => ({ ...seen, opState: { ...seen.opState, lastLeadershipMoveAt: NOW - ago } });
     expect(decided(THREE, moved(4_900))).toBe('wait leadership-spacing d-1');
     expect(decided(THREE, moved(5_000))).toBe('remove d-1');
     const misjudged = withServers(moved(4_900), (servers) =>
@@ -71,19 +71,21 @@ describe('scaling down', () => {
     const leads = (ago: number) => ({
       ...seen,
       cluster: seen.cluster && { ...seen.cluster, activeSince: NOW - ago },
-      facts: { ...seen.facts, lastLeadershipMoveAt: NOW - 30_000 },
+      opState: { ...seen.opState, lastLeadershipMoveAt: NOW - 30_000 },
     });
     expect(decided(THREE, leads(4_900))).toBe('wait leadership-spacing d-1');
     expect(decided(THREE, leads(5_000))).toBe('remove d-1');
     const ahead = leads(-3_600_000);
     const waiting = { key: 'leadership-spacing d-1', since: NOW - 5_000 };
-    expect(decided(THREE, { ...ahead, facts: { ...ahead.facts, waiting } })).toBe('remove d-1');
+    expect(decided(THREE, { ...ahead, opState: { ...ahead.opState, waiting } })).toBe('remove d-1');
   });
 
   test('keeps a former leader that could not forward until the clients who waited there are through', () => {
     const seen = withdrawn(['d-1', 'e-1'], running(FIVE));
     const held = (heldClientAgo: number, moved: number) =>
-      withReport({ ...seen, facts: { ...seen.facts, lastLeadershipMoveAt: NOW - moved } }, 'd-1', { heldClientAgo });
+      withReport({ ...seen, opState: { ...seen.opState, lastLeadershipMoveAt: NOW - moved } }, 'd-1', {
+        heldClientAgo,
+      });
     expect(decided(THREE, held(4_900, 12_000))).toBe('wait leadership-spacing d-1');
     expect(decided(THREE, held(5_000, 12_000))).toBe('remove d-1');
     expect(decided(THREE, held(0, 35_000))).toBe('remove d-1');
@@ -92,13 +94,13 @@ describe('scaling down', () => {
   test('keeps a former leader whose engine did not answer while it gave up leadership', () => {
     const seen = withdrawn(['d-1', 'e-1'], running(FIVE));
     const silent = withReport(seen, 'd-1', { sealed: null, healthCode: null, clusterId: null });
-    const moved = (ago: number) => ({ ...silent, facts: { ...silent.facts, lastLeadershipMoveAt: NOW - ago } });
+    const moved = (ago: number) => ({ ...silent, opState: { ...silent.opState, lastLeadershipMoveAt: NOW - ago } });
     expect(decided(THREE, moved(1_500))).toBe('wait leadership-spacing d-1');
     expect(decided(THREE, moved(5_000))).toBe('remove d-1');
   });
 
   test('removes again what autopilot brought back', () => {
-    const back = withFacts(withdrawn(['d-1', 'e-1'], running(FIVE)), 'd-1', { removeAskedAt: NOW - 500 });
+    const back = withOpState(withdrawn(['d-1', 'e-1'], running(FIVE)), 'd-1', { removeAskedAt: NOW - 500 });
     expect(decided(THREE, back)).toBe('remove d-1');
   });
 
@@ -110,7 +112,7 @@ describe('scaling down', () => {
     const down = withNode(running(FIVE), 'b-1', { report: null, machine: 'unknown' });
     expect(decided(THREE, down)).toBe('wait live b-1');
     const waiting = { key: 'live b-1', since: NOW - 61_000 };
-    expect(decided(THREE, { ...down, facts: { ...down.facts, waiting } })).toBe('held QRT-NODE-DOWN');
+    expect(decided(THREE, { ...down, opState: { ...down.opState, waiting } })).toBe('held QRT-NODE-DOWN');
   });
 });
 
@@ -131,8 +133,8 @@ describe('the leader', () => {
     const young =
       asked.cluster === null ? asked : { ...asked, cluster: { ...asked.cluster, activeSince: NOW - 9_000 } };
     expect(decided(leaving, young)).toBe('wait leadership-spacing a-1');
-    const facts = { ...asked.facts, lastLeadershipMoveAt: NOW - 400 };
-    expect(decided(leaving, { ...asked, facts })).toBe('wait new-leader a-1');
+    const opState = { ...asked.opState, lastLeadershipMoveAt: NOW - 400 };
+    expect(decided(leaving, { ...asked, opState })).toBe('wait new-leader a-1');
   });
 
   test('of Vault is removed without stepping down if OpenBao would need its vote', () => {
@@ -154,7 +156,7 @@ describe('the leader', () => {
     expect(decided(wanted, seen)).toBe('demote b-1');
     const demoted = withServers(seen, (servers) => servers.map((each) => ({ ...each, voter: each.id !== 'b-1' })));
     expect(decided(wanted, demoted)).toBe('demote a-1');
-    expect(decided(wanted, withFacts(demoted, 'a-1', { demoteAskedAt: NOW - 100 }))).toBe('step-down a-1');
+    expect(decided(wanted, withOpState(demoted, 'a-1', { demoteAskedAt: NOW - 100 }))).toBe('step-down a-1');
   });
 
   test('of OpenBao stays for redirected clients while the other old nodes leave', () => {
@@ -164,8 +166,8 @@ describe('the leader', () => {
       all.map((each) => ({ ...each, voter: each.id < 'd-1' })),
     );
     const moved = (d: number, e: number) =>
-      withFacts(
-        withFacts({ ...seen, facts: { ...seen.facts, lastLeadershipMoveAt: NOW - 1_000 } }, 'd-1', {
+      withOpState(
+        withOpState({ ...seen, opState: { ...seen.opState, lastLeadershipMoveAt: NOW - 1_000 } }, 'd-1', {
           demoteAskedAt: d,
         }),
         'e-1',
@@ -192,13 +194,13 @@ describe('a dead member', () => {
       const silent = withNode(replaced, 'b-1', { report: null, machine });
       expect(decided(wanted, silent)).toBe('wait agent b-1');
       const waiting = { key: 'agent b-1', since: NOW - 61_000 };
-      expect(decided(wanted, { ...silent, facts: { ...silent.facts, waiting } })).toBe('held QRT-NODE-UNKNOWN');
+      expect(decided(wanted, { ...silent, opState: { ...silent.opState, waiting } })).toBe('held QRT-NODE-UNKNOWN');
     },
   );
 
   test('is removed when the operator says by name that it is lost', () => {
     const silent = withNode(replaced, 'b-1', { report: null, machine: 'unknown' });
-    expect(decided(wanted, { ...silent, facts: { ...silent.facts, declaredLost: ['b-1'] } })).toBe('remove b-1');
+    expect(decided(wanted, { ...silent, opState: { ...silent.opState, declaredLost: ['b-1'] } })).toBe('remove b-1');
   });
 
   test('is not removed before its replacement votes', () => {
@@ -212,9 +214,9 @@ describe('a machine that is in no Terraform state', () => {
   const orphaned = plus(running(['a-1', 'b-1', 'c-1']), node('b-0', null, { known: false }));
 
   test('is stopped once it is certain that it is no member', () => {
-    const once = withFacts(orphaned, 'b-0', { absentSince: NOW - 100, absentSeenAt: NOW });
+    const once = withOpState(orphaned, 'b-0', { absentSince: NOW - 100, absentSeenAt: NOW });
     expect(decided(THREE, once)).toBe('wait removal-confirmed b-0');
-    expect(decided(THREE, withFacts(once, 'b-0', { absentSince: NOW - 400 }))).toBe('sweep b-0');
+    expect(decided(THREE, withOpState(once, 'b-0', { absentSince: NOW - 400 }))).toBe('sweep b-0');
   });
 
   test('loses its traffic and its membership first if it is a member', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Observed, ReturnFact } from '../../../../src/cluster/model/index.js';
+import type { DowngradeRecord, Observed } from '../../../../src/cluster/model/index.js';
 import { decide, noteAfterStep, plan, planContextOf } from '../../../../src/cluster/plan/index.js';
 import { noteDecision } from '../../../../src/cluster/plan/memory.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
@@ -8,7 +8,7 @@ import { decided, desired, EMPTY, NOW, node, plus, running, withMembership, with
 const NEW = ['a-1', 'b-1', 'c-1'];
 const OLD = ['a-2', 'b-2', 'c-2'];
 const VAULT = engineCapabilities({ name: 'vault', version: '1.21.1' });
-const WANTED: ReturnFact = { by: 'ann@desk', snapshot: '20260101T000000Z-900', version: '1.19.0', done: false };
+const WANTED: DowngradeRecord = { by: 'ann@desk', snapshot: '20260101T000000Z-900', version: '1.19.0', done: false };
 const BACK = desired(OLD, { engine: { name: 'vault', version: '1.19.0' } });
 const RELEASE = { version: '1.19.0', release: { name: 'vault', version: '1.19.0' } } as const;
 
@@ -18,7 +18,7 @@ const upgraded = withMembership(plus(running(NEW), ...OLD.map((id) => node(id, {
 });
 
 function accepted(observed: Observed): Observed {
-  return { ...observed, facts: { ...observed.facts, returnTo: WANTED } };
+  return { ...observed, opState: { ...observed.opState, returnTo: WANTED } };
 }
 
 describe('an older version after a newer one has led', () => {
@@ -34,7 +34,7 @@ describe('an older version after a newer one has led', () => {
   test('is accepted only for the version that the operator chose', () => {
     const other = desired(OLD, { engine: { name: 'vault', version: '1.19.0' } });
     expect(
-      decided(other, { ...upgraded, facts: { ...upgraded.facts, returnTo: { ...WANTED, version: '1.18.0' } } }),
+      decided(other, { ...upgraded, opState: { ...upgraded.opState, returnTo: { ...WANTED, version: '1.18.0' } } }),
     ).toBe('refused QRT-DOWNGRADE');
   });
 });
@@ -50,12 +50,12 @@ describe('the snapshot', () => {
 
   test('is restored again unless the first restore succeeded', () => {
     const step = { type: 'restore', snapshot: WANTED.snapshot } as const;
-    expect(noteAfterStep(back.facts, step, { ok: false, finding: null }, NOW).returnTo).toEqual(WANTED);
-    expect(noteAfterStep(back.facts, step, { ok: true }, NOW).returnTo).toEqual({ ...WANTED, done: true });
+    expect(noteAfterStep(back.opState, step, { ok: false, finding: null }, NOW).returnTo).toEqual(WANTED);
+    expect(noteAfterStep(back.opState, step, { ok: true }, NOW).returnTo).toEqual({ ...WANTED, done: true });
   });
 
   test('is followed by a change of leader, because only a new leader reads the restored version history', () => {
-    const done = { ...back, facts: { ...back.facts, returnTo: { ...WANTED, done: true } } };
+    const done = { ...back, opState: { ...back.opState, returnTo: { ...WANTED, done: true } } };
     expect(decided(BACK, done)).toBe('step-down a-2');
     const read = withMembership(done, { versionHistory: ['1.19.0'] });
     expect(decided(BACK, read)).toBe('nothing');
@@ -65,7 +65,7 @@ describe('the snapshot', () => {
 
   test('is followed by a restart if there is no other node to lead, and the plan ends there', () => {
     const alone = withMembership(running(['a-2'], RELEASE), { versionHistory: ['1.19.0', '1.21.1'] });
-    const done = { ...alone, facts: { ...alone.facts, returnTo: { ...WANTED, done: true } } };
+    const done = { ...alone, opState: { ...alone.opState, returnTo: { ...WANTED, done: true } } };
     const single = desired(['a-2'], { engine: { name: 'vault', version: '1.19.0' } });
     expect(decided(single, done)).toBe('restart a-2');
     const planned = plan(single, done, VAULT, NOW);

@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
-import { NO_NODE_FACTS, type NodeFacts } from '../../../../src/cluster/model/index.js';
+import { NO_NODE_RECORD, type NodeRecord } from '../../../../src/cluster/model/index.js';
 import { decided, desired, NOW, running, withReport, withServers } from '../builders.js';
 
 const IDS = ['a-1', 'b-1', 'c-1', 'd-1', 'e-1'];
 
 /** Vault's issue 32099: `e-1` joined, and called itself removed while it replayed its first log. */
-function selfRemoved(facts: Partial<NodeFacts> = {}, established: readonly string[] = IDS.slice(0, 4)) {
+function selfRemoved(record: Partial<NodeRecord> = {}, established: readonly string[] = IDS.slice(0, 4)) {
   const report = { sealed: true, removed: true, healthCode: 530, admitted: false };
   const seen = withServers(withReport(running(IDS), 'e-1', report), (servers) =>
     servers.map((server) => (server.id === 'e-1' ? { ...server, voter: false, healthy: false } : server)),
   );
-  const joined = { ...NO_NODE_FACTS, joinAskedAt: NOW - 6_000, memberSince: NOW - 6_000, ...facts };
-  return { ...seen, facts: { ...seen.facts, established, nodes: { ...seen.facts.nodes, 'e-1': joined } } };
+  const joined = { ...NO_NODE_RECORD, joinAskedAt: NOW - 6_000, memberSince: NOW - 6_000, ...record };
+  return { ...seen, opState: { ...seen.opState, established, nodes: { ...seen.opState.nodes, 'e-1': joined } } };
 }
 
 test('a joiner that took itself for removed is wiped and taken out, so that it can join again', () => {

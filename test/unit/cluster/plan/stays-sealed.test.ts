@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest';
-import type { NodeFacts } from '../../../../src/cluster/model/index.js';
-import { NO_NODE_FACTS } from '../../../../src/cluster/model/index.js';
+import type { NodeRecord } from '../../../../src/cluster/model/index.js';
+import { NO_NODE_RECORD } from '../../../../src/cluster/model/index.js';
 import { decided, desired, NOW, running, SLOW, withReport, withServers } from '../builders.js';
 
 const IDS = ['a-1', 'b-1', 'c-1'];
 
 /** A member that has been seen sealed for this long. */
-function sealedFor(milliseconds: number, facts: Partial<NodeFacts> = {}) {
+function sealedFor(milliseconds: number, record: Partial<NodeRecord> = {}) {
   const seen = withServers(withReport(running(IDS), 'b-1', { sealed: true, healthCode: 503 }), (servers) =>
     servers.map((server) => (server.id === 'b-1' ? { ...server, healthy: false } : server)),
   );
   const waiting = { key: 'unsealed b-1', since: NOW - milliseconds };
-  const nodes = { ...seen.facts.nodes, 'b-1': { ...NO_NODE_FACTS, memberSince: NOW - 900_000, ...facts } };
-  return { ...seen, facts: { ...seen.facts, waiting, nodes } };
+  const nodes = { ...seen.opState.nodes, 'b-1': { ...NO_NODE_RECORD, memberSince: NOW - 900_000, ...record } };
+  return { ...seen, opState: { ...seen.opState, waiting, nodes } };
 }
 
 test('a sealed node gets the time that auto-unseal takes', () => {
@@ -33,8 +33,8 @@ test('a joiner whose first log has not arrived is not restarted: that would bric
 });
 
 test('a node whose engine answers nothing gets time to start, and is then restarted once', () => {
-  const silent = (milliseconds: number, facts?: Partial<NodeFacts>) =>
-    withReport(sealedFor(milliseconds, facts), 'b-1', { sealed: null, healthCode: null });
+  const silent = (milliseconds: number, record?: Partial<NodeRecord>) =>
+    withReport(sealedFor(milliseconds, record), 'b-1', { sealed: null, healthCode: null });
   expect(decided(desired(IDS), silent(19_000))).toBe('wait unsealed b-1');
   expect(decided(desired(IDS), silent(21_000))).toBe('wake b-1');
   expect(decided(desired(IDS, SLOW), silent(59_000))).toBe('wait unsealed b-1');
@@ -43,6 +43,6 @@ test('a node whose engine answers nothing gets time to start, and is then restar
 
 test('an engine with much data gets more time to read it', () => {
   const silent = withReport(sealedFor(31_000), 'b-1', { sealed: null, healthCode: null });
-  const facts = { ...silent.facts, snapshotTime: { from: NOW - 60_000, to: NOW - 57_000 } };
-  expect(decided(desired(IDS), { ...silent, facts })).toBe('wait unsealed b-1');
+  const opState = { ...silent.opState, snapshotTime: { from: NOW - 60_000, to: NOW - 57_000 } };
+  expect(decided(desired(IDS), { ...silent, opState })).toBe('wait unsealed b-1');
 });

@@ -29,9 +29,9 @@ describe('a stopped engine of a member', () => {
   });
 
   test('is started once; then a person has to look', () => {
-    const facts = stopped.facts.nodes['b-1'];
-    if (facts === undefined) throw new Error('no facts of b-1');
-    const nodes = { ...stopped.facts.nodes, 'b-1': { ...facts, startAskedAt: 1 } };
-    expect(decided(desired(IDS), { ...stopped, facts: { ...stopped.facts, nodes } })).toBe('wait unsealed b-1');
+    const record = stopped.opState.nodes['b-1'];
+    if (record === undefined) throw new Error('no facts of b-1');
+    const nodes = { ...stopped.opState.nodes, 'b-1': { ...record, startAskedAt: 1 } };
+    expect(decided(desired(IDS), { ...stopped, opState: { ...stopped.opState, nodes } })).toBe('wait unsealed b-1');
   });
 });

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { truncateSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { collectSnapshots, discardSnapshots, FactsStore, saveLastCopies } from '../../../../src/cluster/index.js';
+import { collectSnapshots, discardSnapshots, OpStateStore, saveLastCopies } from '../../../../src/cluster/index.js';
 import { shareSnapshot } from '../../../../src/cluster/snapshots/share.js';
 import { pruneSnapshotsJob } from '../../../../src/operations/snapshots/prune.js';
 import { fleet, idsOn, put } from '../../../support/snapshots/fleet.js';
@@ -57,7 +57,7 @@ test('a server needs space for only one more snapshot', async () => {
 test('snapshots that do not fit keep their machine until a plan that lists them is applied', async () => {
   const { blue, collect, destroy, world, access } = await upgraded();
   const [first, second] = [(await put(blue[0].disk, 1)).id, (await put(blue[0].disk, 2)).id];
-  const stranded = async () => (await new FactsStore(access.store).read()).strandedSnapshots;
+  const stranded = async () => (await new OpStateStore(access.store).read()).strandedSnapshots;
   world.capacity = 0;
   await collect();
   expect(await stranded()).toEqual([first, second]);
@@ -87,7 +87,7 @@ test("a destroy saves the snapshots in the environment's directory", async () =>
   const { green, destroy, access } = await upgraded();
   const { id } = await put(green[0].disk, 1);
   await put(green[1].disk, 1);
-  await new FactsStore(access.store).write({ ...(await new FactsStore(access.store).read()), dissolved: true });
+  await new OpStateStore(access.store).write({ ...(await new OpStateStore(access.store).read()), dissolved: true });
   await destroy(green[0]);
   expect(await idsOn(access.snapshots)).toEqual([id]);
 });

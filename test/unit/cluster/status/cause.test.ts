@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { renderStatus } from '../../../../src/cli/render/status-text.js';
-import { type ClusterSpec, type Look, NO_FACTS, type Observed, statusOf } from '../../../../src/cluster/index.js';
+import { type ClusterSpec, type Look, NO_OP_STATE, type Observed, statusOf } from '../../../../src/cluster/index.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 import { running, withReport } from '../builders.js';
 import { look } from './look.js';
@@ -65,7 +65,7 @@ test('a total loss asks for machines and then the restore, and with machines for
 });
 
 test('a standby says for whom it waits, once', () => {
-  const said = text(look(EMPTY, { ...LEADERLESS, custody: { state: 'none' }, facts: NO_FACTS }), {
+  const said = text(look(EMPTY, { ...LEADERLESS, custody: { state: 'none' }, opState: NO_OP_STATE }), {
     standby_of: 'prod',
   });
   expect(said.match(/QRT-.*/g)).toEqual(['QRT-STANDBY test waits for prod: its machines are ready and empty']);
@@ -74,8 +74,8 @@ test('a standby says for whom it waits, once', () => {
 
 test('after a roll-back the old version has to go into the stack', () => {
   const observed = running(THREE);
-  const rollback = { nodes: [C], by: 'operator', reason: '' } as unknown as Observed['facts']['rollback'];
-  expect(ending(look({}, { ...observed, facts: { ...observed.facts, rollback } }))[1]).toContain(
+  const rollback = { nodes: [C], by: 'operator', reason: '' } as unknown as Observed['opState']['rollback'];
+  expect(ending(look({}, { ...observed, opState: { ...observed.opState, rollback } }))[1]).toContain(
     '(version 1.21.1) back in the stack',
   );
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { renderStatus } from '../../../../src/cli/render/status-text.js';
 import { exitOf } from '../../../../src/cli/status.js';
 import { statusOf } from '../../../../src/cluster/index.js';
-import { NO_NODE_FACTS } from '../../../../src/cluster/model/index.js';
+import { NO_NODE_RECORD } from '../../../../src/cluster/model/index.js';
 import { type StatusReport, statusReport } from '../../../../src/schema/index.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 import { running, withNode, withServers } from '../builders.js';
@@ -62,8 +62,10 @@ describe('a node that is no member any more', () => {
   });
 
   it('is called removed when its engine was not asked', () => {
-    const facts = { ...without.facts, nodes: { [C]: { ...NO_NODE_FACTS, removeAskedAt: 1, absentSince: 2 } } };
-    expect(stateOf(report(look({ [C]: { engine: { health_code: null } } }, { ...without, facts })), C)).toBe('removed');
+    const opState = { ...without.opState, nodes: { [C]: { ...NO_NODE_RECORD, removeAskedAt: 1, absentSince: 2 } } };
+    expect(stateOf(report(look({ [C]: { engine: { health_code: null } } }, { ...without, opState })), C)).toBe(
+      'removed',
+    );
   });
 });
 
@@ -79,7 +81,7 @@ it('says of machines in a foreign cluster only that they are, because who leads 
     stabilization: '10s',
     messages: [],
   };
-  const observed = { ...seen.observed, cluster: null, facts: { ...seen.observed.facts, joining } };
+  const observed = { ...seen.observed, cluster: null, opState: { ...seen.observed.opState, joining } };
   expect(codes(report({ ...seen, observed }))).toEqual(['QRT-JOINING']);
 });
 

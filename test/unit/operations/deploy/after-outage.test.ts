@@ -1,7 +1,7 @@
 import { cp } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { FactsStore, NO_FACTS } from '../../../../src/cluster/index.js';
+import { NO_OP_STATE, OpStateStore } from '../../../../src/cluster/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
 import { imageDir } from '../../../../src/image/index.js';
 import { startAfterOutage } from '../../../../src/operations/deploy/converge.js';
@@ -16,7 +16,7 @@ async function outage(stopped: number, lost: readonly number[] = [], movedTo: st
   const ids = machines.map(({ id }) => id);
   const lastServers = ids.map((id) => ({ id, address: '', voter: true, healthy: null }));
   const declaredLost = lost.map((index) => ids[index] ?? '');
-  await new FactsStore(environment.store).write({ ...NO_FACTS, lastServers, declaredLost, movedTo });
+  await new OpStateStore(environment.store).write({ ...NO_OP_STATE, lastServers, declaredLost, movedTo });
   await Promise.all(ids.slice(0, stopped).map((id) => driver.stop(id)));
   const told: string[] = [];
   await startAfterOutage(environment, (line) => told.push(line));

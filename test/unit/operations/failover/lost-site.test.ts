@@ -15,7 +15,7 @@ const engine = { name: 'openbao', version: '2.7.2' } as const;
 function without(ids: readonly string[], machine: 'stopped' | 'gone' | 'unknown'): Observed {
   const whole = FOLLOWERS.reduce((seen, id) => withReport(seen, id, { follows: true }), running(ALL));
   const lastServers = ALL.map((id) => ({ id, address: id, voter: VOTERS.includes(id), healthy: true }));
-  const leaderless = { ...whole, cluster: null, facts: { ...whole.facts, lastServers } };
+  const leaderless = { ...whole, cluster: null, opState: { ...whole.opState, lastServers } };
   return ids.reduce<Observed>((seen, id) => withNode(seen, id, { machine, report: null }), leaderless);
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Look, NO_FACTS } from '../../../../src/cluster/index.js';
+import { type Look, NO_OP_STATE } from '../../../../src/cluster/index.js';
 import { decideHealing, type HealingRules, notStarted } from '../../../../src/operations/heal/losses.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 
@@ -15,7 +15,7 @@ function seen(...states: readonly ('gone' | 'stopped' | 'unknown')[]) {
     id,
     machine: states[index] ?? 'running',
   }));
-  return { spec: deployed, look: { observed: { nodes, facts: NO_FACTS } } as unknown as Look };
+  return { spec: deployed, look: { observed: { nodes, opState: NO_OP_STATE } } as unknown as Look };
 }
 
 /** What is decided minute by minute while the machines stay as they are. */
@@ -83,7 +83,7 @@ describe('a lost machine', () => {
       spec: { ...five.spec, members: { ...five.spec.members, ...more } },
       look: {
         observed: {
-          facts: NO_FACTS,
+          opState: NO_OP_STATE,
           nodes: [
             ...five.look.observed.nodes,
             ...Object.values(more).map(({ machine_id }) => ({ id: machine_id, machine: 'running' })),

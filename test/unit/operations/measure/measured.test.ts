@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type ClusterAccess, type ClusterSpec, FactsStore, NO_FACTS } from '../../../../src/cluster/index.js';
+import { type ClusterAccess, type ClusterSpec, NO_OP_STATE, OpStateStore } from '../../../../src/cluster/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
 import { operate } from '../../../../src/operations/job/operate.js';
 import { measured } from '../../../../src/operations/measure/measured.js';
@@ -42,7 +42,7 @@ const JOIN: Step = { type: 'join', node: 'a-new', leader: 'a-old', nonVoter: fal
 
 async function deploy(id: string, convergence: (follow: (step: Step) => void, abort: () => void) => Promise<void>) {
   const environment = openEnvironment(dir, 'lab');
-  await new FactsStore(environment.store).write({ ...NO_FACTS, established: ['a-old'] });
+  await new OpStateStore(environment.store).write({ ...NO_OP_STATE, established: ['a-old'] });
   const abort = new AbortController();
   const uses: string[] = [];
   const lines: string[] = [];

@@ -51,7 +51,7 @@ test('a live voter may not be removed while the quorum depends on it', () => {
 test('unknown is not down: an unreachable node may not be removed until the operator declares it lost', () => {
   const observed = silent(running(THREE), 'c-1');
   expect(refusal(observed, 'c-1')).toBe('QRT-NODE-UNREACHABLE');
-  const declared = { ...observed, facts: { ...observed.facts, declaredLost: ['c-1'] } };
+  const declared = { ...observed, opState: { ...observed.opState, declaredLost: ['c-1'] } };
   expect(judge(declared, 'c-1')).toMatchObject({ quorum: 2 });
 });
 

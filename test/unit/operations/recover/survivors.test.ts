@@ -67,14 +67,14 @@ test('nodes that answer can be declared lost only if they run Vault beside OpenB
   expect(refusal(mixed)).toBe('QRT-QUORUM-THERE');
   expect(refusal(mixed, ['c-1', 'd-1', 'e-1'])).toBe('QRT-QUORUM-THERE');
   expect(judge(mixed, LOST)).toMatchObject({ node: 'd-1', others: [...LOST, 'e-1'], lost: [] });
-  const lastServers = mixed.facts.lastServers.map((server) => ({ ...server, voter: LOST.includes(server.id) }));
-  expect(judge({ ...mixed, facts: { ...mixed.facts, lastServers } }, LOST).node).toBe('d-1');
+  const lastServers = mixed.opState.lastServers.map((server) => ({ ...server, voter: LOST.includes(server.id) }));
+  expect(judge({ ...mixed, opState: { ...mixed.opState, lastServers } }, LOST).node).toBe('d-1');
 });
 
 test('failed joiners count as voters once they are declared lost, and the others are unsealed', () => {
   const seen = withReport(without(LOST, 'gone'), 'e-1', { appliedIndex: 501 });
-  const lastServers = seen.facts.lastServers.map((server) => ({ ...server, voter: server.id === 'd-1' }));
-  const joining = { ...seen, facts: { ...seen.facts, lastServers } };
+  const lastServers = seen.opState.lastServers.map((server) => ({ ...server, voter: server.id === 'd-1' }));
+  const joining = { ...seen, opState: { ...seen.opState, lastServers } };
   expect(refusal(joining)).toBe('QRT-QUORUM-THERE');
   expect(refusal(withReport(joining, 'd-1', { sealed: true }), LOST)).toBe('QRT-QUORUM-THERE');
   expect(judge(joining, LOST)).toMatchObject({ node: 'e-1', others: ['d-1'], lost: LOST });

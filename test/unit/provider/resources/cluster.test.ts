@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { FactsStore } from '../../../../src/cluster/index.js';
-import { NO_FACTS } from '../../../../src/cluster/model/facts.js';
+import { OpStateStore } from '../../../../src/cluster/index.js';
+import { NO_OP_STATE } from '../../../../src/cluster/model/operation-state.js';
 import { keepSealCredentials } from '../../../../src/custody/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
 import { UNKNOWN } from '../../../../src/provider/protocol/index.js';
@@ -162,7 +162,7 @@ describe('the plan of a cluster', () => {
     const { plan, dir } = project();
     const { store, driver } = openEnvironment(dir, 'lab');
     const lastServers = THREE.map((id) => ({ id, address: id, voter: true, healthy: true }));
-    await new FactsStore(store).write({ ...NO_FACTS, lastServers });
+    await new OpStateStore(store).write({ ...NO_OP_STATE, lastServers });
     vi.spyOn(Object.getPrototypeOf(driver), 'state').mockImplementation(async (id) =>
       id === THREE[0] ? 'running' : 'gone',
     );

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FactsStore, NO_FACTS, writeSpec } from '../../../../src/cluster/index.js';
+import { NO_OP_STATE, OpStateStore, writeSpec } from '../../../../src/cluster/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
 import { writePlace } from '../../../../src/platforms/index.js';
 import { Pins } from '../../../../src/platforms/pins.js';
@@ -34,7 +34,7 @@ test.each([
   };
   for (const node of NODES) await new Pins(store).add({ ...recorded, ...node });
   const lastServers = NODES.slice(0, members).map((node) => ({ ...node, voter: true, healthy: true }));
-  await new FactsStore(store).write({ ...NO_FACTS, lastServers });
+  await new OpStateStore(store).write({ ...NO_OP_STATE, lastServers });
   const { diagnostics } = await called(quorateHostedMachine, hostedMachine, dir).plan(null, {
     ...{ ...MACHINE, environment: 'test', host: '127.64.205.1', login: UNKNOWN, seed: UNKNOWN },
     node_addresses: NODES.map(({ address }) => address),

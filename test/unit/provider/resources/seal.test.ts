@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { FactsStore, NO_FACTS, writeSpec } from '../../../../src/cluster/index.js';
+import { NO_OP_STATE, OpStateStore, writeSpec } from '../../../../src/cluster/index.js';
 import { SealedStore } from '../../../../src/custody/index.js';
 import { seal } from '../../../../src/provider/resources/seal.js';
 import { quorateSeal } from '../../../../src/schema/resources/index.js';
@@ -35,7 +35,7 @@ async function project() {
     await sealed.apply({ event: 'reply', reply });
     await sealed.apply({ event: 'confirm', cluster_id: CLUSTER_ID });
   };
-  return { resource: called(quorateSeal, seal, dir), facts: new FactsStore(store), confirm };
+  return { resource: called(quorateSeal, seal, dir), opState: new OpStateStore(store), confirm };
 }
 
 test('a seal server that may unseal a cluster is kept, and the message says what to do', async () => {
@@ -52,6 +52,6 @@ test('a seal server is deleted if its cluster was dissolved or never initialized
   expect(await unborn.resource.apply(SERVER, null)).toMatchObject({ state: null, diagnostics: [] });
   const ended = await project();
   await ended.confirm();
-  await ended.facts.write({ ...NO_FACTS, dissolved: true });
+  await ended.opState.write({ ...NO_OP_STATE, dissolved: true });
   expect(await ended.resource.apply(SERVER, null)).toMatchObject({ state: null, diagnostics: [] });
 });

@@ -1,7 +1,7 @@
 import type { SealType } from '../../schema/index.js';
 
 /** What operations remember of one node, because no single observation shows it. Times are in ms since the epoch. */
-export interface NodeFacts {
+export interface NodeRecord {
   /** When the node was asked to join. If it is set, data that the join left behind may be wiped. */
   readonly joinAskedAt: number | null;
   /** When its engine was last started. An operation tries that once; if it does not help, a person has to look. */
@@ -32,20 +32,20 @@ export interface NodeFacts {
 }
 
 /** Keeps joiners from voting on Vault Community, as long as this node leads and autopilot has this setting. */
-export interface HoldFact {
+export interface HoldRecord {
   readonly leader: string;
   readonly seconds: number;
 }
 
 /** A decision to take out these new nodes again. It holds as long as they are the ones that the stack asks for. */
-export interface RollbackFact {
+export interface RollbackRecord {
   readonly by: 'gate' | 'operator';
   readonly reason: string;
   readonly nodes: readonly string[];
 }
 
 /** An operator's consent to go back to this older version, which ends with restoring this snapshot. */
-export interface ReturnFact {
+export interface DowngradeRecord {
   readonly by: string;
   /** Id of the snapshot. */
   readonly snapshot: string;
@@ -55,7 +55,7 @@ export interface ReturnFact {
 }
 
 /** A recovery in progress: one node is in the engine's recovery mode, or continues alone, and all others are stopped. */
-export interface RecoveryFact {
+export interface RecoveryRecord {
   readonly by: string;
   readonly node: string;
   /** ISO 8601. */
@@ -70,7 +70,7 @@ export interface RecoveryFact {
 }
 
 /** A failover to a follower. */
-export interface TakeoverFact {
+export interface TakeoverRecord {
   /** `user@host` of the operator. */
   readonly by: string;
   /** ISO 8601. */
@@ -92,7 +92,7 @@ export interface TakeoverFact {
  * A running cluster that Quorate did not create and that the machines of this environment join. While this is set, no
  * deploy changes them, and nothing is initialized.
  */
-export interface JoiningFact {
+export interface JoiningRecord {
   /** `user@host` of the operator. */
   readonly by: string;
   /** ISO 8601. */
@@ -124,8 +124,8 @@ export interface RaftServer {
  * What operations remember, kept in the environment store. The cluster itself decides what is true: losing all of this
  * costs time (gates run again), never quorum.
  */
-export interface OperationFacts {
-  readonly nodes: Readonly<Record<string, NodeFacts>>;
+export interface OperationState {
+  readonly nodes: Readonly<Record<string, NodeRecord>>;
   /**
    * The nodes that a rollback returns to: those of the last converged plan, without the ones that a later scale-down
    * removed. Null before the first converged plan.
@@ -137,7 +137,7 @@ export interface OperationFacts {
   readonly lastServers: readonly RaftServer[];
   /** What the plan is waiting for, and since when. */
   readonly waiting: { readonly key: string; readonly since: number } | null;
-  readonly hold: HoldFact | null;
+  readonly hold: HoldRecord | null;
   /** The rollout or seal migration for which a verified snapshot was taken. */
   readonly snapshotFor: string | null;
   /** The rollout whose new version led a copy of that snapshot and served everything in it. */
@@ -150,11 +150,11 @@ export interface OperationFacts {
   /** The version that may come to lead for the first time; recorded before the step that makes it possible. */
   readonly noReturnIntent: string | null;
   readonly lastLeadershipMoveAt: number | null;
-  readonly rollback: RollbackFact | null;
+  readonly rollback: RollbackRecord | null;
   /** Set when an operator accepted what is lost by going back after the point of no return. */
-  readonly returnTo: ReturnFact | null;
+  readonly returnTo: DowngradeRecord | null;
   /** While this is set, only the recovery commands may change the cluster. */
-  readonly recovery: RecoveryFact | null;
+  readonly recovery: RecoveryRecord | null;
   /** Nodes that the operator declared lost by name (law 9). */
   readonly declaredLost: readonly string[];
   /** Whether the cluster was destroyed on purpose. Its machines may then be stopped. */
@@ -162,13 +162,13 @@ export interface OperationFacts {
   /** The environment that took this cluster over. Two clusters with the same data must never run. */
   readonly movedTo: string | null;
   /** The foreign cluster that our machines are members of, or are about to join. */
-  readonly joining: JoiningFact | null;
+  readonly joining: JoiningRecord | null;
   /** Whether the nodes of the secondary site are to vote, and those of the first to follow: after a failover. */
   readonly secondLeads: boolean;
   /** Nodes that may have data from before a failover. Nothing that they say counts until they are wiped. */
   readonly stale: readonly string[];
   /** The last failover to a follower. */
-  readonly takeover: TakeoverFact | null;
+  readonly takeover: TakeoverRecord | null;
   /** Snapshots on former members for which no member has disk space. The next plan asks to delete them (law 18). */
   readonly strandedSnapshots: readonly string[];
   /** Those of them whose deletion was in a plan that has been applied. */
@@ -176,7 +176,7 @@ export interface OperationFacts {
 }
 
 /** What is remembered of a node before anything has happened to it. */
-export const NO_NODE_FACTS: NodeFacts = {
+export const NO_NODE_RECORD: NodeRecord = {
   joinAskedAt: null,
   startAskedAt: null,
   sealAsked: null,
@@ -196,7 +196,7 @@ export const NO_NODE_FACTS: NodeFacts = {
 };
 
 /** The memory of an environment that has never been deployed. */
-export const NO_FACTS: OperationFacts = {
+export const NO_OP_STATE: OperationState = {
   nodes: {},
   established: null,
   peakVoters: 0,
@@ -238,12 +238,12 @@ export type HookState =
   | { readonly state: 'failed'; readonly rollout: string; readonly finding: string };
 
 /** Whether the node was removed and has not been seen as a member since. */
-export function hasLeft(facts: OperationFacts, id: string): boolean {
-  const { removeAskedAt, absentSince } = facts.nodes[id] ?? NO_NODE_FACTS;
+export function hasLeft(opState: OperationState, id: string): boolean {
+  const { removeAskedAt, absentSince } = opState.nodes[id] ?? NO_NODE_RECORD;
   return removeAskedAt !== null && absentSince !== null;
 }
 
 /** Whether a failover to a follower has begun, and that follower does not serve yet. */
-export function isTakingOver({ takeover }: OperationFacts): boolean {
+export function isTakingOver({ takeover }: OperationState): boolean {
   return takeover?.state === 'chosen' || takeover?.state === 'apart';
 }

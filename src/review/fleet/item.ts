@@ -5,7 +5,7 @@ import { field, isRecord, stringField } from '../value/json.js';
 import { remembered } from '../value/remembered.js';
 
 /** One object that belongs to a cluster, with what happens to it. */
-export interface Fact {
+export interface FleetItem {
   readonly raw: ResourceChange;
   readonly fate: Fate;
   /** The planned values; for an object that is destroyed, the last known ones. */
@@ -72,7 +72,7 @@ function environmentIn(raw: ResourceChange): string | null {
   return attributeIn(raw, 'environment') ?? labelIn(raw, 'environment') ?? null;
 }
 
-/** The fact of one change. */
-export function factOf(raw: ResourceChange, outside = false): Fact {
+/** The item of one change. */
+export function fleetItem(raw: ResourceChange, outside = false): FleetItem {
   return { raw, fate: outside ? 'keep' : fateOf(raw), values: valuesOf(raw), environment: environmentIn(raw), outside };
 }
