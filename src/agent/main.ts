@@ -169,11 +169,11 @@ async function serve(node: Node, ports: PeerPorts, ownSocket?: string) {
 
 /** Unseals a seal server after a restart. Until then the members stay sealed and try again every 5 s. */
 function keepUnsealed(node: Node): void {
-  const look = (): void =>
+  const poll = (): void =>
     void unsealServer(node)
       .catch((error) => node.log.warn({ reason: reasonOf(error) }, 'the seal server is still sealed'))
-      .finally(() => setTimeout(look, SEAL_WATCH_MS).unref());
-  look();
+      .finally(() => setTimeout(poll, SEAL_WATCH_MS).unref());
+  poll();
   const renew = () =>
     void renewMinter(node).catch((error) =>
       node.log.warn({ reason: reasonOf(error) }, 'its own token was not renewed'),

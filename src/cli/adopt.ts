@@ -73,7 +73,7 @@ export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownI
     );
   return dayTwoOptions(command).action(async (name: string | undefined, options: Options) => {
     const { snapshot, exportShares, from, join, takeOver, leave } = options;
-    if (from !== undefined && options.plan) return await look(io, from, options);
+    if (from !== undefined && options.plan) return await inspect(io, from, options);
     const ways = [snapshot !== undefined, join !== undefined, takeOver, leave].filter(Boolean).length;
     if (name === undefined || ways !== 1 || (exportShares !== undefined && snapshot === undefined))
       return await ending(io, EXIT.failed, async () => {
@@ -172,7 +172,7 @@ function noAuthority(what: string): QuorateError {
   );
 }
 
-function look(
+function inspect(
   io: CommandIO,
   from: string,
   { caFile = io.env['VAULT_CACERT'], json, allowHttp }: Options,
@@ -185,8 +185,8 @@ function look(
     const tls = caFile ? { ca: readFileSync(resolve(io.cwd, caFile), 'utf8') } : {};
     const engine = new EngineClient({ address, tls, token: () => token, allowHttp: true });
     try {
-      const seen = await inspectExternal(engine);
-      io.print(json ? JSON.stringify(seen, null, 2) : renderLook(from, seen));
+      const observed = await inspectExternal(engine);
+      io.print(json ? JSON.stringify(observed, null, 2) : renderInspection(from, observed));
     } finally {
       await engine.close();
     }
@@ -194,8 +194,8 @@ function look(
 }
 
 /** The report of `adopt --plan`: what the cluster has, what to do before the move, and how to move it. */
-export function renderLook(from: string, seen: ForeignCluster): string {
-  const { version, seal, storage, nodes, secrets_engines, auth_methods, policies, obstacles, unseen } = seen;
+export function renderInspection(from: string, observed: ForeignCluster): string {
+  const { version, seal, storage, nodes, secrets_engines, auth_methods, policies, obstacles, unseen } = observed;
   const listed = (title: string, when: 'before' | 'image') => {
     const found = obstacles.filter((one) => one.when === when);
     return found.length === 0 ? [] : ['', title, ...found.map(({ what }) => `  - ${what}`)];

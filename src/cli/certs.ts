@@ -26,8 +26,8 @@ function statusCommand(io: CommandIO): Command {
     .option('--json', 'print it as JSON', false)
     .action((name: string, { json }: { json: boolean }) =>
       runOnDeployed(io, name, async ({ environment }) => {
-        const { spec, look } = (await observeCluster(environment)) ?? {};
-        const nodes = look?.nodes ?? [];
+        const { spec, observation } = (await observeCluster(environment)) ?? {};
+        const nodes = observation?.nodes ?? [];
         const rollover = (await readRollover(environment.store)) ?? null;
         const all = nodes.map(({ machine, status }) => ({ node: machine.id, ...(status?.certificate ?? NONE) }));
         const named = nodes.map(({ status }) => status?.names_certificate).find((one) => one);

@@ -25,7 +25,7 @@ export function doctorCommand(io: CommandIO = processIO): Command {
     .action((name: string | undefined, { json, quiet }: DoctorOptions) =>
       ending(io, EXIT.failed, async () => {
         const environment = name === undefined ? null : environmentOf(io.cwd, name).name;
-        const { findings, configuration } = await lookAtStack(io, environment);
+        const { findings, configuration } = await checkStack(io, environment);
         const surroundings = { project: findProjectDir(io.cwd), env: io.env, environment, configuration };
         const [ofHost, { recovery, findings: ofRecovery }] = await Promise.all([
           examine(surroundings),
@@ -43,7 +43,7 @@ export function doctorCommand(io: CommandIO = processIO): Command {
 }
 
 /** Synthesizes the stack of an environment, and says why where that fails. */
-async function lookAtStack(
+async function checkStack(
   { cwd }: CommandIO,
   environment: string | null,
 ): Promise<{ readonly findings: readonly Finding[]; readonly configuration?: unknown }> {

@@ -8,7 +8,7 @@ import { serviceOf, writeService } from '../operations/heal/service.js';
 import { reasonOf } from '../schema/index.js';
 import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 
-const LOOK_MS = 30_000;
+const POLL_MS = 30_000;
 const MINUTE_MS = 60_000;
 /** As a plan that the review blocks. */
 const REFUSED = 4;
@@ -57,9 +57,9 @@ export function healCommand(io: CommandIO = processIO): Command {
             told = text;
           };
           while (!signal.aborted) {
-            // Whatever goes wrong now may be right at the next look.
+            // Whatever goes wrong now may be right at the next poll.
             await heal({ ...io, note }, environment, rules).catch((error: unknown) => note(reasonOf(error)));
-            await delay(LOOK_MS, undefined, { signal }).catch(() => undefined);
+            await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
           }
         });
         return EXIT.done;

@@ -39,7 +39,7 @@ export function imageCommand(io: CommandIO = processIO): Command {
 function listCommand(io: CommandIO): Command {
   const command = new Command('list').description('list the images, and which environments use each').action(() =>
     runOrFail(io, async () => {
-      const { stored, used } = await look(io);
+      const { stored, used } = await inspect(io);
       const rows = stored.map((image) => [shortOf(image), ...contents(image), used.get(image.digest) ?? '-']);
       io.print(
         table(['digest', 'form', 'engine', 'condition', 'used by'], rows, paintFor(io.interactive, io.env)).join('\n'),
@@ -66,7 +66,7 @@ function inspectCommand(io: CommandIO): Command {
 function verifyCommand(io: CommandIO): Command {
   const command = new Command('verify').description('verify every image against its manifest').action(() =>
     ending(io, EXIT.failed, async () => {
-      const { stored } = await look(io);
+      const { stored } = await inspect(io);
       const damaged = stored.filter(({ state }) => state.condition !== 'intact');
       for (const image of damaged) io.note(notIntact(image.digest, image.state).toString());
       if (damaged.length === 0) io.note(`all intact: ${stored.length}`);
@@ -82,7 +82,7 @@ function pruneCommand(io: CommandIO): Command {
     .option('--region <name>', 'remove those of this AWS account in this region instead')
     .action(({ region }: { region?: string }) =>
       ending(io, EXIT.failed, async () => {
-        const { images, stored, used } = await look(io);
+        const { images, stored, used } = await inspect(io);
         if (region !== undefined) {
           const { removed, deprecated } = await (await imageAccount()).pruneImages(region, new Set(used.keys()));
           io.note(`removed: ${removed.join(', ') || 'none'}; deprecated: ${deprecated.join(', ') || 'none'}`);
@@ -113,7 +113,7 @@ function signCommand(io: CommandIO): Command {
   return withExitCodes(command, { 0: 'signed', 1: 'the image is missing or damaged, or the key is invalid' });
 }
 
-async function look({ cwd }: CommandIO) {
+async function inspect({ cwd }: CommandIO) {
   const project = findProjectDir(cwd);
   const { root, images } = environmentPaths(project, '');
   const used = await imagesInUse(root, (name) => openEnvironment(project, name));
@@ -121,7 +121,7 @@ async function look({ cwd }: CommandIO) {
 }
 
 async function theOne(io: CommandIO, wanted: string): Promise<StoredImage> {
-  const { stored } = await look(io);
+  const { stored } = await inspect(io);
   const [found, other] = stored.filter(({ digest }) =>
     digest.replace('sha256:', '').startsWith(wanted.replace('sha256:', '')),
   );

@@ -53,13 +53,13 @@ interface PeersReport {
  */
 async function readPeers(environment: Environment, spec: ClusterSpec): Promise<PeersReport> {
   return await withCluster(environment, spec, async (access) => {
-    const look = await observeWithRetry(
+    const observation = await observeWithRetry(
       { ...access, reader: 'observer' },
       spec,
       await new OpStateStore(access.store).read(),
     );
-    const { nodes, observed } = look;
-    const active = leaderOf(look);
+    const { nodes, observed } = observation;
+    const active = leaderOf(observation);
     if (!active) throw problemError(leaderProblem(observed, environment.name, 'only the active node knows the peers'));
     const client = await access.logins.as('observer', active.machine.address);
     const [servers, autopilot] = await Promise.all([

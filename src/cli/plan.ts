@@ -28,10 +28,10 @@ export function planCommand(io: CommandIO = processIO): Command {
       ending(io, EXIT.failed, async () => {
         const environment = environmentOf(io.cwd, name);
         await assertOwnStore(environment);
-        const seen = await observeWithSettings(environment);
-        if (!seen) throw notDeployed(environment);
-        await assertCurrentStore(environment, seen.look);
-        const report = planReportOf(seen.spec, seen.look, Date.now(), seen.namespaces);
+        const observed = await observeWithSettings(environment);
+        if (!observed) throw notDeployed(environment);
+        await assertCurrentStore(environment, observed.observation);
+        const report = planReportOf(observed.spec, observed.observation, Date.now(), observed.namespaces);
         io.print(json ? JSON.stringify(report, null, 2) : renderPlan(report, paintFor(io.interactive, io.env)));
         return PLAN_EXIT[report.outcome];
       }),

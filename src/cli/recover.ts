@@ -141,8 +141,8 @@ function listCommand(io: CommandIO): Command {
     .argument('[path]', WHERE, '')
     .option('--json', 'print it as JSON', false)
     .action((name: string, path: string, { json }: { json: boolean }) =>
-      reading(io, name, async (look) => {
-        const names = await look((context) => listStorage(context, path));
+      reading(io, name, async (read) => {
+        const names = await read((context) => listStorage(context, path));
         io.print(json ? JSON.stringify(names, null, 2) : names.join('\n'));
       }),
     );
@@ -156,8 +156,8 @@ function readCommand(io: CommandIO): Command {
     .argument('<path>', WHERE)
     .option('--json', 'print it as JSON', false)
     .action((name: string, path: string, { json }: { json: boolean }) =>
-      reading(io, name, async (look) => {
-        const value = await look((context) => readStorage(context, path));
+      reading(io, name, async (read) => {
+        const value = await read((context) => readStorage(context, path));
         io.print(json ? JSON.stringify({ path, value }, null, 2) : value);
       }),
     );
@@ -183,9 +183,9 @@ function deleteCommand(io: CommandIO): Command {
   );
 }
 
-type Look = <T>(read: Parameters<typeof readCluster<T>>[2]) => Promise<T>;
+type ClusterReader = <T>(read: Parameters<typeof readCluster<T>>[2]) => Promise<T>;
 
-function reading(io: CommandIO, name: string, work: (look: Look) => Promise<void>): Promise<void> {
+function reading(io: CommandIO, name: string, work: (read: ClusterReader) => Promise<void>): Promise<void> {
   return runOnDeployed(io, name, async ({ environment, spec }) => {
     await interruptible((signal) => work((read) => readCluster(environment, spec, read, signal)));
   });

@@ -41,9 +41,9 @@ export function rollbackCommand(io: CommandIO = processIO): Command {
       ending(io, EXIT.failed, async () => {
         const { environment, spec } = await deployed(io.cwd, name);
         if (restore) return await goBack(io, environment, spec, { plan, yes });
-        const seen = await observeCluster(environment);
-        if (!seen) throw notDeployed(environment);
-        io.print(renderPlan(wayBack(seen), paintFor(io.interactive, io.env)));
+        const observed = await observeCluster(environment);
+        if (!observed) throw notDeployed(environment);
+        io.print(renderPlan(wayBack(observed), paintFor(io.interactive, io.env)));
         if (plan) return EXIT.done;
         if (!yes) await confirm(io, name, `the rollback of ${name}`);
         io.note(await interruptible((signal) => rollBack(environment, spec, signal, io.note)));
@@ -85,14 +85,14 @@ async function goBack(
   return EXIT.done;
 }
 
-type Seen = NonNullable<Awaited<ReturnType<typeof observeCluster>>>;
+type ClusterView = NonNullable<Awaited<ReturnType<typeof observeCluster>>>;
 
 /** The plan of the rollback. A deploy would stop at `QRT-ROLLED-BACK`; here that is the wanted end, not a problem. */
-function wayBack({ spec, look }: Seen): PlanReport {
+function wayBack({ spec, observation }: ClusterView): PlanReport {
   const now = Date.now();
-  const { noted, rollback } = judgeRollBack(spec, look.observed, now);
+  const { noted, rollback } = judgeRollBack(spec, observation.observed, now);
   const observed = { ...noted, paused: null, opState: { ...noted.opState, rollback } };
-  const report = planReportOf(spec, { ...look, observed }, now);
+  const report = planReportOf(spec, { ...observation, observed }, now);
   return report.problem?.code === 'QRT-ROLLED-BACK' ? { ...report, problem: null } : report;
 }
 

@@ -23,7 +23,7 @@ export {
   sealedNamespaces,
 } from './namespaces.js';
 export { observeNodes } from './observe/nodes.js';
-export { type Look, leaderOf, observe, observeWithRetry } from './observe/observe.js';
+export { leaderOf, type Observation, observe, observeWithRetry } from './observe/observe.js';
 export {
   assertLed,
   assertOneVersion,

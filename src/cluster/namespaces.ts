@@ -6,7 +6,7 @@ import { shellWord } from '../lib/index.js';
 import type { Problem } from '../schema/index.js';
 import type { ClusterView } from './access.js';
 import type { Risk } from './model/index.js';
-import { type Look, leaderOf } from './observe/observe.js';
+import { leaderOf, type Observation } from './observe/observe.js';
 import { activeAddress, type JobContext } from './steps/context.js';
 
 /** A namespace with a seal of its own. */
@@ -31,11 +31,16 @@ const listing = z.object({
 /** The sealable namespaces as the active node reports them; none without one, or while it denies the request. */
 export async function sealableNamespaces(
   view: Pick<ClusterView, 'logins' | 'reader'>,
-  look: Look,
+  observation: Observation,
 ): Promise<readonly SealableNamespace[]> {
-  const leader = leaderOf(look);
+  const leader = leaderOf(observation);
   const release = leader?.observed.report?.release;
-  if (!leader || !release || !engineCapabilities(release).sealableNamespaces || !look.observed.cluster?.membership)
+  if (
+    !leader ||
+    !release ||
+    !engineCapabilities(release).sealableNamespaces ||
+    !observation.observed.cluster?.membership
+  )
     return [];
   return await sealableAt(view, leader.machine.address);
 }

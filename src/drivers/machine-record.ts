@@ -78,7 +78,7 @@ interface RecordKind<T> {
 export async function readRecord<T>(path: string, { of, schema, code }: RecordKind<T>): Promise<T | null> {
   let content: string;
   try {
-    // Every look at a cluster reads dozens of these small files: through the pool of threads each takes four calls.
+    // Every observation of a cluster reads dozens of these small files: through the pool of threads each takes four calls.
     content = readFileSync(path, 'utf8');
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code;

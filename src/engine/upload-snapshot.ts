@@ -6,7 +6,7 @@ import type { NodeClient } from './client/node-client.js';
 
 const UPLOAD_MS = 30 * 60_000;
 /** How often the engine is sent another request during the upload, and how long it may take to answer that. */
-const LOOK_MS = 10_000;
+const POLL_MS = 10_000;
 /** Longer than any engine was seen to be silent while it takes a snapshot. */
 export const HUNG_MS = 120_000;
 
@@ -63,12 +63,12 @@ export async function uploadSnapshot(
  */
 function whileItAnswers(engine: NodeClient, end: () => void): NodeJS.Timeout {
   let silent = 0;
-  const look = async () => {
-    const answer = await engine.token.lookupSelf({ deadlineMs: LOOK_MS }).catch((error: unknown) => error);
+  const poll = async () => {
+    const answer = await engine.token.lookupSelf({ deadlineMs: POLL_MS }).catch((error: unknown) => error);
     silent = answer instanceof EngineUnreachable && answer.kind === 'timeout' ? silent + 1 : 0;
     if (silent === 2) end();
   };
-  return setInterval(() => void look(), LOOK_MS);
+  return setInterval(() => void poll(), POLL_MS);
 }
 
 /** The same stream, which calls `taken` for every piece that is read. */

@@ -4,7 +4,7 @@ import {
   type ClusterSpec,
   keysState,
   Logins,
-  type Look,
+  type Observation,
   type OperationState,
   OpStateStore,
   observeWithRetry,
@@ -67,8 +67,8 @@ export async function withCluster<T>(
 /** Observes the last deployed cluster, without changing anything; undefined before the first deploy. */
 export async function observeCluster(
   environment: Environment,
-): Promise<{ readonly spec: ClusterSpec; readonly look: Look } | undefined> {
-  return await looked(environment, observeWithRetry);
+): Promise<{ readonly spec: ClusterSpec; readonly observation: Observation } | undefined> {
+  return await withObservation(environment, observeWithRetry);
 }
 
 /** Like {@link observeCluster}, but also checks the engine's settings: it logs in as `configure`, and takes longer. */
@@ -77,24 +77,25 @@ export async function observeWithSettings(
   scope?: SettingsScope,
   progress?: (line: string) => void,
 ): Promise<
-  { readonly spec: ClusterSpec; readonly look: Look; readonly namespaces: readonly SealableNamespace[] } | undefined
+  | { readonly spec: ClusterSpec; readonly observation: Observation; readonly namespaces: readonly SealableNamespace[] }
+  | undefined
 > {
   let namespaces: readonly SealableNamespace[] = [];
-  const seen = await looked(environment, async (access, spec, opState) => {
-    const look = await observeWithRetry(access, spec, opState, progress);
-    const differences = await new SettingsCheck(access, spec, 'configure', scope).differences(look);
-    namespaces = await sealableNamespaces(access, look);
-    return { ...look, observed: { ...look.observed, differences } };
+  const observed = await withObservation(environment, async (access, spec, opState) => {
+    const observation = await observeWithRetry(access, spec, opState, progress);
+    const differences = await new SettingsCheck(access, spec, 'configure', scope).differences(observation);
+    namespaces = await sealableNamespaces(access, observation);
+    return { ...observation, observed: { ...observation.observed, differences } };
   });
-  return seen && { ...seen, namespaces };
+  return observed && { ...observed, namespaces };
 }
 
-async function looked(
+async function withObservation(
   environment: Environment,
-  look: (access: ClusterAccess, spec: ClusterSpec, opState: OperationState) => Promise<Look>,
-): Promise<{ readonly spec: ClusterSpec; readonly look: Look } | undefined> {
+  observe: (access: ClusterAccess, spec: ClusterSpec, opState: OperationState) => Promise<Observation>,
+): Promise<{ readonly spec: ClusterSpec; readonly observation: Observation } | undefined> {
   const spec = await readSpec(environment.store);
   if (!spec) return undefined;
   const opState = await new OpStateStore(environment.store).read();
-  return { spec, look: await withCluster(environment, spec, (access) => look(access, spec, opState)) };
+  return { spec, observation: await withCluster(environment, spec, (access) => observe(access, spec, opState)) };
 }

@@ -2,7 +2,7 @@ import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connectDirectly } from '../channel/index.js';
-import { type ClusterAccess, type ClusterSpec, type Look, virtualIpOf } from '../cluster/index.js';
+import { type ClusterAccess, type ClusterSpec, type Observation, virtualIpOf } from '../cluster/index.js';
 import { namesCertificate } from '../custody/index.js';
 import type { Dial } from '../engine/index.js';
 import { waitUntil } from '../lib/index.js';
@@ -101,14 +101,14 @@ const TAKEN_MS = 30_000;
 export async function untilVirtualIpIsHeld(
   { platform }: Pick<ClusterAccess, 'platform'>,
   spec: ClusterSpec,
-  look: Look,
+  observation: Observation,
   { signal, progress }: { readonly signal: AbortSignal; readonly progress: (line: string) => void },
 ): Promise<void> {
-  const { virtual_ip: entry } = virtualIpOf(spec, look);
-  const ready = look.nodes.filter(({ status }) => status?.admitted);
+  const { virtual_ip: entry } = virtualIpOf(spec, observation);
+  const ready = observation.nodes.filter(({ status }) => status?.admitted);
   if (entry === undefined || entry.holders.length > 0 || ready.length === 0) return;
   progress(`wait until a node holds ${entry.address}`);
-  const holds = async ({ machine }: Look['nodes'][number]) =>
+  const holds = async ({ machine }: Observation['nodes'][number]) =>
     (await (await platform.agent(machine.id)).status({ engine: false, signal })).holds_virtual_ip;
   const isHeld = async () =>
     (await Promise.all(ready.map((node) => holds(node).catch(() => false)))).includes(true) || undefined;

@@ -1,4 +1,11 @@
-import { type ClusterSpec, type Logins, type Look, membersOf, OpStateStore, readSpec } from '../cluster/index.js';
+import {
+  type ClusterSpec,
+  type Logins,
+  membersOf,
+  type Observation,
+  OpStateStore,
+  readSpec,
+} from '../cluster/index.js';
 import { machineId, nodeAt } from '../schema/index.js';
 import { outdatedStore } from '../state/index.js';
 import type { Environment } from './environment.js';
@@ -11,18 +18,22 @@ const WITHIN = { deadlineMs: 1_500 };
  * Checks that the store is not older than its cluster. A store from a backup lists machines that were replaced since,
  * so that a healthy cluster looks lost, and every fix for that would harm it.
  *
- * @param look an observation that the caller already has
+ * @param observation an observation that the caller already has
  * @throws QuorateError `QRT-STORE-OUTDATED`
  */
-export async function assertCurrentStore(environment: Environment, look?: Look): Promise<void> {
+export async function assertCurrentStore(environment: Environment, observation?: Observation): Promise<void> {
   const spec = await readSpec(environment.store);
-  const unknown = spec ? await unrecordedNodes(environment, spec, look) : [];
+  const unknown = spec ? await unrecordedNodes(environment, spec, observation) : [];
   if (unknown.length === 0) return;
   throw outdatedStore(environment, `its cluster is running on ${unknown.join(', ')}`);
 }
 
 /** Ids or addresses of the cluster's running nodes that the store has never heard of. */
-async function unrecordedNodes(environment: Environment, spec: ClusterSpec, look?: Look): Promise<readonly string[]> {
+async function unrecordedNodes(
+  environment: Environment,
+  spec: ClusterSpec,
+  observation?: Observation,
+): Promise<readonly string[]> {
   const [opState, site] = await Promise.all([new OpStateStore(environment.store).read(), environment.site()]);
   // The members of a cluster that is being adopted, or that has moved, are not ours.
   if (opState.joining !== null || opState.movedTo !== null) return [];
@@ -36,7 +47,7 @@ async function unrecordedNodes(environment: Environment, spec: ClusterSpec, look
   const isUnrecorded = (id: string) => isOurs(id) && recorded.every((one) => one.id !== id);
   const addresses = [...new Set(recorded.map(({ address }) => address))];
 
-  const found = look?.observed.cluster?.membership ?? (await askNodes(environment, spec, addresses));
+  const found = observation?.observed.cluster?.membership ?? (await askNodes(environment, spec, addresses));
   if (typeof found === 'string') return [found];
   if (!found) return ((await site.unrecorded?.()) ?? []).filter(isUnrecorded);
   const running = found.servers.filter(({ healthy }) => healthy).map(({ id }) => id);

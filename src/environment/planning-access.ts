@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { type KeysState, keysState, Logins, type Look, leaderOf, readSpec } from '../cluster/index.js';
+import { type KeysState, keysState, Logins, leaderOf, type Observation, readSpec } from '../cluster/index.js';
 import { bundle, type OperatorIdentity, operatorIdentity, reviewerIdentityFor, SealedStore } from '../custody/index.js';
 import { sealType } from '../schema/index.js';
 import { type EnvironmentStore, encodeJson, isDenied, readDocument } from '../state/index.js';
@@ -81,8 +81,8 @@ export async function leavePlanningAccess(environment: Environment): Promise<voi
  * Logs in once with the login that the last operation wrote for plans: the engine stores something at the first login
  * of an identity, and a plan must not change anything. Errors are ignored: a plan reports it when its login fails.
  */
-export async function tryPlanningAccess(environment: Environment, look: Look): Promise<void> {
-  const leader = leaderOf(look);
+export async function tryPlanningAccess(environment: Environment, observation: Observation): Promise<void> {
+  const leader = leaderOf(observation);
   const access = await readPlanningAccess(environment.store).catch(() => undefined);
   if (!leader || !access) return;
   const logins = observerLogins(environment, access);

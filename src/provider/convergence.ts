@@ -5,9 +5,9 @@ import {
   desiredOf,
   isInForce,
   judgePair,
-  type Look,
   leaderOf,
   noteObservation,
+  type Observation,
   plan,
 } from '../cluster/index.js';
 import { withUnixLineEnds } from '../schema/index.js';
@@ -16,7 +16,7 @@ import { withUnixLineEnds } from '../schema/index.js';
  * Whether a deploy would find nothing to do; `unknown` when too little of the cluster could be observed. The state is
  * then kept, because unknown is not down (law 9).
  */
-export function isConverged(spec: ClusterSpec, { observed }: Look): boolean | 'unknown' {
+export function isConverged(spec: ClusterSpec, { observed }: Observation): boolean | 'unknown' {
   const now = Date.now();
   const noted = { ...observed, paused: null, opState: noteObservation(observed, now) };
   const { kind } = plan(desiredOf(spec), noted, capabilitiesNow(spec, noted), now);
@@ -44,14 +44,14 @@ export function isOfFailedDeploy(spec: ClusterSpec, prior: ClusterSpec): boolean
 const MEMBERS_DIFFER = 'the members differ, too';
 
 /** Marks drift that is not all: only then may the deploy take steps that matter to the quorum. */
-export function markedDrift(drift: readonly string[], spec: ClusterSpec, look: Look): string[] {
+export function markedDrift(drift: readonly string[], spec: ClusterSpec, observation: Observation): string[] {
   if (drift.length === 0) return [];
-  const { observed } = look;
+  const { observed } = observation;
   const { autopilot } = desiredOf(spec);
   const cluster = observed.cluster?.membership
     ? { ...observed.cluster, membership: { ...observed.cluster.membership, autopilot } }
     : observed.cluster;
-  const isAll = isConverged(spec, { ...look, observed: { ...observed, cluster, differences: [] } }) === true;
+  const isAll = isConverged(spec, { ...observation, observed: { ...observed, cluster, differences: [] } }) === true;
   return isAll ? [...drift] : [...drift, MEMBERS_DIFFER];
 }
 
@@ -61,7 +61,7 @@ export function isOnlyDrift(drift: readonly string[]): boolean {
 }
 
 /** Settings of the engine that differ from the declared ones, autopilot included, to be shown in a plan. */
-export function driftOf(spec: ClusterSpec, { observed }: Look): string[] {
+export function driftOf(spec: ClusterSpec, { observed }: Observation): string[] {
   const present = observed.cluster?.membership?.autopilot;
   const wanted = desiredOf(spec).autopilot;
   const autopilot = present === undefined || isInForce(wanted, present) ? [] : ['autopilot has other settings'];
@@ -75,9 +75,9 @@ export function driftOf(spec: ClusterSpec, { observed }: Look): string[] {
 export function restoredSince(
   prior: Pick<ClusterSpec, 'engine'>,
   { engine, members }: ClusterSpec,
-  look: Look,
+  observation: Observation,
 ): Partial<Pick<ClusterSpec, 'engine' | 'members'>> {
-  const leader = leaderOf(look)?.observed.report;
+  const leader = leaderOf(observation)?.observed.report;
   const isOurs = leader?.release?.name === engine.name && leader.version === engine.version;
   return isOurs && judgePair(prior.engine, engine).verdict === 'refused' ? { engine, members } : {};
 }
@@ -89,7 +89,7 @@ export function restoredSince(
 export function restoredFromEscrow(
   prior: Pick<ClusterSpec, 'seal' | 'members'>,
   { seal, members }: ClusterSpec,
-  { observed: { custody, cluster } }: Look,
+  { observed: { custody, cluster } }: Observation,
 ): Partial<Pick<ClusterSpec, 'seal' | 'members'>> {
   const hasLost = prior.seal.type !== 'shamir' && seal.type === 'shamir';
   const isOpenedByShares = cluster !== null && custody.state === 'confirmed' && custody.seal === 'shamir';

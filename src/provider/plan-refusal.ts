@@ -24,15 +24,19 @@ export async function refuseEarly(ctx: Context): Promise<boolean> {
   if (typeof config.environment !== 'string' || provider.run.hasApplied) return false;
   const environment = provider.environment(config.environment);
   // Without a refresh nothing was observed yet. A platform that cannot be asked refuses nothing.
-  const seen =
+  const current =
     provider.run.observations.get(environment.name) ?? (await observeForPlan(environment).catch(() => undefined));
-  if (!seen) return false;
-  const spec = knownSpec(config, prior ?? seen.spec);
+  if (!current) return false;
+  const spec = knownSpec(config, prior ?? current.spec);
   const deploys = process.env[DEPLOYING] === '1';
-  if (seen.look) {
+  if (current.observation) {
     const desired = plannedDesired(config, spec);
-    const observed = withReleases(seen.look.observed, [(prior ?? spec).engine, seen.spec.engine, spec.engine]);
-    const refusal = deployRefusal(desired, observed, seen.as === 'deployer');
+    const observed = withReleases(current.observation.observed, [
+      (prior ?? spec).engine,
+      current.spec.engine,
+      spec.engine,
+    ]);
+    const refusal = deployRefusal(desired, observed, current.as === 'deployer');
     const isError = refusal !== null && (refusal.cause === 'stack' || mayFailPlan(ctx, refusal, desired, deploys));
     if (refusal) ctx[isError ? 'error' : 'warn'](`${refusal.code}: ${refusal.message}`, refusal.fix);
     if (isError) return true;

@@ -1,4 +1,4 @@
-import { type ClusterSpec, type Look, membersOf, readSpec } from '../cluster/index.js';
+import { type ClusterSpec, membersOf, type Observation, readSpec } from '../cluster/index.js';
 import { drain, type Environment, enrol, observeCluster } from '../environment/index.js';
 import { convergeCluster } from '../operations/deploy/converge.js';
 import { runOperation } from '../operations/job/run.js';
@@ -26,11 +26,12 @@ export async function replaceInTurn(environment: Environment, wanted: ClusterSpe
   };
   for (let left = await waiting(); left.length > 0; left = await waiting()) {
     const members = await presentMembers(environment, wanted);
-    const look = (await observeCluster(environment))?.look;
+    const observation = (await observeCluster(environment))?.observation;
     const changed = membersOf(wanted).filter(
-      (one) => left.includes(one) || members[one.slot]?.machine_id !== one.machine_id || !serves(look, one.machine_id),
+      (one) =>
+        left.includes(one) || members[one.slot]?.machine_id !== one.machine_id || !serves(observation, one.machine_id),
     );
-    const [next] = changed.toSorted((one, other) => rankOf(look, one) - rankOf(look, other));
+    const [next] = changed.toSorted((one, other) => rankOf(observation, one) - rankOf(observation, other));
     if (next === undefined) return;
     let spec: ClusterSpec = { ...wanted, members: { ...members, [next.slot]: next } };
     if (left.includes(next)) {
@@ -38,7 +39,8 @@ export async function replaceInTurn(environment: Environment, wanted: ClusterSpe
       // The pair of versions was judged, and tried if need be, while the old node still served.
       spec = { ...spec, allow_unknown_version_pair: true };
     }
-    const isDone = (seen: Look) => serves(seen, next.machine_id) && serversOf(seen, next.slot).length === 1;
+    const isDone = (observed: Observation) =>
+      serves(observed, next.machine_id) && serversOf(observed, next.slot).length === 1;
     await convergeCluster(environment, spec, ctx.signal, ctx.progress, { until: isDone });
   }
 }
@@ -63,7 +65,7 @@ async function takeAddress(environment: Environment, spec: ClusterSpec, next: Me
   const holder = (await site.hosting?.holders())?.find((one) => one.address === address && one.id !== id);
   if (holder) {
     // Up to there a rollout checks the versions, takes its snapshot, and tries a version that is unknown.
-    const needsIt = (_: Look, step: Step) => step.type === 'wait' && step.nodes.includes(id);
+    const needsIt = (_: Observation, step: Step) => step.type === 'wait' && step.nodes.includes(id);
     await convergeCluster(environment, spec, ctx.signal, ctx.progress, { until: needsIt });
     await runOperation(environment, spec, 'deploy', vacateJob(holder.id, address), ctx);
     await assertMayStop(environment, holder.id);
@@ -77,19 +79,19 @@ async function takeAddress(environment: Environment, spec: ClusterSpec, next: Me
 }
 
 /** The servers of the Raft configuration that are in this slot. */
-function serversOf(look: Look | undefined, slot: string) {
-  return (look?.observed.cluster?.membership?.servers ?? []).filter(({ id }) => id.startsWith(`${slot}-`));
+function serversOf(observation: Observation | undefined, slot: string) {
+  return (observation?.observed.cluster?.membership?.servers ?? []).filter(({ id }) => id.startsWith(`${slot}-`));
 }
 
-function serves(look: Look | undefined, id: string): boolean {
-  const server = look?.observed.cluster?.membership?.servers.find((one) => one.id === id);
-  const report = look?.observed.nodes.find((one) => one.id === id)?.report;
+function serves(observation: Observation | undefined, id: string): boolean {
+  const server = observation?.observed.cluster?.membership?.servers.find((one) => one.id === id);
+  const report = observation?.observed.nodes.find((one) => one.id === id)?.report;
   return server?.voter === true && report?.admitted === true && report.sealed === false;
 }
 
 /** Slots without a voter that serves come first, that of the leader last (law 3). */
-function rankOf(look: Look | undefined, { slot }: Member): number {
-  const ids = serversOf(look, slot).map(({ id }) => id);
-  if (!ids.some((id) => serves(look, id))) return 0;
-  return ids.includes(look?.observed.cluster?.active ?? '') ? 2 : 1;
+function rankOf(observation: Observation | undefined, { slot }: Member): number {
+  const ids = serversOf(observation, slot).map(({ id }) => id);
+  if (!ids.some((id) => serves(observation, id))) return 0;
+  return ids.includes(observation?.observed.cluster?.active ?? '') ? 2 : 1;
 }

@@ -1,6 +1,6 @@
 import { type MembershipMoment, type NodeMoment, quorumOf } from './membership.js';
 
-/** A node at one look. `live` is null when its engine did not tell its state: it was silent, or heard no leader. */
+/** A node at one poll. `live` is null when its engine did not tell its state: it was silent, or heard no leader. */
 export type NodeSighting = Omit<NodeMoment, 'live' | 'told'> & { readonly live: boolean | null };
 
 /** The membership as it was seen at one moment. */

@@ -153,7 +153,7 @@ export interface TailOptions {
   /** Ends the iteration without an error. */
   readonly signal?: AbortSignal;
   /**
-   * Milliseconds between two looks.
+   * Milliseconds between two polls.
    * @default 200
    */
   readonly interval?: number;

@@ -35,11 +35,11 @@ export async function benchCommand(runs: number, checkout?: string): Promise<Fig
     await lab.quorate(['down', lab.environment, '--force']);
     const first = await deploy();
     const settled = delay(SETTLED_MS);
-    const looks = [await deploy(), await timed(['status', lab.environment]), await timed(['--help'])];
+    const polls = [await deploy(), await timed(['status', lab.environment]), await timed(['--help'])];
     await settled;
     const upgrade = await deploy({ QUORATE_LAB_ENGINE: 'openbao@2.7.2' });
     const { from, to, canary } = lastReport(lab).report;
-    return [first, ...looks, upgrade, (to - from) / 1000, (canary?.gap?.ms ?? Number.NaN) / 1000];
+    return [first, ...polls, upgrade, (to - from) / 1000, (canary?.gap?.ms ?? Number.NaN) / 1000];
   };
   try {
     // Bakes the images.

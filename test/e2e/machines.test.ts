@@ -38,13 +38,13 @@ for (const { kind, server, runs, timeout } of KINDS.filter((one) => one.kind ===
       const state = readFileSync(join(own.lab.store, 'terraform.tfstate'), 'utf8');
       const words = [...new Set([...state.matchAll(/content\\":\\"([0-9a-f]{64})/g)].map(([, word]) => word))];
       expect(words).toHaveLength(3);
-      const look = `getent passwd quorate-set-up || echo no login
+      const command = `getent passwd quorate-set-up || echo no login
         echo ${words[0]} > /var/log/planted
         grep -rlF ${words.map((word) => `-e ${word}`).join(' ')} /etc /root /home /var/lib/cloud /var/log /run 2>/dev/null
         rm /var/log/planted
         ls /etc/cloud/cloud-init.disabled /etc/sudoers.d/*cloud* 2>/dev/null
         nft list chain inet quorate input | grep -o 'policy drop'`;
-      expect((await own.rig.run(own.nameOf(nodes[0]), look)).trim().split('\n')).toEqual([
+      expect((await own.rig.run(own.nameOf(nodes[0]), command)).trim().split('\n')).toEqual([
         'no login',
         '/var/log/planted',
         '/etc/cloud/cloud-init.disabled',

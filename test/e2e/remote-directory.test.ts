@@ -13,7 +13,7 @@ import { temporaryDir } from '../support/state/temporary-dir.js';
 import { until as untilSoon } from '../support/until.js';
 
 /** A node tries storage that failed again after 15 s. */
-const until = <T>(what: string, look: () => Promise<T>) => untilSoon(what, look, 90_000);
+const until = <T>(what: string, poll: () => Promise<T>) => untilSoon(what, poll, 90_000);
 const listed = z.array(z.object({ id: z.string(), taken: z.string(), taken_by: z.string() }));
 
 describe.runIf(HAS_SSHD)('copies of snapshots in a directory on another host', () => {

@@ -3,11 +3,11 @@ interface Not {
   readonly not: unknown;
 }
 
-/** Repeats `look` until it returns a result. After the deadline throws an error with what was last seen. */
-export async function until<T>(what: string, look: () => Promise<T>, deadlineMs = 100_000): Promise<Exclude<T, Not>> {
+/** Repeats `poll` until it returns a result. After the deadline throws an error with what was last seen. */
+export async function until<T>(what: string, poll: () => Promise<T>, deadlineMs = 100_000): Promise<Exclude<T, Not>> {
   const end = performance.now() + deadlineMs;
   for (;;) {
-    const seen = await look();
+    const seen = await poll();
     if (!isNot(seen)) return seen as Exclude<T, Not>;
     if (performance.now() > end)
       throw new Error(`${what} did not happen in ${deadlineMs} ms, last seen: ${show(seen)}`);

@@ -5,14 +5,14 @@ import type { Node } from '../node.js';
 import { isClosed, rotateAudit } from './rotate.js';
 import { restOf } from './target.js';
 
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 
 /** Rotates the audit log of this node's engine for as long as the agent runs. */
 export function keepAuditBounded({ home, supervisor, log, audit, faults }: Node): void {
   const path = join(home.root, AUDIT_DEVICE.file);
   const keeping = { reopen: () => supervisor.reload(), mayDelete: (old: string) => audit.mayDelete(old) };
   let closed = isClosed(path);
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     if (faults.has('disk')) return;
     audit.measure();
     await rotateAudit(path, keeping);
@@ -22,24 +22,24 @@ export function keepAuditBounded({ home, supervisor, log, audit, faults }: Node)
     else log.info({}, 'the engine answers again: its audit log was shipped');
   };
   const keep = (): void =>
-    void look()
+    void poll()
       .catch((error: unknown) => log.warn({ reason: reasonOf(error) }, 'the audit log could not be rotated'))
-      .finally(() => setTimeout(keep, LOOK_MS).unref());
+      .finally(() => setTimeout(keep, POLL_MS).unref());
   keep();
 }
 
-/** Milliseconds between two looks while no destination is configured. */
+/** Milliseconds between two polls while no destination is configured. */
 const IDLE_MS = 1_000;
 /** Milliseconds between attempts while shipping fails, so that a destination that is down is not flooded. */
 const RETRY_MS = 5_000;
 
 /** Keeps shipping the audit log off the node. It only reads the log files, so the engine never waits for it. */
 export function keepShipping({ audit, memory }: Node): void {
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     await audit.ship();
     const shipping = memory.get().configuration?.audit;
     const rest = shipping ? restOf(shipping) : IDLE_MS;
-    setTimeout(() => void look(), audit.state?.failure ? RETRY_MS : rest).unref();
+    setTimeout(() => void poll(), audit.state?.failure ? RETRY_MS : rest).unref();
   };
-  void look();
+  void poll();
 }

@@ -8,7 +8,7 @@ import { hexSha256 } from '../../lib/checksum.js';
 import { openBucket } from '../../object-storage/open.js';
 import type { AuditShipping } from '../../protocol/index.js';
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 const GATHER_MS = 15_000;
 
 /** A destination outside the node that takes lines of the audit log. */
@@ -25,7 +25,7 @@ export function targetOf({ ship_to, ca_file }: AuditShipping, machineId: string)
 
 /** Milliseconds between two shipments. Object storage charges for every object, so it gets fewer and larger ones. */
 export function restOf({ ship_to }: AuditShipping): number {
-  return ship_to.startsWith('s3:') ? GATHER_MS : LOOK_MS;
+  return ship_to.startsWith('s3:') ? GATHER_MS : POLL_MS;
 }
 
 const ATTEMPTS = 3;

@@ -92,10 +92,10 @@ export function renewalDue({ validFrom, validTo }: { validFrom: string; validTo:
   return begin + (end - begin) * (FROM + SPAN * share);
 }
 
-const LOOK_MS = 60_000;
+const POLL_MS = 60_000;
 /** A certificate that expires within this time is checked more often. */
 const SHORT_MS = 3_600_000;
-const SHORT_LOOK_MS = 1_000;
+const SHORT_POLL_MS = 1_000;
 
 /**
  * Renews a member's certificate before it expires, without an operator. Failed attempts are repeated during the last
@@ -104,23 +104,23 @@ const SHORT_LOOK_MS = 1_000;
  * @param renewed called after each renewal
  */
 export function keepRenewing(node: Node, renewed: () => Promise<void>): void {
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const wait = await renewWhenDue(node, renewed).catch((error: unknown) => {
       const reason = reasonOf(error);
       if (node.renewalFailure === null) node.log.warn({ reason }, 'the certificate was not renewed');
       node.renewalFailure = reason;
-      return LOOK_MS;
+      return POLL_MS;
     });
-    setTimeout(() => void look(), wait).unref();
+    setTimeout(() => void poll(), wait).unref();
   };
-  void look();
+  void poll();
 }
 
 async function renewWhenDue(node: Node, renewed: () => Promise<void>): Promise<number> {
-  if (!isEnrolled(node)) return SHORT_LOOK_MS;
+  if (!isEnrolled(node)) return SHORT_POLL_MS;
   const present = new X509Certificate(readFileSync(node.home.tls.certificate));
   const left = Date.parse(present.validTo) - Date.now();
-  const wait = left < SHORT_MS ? SHORT_LOOK_MS : LOOK_MS;
+  const wait = left < SHORT_MS ? SHORT_POLL_MS : POLL_MS;
   if (!node.memory.get().admitted || Date.now() < renewalDue(present, node.identity.machine_id)) return wait;
   const issued = await renew(node);
   await renewed();

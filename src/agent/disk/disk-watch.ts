@@ -7,7 +7,7 @@ import { noteFault } from '../watch/faults.js';
 import { DiskProbe } from './probe.js';
 import { GUARD_PROGRAM, type GuardOrder, type Ward } from './ward.js';
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** Busy disks answer sooner. */
 const SILENT_MS = 3_000;
 
@@ -25,11 +25,11 @@ export class DiskWatch {
   }
 
   keep(): void {
-    setInterval(() => this.look(performance.now()), LOOK_MS).unref();
+    setInterval(() => this.poll(performance.now()), POLL_MS).unref();
   }
 
   /** @param now milliseconds, of any clock */
-  look(now: number): void {
+  poll(now: number): void {
     this.#probe.ask(now);
     const silent = this.#probe.silentFor(now);
     const reason = silent > SILENT_MS ? 'writes to it do not finish' : null;

@@ -26,7 +26,7 @@ export class DiskGuard {
   ) {}
 
   /** @param now milliseconds. @returns whether the engine was ended */
-  async look(now: number): Promise<boolean> {
+  async poll(now: number): Promise<boolean> {
     this.probe.ask(now);
     if (this.probe.silentFor(now) < PATIENCE_MS || now - this.#triedAt < AGAIN_MS) return false;
     this.#triedAt = now;

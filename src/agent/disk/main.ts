@@ -10,7 +10,7 @@ import type { GuardOrder, Ward } from './ward.js';
 
 // A thread of the agent, because the agent itself may hang in a file call when the disk does. It makes none.
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 const ANSWER_MS = 1_000;
 
 let ward: Ward | undefined;
@@ -20,8 +20,8 @@ parentPort?.on('message', (next: Ward) => {
 
 const { file, verbs } = workerData as GuardOrder;
 const guard = new DiskGuard(new DiskProbe(file), { isReady, end });
-const look = (): void => void guard.look(performance.now()).finally(() => setTimeout(look, LOOK_MS));
-look();
+const poll = (): void => void guard.poll(performance.now()).finally(() => setTimeout(poll, POLL_MS));
+poll();
 
 /** Whether the other voters are a quorum without this node, serve, and have its log. */
 async function isReady(): Promise<boolean> {

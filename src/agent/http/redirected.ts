@@ -10,7 +10,7 @@ import type { Node } from '../node.js';
 
 /** Milliseconds that a client waits here: longer than a planned move of leadership takes, shorter than clients wait. */
 const PATIENCE_MS = 10_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** Health code of an engine that is the leader. */
 const LEADS = 200;
 /** A flood of connections must not use up the agent's files. */
@@ -25,7 +25,7 @@ const MOST_CLIENTS = 2_000;
 export function redirectedServer(node: Node, patienceMs = PATIENCE_MS): Server {
   const { address } = node.identity;
   let opening: Promise<string | undefined> | undefined;
-  /** All clients that wait share one look at the engines. */
+  /** All clients that wait share one poll of the engines. */
   const opened = (): Promise<string | undefined> => {
     opening ??= untilWritable(node, patienceMs).finally(() => {
       opening = undefined;
@@ -65,7 +65,7 @@ async function untilWritable(node: Node, deadlineMs: number): Promise<string | u
   const late = setTimeout(() => ended.abort(), deadlineMs);
   const holding = setInterval(() => {
     node.heldClientAt = performance.now();
-  }, LOOK_MS);
+  }, POLL_MS);
   const within = { deadlineMs, signal: ended.signal };
   const ca = node.successors.length > 0 ? readFileSync(node.home.tls.serverCa, 'utf8') : '';
   const successors = node.successors.map((address) => ({
@@ -80,8 +80,8 @@ async function untilWritable(node: Node, deadlineMs: number): Promise<string | u
   const leading = successors.map(({ address, engine }) => async () => {
     return (await engine.health(within)).code === LEADS ? address : undefined;
   });
-  const found = [own, ...leading].map((look) =>
-    waitUntil(() => look().catch(() => undefined), { ...within, intervalMs: LOOK_MS }),
+  const found = [own, ...leading].map((poll) =>
+    waitUntil(() => poll().catch(() => undefined), { ...within, intervalMs: POLL_MS }),
   );
   try {
     return await Promise.race(found).catch(() => undefined);

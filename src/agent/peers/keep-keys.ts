@@ -61,12 +61,12 @@ export function keepKeys(node: Node, ports: PeerPorts, verbs?: string): void {
     if (reason !== '' && reason !== said) node.log.warn({ reason }, 'the keys of the seal could not be exchanged');
     said = reason;
   };
-  const look = (): Promise<void> =>
+  const poll = (): Promise<void> =>
     exchange(node, ports)
       .catch(reasonOf)
       .then(complain)
-      .finally(() => setTimeout(look, node.peerKeys.held ? WITH_KEYS_MS : WITHOUT_KEYS_MS).unref());
-  void look().then(() => wrapped.keep());
+      .finally(() => setTimeout(poll, node.peerKeys.held ? WITH_KEYS_MS : WITHOUT_KEYS_MS).unref());
+  void poll().then(() => wrapped.keep());
 }
 
 /** @returns why no member has answered; empty when one has */

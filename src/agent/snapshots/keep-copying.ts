@@ -4,7 +4,7 @@ import { SnapshotDir } from '../../snapshots/directory.js';
 import type { Node } from '../node.js';
 import { type Duty, dutyOf, note } from './schedule.js';
 
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 /** Milliseconds between attempts while copying fails, so that storage that is down is not flooded. */
 const RETRY_MS = 15_000;
 
@@ -15,12 +15,12 @@ const RETRY_MS = 15_000;
  */
 export function keepCopying(node: Node, find: typeof dutyOf = dutyOf): void {
   const dir = new SnapshotDir(node.home.snapshots);
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const duty = await find(node).catch(() => null);
     const isDone = duty === null || (await copy(node, dir, duty).finally(() => duty.copies?.close()));
-    setTimeout(() => void look(), isDone ? LOOK_MS : RETRY_MS).unref();
+    setTimeout(() => void poll(), isDone ? POLL_MS : RETRY_MS).unref();
   };
-  void look();
+  void poll();
 }
 
 async function copy(node: Node, dir: SnapshotDir, { copies, cluster, schedule }: Duty): Promise<boolean> {

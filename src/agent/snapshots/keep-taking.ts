@@ -8,10 +8,10 @@ import { spareBytes } from './replicas.js';
 import { dutyOf, note } from './schedule.js';
 import { takeSnapshot } from './take.js';
 
-/** Milliseconds between two looks: few enough for a new leader to be on time, enough to cause no noticeable load. */
-const SHORTEST_LOOK_MS = 500;
-const LONGEST_LOOK_MS = 15_000;
-const IDLE_LOOK_MS = 2_000;
+/** Milliseconds between two polls: few enough for a new leader to be on time, enough to cause no noticeable load. */
+const MIN_POLL_MS = 500;
+const MAX_POLL_MS = 15_000;
+const IDLE_POLL_MS = 2_000;
 /** Milliseconds to wait after a failure, because an immediate retry would fail the same way. */
 const RETRY_MS = 30_000;
 /** Milliseconds to wait for the list of copies; after that the snapshot is taken without it. */
@@ -27,19 +27,19 @@ interface Taking {
 /** Takes snapshots on schedule while this node is the leader. */
 export function keepTaking(node: Node, taking: Taking = { dutyOf, take: takeSnapshot, lacksRoom }): void {
   const dir = new SnapshotDir(node.home.snapshots);
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const wait = await takeWhenDue(node, dir, taking).catch((error: unknown) => {
       const reason = reasonOf(error);
       node.log.warn({ reason }, 'no snapshot was taken');
       note(node, { failure: { at: new Date().toISOString(), reason } });
       return RETRY_MS;
     });
-    setTimeout(() => void look(), wait).unref();
+    setTimeout(() => void poll(), wait).unref();
   };
-  void look();
+  void poll();
 }
 
-/** @returns milliseconds until the next look */
+/** @returns milliseconds until the next poll */
 async function takeWhenDue(node: Node, dir: SnapshotDir, taking: Taking): Promise<number> {
   const duty = await taking.dutyOf(node);
   if (duty === null) {
@@ -48,7 +48,7 @@ async function takeWhenDue(node: Node, dir: SnapshotDir, taking: Taking): Promis
       node.keptSnapshot = kept && { cluster_id: kept.cluster_id, taken: kept.taken, size: kept.size };
     }
     node.snapshots = null;
-    return IDLE_LOOK_MS;
+    return IDLE_POLL_MS;
   }
   node.keptSnapshot = undefined;
   const { configuration, schedule, cluster, copies } = duty;
@@ -76,7 +76,7 @@ async function takeWhenDue(node: Node, dir: SnapshotDir, taking: Taking): Promis
   } finally {
     await copies?.close();
   }
-  return Math.min(LONGEST_LOOK_MS, Math.max(SHORTEST_LOOK_MS, schedule.every * 100));
+  return Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, schedule.every * 100));
 
   /** Looks at the copies, too: they show what the previous leader has taken if it has a disk of its own. */
   async function isWanted(own: readonly SnapshotManifest[]): Promise<boolean> {

@@ -63,15 +63,15 @@ export class AuditWatch {
   }
 
   /** @param own what this node's engine says. @param now milliseconds since the epoch */
-  async look(own: Leader, now: number): Promise<void> {
+  async poll(own: Leader, now: number): Promise<void> {
     if (this.node.faults.has('disk')) return this.rest();
-    if (own.is_self) return await this.#lookAsLeader(own, now);
+    if (own.is_self) return await this.#checkAsLeader(own, now);
     this.rest();
     const suspected = now - this.#deviceFailedAt < SUSPECT_MS ? DEVICE_FAILS : null;
     noteFault(this.node, 'audit', obstacleAt(this.#path) ?? suspected);
   }
 
-  async #lookAsLeader(own: Leader, now: number): Promise<void> {
+  async #checkAsLeader(own: Leader, now: number): Promise<void> {
     const { node } = this;
     const isSuspect = this.#failing !== null || node.faults.has('audit') || auditFile(this.#path)?.ino !== this.#inode;
     if (!isSuspect && now - this.#probedAt < PROBE_MS) return;

@@ -15,26 +15,26 @@ const UNREADABLE =
 /** A crash lists everything that the program was doing: up to 20 KB of an engine that has just started. */
 const CRASH_BYTES = 64 * 1024;
 /** An engine that crashes once and works again has good data. */
-const CRASHED_LOOKS = 2;
+const CRASHED_POLLS = 2;
 
 /** Watches whether the engine ends whenever it is started because its data is damaged. */
 export class DataWatch {
-  #crashedLooks = 0;
+  #crashedPolls = 0;
   #pid: number | null = null;
 
   constructor(private readonly node: Node) {}
 
-  look(): void {
+  poll(): void {
     const { supervisor, home, faults } = this.node;
     if (faults.has('disk')) return;
     const { pid, process } = supervisor;
-    // It crashes a moment after its start: what runs at two looks is well.
+    // It crashes a moment after its start: what runs at two polls is well.
     const isNew = process === 'running' && pid !== this.#pid;
     this.#pid = pid;
     if (isNew) return;
     const damage = process === 'backing-off' ? dataDamage(tailOf(home.engineLog, CRASH_BYTES)) : null;
-    this.#crashedLooks = damage === null ? 0 : this.#crashedLooks + 1;
-    noteFault(this.node, 'data', this.#crashedLooks >= CRASHED_LOOKS ? damage : null);
+    this.#crashedPolls = damage === null ? 0 : this.#crashedPolls + 1;
+    noteFault(this.node, 'data', this.#crashedPolls >= CRASHED_POLLS ? damage : null);
   }
 }
 

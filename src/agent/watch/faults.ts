@@ -31,7 +31,7 @@ export class NodeFaults {
 }
 
 /**
- * Notes what a look has shown, and logs what is new.
+ * Notes what a poll has shown, and logs what is new.
  *
  * @param reason null when nothing is wrong
  * @param since when it began, milliseconds since the epoch. @default now

@@ -9,17 +9,17 @@ import { OtherMembers } from './members.js';
 import { PortWatch } from './port-watch.js';
 import { Succession } from './succession.js';
 
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 
 /** Looks every two seconds whether this node really takes part in its cluster, for as long as the agent runs. */
 export function keepWatching(node: Node, disk: LeaderGuard): void {
   const watch = new MemberWatch(node, disk);
-  const look = (): void =>
+  const poll = (): void =>
     void watch
-      .look()
+      .poll()
       .catch((error: unknown) => node.log.warn({ reason: reasonOf(error) }, 'the node could not be watched'))
-      .finally(() => setTimeout(look, LOOK_MS).unref());
-  look();
+      .finally(() => setTimeout(poll, POLL_MS).unref());
+  poll();
 }
 
 /** Guards the disk of a leader. */
@@ -48,8 +48,8 @@ export class MemberWatch {
     this.#port = new PortWatch(node, this.#succession);
   }
 
-  async look(now = Date.now()): Promise<void> {
-    this.#data.look();
+  async poll(now = Date.now()): Promise<void> {
+    this.#data.poll();
     const own = await this.#ownEngine();
     if (own === null) {
       this.#log.forget();
@@ -63,11 +63,11 @@ export class MemberWatch {
       this.disk.guard(own.raft_applied_index ?? 0, this.#succession.voters);
     } else this.disk.rest();
     // A new node may take minutes to load its data: its gate watches that.
-    if (this.node.memory.get().admitted) await this.#log.look(own, now);
+    if (this.node.memory.get().admitted) await this.#log.poll(own, now);
     else this.#log.forget();
-    await this.#port.look(own, now);
+    await this.#port.poll(own, now);
     // The first node gets its audit device before it is admitted, and a node that leaves is not admitted any more.
-    if (this.node.memory.get().admitted) await this.#audit.look(own, now);
+    if (this.node.memory.get().admitted) await this.#audit.poll(own, now);
     else this.#audit.forget();
   }
 

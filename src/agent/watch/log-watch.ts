@@ -6,7 +6,7 @@ import type { OtherMembers } from './members.js';
 /** An entry that is on its way takes milliseconds; a busy node may take seconds. */
 const LATE_MS = 10_000;
 /** Looks that are remembered. Of a node that is cut off for days only the first ones matter. */
-const MOST_LOOKS = 100;
+const MAX_POLLS = 100;
 
 /**
  * Measures for how long a node has lacked an entry that its leader had. The number of entries says little: one that is
@@ -24,7 +24,7 @@ export class LogGap {
   note(at: number, applied: number, leader: number): void {
     this.#ahead = this.#ahead.filter(({ index }) => index > applied);
     if (leader <= (this.#ahead.at(-1)?.index ?? applied)) return;
-    this.#ahead = [...this.#ahead.slice(0, MOST_LOOKS), { at, index: leader }];
+    this.#ahead = [...this.#ahead.slice(0, MAX_POLLS), { at, index: leader }];
   }
 
   /** Forgets everything: the node is the leader, or its engine was started again. */
@@ -60,7 +60,7 @@ export class LogWatch {
   }
 
   /** @param own what this node's engine says. @param now milliseconds since the epoch */
-  async look(own: Leader, now: number): Promise<void> {
+  async poll(own: Leader, now: number): Promise<void> {
     if (own.is_self) return this.forget();
     const leading = await this.members.leading(own.leader_address);
     this.#leaderlessSince = leading === null ? (this.#leaderlessSince ?? now) : null;

@@ -55,7 +55,7 @@ export class OtherMembers {
       ]);
       return { address, health, leader };
     } catch {
-      // The CAs may have changed: the next look makes a new client.
+      // The CAs may have changed: the next poll makes a new client.
       this.#clients.delete(address);
       await client.close();
       return null;

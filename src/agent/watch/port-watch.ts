@@ -11,8 +11,8 @@ const LISTENS = '0A';
 /** Every address, in IPv4 and in IPv6, whose sockets take IPv4 as well. */
 const EVERY_ADDRESS = ['0'.repeat(8), '0'.repeat(32)];
 
-/** An engine opens its cluster port when it is unsealed: only one that is missing at two looks is missing. */
-const CLOSED_LOOKS = 2;
+/** An engine opens its cluster port when it is unsealed: only one that is missing at two polls is missing. */
+const CLOSED_POLLS = 2;
 /** If a restart did not help, the next one will hardly do so at once. */
 const RESTART_MS = 60_000;
 
@@ -21,7 +21,7 @@ const RESTART_MS = 60_000;
  * a standby gets no log, and a leader takes nothing that others hand on to it.
  */
 export class PortWatch {
-  #closedLooks = 0;
+  #closedPolls = 0;
   #restartedAt = Number.NEGATIVE_INFINITY;
   /** The engine process whose port was looked at, and whether it led then. */
   #checked = '';
@@ -32,18 +32,18 @@ export class PortWatch {
   ) {}
 
   forget(): void {
-    this.#closedLooks = 0;
+    this.#closedPolls = 0;
     noteFault(this.node, 'port', null);
     noteFault(this.node, 'port-taken', null);
   }
 
   /** @param own what this node's engine says. @param now milliseconds since the epoch */
-  async look(own: Leader, now: number): Promise<void> {
+  async poll(own: Leader, now: number): Promise<void> {
     const { host, port } = listenerOf(this.node.identity.address, 'cluster');
     const isClosed = await isBindable(host, [port]);
-    this.#closedLooks = isClosed ? this.#closedLooks + 1 : 0;
+    this.#closedPolls = isClosed ? this.#closedPolls + 1 : 0;
     // When the other program has just left, the node must not count as healthy until the second check.
-    const isMissing = this.#closedLooks >= (this.node.faults.has('port-taken') ? 1 : CLOSED_LOOKS);
+    const isMissing = this.#closedPolls >= (this.node.faults.has('port-taken') ? 1 : CLOSED_POLLS);
     const closed = `its engine does not listen on ${host}:${port}, which was in use when it started`;
     noteFault(this.node, 'port', isMissing ? closed : null);
     const isTaken = !isClosed && this.#isTaken(own);

@@ -7,7 +7,7 @@ import { followAdmission } from '../entry/virtual-ip.js';
 import { briefly, isEnrolled, type Node } from '../node.js';
 import { OtherMembers } from './members.js';
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** A node starts without the answer of a place that is silent for so long: no place may depend on the other. */
 const ANSWER_MS = 2_000;
 
@@ -97,7 +97,7 @@ class LeaderNotes {
     node.followed = this.#kept.read();
   }
 
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const { node } = this;
     if (!isConcerned(node) || !node.memory.get().follows) return;
     const asked = new Date().toISOString();
@@ -120,11 +120,11 @@ class LeaderNotes {
 /** Looks at the other members every second, for as long as the agent runs. Does nothing in a cluster without followers. */
 export function keepWatchingSites(node: Node): void {
   const notes = new LeaderNotes(node);
-  for (const work of [() => notes.look(), () => haltIfSuperseded(node)]) {
-    const look = (): void =>
+  for (const work of [() => notes.poll(), () => haltIfSuperseded(node)]) {
+    const poll = (): void =>
       void work()
         .catch((error: unknown) => node.log.warn({ reason: reasonOf(error) }, 'the other site could not be watched'))
-        .finally(() => setTimeout(look, LOOK_MS).unref());
-    look();
+        .finally(() => setTimeout(poll, POLL_MS).unref());
+    poll();
   }
 }

@@ -8,7 +8,7 @@ const SLACK_ENTRIES = 100;
 /** Health codes of standbys. One that misses its leader answers 474. */
 const STANDBY = [429, 473, 474];
 
-/** Each look is in the engine's audit log. */
+/** Each poll is in the engine's audit log. */
 const READ_MS = 30_000;
 /** After a failure: a node that has just been elected may not answer at once. */
 const AGAIN_MS = 5_000;

@@ -49,7 +49,7 @@ function joining(practice: Practice): Exercise {
           const report = await practice.once('be healthy', ({ healthy }) => healthy);
           node = standbyOf(report);
           await practice.asAdmin((admin) => admin.raft.removePeer(node));
-          const { voters, problems } = await practice.once('notice it', (seen) => seen.voters < report.voters);
+          const { voters, problems } = await practice.once('notice it', (observed) => observed.voters < report.voters);
           return `${voters} voters are left; status says ${problems.map(({ code }) => code).join(', ')}`;
         },
       },
@@ -78,7 +78,10 @@ function failover(practice: Practice): Exercise {
           leader = leaderOf(report);
           await practice.write('kept', 'written before the leader stopped');
           await practice.environment.driver.stop(leader);
-          const after = await practice.once('elect another leader', (seen) => ![null, leader].includes(seen.leader));
+          const after = await practice.once(
+            'elect another leader',
+            (observed) => ![null, leader].includes(observed.leader),
+          );
           return `${leader} is stopped, ${after.leader} is the leader`;
         },
       },

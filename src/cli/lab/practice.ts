@@ -49,12 +49,12 @@ export class Practice {
   /** Waits until the status report meets a condition, and returns that report. */
   async once(what: string, holds: (report: StatusReport) => boolean): Promise<StatusReport> {
     let last = 'nothing is deployed';
-    const look = async () => {
+    const observe = async () => {
       const report = await this.status();
       if (report) last = report.problems.map(({ message }) => message).join('; ') || `${report.leader} leads`;
       return report && holds(report) ? report : undefined;
     };
-    const found = await waitUntil(look, { deadlineMs: HEALTHY_MS, intervalMs: 300, signal: this.signal });
+    const found = await waitUntil(observe, { deadlineMs: HEALTHY_MS, intervalMs: 300, signal: this.signal });
     if (found) return found;
     throw new QuorateError(
       'QRT-EXERCISE',

@@ -2,10 +2,10 @@ import {
   type ClusterSpec,
   capabilitiesNow,
   desiredOf,
-  type Look,
   membersOf,
   namespaceRisk,
   noteObservation,
+  type Observation,
   type PlannedStep,
   type PlanProblem,
   type PlanTimeSettings,
@@ -62,19 +62,19 @@ export interface PlanReport {
 /** Reports desired and observed nodes, and what a deploy of the same stack would do. */
 export function planReportOf(
   spec: ClusterSpec,
-  look: Look,
+  observation: Observation,
   now: number,
   namespaces: readonly SealableNamespace[] = [],
 ): PlanReport {
-  const { outcome, steps, risks, problem, replaced } = foresee(spec, look, now);
+  const { outcome, steps, risks, problem, replaced } = foresee(spec, observation, now);
   const sealing = steps.length > 0 ? namespaceRisk(namespaces) : null;
   return {
     environment: spec.environment,
-    cluster_id: look.observed.cluster?.clusterId ?? null,
+    cluster_id: observation.observed.cluster?.clusterId ?? null,
     engine: spec.engine,
     outcome,
-    paused: look.observed.paused,
-    nodes: nodes(spec, look, new Set(replaced)),
+    paused: observation.observed.paused,
+    nodes: nodes(spec, observation, new Set(replaced)),
     // Voters that were not seen are missing from these figures, so they are a lower bound.
     steps: steps.map((step) => ({ ...step, tolerance: Math.max(0, step.tolerance) })),
     risks: sealing ? [...risks, sealing] : risks,
@@ -82,11 +82,11 @@ export function planReportOf(
   };
 }
 
-function nodes(spec: ClusterSpec, look: Look, replaced: ReadonlySet<string>): PlanNode[] {
-  const seen = statusOf(spec, look, null).nodes;
+function nodes(spec: ClusterSpec, observation: Observation, replaced: ReadonlySet<string>): PlanNode[] {
+  const observed = statusOf(spec, observation, null).nodes;
   const desired = membersOf(spec);
   const wanted = desired.map(({ machine_id, slot, version, image }): PlanNode => {
-    const node = seen.find(({ id }) => id === machine_id);
+    const node = observed.find(({ id }) => id === machine_id);
     return {
       id: machine_id,
       slot,
@@ -94,16 +94,16 @@ function nodes(spec: ClusterSpec, look: Look, replaced: ReadonlySet<string>): Pl
       observed: node ? observedOf(node) : null,
     };
   });
-  const others = seen.filter(({ id }) => !desired.some(({ machine_id }) => machine_id === id));
+  const others = observed.filter(({ id }) => !desired.some(({ machine_id }) => machine_id === id));
   const unwanted = others.map(
     (node): PlanNode => ({ id: node.id, slot: node.slot, desired: null, observed: observedOf(node) }),
   );
   return [...wanted, ...unwanted];
 }
 
-type SeenNode = ReturnType<typeof statusOf>['nodes'][number];
+type NodeObservation = ReturnType<typeof statusOf>['nodes'][number];
 
-function observedOf({ state, voter, version, image }: SeenNode): PlanNode['observed'] {
+function observedOf({ state, voter, version, image }: NodeObservation): PlanNode['observed'] {
   return { state, voter, version, image };
 }
 
@@ -122,12 +122,13 @@ interface Foresight {
  * Predicts the next deploy. If machines are down, Terraform replaces them first, and the steps after that are planned
  * as `cdktf diff` plans them. Otherwise the steps are planned from the observed state.
  */
-export function foresee(spec: ClusterSpec, look: Look, now: number): Foresight {
+export function foresee(spec: ClusterSpec, observation: Observation, now: number): Foresight {
   // Plan as if there were no pause: it delays the steps and does not change them. The report names it separately.
-  const observed = { ...look.observed, paused: null, opState: noteObservation(look.observed, now) };
+  const observed = { ...observation.observed, paused: null, opState: noteObservation(observation.observed, now) };
   const planned = plan(desiredOf(spec), observed, capabilitiesNow(spec, observed), now);
   const { risks } = planned;
-  const repair = planned.kind === 'steps' && look.observed.custody.state === 'confirmed' ? repairOf(spec, look) : null;
+  const repair =
+    planned.kind === 'steps' && observation.observed.custody.state === 'confirmed' ? repairOf(spec, observation) : null;
   if (repair) return { ...repair, risks };
   if (planned.kind === 'steps') {
     return { outcome: 'steps', steps: asMembershipSteps(planned.steps), risks, problem: planned.outlook, replaced: [] };
@@ -137,9 +138,9 @@ export function foresee(spec: ClusterSpec, look: Look, now: number): Foresight {
 }
 
 /** The steps after Terraform has replaced or started machines; null when none is down, or when too little is known. */
-function repairOf(spec: ClusterSpec, look: Look): Omit<Foresight, 'risks'> | null {
+function repairOf(spec: ClusterSpec, observation: Observation): Omit<Foresight, 'risks'> | null {
   const members = membersOf(spec).map((member) => {
-    const node = look.observed.nodes.find(({ id }) => id === member.machine_id);
+    const node = observation.observed.nodes.find(({ id }) => id === member.machine_id);
     return { ...member, machine: node?.machine ?? ('gone' as const) };
   });
   const stopped = members.filter(({ machine }) => machine === 'stopped');
@@ -154,7 +155,7 @@ function repairOf(spec: ClusterSpec, look: Look): Omit<Foresight, 'risks'> | nul
     machine: isReplaced(member) ? ('gone' as const) : member.machine,
   }));
   const wanted = members.map((member) => ({ ...member, replaced: isReplaced(member) }));
-  const request = [prior, wanted, settingsOf(spec, look), engineCapabilities(spec.engine)] as const;
+  const request = [prior, wanted, settingsOf(spec, observation), engineCapabilities(spec.engine)] as const;
   const problem = problemAtPlanTime(...request);
   const ids = replaced.map(({ machine_id }) => machine_id);
   if (problem) return { outcome: 'held', steps: [], problem, replaced: ids };
@@ -162,7 +163,7 @@ function repairOf(spec: ClusterSpec, look: Look): Omit<Foresight, 'risks'> | nul
   return steps === 'unknown' ? null : { outcome: 'steps', steps, problem: null, replaced: ids };
 }
 
-function settingsOf(spec: ClusterSpec, { observed }: Look): PlanTimeSettings {
+function settingsOf(spec: ClusterSpec, { observed }: Observation): PlanTimeSettings {
   const { environment: _, nodes: __, autopilot: ___, timing: ____, ...settings } = desiredOf(spec);
   const { custody, opState } = observed;
   return {

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { AgentUnreachable } from '../../channel/index.js';
 import { describeStep, QuorateError, reasonOf, type Step, slownessOf } from '../../schema/index.js';
 import { headOf, isMutating, type OperationState, type PlannedStep, problemError } from '../model/index.js';
-import { type Look, leaderOf, observe } from '../observe/observe.js';
+import { leaderOf, type Observation, observe } from '../observe/observe.js';
 import { OpStateStore } from '../op-state-store.js';
 import {
   beginOperation,
@@ -58,7 +58,7 @@ type Running = Convergence & {
  * @throws QuorateError with the planner's own code when the plan is held or refused, `QRT-STEP-REPEATED` when a step
  * has no effect.
  */
-export async function converge(convergence: Convergence): Promise<Look> {
+export async function converge(convergence: Convergence): Promise<Observation> {
   const hook = new HookRun();
   try {
     const { access, spec } = convergence;
@@ -69,7 +69,7 @@ export async function converge(convergence: Convergence): Promise<Look> {
   }
 }
 
-async function untilConverged(convergence: Running): Promise<Look> {
+async function untilConverged(convergence: Running): Promise<Observation> {
   const { access, spec, lock, signal } = convergence;
   const memory = new OpStateStore(access.store, () => lock.assertHeld());
   const desired = desiredOf(spec);
@@ -79,26 +79,31 @@ async function untilConverged(convergence: Running): Promise<Look> {
   for (;;) {
     signal.throwIfAborted();
     const began = performance.now();
-    const look = await lookAgain(convergence, opState);
+    const observation = await observeAgain(convergence, opState);
     const observationMs = performance.now() - began;
-    const leading = leaderOf(look)?.observed.report?.release?.name;
+    const leading = leaderOf(observation)?.observed.report?.release?.name;
     // The cluster has moved to another engine, which has audit devices of its own.
     if (engine !== undefined && leading !== undefined && leading !== engine) convergence.settings.forget();
     engine = leading ?? engine;
     const now = Date.now();
-    const { plan: next, opState: noted } = planned(desired, look.observed, capabilitiesNow(spec, look.observed), now);
+    const { plan: next, opState: noted } = planned(
+      desired,
+      observation.observed,
+      capabilitiesNow(spec, observation.observed),
+      now,
+    );
     opState = noted;
     if (next.kind === 'held' || next.kind === 'refused') {
       await memory.write(opState);
       throw problemError(next.problem);
     }
     const head = headOf(next);
-    if (head.some(({ step }) => convergence.until?.(look, step))) {
+    if (head.some(({ step }) => convergence.until?.(observation, step))) {
       await memory.write(opState);
-      return look;
+      return observation;
     }
     const repeated = convergence.repetition.judge(
-      look.observed,
+      observation.observed,
       head.map(({ step }) => step),
     );
     if (repeated !== null) throw problemError(repeated);
@@ -107,7 +112,7 @@ async function untilConverged(convergence: Running): Promise<Look> {
       await lock.assertHeld();
     }
     await memory.write(opState);
-    if (next.kind === 'nothing') return look;
+    if (next.kind === 'nothing') return observation;
     const pauseMs = pauseAfter(observationMs, now - (opState.waiting?.since ?? now));
     try {
       opState = await runHead({ ...convergence, pauseMs }, head, opState, memory);
@@ -123,13 +128,16 @@ async function untilConverged(convergence: Running): Promise<Look> {
   }
 }
 
-async function lookAgain({ access, spec, hook, plugins, settings }: Running, opState: OperationState): Promise<Look> {
-  const look = await observe(access, spec, opState, hook.state);
+async function observeAgain(
+  { access, spec, hook, plugins, settings }: Running,
+  opState: OperationState,
+): Promise<Observation> {
+  const observation = await observe(access, spec, opState, hook.state);
   const wanted = membersOf(spec).map(({ machine_id }) => machine_id);
-  const missingPlugins = await plugins.missing(look, wanted);
-  const differences = await settings.differences(look);
-  const noted = noteObservation(look.observed, Date.now());
-  return { ...look, observed: { ...look.observed, missingPlugins, differences, opState: noted } };
+  const missingPlugins = await plugins.missing(observation, wanted);
+  const differences = await settings.differences(observation);
+  const noted = noteObservation(observation.observed, Date.now());
+  return { ...observation, observed: { ...observation.observed, missingPlugins, differences, opState: noted } };
 }
 
 /** With the milliseconds that a wait pauses. */

@@ -2,8 +2,8 @@ import { EngineError, EngineUnreachable } from '../../engine/index.js';
 import type { CataloguePlugin, PluginList } from '../../schema/index.js';
 import type { ClusterAccess } from '../access.js';
 import { readNamespaces } from '../namespaces.js';
-import type { SeenNode } from '../observe/nodes.js';
-import { type Look, leaderOf } from '../observe/observe.js';
+import type { NodeObservation } from '../observe/nodes.js';
+import { leaderOf, type Observation } from '../observe/observe.js';
 import { type Mounts, unserved } from './plugins-in-use.js';
 
 /** A machine under load may fail to answer once. An engine that never starts is left to the gates, which say why. */
@@ -21,10 +21,10 @@ export class PluginCheck {
   ) {}
 
   /** Plugins in use that a new image lacks, as `name (path)`. Unanswered questions are asked again. */
-  async missing(look: Look, wanted: readonly string[]): Promise<readonly string[]> {
-    const { observed, nodes } = look;
+  async missing(observation: Observation, wanted: readonly string[]): Promise<readonly string[]> {
+    const { observed, nodes } = observation;
     const servers = observed.cluster?.membership?.servers.map(({ id }) => id) ?? [];
-    const leader = leaderOf(look);
+    const leader = leaderOf(observation);
     if (servers.length === 0 || leader === undefined) return [];
     const present = new Set(nodes.filter(({ machine }) => servers.includes(machine.id)).map(imageOf));
     const joining = nodes.filter(
@@ -41,7 +41,7 @@ export class PluginCheck {
   }
 
   /** One node answers for all nodes of its image; after a failure another one is asked. */
-  async #of(image: string, nodes: readonly SeenNode[], leader: SeenNode): Promise<readonly string[]> {
+  async #of(image: string, nodes: readonly NodeObservation[], leader: NodeObservation): Promise<readonly string[]> {
     const known = this.#missing.get(image);
     if (known !== undefined) return known;
     const failures = this.#failures.get(image) ?? 0;
@@ -67,7 +67,10 @@ export class PluginCheck {
   }
 
   /** Null while the leader does not answer. Empty for older clusters, whose operators may not read the mounts. */
-  async #mounts({ machine, status }: SeenNode): Promise<{ readonly secret: Mounts; readonly auth: Mounts } | null> {
+  async #mounts({
+    machine,
+    status,
+  }: NodeObservation): Promise<{ readonly secret: Mounts; readonly auth: Mounts } | null> {
     const { logins } = this.access;
     try {
       const active = await logins.as('operator', machine.address);
@@ -89,6 +92,6 @@ export class PluginCheck {
   }
 }
 
-function imageOf({ machine }: SeenNode): string {
+function imageOf({ machine }: NodeObservation): string {
   return machine.image;
 }

@@ -58,7 +58,7 @@ export interface ObservedCluster {
   readonly membership: Membership | null;
 }
 
-/** One look at everything, taken before each step. */
+/** One observation of everything, taken before each step. */
 export interface Observed {
   readonly nodes: readonly ObservedNode[];
   /** Null when no node of the expected cluster is active. */

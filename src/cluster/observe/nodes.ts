@@ -22,7 +22,7 @@ import { nodeConfigurationOf } from '../spec/runtime.js';
 const ANSWER_MS = 5_000;
 
 /** One node with the full status from its agent: `quorate status` shows more than planning needs. */
-export interface SeenNode {
+export interface NodeObservation {
   readonly machine: MachineView;
   readonly status: AgentStatus | null;
   /** How many milliseconds its clock is ahead of ours, less the time of the request; null when the agent is silent. */
@@ -38,7 +38,7 @@ export async function observeNodes(
   platform: ClusterView['platform'],
   spec: ClusterSpec,
   opState: OperationState = NO_OP_STATE,
-): Promise<readonly SeenNode[]> {
+): Promise<readonly NodeObservation[]> {
   const [machines, targets] = await Promise.all([platform.machines(), platform.targets()]);
   const desired = new Set(Object.values(spec.members).map(({ machine_id }) => machine_id));
   const timeoutMs = ANSWER_MS * slownessOf(spec.settings);
@@ -66,7 +66,7 @@ async function ask(
   platform: ClusterView['platform'],
   machine: MachineView,
   question: { readonly engine: boolean; readonly timeoutMs: number },
-): Promise<Pick<SeenNode, 'status' | 'skewMs'> & { init: InitState['state'] }> {
+): Promise<Pick<NodeObservation, 'status' | 'skewMs'> & { init: InitState['state'] }> {
   const silent = { status: null, init: 'none', skewMs: null } as const;
   if (machine.state !== 'running') return silent;
   try {

@@ -14,16 +14,16 @@ import { readPause } from '../pause-store.js';
 import { findPeerSeal } from '../peer-seal/record.js';
 import { possibleLeaders, unanswered } from '../plan/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
-import { observeNodes, type SeenNode } from './nodes.js';
+import { type NodeObservation, observeNodes } from './nodes.js';
 
 /** One observation: what planning needs, and what `quorate status` shows beyond that. */
-export interface Look {
+export interface Observation {
   readonly observed: Observed;
-  readonly nodes: readonly SeenNode[];
+  readonly nodes: readonly NodeObservation[];
 }
 
 /** The node that is the leader; undefined when none does or when the leader is not known. */
-export function leaderOf({ nodes, observed }: Look): SeenNode | undefined {
+export function leaderOf({ nodes, observed }: Observation): NodeObservation | undefined {
   return nodes.find(({ machine }) => machine.id === observed.cluster?.active);
 }
 
@@ -38,7 +38,7 @@ export async function observe(
   spec: ClusterSpec,
   opState: OperationState,
   hook: HookState | null = null,
-): Promise<Look> {
+): Promise<Observation> {
   const [nodes, { custody, secured }, paused, peers] = await Promise.all([
     observeNodes(access.platform, spec, opState),
     access.keys(),
@@ -48,9 +48,9 @@ export async function observe(
   const expected = 'clusterId' in custody ? custody.clusterId : null;
   const current = nodes.filter(({ machine }) => !opState.stale.includes(machine.id));
   const cluster = await observeCluster(access, current, expected, secured);
-  const seen = nodes.map((node) => node.observed);
+  const latest = nodes.map((node) => node.observed);
   const observed = {
-    nodes: [...seen, ...goneInitializer(seen, custody)],
+    nodes: [...latest, ...goneInitializer(latest, custody)],
     cluster,
     custody,
     secured,
@@ -73,17 +73,17 @@ export async function observeWithRetry(
   spec: ClusterSpec,
   opState: OperationState,
   progress?: (line: string) => void,
-): Promise<Look> {
-  let look = await observe(access, spec, opState);
+): Promise<Observation> {
+  let observation = await observe(access, spec, opState);
   for (const awaited of [unanswered, possibleLeaders]) {
-    const { observed, nodes } = look;
+    const { observed, nodes } = observation;
     const rejected = nodes.filter(({ machine: { refusal } }) => refusal && refusal.code !== 'QRT-HOST-UNREACHABLE');
     const silent = awaited(observed).filter((id) => !rejected.some(({ machine }) => machine.id === id));
     if (silent.length === 0) break;
     progress?.(`no answer from ${silent.join(', ')}: asking again …`);
-    look = await observe(access, spec, opState);
+    observation = await observe(access, spec, opState);
   }
-  return look;
+  return observation;
 }
 
 /** The node that was asked to initialize, reported as gone when the platform no longer has it: planning must know. */
@@ -98,7 +98,7 @@ function goneInitializer(nodes: readonly ObservedNode[], custody: CustodyState):
 /** The active node of the expected cluster. While custody knows no cluster id, only the one we initialize can exist. */
 async function observeCluster(
   access: ClusterView,
-  nodes: readonly SeenNode[],
+  nodes: readonly NodeObservation[],
   expected: string | null,
   secured: boolean,
 ): Promise<ObservedCluster | null> {

@@ -35,18 +35,18 @@ export function contextOnceLed(context: JobContext): Promise<PlanContext> {
  * @param node from which the command takes a vote: it is not waited for if its agent is silent
  */
 export function contextOnceSettled(context: JobContext, node?: string): Promise<PlanContext> {
-  return contextOnce(context, WEIGHING_MS, (seen) => isLed(seen) && isWeighed(seen, node));
+  return contextOnce(context, WEIGHING_MS, (observed) => isLed(observed) && isWeighed(observed, node));
 }
 
 async function contextOnce(
   context: JobContext,
   deadlineMs: number,
-  isSettled: (seen: PlanContext) => boolean,
+  isSettled: (observed: PlanContext) => boolean,
 ): Promise<PlanContext> {
-  let seen = await readPlanContext(context);
+  let observed = await readPlanContext(context);
   const settled = async () => {
-    if (isSettled(seen)) return true;
-    seen = await readPlanContext(context);
+    if (isSettled(observed)) return true;
+    observed = await readPlanContext(context);
     return undefined;
   };
   await waitUntil(settled, {
@@ -54,7 +54,7 @@ async function contextOnce(
     intervalMs: 300,
     signal: context.signal,
   });
-  return seen;
+  return observed;
 }
 
 function isLed({ observed }: PlanContext): boolean {
@@ -99,12 +99,12 @@ interface Awaited<T> {
 /** @throws QuorateError `QRT-NOT-REACHED` with the last state seen. */
 export async function awaitContext<T>(context: JobContext, { what, deadlineMs, seen, last }: Awaited<T>): Promise<T> {
   let lastSeen = 'nothing';
-  const look = async () => {
+  const observe = async () => {
     const planContext = await readPlanContext(context);
     lastSeen = last(planContext);
     return await seen(planContext);
   };
-  const found = await waitUntil(look, { deadlineMs, intervalMs: INTERVAL_MS, signal: context.signal });
+  const found = await waitUntil(observe, { deadlineMs, intervalMs: INTERVAL_MS, signal: context.signal });
   if (found !== undefined) return found;
   const { environment } = context.spec;
   throw new QuorateError(
@@ -163,14 +163,14 @@ const LEADER_MS = 20_000;
 
 /** Address of the active node, for a command that is about to begin. @throws QuorateError `QRT-NO-LEADER` */
 export async function leaderAddress(context: Pick<StepContext, 'access' | 'spec' | 'signal'>): Promise<string> {
-  const look = () => activeAddress(context).catch(() => undefined);
+  const observe = () => activeAddress(context).catch(() => undefined);
   // Without a running machine there is nothing to wait for.
   const isRunning = (await context.access.platform.machines()).some(
     ({ state }) => state === 'running' || state === 'unknown',
   );
   const found =
     isRunning &&
-    (await waitUntil(look, {
+    (await waitUntil(observe, {
       deadlineMs: LEADER_MS * slownessOf(context.spec.settings),
       intervalMs: 300,
       signal: context.signal,

@@ -1,5 +1,5 @@
 import { type AgentStatus, deployCommand, type Problem } from '../../schema/index.js';
-import type { Look } from '../observe/observe.js';
+import type { Observation } from '../observe/observe.js';
 
 /** Why this node would not get its seal keys from its TPM or HSM after a power cut; null if it would, or has neither. */
 export function wrappingProblem({ identity, peer_seal: seal }: AgentStatus): Problem | null {
@@ -18,6 +18,6 @@ export function wrappingProblem({ identity, peer_seal: seal }: AgentStatus): Pro
 }
 
 /** {@link wrappingProblem} of every node that answers. */
-export function wrappingProblems({ nodes }: Pick<Look, 'nodes'>): Problem[] {
+export function wrappingProblems({ nodes }: Pick<Observation, 'nodes'>): Problem[] {
   return nodes.flatMap(({ status }) => (status && wrappingProblem(status)) ?? []);
 }

@@ -52,13 +52,14 @@ export interface PlanContext {
 /** Derives the context; pure. */
 export function planContextOf(
   desired: Desired,
-  seen: Observed,
+  current: Observed,
   capabilities: EngineCapabilities,
   now: number,
 ): PlanContext {
-  const { opState, cluster } = seen;
+  const { opState, cluster } = current;
   const isStale = (id: string) => opState.stale.includes(id);
-  const observed = opState.stale.length === 0 ? seen : { ...seen, nodes: seen.nodes.filter(({ id }) => !isStale(id)) };
+  const observed =
+    opState.stale.length === 0 ? current : { ...current, nodes: current.nodes.filter(({ id }) => !isStale(id)) };
   const servers = cluster?.membership?.servers ?? [];
   const members = new Set(servers.map((server) => server.id));
   const live = new Set(observed.nodes.filter((node) => members.has(node.id) && isLive(node, observed)).map(idOf));
@@ -80,7 +81,7 @@ export function planContextOf(
     wanted,
     voting,
     following,
-    returned: seen.nodes.filter(({ id, report }) => isStale(id) && report !== null).map(idOf),
+    returned: current.nodes.filter(({ id, report }) => isStale(id) && report !== null).map(idOf),
     newcomers: wanted.filter((id) => !established.includes(id)),
     established,
     founding,

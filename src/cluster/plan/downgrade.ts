@@ -2,10 +2,10 @@ import { type Desired, type Observed, votingOf } from '../model/index.js';
 import { compareVersions } from '../versions.js';
 import { isProvenDead } from './node-state.js';
 
-type Look = { readonly desired: Desired; readonly observed: Observed };
+type PlanInput = { readonly desired: Desired; readonly observed: Observed };
 
 /** Whether members run another version than the one asked for, or another engine. */
-export function isVersionChange({ desired, observed }: Look): boolean {
+export function isVersionChange({ desired, observed }: PlanInput): boolean {
   const servers = observed.cluster?.membership?.servers ?? [];
   return servers.some(({ id }) => {
     const report = observed.nodes.find((node) => node.id === id)?.report;
@@ -18,13 +18,13 @@ export function isVersionChange({ desired, observed }: Look): boolean {
 }
 
 /** Whether the leader runs the other engine, Vault or OpenBao, whose version numbers cannot be compared with ours. */
-export function isLedByOther({ desired, observed }: Look): boolean {
+export function isLedByOther({ desired, observed }: PlanInput): boolean {
   const name = observed.nodes.find(({ id }) => id === observed.cluster?.active)?.report?.release?.name;
   return name !== undefined && name !== desired.engine.name;
 }
 
 /** Whether a node of the new version has been active. Then the cluster can only go forward, or be restored (law 7). */
-export function isPastReturn({ desired, observed }: Look): boolean {
+export function isPastReturn({ desired, observed }: PlanInput): boolean {
   const history = observed.cluster?.membership?.versionHistory ?? [];
   const { version } = desired.engine;
   // An older version has been the leader before, so only the current leader counts. If that is unknown, it may be the older
@@ -37,7 +37,7 @@ export function isPastReturn({ desired, observed }: Look): boolean {
 }
 
 /** Whether an operator wants to go back to the desired, older version by restoring its snapshot. */
-export function isReturning({ desired, observed }: Look): boolean {
+export function isReturning({ desired, observed }: PlanInput): boolean {
   return observed.opState.returnTo?.version === desired.engine.version;
 }
 

@@ -63,7 +63,7 @@ export function newId(slot: string): string {
 }
 
 /** The desired state, with stand-ins for ids. */
-export function desiredLook(
+export function desiredObservation(
   ids: readonly string[],
   { returnTo: _, sealBefore: __, engineBefore: ___, ...settings }: PlanTimeSettings,
 ): Desired {
@@ -77,7 +77,7 @@ export function desiredLook(
 }
 
 /** The presumed state of the cluster: members whose machines run do serve, and the first of them is the leader. */
-export function presumedLook(
+export function presumedObservation(
   prior: readonly PriorMember[],
   fresh: readonly string[],
   kept: ReadonlySet<string>,

@@ -3,13 +3,13 @@ import { describeForeseen, type MembershipStep } from '../../schema/index.js';
 import { isFollower, isMutating, type Plan, type PlannedStep, type PlanProblem } from '../model/index.js';
 import { plan } from './plan.js';
 import {
-  desiredLook,
+  desiredObservation,
   newId,
   oldId,
   type PlannedMember,
   type PlanTimeSettings,
   type PriorMember,
-  presumedLook,
+  presumedObservation,
 } from './plan-time-observation.js';
 
 /** The time for which plans are made. Any value will do, as long as it is always the same. */
@@ -99,7 +99,7 @@ function foresee(
 ): { readonly ids: readonly string[]; readonly foreseen: Plan } {
   const ids = members.map((member) => (isKept(prior, member) ? oldId(member.slot) : newId(member.slot)));
   const kept = new Set(ids);
-  const observed = presumedLook(
+  const observed = presumedObservation(
     prior,
     ids.filter((id) => id.endsWith('-new')),
     kept,
@@ -109,7 +109,7 @@ function foresee(
     ...node,
     host: (node.id === newId(node.slot) ? members : prior).find(({ slot }) => slot === node.slot)?.host,
   }));
-  return { ids, foreseen: plan(desiredLook(ids, settings), { ...observed, nodes }, capabilities, NOW) };
+  return { ids, foreseen: plan(desiredObservation(ids, settings), { ...observed, nodes }, capabilities, NOW) };
 }
 
 /** Whether the slot keeps its machine. The platform restarts a stopped machine, but replaces one that is gone. */

@@ -14,26 +14,26 @@ export interface ProjectionContext {
   readonly capabilities: EngineCapabilities;
 }
 
-/** The same look with one node different. */
+/** The same observation with one node different. */
 export function changeNode(observed: Observed, id: string, change: (node: ObservedNode) => ObservedNode): Observed {
   return { ...observed, nodes: observed.nodes.map((node) => (node.id === id ? change(node) : node)) };
 }
 
-/** The same look with one node's report different; nothing changes for a node that cannot be reached. */
+/** The same observation with one node's report different; nothing changes for a node that cannot be reached. */
 export function changeReport(observed: Observed, id: string, change: Partial<NodeReport>): Observed {
   return changeNode(observed, id, (node) =>
     node.report === null ? node : { ...node, report: { ...node.report, ...change } },
   );
 }
 
-/** The same look with another membership; nothing changes while it cannot be read. */
+/** The same observation with another membership; nothing changes while it cannot be read. */
 function changeMembership(observed: Observed, change: (membership: Membership) => Membership): Observed {
   const { cluster } = observed;
   if (cluster === null || cluster.membership === null) return observed;
   return { ...observed, cluster: { ...cluster, membership: change(cluster.membership) } };
 }
 
-/** The same look with other servers. */
+/** The same observation with other servers. */
 export function changeServers(
   observed: Observed,
   change: (servers: readonly RaftServer[]) => readonly RaftServer[],
@@ -41,7 +41,7 @@ export function changeServers(
   return changeMembership(observed, (membership) => ({ ...membership, servers: change(membership.servers) }));
 }
 
-/** The same look with the version history that a new leader reads from the restored storage of an older version. */
+/** The same observation with the version history that a new leader reads from the restored storage of an older version. */
 export function rereadHistory(observed: Observed): Observed {
   const { returnTo } = observed.opState;
   if (returnTo?.done !== true) return observed;
@@ -52,7 +52,7 @@ export function rereadHistory(observed: Observed): Observed {
   }));
 }
 
-/** The same look with other autopilot settings. */
+/** The same observation with other autopilot settings. */
 export function changeAutopilot(observed: Observed, change: Partial<Membership['autopilot']>): Observed {
   return changeMembership(observed, (membership) => ({
     ...membership,

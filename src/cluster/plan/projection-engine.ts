@@ -125,13 +125,13 @@ function projectPeerSeal(observed: Observed, step: Step): Observed {
   const { members, revision, generation } = peerSeal;
   switch (step.type) {
     case 'give-seal-key':
-      return step.nodes.reduce<Observed>((seen, id) => changeReport(seen, id, { keyRevision: revision }), {
+      return step.nodes.reduce<Observed>((observed, id) => changeReport(observed, id, { keyRevision: revision }), {
         ...observed,
         peerSeal: { ...peerSeal, members: [...new Set([...members, ...step.nodes])] },
       });
     case 'rotate-seal-key':
       return step.nodes.reduce<Observed>(
-        (seen, id) => changeNode(seen, id, (node) => ({ ...node, configuration: 'restart' })),
+        (observed, id) => changeNode(observed, id, (node) => ({ ...node, configuration: 'restart' })),
         { ...observed, peerSeal: { revision, generation: generation + 1, members: step.nodes, exposed: false } },
       );
     default:

@@ -43,11 +43,15 @@ function overFor(observed: Observed, wait: Wait): Observed {
     case 'non-voter':
       return setVote(observed, wait.nodes, wait.until === 'voter');
     case 'healthy-target':
-      return each(observed, wait.nodes, (seen, id) => changeNode(seen, id, (node) => ({ ...node, target: 'healthy' })));
+      return each(observed, wait.nodes, (observed, id) =>
+        changeNode(observed, id, (node) => ({ ...node, target: 'healthy' })),
+      );
     case 'drained':
-      return each(observed, wait.nodes, (seen, id) => changeNode(seen, id, (node) => ({ ...node, target: 'drained' })));
+      return each(observed, wait.nodes, (observed, id) =>
+        changeNode(observed, id, (node) => ({ ...node, target: 'drained' })),
+      );
     case 'first-log':
-      return each(observed, wait.nodes, (seen, id) => changeReport(seen, id, { shares: 1 }));
+      return each(observed, wait.nodes, (observed, id) => changeReport(observed, id, { shares: 1 }));
     case 'unsealed':
     case 'live':
     case 'sync':
@@ -87,9 +91,9 @@ function newLeader(observed: Observed, old: readonly string[]): Observed {
   if (cluster === null || next === undefined) return observed;
   const leading = rereadHistory({ ...observed, cluster: { ...cluster, active: next.id } });
   const led = sealedAnew(changeReport(leading, next.id, { healthCode: 200 }), next.id);
-  const stepped = each(led, old, (seen, id) => changeReport(seen, id, { healthCode: 429 }));
-  return each(stepped, old, (seen, id) =>
-    (seen.opState.nodes[id]?.demoteAskedAt ?? null) === null ? seen : setVote(seen, [id], false),
+  const stepped = each(led, old, (observed, id) => changeReport(observed, id, { healthCode: 429 }));
+  return each(stepped, old, (observed, id) =>
+    (observed.opState.nodes[id]?.demoteAskedAt ?? null) === null ? observed : setVote(observed, [id], false),
   );
 }
 
@@ -97,7 +101,7 @@ function newLeader(observed: Observed, old: readonly string[]): Observed {
 function sealedAnew(observed: Observed, leader: string): Observed {
   const migrates = observed.nodes.find(({ id }) => id === leader)?.report?.migration === true;
   const ids = migrates ? observed.nodes.map(({ id }) => id) : [];
-  return each(observed, ids, (seen, id) => changeReport(seen, id, { migration: false }));
+  return each(observed, ids, (observed, id) => changeReport(observed, id, { migration: false }));
 }
 
 /** How a step changes the membership that the active node reports. */

@@ -25,13 +25,13 @@ const PASSING = /^(appliedIndex|activeSince|snapshotTime|nearest|since|at|from|t
  * has changed since. Without a limit it would be run, and write, forever.
  */
 export class Repetition {
-  #look = '';
+  #picture = '';
   #isLed = true;
   readonly #unchanged = new Map<string, number>();
   readonly #inAll = new Map<string, number>();
 
   /**
-   * Takes note of a look and judges the steps that were planned from it.
+   * Takes note of an observation and judges the steps that were planned from it.
    *
    * @returns why the convergence has to end here; null when it continues
    */
@@ -39,12 +39,12 @@ export class Repetition {
     this.#isLed = observed.cluster !== null;
     const counted = steps.filter((step) => this.#isCounted(step));
     if (counted.length === 0 && this.#unchanged.size === 0) return null;
-    const look = pictureOf(observed);
-    if (look !== this.#look) this.#unchanged.clear();
-    this.#look = look;
+    const picture = pictureOf(observed);
+    if (picture !== this.#picture) this.#unchanged.clear();
+    this.#picture = picture;
     const again = counted.find((step) => {
       const times = this.#unchanged.get(nameOf(step)) ?? 0;
-      const inAll = this.#inAll.get(`${nameOf(step)} ${look}`) ?? 0;
+      const inAll = this.#inAll.get(`${nameOf(step)} ${picture}`) ?? 0;
       return times >= (TIMES[step.type] ?? 1) || inAll >= TIMES_IN_ALL;
     });
     return again === undefined ? null : problemOf(again);
@@ -55,7 +55,7 @@ export class Repetition {
     if (!this.#isCounted(step)) return;
     for (const [counts, key] of [
       [this.#unchanged, nameOf(step)],
-      [this.#inAll, `${nameOf(step)} ${this.#look}`],
+      [this.#inAll, `${nameOf(step)} ${this.#picture}`],
     ] as const) {
       counts.set(key, (counts.get(key) ?? 0) + 1);
     }
@@ -79,8 +79,8 @@ function nameOf(step: Step): string {
 }
 
 /** The observation without fields that change by themselves, and without what the plan waits for: waits come and go. */
-function pictureOf({ opState: { waiting: _, ...opState }, ...seen }: Observed): string {
-  return JSON.stringify({ ...seen, opState }, (key, value: unknown) =>
+function pictureOf({ opState: { waiting: _, ...opState }, ...observed }: Observed): string {
+  return JSON.stringify({ ...observed, opState }, (key, value: unknown) =>
     PASSING.test(key) && value !== null && typeof value !== 'string' ? 'known' : value,
   );
 }

@@ -69,8 +69,8 @@ export function mayRejoin(ctx: PlanContext, id: string): boolean {
 export type StopVerdict = { readonly may: true } | { readonly may: false; readonly problem: PlanProblem };
 
 /**
- * Whether two looks at the active node's configuration, at least `confirmation` milliseconds apart, both lacked the
- * node. A peer removed just after its promotion can be resurrected by autopilot, so that one look proves nothing.
+ * Whether two reads of the active node's configuration, at least `confirmation` milliseconds apart, both lacked the
+ * node. A peer removed just after its promotion can be resurrected by autopilot, so that one read proves nothing.
  */
 export function isRemovalConfirmed(opState: OperationState, id: string, confirmation: number): boolean {
   const { absentSince, absentSeenAt } = opState.nodes[id] ?? NO_NODE_RECORD;

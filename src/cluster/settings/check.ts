@@ -1,6 +1,6 @@
 import { EngineError, EngineUnreachable } from '../../engine/index.js';
 import type { ClusterAccess } from '../access.js';
-import { type Look, leaderOf } from '../observe/observe.js';
+import { leaderOf, type Observation } from '../observe/observe.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 import { haveTheImage } from './plugins.js';
 import { compareSettings, compareStackSettings } from './reconcile.js';
@@ -29,12 +29,12 @@ export class SettingsCheck {
   ) {}
 
   /** The differences; none while there is no leader to ask, because unknown is not different. */
-  async differences(look: Look): Promise<readonly string[]> {
-    const leader = leaderOf(look);
-    this.#noteMembers(look);
+  async differences(observation: Observation): Promise<readonly string[]> {
+    const leader = leaderOf(observation);
+    this.#noteMembers(observation);
     if (this.#found !== null) return this.#found;
-    if (leader === undefined || !look.observed.secured) return [];
-    this.#found = await this.#look(leader.machine.address);
+    if (leader === undefined || !observation.observed.secured) return [];
+    this.#found = await this.#poll(leader.machine.address);
     return this.#found ?? [];
   }
 
@@ -44,7 +44,7 @@ export class SettingsCheck {
   }
 
   /** Compares again when the last old member has left: its renewal role can go, and the image's plugins can be used. */
-  #noteMembers({ observed }: Look): void {
+  #noteMembers({ observed }: Observation): void {
     const members = observed.cluster?.membership?.servers.map(({ id }) => id);
     if (members === undefined) return;
     const hasOldMembers = !haveTheImage(this.spec, members);
@@ -52,7 +52,7 @@ export class SettingsCheck {
     this.#hasOldMembers = hasOldMembers;
   }
 
-  async #look(address: string): Promise<readonly string[] | null> {
+  async #poll(address: string): Promise<readonly string[] | null> {
     try {
       const engine = await this.access.logins.as(this.role, address);
       const context = { access: this.access, spec: this.spec };

@@ -50,11 +50,11 @@ function takingOver({ environment }: ClusterSpec): Problem {
 /** No voter answers with data, and a follower does. */
 function lostSite(
   { environment }: ClusterSpec,
-  { cluster, nodes: seen, opState }: Observed,
+  { cluster, nodes: observed, opState }: Observed,
   nodes: Nodes,
 ): Problem | null {
   const holders = nodes.filter(
-    ({ id }) => !opState.stale.includes(id) && seen.some((node) => node.id === id && node.report?.hasData),
+    ({ id }) => !opState.stale.includes(id) && observed.some((node) => node.id === id && node.report?.hasData),
   );
   if (cluster !== null || holders.length === 0 || holders.some(({ follower }) => !follower)) return null;
   return {
@@ -83,10 +83,14 @@ function waiting({ standby_of: other, environment }: ClusterSpec, { custody }: O
 }
 
 /** A voter that has stopped or does not answer may still have its data (law 9). */
-function loss(spec: ClusterSpec, { cluster, custody, opState, nodes: seen }: Observed, nodes: Nodes): Problem | null {
+function loss(
+  spec: ClusterSpec,
+  { cluster, custody, opState, nodes: observed }: Observed,
+  nodes: Nodes,
+): Problem | null {
   if (cluster !== null || !('clusterId' in custody)) return null;
   const { environment } = spec;
-  const exists = ({ id }: Nodes[number]) => seen.some((node) => node.id === id && node.machine !== 'gone');
+  const exists = ({ id }: Nodes[number]) => observed.some((node) => node.id === id && node.machine !== 'gone');
   const holders = nodes.filter((node) => exists(node) && node.state !== 'uninitialized');
   if (holders.length === 0) {
     const restore = `\`npx quorate restore ${environment} --snapshot latest\``;
@@ -100,7 +104,7 @@ function loss(spec: ClusterSpec, { cluster, custody, opState, nodes: seen }: Obs
     };
   }
   const voters = opState.lastServers.filter(({ voter }) => voter).length;
-  const unusable = seen.filter((node) => node.report?.hasData && !hasUsableData(node)).map(({ id }) => id);
+  const unusable = observed.filter((node) => node.report?.hasData && !hasUsableData(node)).map(({ id }) => id);
   const left = holders.filter(({ id, voter }) => voter && !unusable.includes(id));
   if (left.length === 0 || left.length >= quorumOf(voters)) return null;
   const problem = quorumLost(environment, left.length, voters);

@@ -9,7 +9,7 @@ import {
   type StatusReport,
 } from '../../schema/index.js';
 import type { MachineView } from '../access.js';
-import type { Look } from '../observe/observe.js';
+import type { Observation } from '../observe/observe.js';
 import { unknownLeader } from '../plan/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
@@ -174,7 +174,11 @@ function sealServer({ seal_server, environment }: Input): Problem[] {
 const NOTICE_MS = 21 * 24 * 3600_000;
 
 /** Nodes whose certificate ends soon, or has ended: then nobody can connect to them any more. */
-export function expiringCertificates({ nodes }: Pick<Look, 'nodes'>, environment: string, now: number): Problem[] {
+export function expiringCertificates(
+  { nodes }: Pick<Observation, 'nodes'>,
+  environment: string,
+  now: number,
+): Problem[] {
   return nodes.flatMap(({ machine, status }) => {
     const end = status?.certificate?.not_after;
     if (end === undefined || Date.parse(end) - now > NOTICE_MS) return [];
@@ -195,7 +199,7 @@ const LAST_PART = 1 / 4;
 
 /** Whether the certificate of the stack's own names ends soon, or has ended, on any node. */
 export function expiringNames(
-  { nodes }: Pick<Look, 'nodes'>,
+  { nodes }: Pick<Observation, 'nodes'>,
   { environment, names }: Pick<ClusterSpec, 'environment' | 'names'>,
   now: number,
 ): Problem[] {
@@ -268,7 +272,7 @@ function uncopied({ uncopied: count, copy_failure: failure }: SnapshotState): Pr
 }
 
 /** Nodes with retained snapshots that would be lost with their disk. */
-export function unreplicatedSnapshots({ nodes }: Look, environment: string): Problem[] {
+export function unreplicatedSnapshots({ nodes }: Observation, environment: string): Problem[] {
   return nodes.flatMap(({ machine, status }) => {
     if (status?.unreplicated_snapshots === undefined) return [];
     const { count, reason } = status.unreplicated_snapshots;
@@ -284,7 +288,7 @@ export function unreplicatedSnapshots({ nodes }: Look, environment: string): Pro
 const BEHIND_BYTES = 64 * 1024 * 1024;
 
 /** Nodes whose audit log is not shipped, or was deleted before it was shipped, to make room. */
-export function unshippedAudit({ nodes }: Pick<Look, 'nodes'>): Problem[] {
+export function unshippedAudit({ nodes }: Pick<Observation, 'nodes'>): Problem[] {
   return nodes.flatMap(({ machine: { id }, status }): Problem[] => {
     const audit = status?.audit ?? null;
     if (audit === null) return [];
@@ -323,7 +327,7 @@ function roomOf({ room_s, when_full }: AuditState): string {
 const TOLERATED_SKEW_MS = 5_000;
 
 /** Nodes that have little or no room left for what the cluster writes. */
-export function fullDisks({ nodes }: Pick<Look, 'nodes'>): Problem[] {
+export function fullDisks({ nodes }: Pick<Observation, 'nodes'>): Problem[] {
   return nodes.flatMap(({ machine, status }) => {
     const disk = status?.disk;
     if (!disk || disk.free_bytes >= freeBytesNeeded(disk.size_bytes)) return [];
@@ -338,7 +342,7 @@ export function fullDisks({ nodes }: Pick<Look, 'nodes'>): Problem[] {
 }
 
 /** Nodes whose clock differs from this host's: certificates and leases begin and end at other times for them. */
-export function wrongClocks({ nodes }: Pick<Look, 'nodes'>): Problem[] {
+export function wrongClocks({ nodes }: Pick<Observation, 'nodes'>): Problem[] {
   return nodes.flatMap(({ machine, skewMs }) => {
     if (skewMs === null || Math.abs(skewMs) <= TOLERATED_SKEW_MS) return [];
     const how = skewMs > 0 ? 'ahead of' : 'behind';

@@ -22,8 +22,8 @@ import {
   votingOf,
 } from '../model/index.js';
 import { faultProblem } from '../node-faults.js';
-import type { SeenNode } from '../observe/nodes.js';
-import { type Look, leaderOf } from '../observe/observe.js';
+import type { NodeObservation } from '../observe/nodes.js';
+import { leaderOf, type Observation } from '../observe/observe.js';
 import { wrappingProblems } from '../peer-seal/wrapping.js';
 import { decide, joiningProblem, noteObservation, possibleLeaders, unanswered } from '../plan/index.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
@@ -47,27 +47,27 @@ import { virtualIpOf, virtualIpProblems } from './virtual-ip.js';
 const LIVE = new Set(['active', 'standby']);
 
 /**
- * What an operator wants to know of a cluster, from one look at it.
+ * What an operator wants to know of a cluster, from one observation of it.
  *
  * @param loadBalancer null when it does not answer, or when the platform has none
  * @param sealServer null when members unseal without a server of ours
  */
 export function statusOf(
   spec: ClusterSpec,
-  look: Look,
+  observation: Observation,
   loadBalancer: StatusReport['load_balancer'],
   sealServer: SealServerView | null = null,
 ): StatusReport {
-  const servers = look.observed.cluster?.membership?.servers ?? look.observed.opState.lastServers;
+  const servers = observation.observed.cluster?.membership?.servers ?? observation.observed.opState.lastServers;
   const voters = servers.filter(({ voter }) => voter).map(({ id }) => id);
-  const nodes = nodesOf(look, new Set(voters));
+  const nodes = nodesOf(observation, new Set(voters));
   const live = nodes.filter(({ id, state }) => voters.includes(id) && LIVE.has(state));
-  const custody = look.observed.custody;
+  const custody = observation.observed.custody;
   const report = {
     environment: spec.environment,
-    cluster_id: look.observed.cluster?.clusterId ?? ('clusterId' in custody ? custody.clusterId : null),
-    engine: runningEngine(spec, look, voters),
-    leader: look.observed.cluster?.active ?? null,
+    cluster_id: observation.observed.cluster?.clusterId ?? ('clusterId' in custody ? custody.clusterId : null),
+    engine: runningEngine(spec, observation, voters),
+    leader: observation.observed.cluster?.active ?? null,
     voters: voters.length,
     quorum: quorumOf(voters.length),
     failure_tolerance: Math.max(
@@ -79,65 +79,69 @@ export function statusOf(
     ),
     seal: { type: spec.seal.type },
     load_balancer: loadBalancer && { ...loadBalancer, port: spec.port ?? PORTS.api },
-    ...virtualIpOf(spec, look),
+    ...virtualIpOf(spec, observation),
     nodes,
-    snapshots: snapshotsOf(look),
-    paused: look.observed.paused,
+    snapshots: snapshotsOf(observation),
+    paused: observation.observed.paused,
   };
-  const silent = look.nodes.filter(hasSilentHost).map(({ machine }) => machine);
+  const silent = observation.nodes.filter(hasSilentHost).map(({ machine }) => machine);
   const context = {
     desired: votingOf(
       membersOf(spec).map(({ machine_id }) => machine_id),
-      look.observed.opState,
+      observation.observed.opState,
     ),
     balancer_address: spec.balancer_address,
     seal_server: sealServer,
     explained: [
-      ...look.nodes.filter(({ status }) => faultsOf(status).length > 0).map(({ machine }) => machine.id),
-      ...look.observed.opState.stale,
+      ...observation.nodes.filter(({ status }) => faultsOf(status).length > 0).map(({ machine }) => machine.id),
+      ...observation.observed.opState.stale,
       ...silent.map(({ id }) => id),
     ],
     silent,
-    unanswered: unanswered(look.observed).filter((id) => voters.includes(id)),
-    possibleLeaders: possibleLeaders(look.observed),
-    running: look.nodes.filter(({ status }) => status !== null).map(({ machine }) => machine.id),
+    unanswered: unanswered(observation.observed).filter((id) => voters.includes(id)),
+    possibleLeaders: possibleLeaders(observation.observed),
+    running: observation.nodes.filter(({ status }) => status !== null).map(({ machine }) => machine.id),
   };
-  const { joining } = look.observed.opState;
-  const problems = withCause(causeOf(spec, look.observed, nodes), [
-    ...recoveryProblems(look, spec.environment),
+  const { joining } = observation.observed.opState;
+  const problems = withCause(causeOf(spec, observation.observed, nodes), [
+    ...recoveryProblems(observation, spec.environment),
     // Who leads and votes in a foreign cluster is not known here.
     ...(joining === null ? problemsOf({ ...report, ...context }) : [joiningReport(joining, spec.environment)]),
-    ...staleNodes(look, spec.environment),
+    ...staleNodes(observation, spec.environment),
     ...silentHosts(silent, report),
-    ...nodeFaults(look, spec.environment),
+    ...nodeFaults(observation, spec.environment),
     ...ghosts(voters, nodes, spec.environment),
-    ...expiringCertificates(look, spec.environment, Date.now()),
-    ...expiringNames(look, spec, Date.now()),
-    ...virtualIpProblems(report, look),
-    ...wrappingProblems(look),
-    ...fullDisks(look),
-    ...wrongClocks(look),
-    ...unshippedAudit(look),
-    ...unreplicatedSnapshots(look, spec.environment),
+    ...expiringCertificates(observation, spec.environment, Date.now()),
+    ...expiringNames(observation, spec, Date.now()),
+    ...virtualIpProblems(report, observation),
+    ...wrappingProblems(observation),
+    ...fullDisks(observation),
+    ...wrongClocks(observation),
+    ...unshippedAudit(observation),
+    ...unreplicatedSnapshots(observation, spec.environment),
     ...staleSnapshots(spec, report.snapshots, Date.now()),
   ]);
-  if (problems.length === 0) problems.push(...unfinished(spec, look));
+  if (problems.length === 0) problems.push(...unfinished(spec, observation));
   return { ...report, healthy: problems.length === 0, problems };
 }
 
 /** What the leader runs, or else a voter. The stack's engine may be that of a deploy that was held or rolled back. */
-function runningEngine({ engine }: ClusterSpec, look: Look, voters: readonly string[]): ClusterSpec['engine'] {
-  const nodes = [leaderOf(look), ...look.nodes.filter(({ machine }) => voters.includes(machine.id))];
+function runningEngine(
+  { engine }: ClusterSpec,
+  observation: Observation,
+  voters: readonly string[],
+): ClusterSpec['engine'] {
+  const nodes = [leaderOf(observation), ...observation.nodes.filter(({ machine }) => voters.includes(machine.id))];
   const running = nodes.map((node) => node?.status?.engine).find((one) => one?.version);
   if (!running?.version || compareVersions(running.version, engine.version) === 0) return engine;
   return { name: running.release?.name ?? engine.name, version: running.version };
 }
 
-function faultsOf(status: SeenNode['status']): readonly NodeFault[] {
+function faultsOf(status: NodeObservation['status']): readonly NodeFault[] {
   return status?.faults ?? [];
 }
 
-function nodeFaults({ nodes, observed }: Look, environment: string): Problem[] {
+function nodeFaults({ nodes, observed }: Observation, environment: string): Problem[] {
   const servers = observed.cluster?.membership?.servers;
   return nodes.flatMap(({ machine, status }) =>
     // A log that is full on purpose has a problem of its own.
@@ -153,7 +157,7 @@ function nodeFaults({ nodes, observed }: Look, environment: string): Problem[] {
   );
 }
 
-function staleNodes({ nodes, observed }: Look, environment: string): Problem[] {
+function staleNodes({ nodes, observed }: Observation, environment: string): Problem[] {
   const ids = nodes.map(({ machine }) => machine.id).filter((id) => observed.opState.stale.includes(id));
   if (ids.length === 0) return [];
   return [
@@ -184,13 +188,13 @@ function silentHosts(
   });
 }
 
-function hasSilentHost({ machine: { host, state, refusal }, status }: Look['nodes'][number]): boolean {
+function hasSilentHost({ machine: { host, state, refusal }, status }: Observation['nodes'][number]): boolean {
   return host !== undefined && status === null && (state === 'unknown' || refusal !== undefined);
 }
 
-function nodesOf(look: Look, voters: ReadonlySet<string>): StatusReport['nodes'] {
-  const leaderIndex = look.observed.cluster?.appliedIndex ?? null;
-  return look.nodes.map((node) => {
+function nodesOf(observation: Observation, voters: ReadonlySet<string>): StatusReport['nodes'] {
+  const leaderIndex = observation.observed.cluster?.appliedIndex ?? null;
+  return observation.nodes.map((node) => {
     const index = node.status?.engine.applied_index ?? null;
     return {
       id: node.machine.id,
@@ -200,9 +204,9 @@ function nodesOf(look: Look, voters: ReadonlySet<string>): StatusReport['nodes']
       ...(node.machine.host !== undefined && { host: node.machine.host }),
       version: node.status?.engine.version ?? null,
       image: node.machine.image,
-      state: stateOf(node, hasLeft(look.observed.opState, node.machine.id) && !voters.has(node.machine.id)),
+      state: stateOf(node, hasLeft(observation.observed.opState, node.machine.id) && !voters.has(node.machine.id)),
       voter: voters.has(node.machine.id),
-      ...(isFollower(node.machine.id, look.observed.opState) && { follower: true as const }),
+      ...(isFollower(node.machine.id, observation.observed.opState) && { follower: true as const }),
       applied_index: index,
       lag: index === null || leaderIndex === null ? null : Math.max(0, leaderIndex - index),
     };
@@ -210,11 +214,14 @@ function nodesOf(look: Look, voters: ReadonlySet<string>): StatusReport['nodes']
 }
 
 /** The leader's report, with the newest snapshot of any node: a former leader may have a newer one on its disk. */
-function snapshotsOf(look: Look): SnapshotState | null {
-  const state = leaderOf(look)?.status?.snapshots ?? null;
-  const [kept] = look.nodes
+function snapshotsOf(observation: Observation): SnapshotState | null {
+  const state = leaderOf(observation)?.status?.snapshots ?? null;
+  const [kept] = observation.nodes
     .flatMap(({ status }) => status?.kept_snapshot ?? [])
-    .filter(({ cluster_id, taken }) => cluster_id === look.observed.cluster?.clusterId && taken > (state?.newest ?? ''))
+    .filter(
+      ({ cluster_id, taken }) =>
+        cluster_id === observation.observed.cluster?.clusterId && taken > (state?.newest ?? ''),
+    )
     .toSorted((a, b) => b.taken.localeCompare(a.taken));
   if (kept === undefined) return state;
   const empty = { duration_ms: null, failure: null, uncopied: null, copy_failure: null };
@@ -237,7 +244,7 @@ function joiningReport(joining: JoiningRecord, environment: string): Problem {
   return { code, message, fix: fix };
 }
 
-function recoveryProblems({ observed }: Look, environment: string) {
+function recoveryProblems({ observed }: Observation, environment: string) {
   const { recovery, movedTo } = observed.opState;
   if (movedTo !== null) {
     return [
@@ -262,7 +269,7 @@ function recoveryProblems({ observed }: Look, environment: string) {
  * State of a node as operators name it. It is down only if its machine or its engine has stopped. It is unknown if it
  * cannot be reached, or if it is a standby that is cut off from its leader, by its own word (474) or its agent's.
  */
-function stateOf({ machine, status }: SeenNode, left: boolean): NodeState {
+function stateOf({ machine, status }: NodeObservation, left: boolean): NodeState {
   if (machine.state === 'stopped' || machine.state === 'gone') return 'down';
   if (!status) return 'unknown';
   const { health_code, initialized, sealed, process } = status.engine;
@@ -281,7 +288,7 @@ function stateOf({ machine, status }: SeenNode, left: boolean): NodeState {
  * What the next deploy would do, or why it would be held. A cluster that needs a deploy is not healthy, whether or not
  * anything else tells why.
  */
-export function unfinished(spec: ClusterSpec, { observed }: Look, now = Date.now()): readonly Problem[] {
+export function unfinished(spec: ClusterSpec, { observed }: Observation, now = Date.now()): readonly Problem[] {
   // A pause is told elsewhere: it delays the steps and does not change them.
   const noted = { ...observed, paused: null, opState: noteObservation(observed, now) };
   const decision = decide(desiredOf(spec), noted, capabilitiesNow(spec, noted), now);

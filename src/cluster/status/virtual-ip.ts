@@ -1,13 +1,13 @@
 import { PORTS, type Problem, SERVING_CODES, type StatusReport } from '../../schema/index.js';
-import type { Look } from '../observe/observe.js';
+import type { Observation } from '../observe/observe.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
-type Seen = Pick<Look, 'nodes'>;
+type ClusterView = Pick<Observation, 'nodes'>;
 
 /** Who holds the cluster's virtual IP address, as the agents say; nothing where the stack has none. */
 export function virtualIpOf(
   { balancer_address: address, port }: Pick<ClusterSpec, 'balancer_address' | 'port'>,
-  { nodes }: Seen,
+  { nodes }: ClusterView,
 ): Pick<StatusReport, 'virtual_ip'> {
   // While the stack moves to another address, the old machines still hold the former one.
   const sharing = nodes.filter(
@@ -19,7 +19,10 @@ export function virtualIpOf(
 }
 
 /** Whether several nodes hold the address, or none although one could. */
-export function virtualIpProblems({ virtual_ip: entry }: Pick<StatusReport, 'virtual_ip'>, { nodes }: Seen): Problem[] {
+export function virtualIpProblems(
+  { virtual_ip: entry }: Pick<StatusReport, 'virtual_ip'>,
+  { nodes }: ClusterView,
+): Problem[] {
   if (entry === undefined || entry.holders.length === 1) return [];
   const { address, holders } = entry;
   if (holders.length > 1) {

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { namesCertificate, sealCredentials, staticSealKeys, storageCredentials } from '../../custody/index.js';
 import { asKeptBy, credentialsIdOf, type EngineRelease, type RuntimeConfiguration } from '../../schema/index.js';
 import { NO_OP_STATE } from '../model/index.js';
-import type { Look } from '../observe/observe.js';
+import type { Observation } from '../observe/observe.js';
 import { OpStateStore } from '../op-state-store.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import { nodeConfigurationOf } from '../spec/runtime.js';
@@ -72,13 +72,16 @@ async function configurationOf(
 }
 
 /** Gives the certificate of the stack's own names to the nodes that were seen with another one. */
-export async function shareNamesCertificate(context: Pick<StepContext, 'access' | 'spec'>, look: Look): Promise<void> {
+export async function shareNamesCertificate(
+  context: Pick<StepContext, 'access' | 'spec'>,
+  observation: Observation,
+): Promise<void> {
   if (context.spec.names_certificate === null) return;
   const named = await namesCertificate(context.access.working);
   if (named === undefined) return;
   const { serialNumber } = new X509Certificate(named.certificate);
   const wanted = membersOf(context.spec).map(({ machine_id }) => machine_id);
-  const others = look.nodes.filter(
+  const others = observation.nodes.filter(
     ({ machine, status }) =>
       wanted.includes(machine.id) && status !== null && status.names_certificate?.serial !== serialNumber,
   );

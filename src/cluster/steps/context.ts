@@ -5,7 +5,7 @@ import { type EngineRelease, hasCode, QuorateError, type SnapshotManifest, slown
 import type { HeldLock, Journal } from '../../state/index.js';
 import type { ClusterAccess, MachineView } from '../access.js';
 import { problemError } from '../model/index.js';
-import type { Look } from '../observe/observe.js';
+import type { Observation } from '../observe/observe.js';
 import { unknownLeader } from '../plan/index.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
@@ -44,7 +44,7 @@ export interface Convergence extends StepContext {
   /** Called with every step before it is run. @default does nothing */
   readonly follow?: (step: Step) => void;
   /** Asked before every step: true ends the convergence there. @default it ends when nothing is left to do */
-  readonly until?: ((look: Look, next: Step) => boolean) | undefined;
+  readonly until?: ((observation: Observation, next: Step) => boolean) | undefined;
 }
 
 /** Address of a machine of this environment. */

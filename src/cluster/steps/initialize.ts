@@ -10,7 +10,7 @@ import {
 import { type InitReply, QuorateError } from '../../schema/index.js';
 import { newOperationId } from '../../state/index.js';
 import { shareHolders } from '../keys/shares.js';
-import { observeNodes, type SeenNode } from '../observe/nodes.js';
+import { type NodeObservation, observeNodes } from '../observe/nodes.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import type { StepContext } from './context.js';
 
@@ -22,7 +22,7 @@ export async function initialize(context: StepContext, id: string): Promise<void
   const { access, lock } = context;
   const outcome = await initializeKeys(access.sealed, {
     assertHeld: () => lock.assertHeld(),
-    observe: (entry) => look(context, entry),
+    observe: (entry) => inspect(context, entry),
     intend: () => intend(context, id),
     withdraw: (entry) => withdraw(context, entry),
     ask: (entry) => ask(context, entry),
@@ -76,7 +76,7 @@ async function withdraw({ access }: StepContext, entry: EntryIn<'intent'>): Prom
   await agent.withdrawInitialization(entry.operation);
 }
 
-async function look(
+async function inspect(
   { access, spec }: StepContext,
   entry: SealedEntry | undefined,
 ): Promise<{ servers: ServersView; node: NodeView }> {
@@ -90,11 +90,11 @@ async function look(
  * Whether a machine that is neither wanted nor was asked to initialize can be ignored, even if its engine never started.
  * Only the agent reaches a closed listener, and it records an initialization or a join beforehand.
  */
-function isUnused({ machine, status }: SeenNode): boolean {
+function isUnused({ machine, status }: NodeObservation): boolean {
   return machine.state === 'stopped' || (status?.listener === 'closed' && !status.engine.has_data);
 }
 
-function serversOf(nodes: readonly SeenNode[]): ServersView {
+function serversOf(nodes: readonly NodeObservation[]): ServersView {
   const initialized = nodes.filter(({ status }) => status?.engine.initialized === true || status?.engine.has_data);
   if (initialized.length > 0) {
     const clusterId = initialized.map(({ status }) => status?.engine.cluster_id).find((id) => id) ?? null;
@@ -107,13 +107,13 @@ function serversOf(nodes: readonly SeenNode[]): ServersView {
 }
 
 /** Whether the node is known to have no data. An engine that was never configured has never run. */
-function isEmpty({ status }: SeenNode): boolean {
+function isEmpty({ status }: NodeObservation): boolean {
   if (!status) return false;
   return status.engine.initialized === false || (status.configuration.digest === null && !status.engine.has_data);
 }
 
 async function nodeOf(
-  nodes: readonly SeenNode[],
+  nodes: readonly NodeObservation[],
   access: StepContext['access'],
   entry: SealedEntry | undefined,
 ): Promise<NodeView> {

@@ -64,10 +64,10 @@ export function alarms(scope: Construct, props: AlarmsProps): void {
     alarm(id, description, config, periods);
   };
   const quorum = Math.floor(nodes / 2) + 1;
-  const look = `\`quorate status ${environment}\``;
+  const command = `\`quorate status ${environment}\``;
   const design = `Fewer than ${nodes} nodes serve: fewer can be lost than was designed. Run \`cdktf deploy ${environment}\`.`;
   healthyBelow('below_design', nodes, PERIODS, design);
-  healthyBelow('below_quorum', quorum, 1, `Fewer than ${quorum} nodes serve: ${look}.`);
+  healthyBelow('below_quorum', quorum, 1, `Fewer than ${quorum} nodes serve: ${command}.`);
 
   // Metrics that each node publishes once a minute; the alarm looks at the worst or the best of all nodes.
   const told = (metricName: string, statistic: 'Maximum' | 'Minimum', threshold: number) => ({
@@ -79,12 +79,12 @@ export function alarms(scope: Construct, props: AlarmsProps): void {
   });
   alarm(
     'sealed',
-    `A node is sealed, or its engine does not answer: ${look}.`,
+    `A node is sealed, or its engine does not answer: ${command}.`,
     told(FIGURE.sealed, 'Maximum', 0),
     PERIODS,
   );
   const none = { ...told(FIGURE.leads, 'Maximum', 1), comparisonOperator: 'LessThanThreshold' };
-  alarm('no_leader', `No node leads: nothing can be written or read: ${look}.`, none, LEADERLESS_PERIODS);
+  alarm('no_leader', `No node leads: nothing can be written or read: ${command}.`, none, LEADERLESS_PERIODS);
   const ending = {
     ...told(FIGURE.certificateDays, 'Minimum', CERTIFICATE_DAYS),
     comparisonOperator: 'LessThanThreshold',
@@ -97,7 +97,7 @@ export function alarms(scope: Construct, props: AlarmsProps): void {
   );
   if (snapshotSeconds !== undefined) {
     const stale = told(FIGURE.snapshotAge, 'Maximum', MISSED_SNAPSHOTS * snapshotSeconds + PERIOD_SECONDS);
-    alarm('stale_snapshot', `Snapshots are not taken as they should be: ${look}.`, stale, PERIODS);
+    alarm('stale_snapshot', `Snapshots are not taken as they should be: ${command}.`, stale, PERIODS);
   }
   if (topicArn !== undefined) keyInDanger(scope, keyArns, topicArn);
 }

@@ -142,16 +142,16 @@ export class Target {
 
   #startWatching(): void {
     this.#watch = new AbortController();
-    void this.#look(this.#watch.signal);
+    void this.#poll(this.#watch.signal);
   }
 
-  async #look(watch: AbortSignal): Promise<void> {
+  async #poll(watch: AbortSignal): Promise<void> {
     const reason = await this.#check.run();
     if (watch.aborted) return;
     const before = this.#health.state;
     this.#health = nextHealth(this.#health, reason === null, this.options);
     this.#reason = reason;
-    this.#timer = setTimeout(() => void this.#look(watch), this.options.health_interval_ms);
+    this.#timer = setTimeout(() => void this.#poll(watch), this.options.health_interval_ms);
     if (this.#health.state === before) return;
     this.#since = new Date();
     this.events.changed(this);

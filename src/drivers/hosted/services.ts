@@ -130,7 +130,7 @@ echo $agent`;
   /** Gives it its image, which only root can change. Files that a neighbouring node has are linked and not sent. */
   async receive(files: readonly ImageFile[], manifest: ImageManifest, sending: (file: string) => void): Promise<void> {
     const { program } = this.#layout;
-    const look = files.map(({ file, sha256 }) => `link ${quotedWord(file)} ${sha256}`);
+    const command = files.map(({ file, sha256 }) => `link ${quotedWord(file)} ${sha256}`);
     const linked = await this.shell.run(
       'look for the image',
       `${HAS}
@@ -141,7 +141,7 @@ link() {
     if ln -f "$image/$1" "${program}/$1"; then echo "$1"; return; fi
   done
 }
-${look.join('\n')}`,
+${command.join('\n')}`,
     );
     const missing = files.filter((one) => !linked.split('\n').includes(one.file));
     // Later files are compressed while the first is sent.

@@ -83,11 +83,11 @@ export async function findings(root: string): Promise<string[]> {
 const SECRET =
   /-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----\s*\n[A-Za-z0-9+/=\s]{64}|\bhvs\.[A-Za-z0-9_-]{24,}|\bhvb\.[A-Za-z0-9_-]{24,}|(?<![^\s=:"])s\.(?=[A-Za-z]*\d)[A-Za-z0-9]{24}(?![^\s"])/;
 const LARGEST_BYTES = 256 * 1024;
-const LOOKED_AT = ['etc', 'root', 'home', 'srv', 'opt', 'var', 'usr/local'];
+const INSPECTED = ['etc', 'root', 'home', 'srv', 'opt', 'var', 'usr/local'];
 
 async function secretsBelow(root: string): Promise<string[]> {
   const found: string[] = [];
-  for (const dir of LOOKED_AT) {
+  for (const dir of INSPECTED) {
     const place = await pathWithin(root, dir);
     const entries = await readdir(place, { recursive: true, withFileTypes: true }).catch(() => []);
     for (const entry of entries.filter((each) => each.isFile())) {
@@ -137,4 +137,4 @@ for pattern in ${patterns.map((pattern) => `'${pattern}'`).join(' ')}; do
   for path in $pattern; do case $path in */.|*/..) ;; *) [ ! -e "$path" ] || echo "$path" ;; esac; done
 done
 for file in ${EMPTIED.join(' ')}; do [ ! -s "/$file" ] || echo "/$file"; done
-find ${LOOKED_AT.map((dir) => `/${dir}`).join(' ')} -xdev -type f -size -256k -exec grep -lPz -- '${SECRET.source}' {} + 2>/dev/null || true`;
+find ${INSPECTED.map((dir) => `/${dir}`).join(' ')} -xdev -type f -size -256k -exec grep -lPz -- '${SECRET.source}' {} + 2>/dev/null || true`;

@@ -36,12 +36,12 @@ export async function inspectImage(dir: string, { thorough = true }: Inspection 
   if (DIGEST_NAME.test(name) && manifest.digest !== `sha256:${name}`) {
     return { condition: 'damaged', reason: `it is another image, ${manifest.digest}` };
   }
-  const looks = await looksOf(dir, Object.keys(manifest.files));
-  if (!thorough && isDeepStrictEqual(readJson(join(dir, VERIFIED)), looks)) return { condition: 'intact', manifest };
+  const stats = await statsOf(dir, Object.keys(manifest.files));
+  if (!thorough && isDeepStrictEqual(readJson(join(dir, VERIFIED)), stats)) return { condition: 'intact', manifest };
   const wrong = await wrongFiles(dir, manifest);
   if (wrong.length > 0) return { condition: 'damaged', reason: `${wrong.join(', ')} does not match the manifest` };
   // If the image cannot be written to, it is hashed again the next time.
-  await writeFileAtomically(join(dir, VERIFIED), `${JSON.stringify(looks)}\n`).catch(() => undefined);
+  await writeFileAtomically(join(dir, VERIFIED), `${JSON.stringify(stats)}\n`).catch(() => undefined);
   return { condition: 'intact', manifest };
 }
 
@@ -56,12 +56,12 @@ async function wrongFiles(dir: string, { files }: ImageManifest): Promise<string
   return entries.flatMap(([file, expected], index) => (found[index] === expected ? [] : [file]));
 }
 
-async function looksOf(dir: string, files: readonly string[]): Promise<Record<string, string>> {
-  const look = async (file: string): Promise<[string, string]> => {
+async function statsOf(dir: string, files: readonly string[]): Promise<Record<string, string>> {
+  const poll = async (file: string): Promise<[string, string]> => {
     const found = await stat(join(dir, file)).catch(() => null);
     return [file, found === null ? 'missing' : `${found.size} ${found.mtimeMs} ${found.ino}`];
   };
-  return Object.fromEntries(await Promise.all([MANIFEST, ...files].map(look)));
+  return Object.fromEntries(await Promise.all([MANIFEST, ...files].map(poll)));
 }
 
 function readJson(path: string): unknown {

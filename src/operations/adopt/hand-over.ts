@@ -73,7 +73,7 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
         reason:
           'no other member is left: audit devices are configured first, then policies and logins; the shares stay with their holders',
         run: async (ctx) => {
-          const { engine, leader } = await cluster.look(ctx, joining);
+          const { engine, leader } = await cluster.observe(ctx, joining);
           await setUp(ctx, engine);
           await restoreSettings(ctx, joint);
           const { n: shares, t: threshold } = await engine.sealStatus();
@@ -112,13 +112,13 @@ async function onceReady(
 ): Promise<JointView> {
   let missing = nodes;
   const ready = async () => {
-    const view = await cluster.look(context, joining);
+    const view = await cluster.observe(context, joining);
     const able = view.members.filter(({ voter, healthy }) => (voter || !voting) && healthy === true);
     missing = nodes.filter((node) => !able.some(({ id }) => id === node));
     return missing.length === 0 ? view : undefined;
   };
-  const seen = await waitUntil(ready, { deadlineMs: JUDGED_MS, intervalMs: 500, signal: context.signal });
-  if (seen !== undefined) return seen;
+  const observed = await waitUntil(ready, { deadlineMs: JUDGED_MS, intervalMs: 500, signal: context.signal });
+  if (observed !== undefined) return observed;
   throw new QuorateError(
     'QRT-ADOPT',
     `${missing.join(', ')} ${missing.length === 1 ? 'is not a healthy' : 'are not healthy'} ${voting ? 'voter' : 'member'}${missing.length === 1 ? '' : 's'} of the cluster`,
@@ -127,7 +127,7 @@ async function onceReady(
 }
 
 async function taken(ctx: RunContext, { cluster, joining }: Joint): Promise<SnapshotManifest> {
-  const { engine } = await cluster.look(ctx, joining);
+  const { engine } = await cluster.observe(ctx, joining);
   const archive = await engine.raft.snapshot({ deadlineMs: SNAPSHOT_MS, signal: ctx.signal });
   return await ctx.access.snapshots.keep(archive, {
     cluster_id: joining.clusterId,

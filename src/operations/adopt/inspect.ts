@@ -29,8 +29,8 @@ export interface ForeignCluster {
 /** Inspects a cluster with a token that only needs read access. Changes nothing, and reads no secret. */
 export async function inspectExternal(engine: EngineClient): Promise<ForeignCluster> {
   const unseen: string[] = [];
-  const seen = async <T>(what: string, look: Promise<T>, otherwise: T): Promise<T> =>
-    look.catch((error: unknown) => {
+  const seen = async <T>(what: string, query: Promise<T>, otherwise: T): Promise<T> =>
+    query.catch((error: unknown) => {
       if (!(error instanceof EngineError)) throw error;
       unseen.push(`${what} (${error.status})`);
       return otherwise;

@@ -38,7 +38,7 @@ export function joinOutsideJob(
     if (known === null) await assertWaits(context);
     const clusterId = await identify(cluster.server(from.address, from.ca));
     if (known !== null && known.clusterId !== clusterId) throw another(known, clusterId);
-    const view = await cluster.look(context, { ...from, clusterId });
+    const view = await cluster.observe(context, { ...from, clusterId });
     if (known === null) await assertFits(context, view);
     const joining = { ...(known ?? (await joiningRecord(view, clusterId))), ...from };
     const nodes = membersOf(spec).map(({ machine_id }) => machine_id);
@@ -81,7 +81,7 @@ export function joinOutsideJob(
 
 /** Who leads and who votes now. */
 export async function reportOf(context: JobContext, { cluster, joining }: Joint): Promise<JointReport> {
-  const view = await cluster.look(context, joining);
+  const view = await cluster.observe(context, joining);
   return {
     cluster_id: joining.clusterId,
     leader: view.leader,
@@ -137,7 +137,7 @@ function addingAudit({ cluster, joining }: Joint): JobStep {
     reason:
       'it writes to the log of the engine: an engine that can open none of its audit devices refuses to become active',
     run: async (ctx) => {
-      const { engine } = await cluster.look(ctx, joining);
+      const { engine } = await cluster.observe(ctx, joining);
       await engine.audit.enable(BRIDGE, { type: 'file', options: { file_path: 'stdout' } });
     },
   };
@@ -145,7 +145,7 @@ function addingAudit({ cluster, joining }: Joint): JobStep {
 
 /** Removes what {@link joinOutsideJob} has set on the foreign cluster itself. */
 export async function restoreSettings(ctx: RunContext, { cluster, joining }: Joint): Promise<void> {
-  const { engine } = await cluster.look(ctx, joining);
+  const { engine } = await cluster.observe(ctx, joining);
   await engine.autopilot.configure({ server_stabilization_time: joining.stabilization });
   if ((await engine.audit.list())[`${BRIDGE}/`]) await engine.audit.disable(BRIDGE);
 }

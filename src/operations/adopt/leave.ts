@@ -22,7 +22,7 @@ export function leaveOutsideJob(cluster: MixedCluster): Preparation<JointReport>
   return async (context): Promise<Job<JointReport>> => {
     const joining = await joiningOf(context);
     const joint: Joint = { cluster, joining };
-    const view = await cluster.look(context, joining);
+    const view = await cluster.observe(context, joining);
     const nodes = membersOf(context.spec).map(({ machine_id }) => machine_id);
     const others = view.members.filter(({ id, voter, healthy }) => !nodes.includes(id) && voter && healthy !== false);
     if (others.length === 0) throw alone(joining);
@@ -72,7 +72,7 @@ export async function joiningOf({ access, spec }: JobContext): Promise<JoiningRe
 async function staysWithout(ctx: RunContext, joint: Joint, nodes: readonly string[]): Promise<void> {
   let since = performance.now();
   const ruledOut = async () => {
-    const { members } = await joint.cluster.look(ctx, joint.joining);
+    const { members } = await joint.cluster.observe(ctx, joint.joining);
     const back = members.filter(({ id }) => nodes.includes(id));
     for (const { id } of back) await takeOut(ctx, joint, id);
     if (back.length > 0) since = performance.now();

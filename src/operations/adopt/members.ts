@@ -48,7 +48,7 @@ const REDIRECTED_MS = 5_000;
  */
 export async function bringIn(ctx: RunContext, joint: Joint, node: string, shares: readonly string[]): Promise<void> {
   const non_voter = votesLast(ctx);
-  const view = non_voter ? await joint.cluster.look(ctx, joint.joining) : await held(ctx, joint);
+  const view = non_voter ? await joint.cluster.observe(ctx, joint.joining) : await held(ctx, joint);
   const agent = await ctx.access.platform.agent(node);
   const isMember = view.members.some(({ id }) => id === node);
   if (!isMember) {
@@ -95,7 +95,7 @@ async function prove(ctx: RunContext, joint: Joint, node: string): Promise<void>
   const own = await access.logins.connect('operator', await addressOf(ctx, node));
   let last = 'it was not asked';
   const proof = async () => {
-    const { appliedIndex } = await joint.cluster.look(ctx, joint.joining);
+    const { appliedIndex } = await joint.cluster.observe(ctx, joint.joining);
     const behind = appliedIndex - ((await agent.status()).engine.applied_index ?? 0);
     last = `it is ${behind} entries behind the leader`;
     if (behind > Math.max(SLACK.entries, SLACK.share * appliedIndex)) return undefined;
@@ -115,7 +115,7 @@ async function prove(ctx: RunContext, joint: Joint, node: string): Promise<void>
 
 /** Lets autopilot give all of these nodes their votes, with the cluster's own settings, and waits for it. */
 export async function giveVotes(ctx: RunContext, joint: Joint, nodes: readonly string[]): Promise<void> {
-  const { engine, members } = await joint.cluster.look(ctx, joint.joining);
+  const { engine, members } = await joint.cluster.observe(ctx, joint.joining);
   if (!votesLast(ctx)) {
     await engine.autopilot.configure({ server_stabilization_time: joint.joining.stabilization });
     return await awaitVotes(ctx, joint, nodes);
@@ -129,7 +129,7 @@ export async function giveVotes(ctx: RunContext, joint: Joint, nodes: readonly s
 
 async function awaitVotes(ctx: RunContext, joint: Joint, nodes: readonly string[]): Promise<void> {
   const voting = async () => {
-    const { members } = await joint.cluster.look(ctx, joint.joining);
+    const { members } = await joint.cluster.observe(ctx, joint.joining);
     const voters = members.filter(({ voter, healthy }) => voter && healthy === true).map(({ id }) => id);
     return nodes.every((node) => voters.includes(node)) ? true : undefined;
   };
@@ -142,14 +142,14 @@ async function awaitVotes(ctx: RunContext, joint: Joint, nodes: readonly string[
  * forwards the requests of clients that it had redirected. Does nothing when it is not a member.
  */
 export async function takeOut(ctx: RunContext, joint: Joint, node: string): Promise<void> {
-  const look = () => joint.cluster.look(ctx, joint.joining);
-  let view = await look();
+  const observe = () => joint.cluster.observe(ctx, joint.joining);
+  let view = await observe();
   if (view.leader === node) {
     view = await ledFor(ctx, joint, STEP_DOWN_SLEEP);
     if (view.leader === node) await view.engine.stepDown();
     const next = async () => {
-      const seen = await look();
-      return seen.leader === node ? undefined : seen;
+      const observed = await observe();
+      return observed.leader === node ? undefined : observed;
     };
     const moved = await waitUntil(next, { deadlineMs: ELECTION_MS, intervalMs: 200, signal: ctx.signal });
     if (moved === undefined) throw notReached(`${node} did not give up leadership`);
@@ -157,7 +157,7 @@ export async function takeOut(ctx: RunContext, joint: Joint, node: string): Prom
     await delay(REDIRECTED_MS, undefined, { signal: ctx.signal });
   }
   await view.engine.raft.removePeer(node);
-  const gone = async () => ((await look()).members.some(({ id }) => id === node) ? undefined : true);
+  const gone = async () => ((await observe()).members.some(({ id }) => id === node) ? undefined : true);
   if (await waitUntil(gone, { deadlineMs: ELECTION_MS, intervalMs: 300, signal: ctx.signal })) return;
   throw notReached(`${node} did not leave the Raft configuration`);
 }
@@ -165,11 +165,11 @@ export async function takeOut(ctx: RunContext, joint: Joint, node: string): Prom
 /** The cluster once its leader has been the leader for this long: a hold needs it, and leadership must not move twice in a row. */
 async function ledFor(ctx: RunContext, joint: Joint, leastMs: number): Promise<JointView> {
   const steady = async () => {
-    const view = await joint.cluster.look(ctx, joint.joining);
+    const view = await joint.cluster.observe(ctx, joint.joining);
     return view.ledFor > leastMs ? view : undefined;
   };
-  const seen = await waitUntil(steady, { deadlineMs: 3 * leastMs, intervalMs: 500, signal: ctx.signal });
-  if (seen !== undefined) return seen;
+  const observed = await waitUntil(steady, { deadlineMs: 3 * leastMs, intervalMs: 500, signal: ctx.signal });
+  if (observed !== undefined) return observed;
   throw notReached(`no leader lasted for ${leastMs / 1000} s: leadership keeps moving`);
 }
 

@@ -50,9 +50,9 @@ export class MixedCluster {
   }
 
   /** @throws QuorateError `QRT-NO-LEADER` when no member of this cluster leads it */
-  async look(context: JobContext, where: Whereabouts): Promise<JointView> {
-    const look = () => this.#find(context, where);
-    const found = await waitUntil(look, { deadlineMs: LEADER_MS, intervalMs: 300, signal: context.signal });
+  async observe(context: JobContext, where: Whereabouts): Promise<JointView> {
+    const observe = () => this.#find(context, where);
+    const found = await waitUntil(observe, { deadlineMs: LEADER_MS, intervalMs: 300, signal: context.signal });
     if (found !== undefined) return found;
     throw new QuorateError(
       'QRT-NO-LEADER',

@@ -107,15 +107,15 @@ async function assertFree(environment: Environment): Promise<void> {
 
 /** Waits until every node votes and one of them may fail. @throws QuorateError `QRT-TOLERANCE` */
 async function assertHealthy(environment: Environment): Promise<void> {
-  let seen: StatusReport | undefined;
+  let observed: StatusReport | undefined;
   const isWhole = async () => {
-    seen = await readStatus(environment);
-    if (seen === undefined) throw notDeployed(environment);
-    const { nodes, voters, quorum, failure_tolerance: tolerance } = seen;
+    observed = await readStatus(environment);
+    if (observed === undefined) throw notDeployed(environment);
+    const { nodes, voters, quorum, failure_tolerance: tolerance } = observed;
     return (tolerance > 0 && tolerance === voters - quorum && nodes.length === voters) || undefined;
   };
   if (await waitUntil(isWhole, { deadlineMs: SETTLING_MS, intervalMs: INTERVAL_MS })) return;
-  const { voters = 0, failure_tolerance: tolerance = 0 } = seen ?? {};
+  const { voters = 0, failure_tolerance: tolerance = 0 } = observed ?? {};
   throw new QuorateError(
     'QRT-TOLERANCE',
     `a node of ${environment.name} is replaced only while all nodes vote and one of them may fail; ${voters} vote, and ${tolerance} may fail`,
@@ -181,31 +181,31 @@ export function size(bytes: number | null): string {
 
 /** How large the data files of all nodes are, who is the leader, and what its log is like; undefined before the first deploy. */
 async function readFiles(environment: Environment): Promise<Omit<Storage, 'free'> | undefined> {
-  const seen = await observeCluster(environment);
-  if (!seen) return undefined;
-  const files = membersOf(seen.spec).map(({ machine_id: node, slot }) => {
-    const status = seen.look.nodes.find(({ machine }) => machine.id === node)?.status;
+  const observed = await observeCluster(environment);
+  if (!observed) return undefined;
+  const files = membersOf(observed.spec).map(({ machine_id: node, slot }) => {
+    const status = observed.observation.nodes.find(({ machine }) => machine.id === node)?.status;
     return { node, slot, bytes: status?.data_bytes ?? null };
   });
-  const leader = leaderOf(seen.look);
+  const leader = leaderOf(observed.observation);
   const entries = leader?.status?.engine.applied_index ?? null;
   return {
     files,
     leader: leader?.machine.id ?? null,
-    isLogWhole: entries !== null && entries <= wholeLog(seen.spec.engine),
+    isLogWhole: entries !== null && entries <= wholeLog(observed.spec.engine),
   };
 }
 
 /** Bytes in the leader's data file that hold nothing any more; null when its engine does not tell in half a minute. */
 async function readFree(environment: Environment): Promise<number | null> {
-  const seen = await observeCluster(environment);
-  const leader = seen && leaderOf(seen.look);
+  const observed = await observeCluster(environment);
+  const leader = observed && leaderOf(observed.observation);
   if (!leader) return null;
-  return await withCluster(environment, seen.spec, async ({ logins }) => {
-    const look = async () => {
+  return await withCluster(environment, observed.spec, async ({ logins }) => {
+    const observe = async () => {
       const engine = await logins.as('observer', leader.machine.address);
       return freeBytes(await engine.metrics()) ?? undefined;
     };
-    return (await waitUntil(look, { deadlineMs: COUNTED_MS, intervalMs: INTERVAL_MS })) ?? null;
+    return (await waitUntil(observe, { deadlineMs: COUNTED_MS, intervalMs: INTERVAL_MS })) ?? null;
   }).catch(() => null);
 }

@@ -4,7 +4,7 @@ import {
   collectSnapshots,
   converge,
   discardSnapshots,
-  type Look,
+  type Observation,
   OpStateStore,
   preparePeerSeal,
   runtimeConfigurationOf,
@@ -36,14 +36,14 @@ export async function convergeCluster(
   signal: AbortSignal,
   progress: Convergence['progress'],
   { until, strandedSnapshots = [] }: ConvergeOptions = {},
-): Promise<Look> {
+): Promise<Observation> {
   await environment.working.check();
   const wanted = runtimeConfigurationOf(spec);
   const credentialsId = credentialsIdOf(wanted);
   // Refuse before any node is touched.
   if (credentialsId !== undefined) await sealCredentials(environment.working, credentialsId);
   await storageCredentials(environment.working, spec.snapshots?.storage);
-  const look = await operate(environment, 'deploy', signal, async (operation) => {
+  const observation = await operate(environment, 'deploy', signal, async (operation) => {
     await assertStackAccepted(environment, spec);
     await renewNamesCertificate(environment, spec, progress);
     await writeSpec(environment.store, spec, terraformToolOf(process.env));
@@ -72,8 +72,8 @@ export async function convergeCluster(
       return converged;
     });
   });
-  await tryPlanningAccess(environment, look);
-  return look;
+  await tryPlanningAccess(environment, observation);
+  return observation;
 }
 
 /** A deploy of a dissolved cluster whose machines still exist keeps the cluster, unless it has moved elsewhere. */

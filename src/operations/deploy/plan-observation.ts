@@ -4,10 +4,10 @@ import {
   type ClusterSpec,
   type ClusterView,
   type Logins,
-  type Look,
   leaderOf,
   NO_OP_STATE,
   namespaceRisk,
+  type Observation,
   OpStateStore,
   observe,
   observeWithRetry,
@@ -37,7 +37,7 @@ import { statusFromOutside } from './status-without-agent.js';
 export interface PlanObservation {
   readonly spec: ClusterSpec;
   /** Null when there is no valid observer's login, and the current user may not read the keys of deploys. */
-  readonly look: Look | null;
+  readonly observation: Observation | null;
   /** `deployer`: there was no valid observer's login, so the login of deploys was used. */
   readonly as: 'observer' | 'deployer';
   /** What some engines cannot serve; null when it could not be read. */
@@ -65,18 +65,19 @@ export async function observeForPlan(environment: Environment): Promise<PlanObse
   if (!spec) return undefined;
   const access = await readPlanningAccess(store);
   if (access && access.cluster === spec.name && Date.parse(access.observer.not_after) > Date.now()) {
-    const look = await lookAsObserver(environment, spec, access);
-    if (look) return { spec, ...look, as: 'observer' };
+    const observation = await observeReadOnly(environment, spec, access);
+    if (observation) return { spec, ...observation, as: 'observer' };
   }
   try {
     return {
       spec,
-      look: (await observeWithSettings({ ...environment, working: new UnsavedLogins(store) }))?.look ?? null,
+      observation:
+        (await observeWithSettings({ ...environment, working: new UnsavedLogins(store) }))?.observation ?? null,
       as: 'deployer',
       special: null,
     };
   } catch (error) {
-    if (isDenied(error)) return { spec, look: null, as: 'deployer', special: null };
+    if (isDenied(error)) return { spec, observation: null, as: 'deployer', special: null };
     throw error;
   }
 }
@@ -87,22 +88,22 @@ class UnsavedLogins extends WorkingStore {
 }
 
 /** Undefined when the engine rejects the observer's login. */
-async function lookAsObserver(
+async function observeReadOnly(
   environment: Environment,
   spec: ClusterSpec,
   access: PlanningAccess,
-): Promise<Pick<PlanObservation, 'look' | 'special'> | undefined> {
+): Promise<Pick<PlanObservation, 'observation' | 'special'> | undefined> {
   const { store } = environment;
   const view = await viewToPlan(environment, spec, access, { elsewhere: await isRemote(environment) });
   const { logins } = view;
   try {
-    const look = await observeWithRetry(view, spec, await new OpStateStore(store).read());
-    const leader = leaderOf(look);
+    const observation = await observeWithRetry(view, spec, await new OpStateStore(store).read());
+    const leader = leaderOf(observation);
     if (leader && access.keys.secured && !(await isLetIn(logins, leader.machine.address))) return undefined;
     const signer = new KnownAuthorities(access.authorities, access.issuers);
-    const differences = await new SettingsCheck({ store, signer, logins }, spec, 'observer').differences(look);
+    const differences = await new SettingsCheck({ store, signer, logins }, spec, 'observer').differences(observation);
     const special = leader ? await specialAt(logins, leader.machine.address, spec) : null;
-    return { look: { ...look, observed: { ...look.observed, differences } }, special };
+    return { observation: { ...observation, observed: { ...observation.observed, differences } }, special };
   } finally {
     await logins.close();
   }

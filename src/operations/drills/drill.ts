@@ -6,7 +6,7 @@ import type { AnyStep } from '../../schema/index.js';
 import type { Job, JobStep } from '../job/job.js';
 
 /** What was seen by a client that writes all the time through the load balancer, without retries. */
-export interface WritesSeen {
+export interface ObservedWrites {
   readonly writes: number;
   readonly failed: number;
   /** Writes that were acknowledged and could not be found later. */
@@ -20,7 +20,7 @@ export interface WritesSeen {
 /** The client that writes during a drill. */
 export interface Writes {
   start(): void;
-  stop(): Promise<WritesSeen>;
+  stop(): Promise<ObservedWrites>;
 }
 
 /** What a drill uses to cause faults and to measure their effect. */
@@ -44,7 +44,7 @@ export interface DrillReport {
   readonly leader_ms: number;
   /** From the end of the fault until every voter served and was in sync, milliseconds. */
   readonly whole_ms: number;
-  readonly writes: WritesSeen | null;
+  readonly writes: ObservedWrites | null;
 }
 
 /** A fault that a drill causes in a healthy cluster and ends again. */

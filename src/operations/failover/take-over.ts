@@ -31,9 +31,9 @@ export async function takeOver(
   for (const one of (await agent.status()).engine.sealed === true ? shares : []) await agent.unseal({ key: one });
   const address = await addressOf(ctx, node);
   const engine = await access.logins.connect('operator', address);
-  const { engine: seen } = await agent.status();
-  if (seen.sealed === true && (seen.unseal_progress ?? 0) > 0)
-    throw moreShares(seen.unseal_progress ?? 0, 'to unseal it');
+  const { engine: observed } = await agent.status();
+  if (observed.sealed === true && (observed.unseal_progress ?? 0) > 0)
+    throw moreShares(observed.unseal_progress ?? 0, 'to unseal it');
   await awaitActive(ctx, node, engine, { purpose: 'with what was restored', command });
   const { engine: ceremonies } = await ceremonyEngine(ctx, node);
   const { given, token } = await takeTurn(ceremonies.generateRoot(), access.working, ATTEMPT, shares, ctx.progress);

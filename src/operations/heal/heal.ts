@@ -1,6 +1,6 @@
 // One pass of `quorate heal`. `decideHealing` in losses.ts decides; this file observes, and acts on the decision.
 
-import { type ClusterSpec, type Look, list } from '../../cluster/index.js';
+import { type ClusterSpec, list, type Observation } from '../../cluster/index.js';
 import { type Environment, notDeployed, observeCluster, observeWithSettings } from '../../environment/index.js';
 import { type CommandIO, interruptible } from '../../lib/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
@@ -29,9 +29,9 @@ export async function heal(
     io.note(`${name}: ${busy}`);
     return 'done';
   }
-  const seen = await observeCluster(environment);
-  if (!seen) throw notDeployed(environment);
-  const sealed = sealedByHand(seen);
+  const observed = await observeCluster(environment);
+  if (!observed) throw notDeployed(environment);
+  const sealed = sealedByHand(observed);
   if (sealed.length > 0) {
     io.note(
       `${name}: ${list(sealed)}: sealed manually, or without access to the seal. Healing unseals nothing and waits; \`${deployCommand(name)}\` restarts and unseals them.`,
@@ -39,12 +39,12 @@ export async function heal(
     return 'refused';
   }
   const before = await readLosses(store);
-  const { decision, losses } = decideHealing(seen, before, rules, Date.now());
+  const { decision, losses } = decideHealing(observed, before, rules, Date.now());
   if (JSON.stringify(losses) !== JSON.stringify(before)) {
     await keepLosses(store, endedSince(before, losses), new Date().toISOString());
     await writeLosses(store, losses);
   }
-  if (decision.kind === 'nothing') return await repair(io, environment, seen.spec);
+  if (decision.kind === 'nothing') return await repair(io, environment, observed.spec);
   if (decision.kind !== 'replace') {
     io.note(`${name}: ${decision.reason}`);
     return decision.kind === 'refuse' ? 'refused' : 'done';
@@ -54,7 +54,7 @@ export async function heal(
   await writeLosses(store, { ...losses, begun: [...slots] });
   const last = await lastStack(io, environment);
   // A machine that has only stopped is started. One that did not start is replaced.
-  const asked = await addressesOf(last, notStarted(seen, before));
+  const asked = await addressesOf(last, notStarted(observed, before));
   const ended = await replaceMachines(io, last, slots, asked);
   if (ended === 'failed') return 'failed';
   if (ended === 'refused') {
@@ -69,9 +69,15 @@ export async function heal(
 }
 
 /** An engine with an auto-seal unseals itself when it starts. One that runs sealed may have been sealed in an emergency. */
-function sealedByHand({ spec, look }: { readonly spec: ClusterSpec; readonly look: Look }): readonly string[] {
+function sealedByHand({
+  spec,
+  observation,
+}: {
+  readonly spec: ClusterSpec;
+  readonly observation: Observation;
+}): readonly string[] {
   if (spec.seal.type === 'shamir') return [];
-  return look.observed.nodes
+  return observation.observed.nodes
     .filter(
       ({ report }) => report?.sealed === true && report.admitted && report.removed !== true && (report.shares ?? 0) > 0,
     )
@@ -110,7 +116,7 @@ async function repairMembers(
 ): Promise<string | null> {
   const steps = await foresee(environment, spec, 'heal', repairJob, run.signal);
   if (steps.length === 0) return null;
-  const differences = (await observeWithSettings(environment))?.look.observed.differences ?? [];
+  const differences = (await observeWithSettings(environment))?.observation.observed.differences ?? [];
   if (differences.length > 0) {
     throw new QuorateError(
       'QRT-HEAL-MORE',

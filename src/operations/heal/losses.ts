@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import { type ClusterSpec, type Look, lostSlots, quorumOf, votingOf } from '../../cluster/index.js';
+import { type ClusterSpec, lostSlots, type Observation, quorumOf, votingOf } from '../../cluster/index.js';
 import { type EnvironmentStore, encodeJson, readDocument, readDocuments } from '../../state/index.js';
 
 const DIR = 'history/losses/';
 
-/** A machine that was lost and is made up for. Both times are those of a look, which is taken every 30 s. */
+/** A machine that was lost and is made up for. Both times are those of a poll, which is taken every 30 s. */
 const pastLoss = z.object({
   schema: z.literal(1),
   machine: z.string(),
@@ -34,7 +34,7 @@ type Memory = z.infer<typeof memory>;
 
 const NOTHING: Memory = { schema: 1, lost: {}, replaced: [] };
 
-/** What is remembered from one look to the next, also when another computer takes the next one. */
+/** What is remembered from one poll to the next, also when another computer takes the next one. */
 export async function readLosses(store: EnvironmentStore): Promise<Memory> {
   return (await readDocument(store, KEY, memory)) ?? NOTHING;
 }
@@ -60,16 +60,16 @@ export type HealingDecision =
   | { readonly kind: 'replace'; readonly slots: readonly string[] };
 
 /**
- * Decides from one look whether lost machines are replaced now. Only machines that their platform reports as stopped or
+ * Decides from one check whether lost machines are replaced now. Only machines that their platform reports as stopped or
  * gone are lost; one that does not answer is not (law 9).
  */
 export function decideHealing(
-  { spec, look }: { readonly spec: ClusterSpec; readonly look: Look },
+  { spec, observation }: { readonly spec: ClusterSpec; readonly observation: Observation },
   before: Memory,
   rules: HealingRules,
   now: number,
 ): { readonly decision: HealingDecision; readonly losses: Memory } {
-  const slots = lostSlots(spec, look);
+  const slots = lostSlots(spec, observation);
   const machines = slots.map((slot) => spec.members[slot]?.machine_id ?? slot);
   const at = new Date(now).toISOString();
   const present = Object.fromEntries(machines.map((id) => [id, before.lost[id] ?? at]));
@@ -79,7 +79,7 @@ export function decideHealing(
   const replaced = before.replaced.filter((when) => now - Date.parse(when) < HOUR_MS);
   const decide = (): HealingDecision => {
     if (slots.length === 0) return begun.length === 0 ? { kind: 'nothing' } : { kind: 'replace', slots: begun };
-    const { opState } = look.observed;
+    const { opState } = observation.observed;
     const [all, down] = [votingOf(Object.keys(spec.members), opState).length, votingOf(slots, opState).length];
     const spare = all - down - quorumOf(all);
     if (spare < 0) {
@@ -107,11 +107,13 @@ export function decideHealing(
 
 /** Ids of machines that are still off although an earlier replacement began with starting them. */
 export function notStarted(
-  { spec, look }: { readonly spec: ClusterSpec; readonly look: Look },
+  { spec, observation }: { readonly spec: ClusterSpec; readonly observation: Observation },
   { begun = [] }: Memory,
 ): readonly string[] {
   const ids = begun.flatMap((slot) => spec.members[slot]?.machine_id ?? []);
-  return look.observed.nodes.filter(({ id, machine }) => machine === 'stopped' && ids.includes(id)).map(({ id }) => id);
+  return observation.observed.nodes
+    .filter(({ id, machine }) => machine === 'stopped' && ids.includes(id))
+    .map(({ id }) => id);
 }
 
 function isWithin({ from, to }: NonNullable<HealingRules['window']>, now: number): boolean {
@@ -124,7 +126,7 @@ function seconds(ms: number): string {
   return `${Math.ceil(ms / 1_000)} s`;
 }
 
-/** The machines that were lost at an earlier look and are not at this one. */
+/** The machines that were lost at an earlier poll and are not at this one. */
 export function endedSince(before: { readonly lost: Lost }, now: { readonly lost: Lost }): Lost {
   return Object.fromEntries(Object.entries(before.lost).filter(([id]) => now.lost[id] === undefined));
 }

@@ -52,13 +52,13 @@ export class MembershipWatch {
     const throttle = new Throttle();
     while (!this.signal.aborted) {
       const last = !this.#running;
-      await throttle.time(() => this.#look()).catch(() => undefined);
+      await throttle.time(() => this.#poll()).catch(() => undefined);
       if (last) return;
       await delay(throttle.pause(INTERVAL_MS), undefined, { signal: this.signal }).catch(() => undefined);
     }
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const at = Date.now();
     const machines = (await this.access.platform.machines()).filter(
       ({ state }) => state === 'running' || state === 'unknown',

@@ -36,9 +36,11 @@ export interface RemovedMember {
  */
 export function removeJob(node: string, lost: boolean): Preparation<RemovedMember> {
   return async (context, interrupted): Promise<Job<RemovedMember>> => {
-    const seen = await contextOnceSettled(context, node);
-    const opState = lost ? { ...seen.opState, declaredLost: [...seen.opState.declaredLost, node] } : seen.opState;
-    const planContext = { ...seen, opState, observed: { ...seen.observed, opState } };
+    const observed = await contextOnceSettled(context, node);
+    const opState = lost
+      ? { ...observed.opState, declaredLost: [...observed.opState.declaredLost, node] }
+      : observed.opState;
+    const planContext = { ...observed, opState, observed: { ...observed.observed, opState } };
     const leader = assertLed(planContext);
     assertOneVersion(planContext);
     const out = lost

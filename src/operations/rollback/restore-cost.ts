@@ -30,8 +30,8 @@ export interface RestoreCost {
 export async function restoreCost(environment: Environment, spec: ClusterSpec): Promise<RestoreCost | null> {
   return await withCluster(environment, spec, async (access) => {
     const opState = await new OpStateStore(environment.store).read();
-    const look = await observe(access, spec, opState);
-    const { observed } = look;
+    const observation = await observe(access, spec, opState);
+    const { observed } = observation;
     const clusterId = observed.cluster?.clusterId;
     const snapshot = (await storedSnapshots(access)).kept
       .map(({ manifest }) => manifest)
@@ -39,7 +39,7 @@ export async function restoreCost(environment: Environment, spec: ClusterSpec): 
       .find(({ kind, engine }) => kind === 'upgrade' && isBefore(engine, spec.engine));
     if (snapshot === undefined) return null;
     if (snapshot.engine.name !== spec.engine.name) throw otherEngine(spec, snapshot);
-    const leader = leaderOf(look);
+    const leader = leaderOf(observation);
     const taken = Date.parse(snapshot.taken);
     return {
       snapshot,

@@ -97,7 +97,7 @@ export async function mayWrite(
  * Writes a path of the snapshot's copy back into the cluster. A key-value secret that does not exist any more gets all
  * its versions, oldest first, and its settings. If it exists, the old data becomes its newest version.
  *
- * @param seen what the cluster had when it was compared with the snapshot
+ * @param observed what the cluster had when it was compared with the snapshot
  * @throws ChangedMeanwhile when somebody has changed it since then; it is left as it is
  */
 export async function writeBack(
@@ -105,18 +105,18 @@ export async function writeBack(
   cluster: EngineClient,
   place: Place,
   path: string,
-  seen: Stored,
+  observed: Stored,
 ): Promise<void> {
   const { kind, mount } = place;
-  if (kind === 'plain' || seen.version === null) {
-    // Only key-value secrets have versions: for anything else a moment remains between this look and the write.
-    if (!isDeepStrictEqual((await storedAt(cluster, place, path)).data, seen.data)) throw new ChangedMeanwhile();
+  if (kind === 'plain' || observed.version === null) {
+    // Only key-value secrets have versions: for anything else a moment remains between this read and the write.
+    if (!isDeepStrictEqual((await storedAt(cluster, place, path)).data, observed.data)) throw new ChangedMeanwhile();
   }
   if (kind === 'plain') {
     await cluster.write(`${mount}${path}`, (await copy.read(`${mount}${path}`)) ?? {});
     return;
   }
-  await copyVersions(copy.kv2(mount), cluster.kv2(mount), path, seen).catch((error: unknown) => {
+  await copyVersions(copy.kv2(mount), cluster.kv2(mount), path, observed).catch((error: unknown) => {
     if (error instanceof EngineError && error.says('check-and-set')) throw new ChangedMeanwhile();
     throw error;
   });
@@ -130,12 +130,12 @@ export class ChangedMeanwhile extends Error {
 type Kv2 = ReturnType<EngineClient['kv2']>;
 
 /** Copies a secret with all its versions and settings; only its newest data if it exists there. */
-export async function copyVersions(from: Kv2, to: Kv2, path: string, seen: Stored): Promise<void> {
+export async function copyVersions(from: Kv2, to: Kv2, path: string, observed: Stored): Promise<void> {
   const [before, now] = [await from.metadata(path), await to.metadata(path)];
   if (before === null) return;
   if (now !== null) {
     const secret = await from.get(path);
-    if (secret) await to.put(path, secret.data, { cas: seen.version ?? now.current_version });
+    if (secret) await to.put(path, secret.data, { cas: observed.version ?? now.current_version });
     return;
   }
   let cas = 0;

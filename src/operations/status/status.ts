@@ -1,4 +1,10 @@
-import { hasOlderPolicies, type Look, type SealServerView, sealedNamespaces, statusOf } from '../../cluster/index.js';
+import {
+  hasOlderPolicies,
+  type Observation,
+  type SealServerView,
+  sealedNamespaces,
+  statusOf,
+} from '../../cluster/index.js';
 import { knownReleaseData } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
 import {
@@ -29,7 +35,7 @@ export async function readStatus(
 ): Promise<Status | undefined> {
   await assertOwnStore(environment);
   const isOlder = await hasOlderPolicies(environment.store);
-  const [seen, balancer, sealServer, drill, snapshots, last_refusal] = await Promise.all([
+  const [observed, balancer, sealServer, drill, snapshots, last_refusal] = await Promise.all([
     // Drift is a problem. Settings that only a newer Quorate wants are not.
     observeWithSettings(environment, isOlder ? 'stack' : 'all', progress),
     environment.site().then((site) => site.balancer()),
@@ -39,30 +45,30 @@ export async function readStatus(
     lastRefusal(environment),
   ]);
   const restoreDrill = drill && { when: drill.when, snapshot: drill.snapshot };
-  if (!seen) return undefined;
-  const ofCluster = statusOf(seen.spec, seen.look, balancer, sealServer);
+  if (!observed) return undefined;
+  const ofCluster = statusOf(observed.spec, observed.observation, balancer, sealServer);
   const orphan = await orphanedApply(environment.paths, environment.name);
   const cause = orphan && { code: orphan.code, message: orphan.message, fix: orphan.fix };
   // While that deploy runs, another one is no fix for anything.
   const ofNodes = cause
     ? [cause, ...ofCluster.problems.map((one) => ({ ...one, fix: cause.fix }))]
     : ofCluster.problems;
-  const problems = [...ofNodes, ...sealedNamespaces(seen.namespaces)];
+  const problems = [...ofNodes, ...sealedNamespaces(observed.namespaces)];
   const report = { ...ofCluster, healthy: problems.length === 0, problems };
   const inEscrow = snapshots.find(({ kind, cluster_id }) => kind === 'escrow' && cluster_id === report.cluster_id);
   const escrow = inEscrow ? { when: inEscrow.taken, snapshot: inEscrow.id } : null;
   const now = Date.now();
-  const engine = report.engine ?? seen.spec.engine;
+  const engine = report.engine ?? observed.spec.engine;
   const releases = await knownReleaseData(process.env, now);
   return {
     ...report,
     ...((await isRemote(environment)) && { problems: withDoubt(report.problems) }),
-    ...(await ifOutdated(environment, seen.look)),
+    ...(await ifOutdated(environment, observed.observation)),
     engine_support: supportGap(engine, releases),
     engine_safety: safetyOf(engine, releases, now),
     restore_drill: restoreDrill,
     escrow,
-    recovery: await readRecovery(environment, seen.spec, report).catch(() => null),
+    recovery: await readRecovery(environment, observed.spec, report).catch(() => null),
     last_refusal,
     notes: isOlder ? [newerSettings(report.environment)] : [],
   };
@@ -81,9 +87,9 @@ function withDoubt(problems: StatusReport['problems']): StatusReport['problems']
 }
 
 /** With an outdated store every other problem is a misreading, and its fix could harm the cluster. */
-async function ifOutdated(environment: Environment, look: Look): Promise<Partial<StatusReport>> {
+async function ifOutdated(environment: Environment, observation: Observation): Promise<Partial<StatusReport>> {
   try {
-    await assertCurrentStore(environment, look);
+    await assertCurrentStore(environment, observation);
     return {};
   } catch (error) {
     if (!hasCode(error, 'QRT-STORE-OUTDATED')) throw error;

@@ -10,7 +10,7 @@ export const COMPUTE = 'api-version=2024-03-01';
 const LOCK = 'providers/Microsoft.Authorization/locks/quorate?api-version=2020-05-01';
 const NOTES = 'A node of a Quorate cluster. A deploy lifts this lock once the node has left the cluster.';
 /** Not every server of Azure knows at once that a lock is gone. Terraform's provider also waits for 12 answers in a row. */
-const UNLOCK = { looks: 12, intervalMs: 10_000, deadlineMs: 900_000 };
+const UNLOCK = { polls: 12, intervalMs: 10_000, deadlineMs: 900_000 };
 
 /** A subscription that the caller does not see has the same status, and proves nothing (law 9). */
 const GONE = ['ResourceNotFound', 'ResourceGroupNotFound'];
@@ -69,10 +69,10 @@ export function virtualMachines(site: AzureSite): Required<ServerProvider> {
 async function lift(lock: string): Promise<void> {
   // 204: there was none.
   if ((await arm('DELETE', lock).catch(nullOn(404)))?.status !== 200) return;
-  let looks = 0;
+  let polls = 0;
   const staysGone = async () => {
-    looks = (await arm('GET', lock).catch(nullOn(404))) ? 0 : looks + 1;
-    return looks >= UNLOCK.looks || undefined;
+    polls = (await arm('GET', lock).catch(nullOn(404))) ? 0 : polls + 1;
+    return polls >= UNLOCK.polls || undefined;
   };
   await MONOTONIC.sleep(UNLOCK.intervalMs);
   if (!(await waitUntil(staysGone, UNLOCK))) throw new Error('Azure still shows the lock');

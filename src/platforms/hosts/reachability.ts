@@ -20,17 +20,17 @@ export async function listens(address: string): Promise<boolean> {
   }
 }
 
-/** Shares looks that are in progress, and remembers those that found nothing out. */
+/** Shares polls that are in progress, and remembers those that found nothing out. */
 export class Sightings {
-  readonly #looks = new Map<string, { readonly state: Promise<MachineState>; until: number }>();
+  readonly #polls = new Map<string, { readonly state: Promise<MachineState>; until: number }>();
 
-  /** @param look returns the state, and whether it is all that silence allows to say */
-  async of(id: string, look: () => Promise<readonly [MachineState, silent: boolean]>): Promise<MachineState> {
-    const known = this.#looks.get(id);
+  /** @param observe returns the state, and whether it is all that silence allows to say */
+  async of(id: string, observe: () => Promise<readonly [MachineState, silent: boolean]>): Promise<MachineState> {
+    const known = this.#polls.get(id);
     if (known && Date.now() < known.until) return await known.state;
-    const found = look();
+    const found = observe();
     const entry = { state: found.then(([state]) => state), until: Number.POSITIVE_INFINITY };
-    this.#looks.set(id, entry);
+    this.#polls.set(id, entry);
     void found.then(
       ([, silent]) => (entry.until = silent ? Date.now() + SILENT_MS : 0),
       () => (entry.until = 0),
@@ -39,6 +39,6 @@ export class Sightings {
   }
 
   forget(id: string): void {
-    this.#looks.delete(id);
+    this.#polls.delete(id);
   }
 }

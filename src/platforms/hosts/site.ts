@@ -92,7 +92,7 @@ export class ServersSite implements Site {
     if (pin === undefined) return 'unknown';
     // Whatever answers on its address is another machine.
     if (pin.phase !== 'started') return pin.phase === 'waiting' ? 'stopped' : 'gone';
-    return await this.#sightings.of(id, () => this.#look(pin));
+    return await this.#sightings.of(id, () => this.#poll(pin));
   }
 
   refusal(id: string): Problem | undefined {
@@ -183,13 +183,13 @@ export class ServersSite implements Site {
 
   async targets(): Promise<ReadonlyMap<string, Health>> {
     const dial = this.#dial.bind(this);
-    const look = async ({ id, address }: ListedMachine): Promise<[string, Health]> => [
+    const observe = async ({ id, address }: ListedMachine): Promise<[string, Health]> => [
       id,
       ((await this.state(id)) === 'running' &&
         (await healthAt(address, ANSWER_MS, undefined, hasPortBlock(address) ? dial : undefined))) ||
         'unhealthy',
     ];
-    return new Map(await Promise.all((await this.machines()).map(look)));
+    return new Map(await Promise.all((await this.machines()).map(observe)));
   }
 
   async balancer(): Promise<StatusReport['load_balancer']> {
@@ -210,7 +210,7 @@ export class ServersSite implements Site {
   }
 
   /** Its state, and whether that is all that silence allows to say. */
-  async #look(pin: Pin): Promise<readonly [MachineState, silent: boolean]> {
+  async #poll(pin: Pin): Promise<readonly [MachineState, silent: boolean]> {
     this.#refusals.delete(pin.id);
     const failed = (error: unknown) => {
       if (hasCode(error, 'QRT-HOST-DISK') || (isAbsent(error) && error.code !== 'QRT-HOST-UNREACHABLE')) {

@@ -16,7 +16,7 @@ import type { Site } from '../site.js';
 import { AFTER_CLOUD_INIT, type Meeting, onceBooted, userData, verifiedHostKey } from './host-key-verification.js';
 import { SET_UP_USER } from './recipe.js';
 import { type Generation, Generations } from './records.js';
-import { assertAddress, assertFit, lookAt } from './requirements.js';
+import { assertAddress, assertFit, inspectServer } from './requirements.js';
 import { asRoot, installMissing, setUp } from './set-up.js';
 import { StockSite } from './site.js';
 
@@ -116,7 +116,7 @@ export async function takeOn(owner: Owner, declared: DeclaredMachine, ctx: Setup
   const login = await onceBooted(meeting, () => SshSession.connect(target, signal));
   try {
     await runOn(login, 'finish its boot', AFTER_CLOUD_INIT, signal);
-    const found = await lookAt(login, signal);
+    const found = await inspectServer(login, signal);
     assertFit(found, { name, address, architecture, operators });
     const root = asRoot(login);
     const carried = isClosed && found.system === 'debian 12' ? architecture : undefined;

@@ -15,15 +15,15 @@ export interface Found {
   readonly addresses: readonly string[];
 }
 
-const LOOK = `. /etc/os-release
+const INSPECT = `. /etc/os-release
 echo "$ID \${VERSION_ID:-}"
 dpkg --print-architecture 2>/dev/null || uname -m
 echo "\${SSH_CONNECTION%% *}"
 hostname --all-ip-addresses`;
 
 /** @param login not root's, because sudo drops the variable with the caller's address */
-export async function lookAt(login: Runner, signal: AbortSignal): Promise<Found> {
-  const lines = (await runOn(login, 'report its system', LOOK, signal)).split('\n');
+export async function inspectServer(login: Runner, signal: AbortSignal): Promise<Found> {
+  const lines = (await runOn(login, 'report its system', INSPECT, signal)).split('\n');
   const [system = '', architecture = '', caller = '', own = ''] = lines.map((line) => line.trim());
   return { system, architecture, caller, addresses: own.split(' ').filter((address) => isIPv4(address)) };
 }

@@ -109,8 +109,8 @@ async function readResource<A extends Attributes, TContext>(
   try {
     const prior = schema.decode(state);
     if (prior) {
-      const seen = await call.run((base) => handlers.read({ ...base, prior: schema.state(prior) }));
-      state = schema.encode(seen && { ...prior, ...seen });
+      const observed = await call.run((base) => handlers.read({ ...base, prior: schema.state(prior) }));
+      state = schema.encode(observed && { ...prior, ...observed });
     }
   } catch (error) {
     call.fail(error, `reading ${schema.name}`);

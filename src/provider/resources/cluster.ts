@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type ClusterSpec, describeHolders, type Look, lostSlots, OpStateStore } from '../../cluster/index.js';
+import { type ClusterSpec, describeHolders, lostSlots, type Observation, OpStateStore } from '../../cluster/index.js';
 import { assertCurrentStore, type Environment } from '../../environment/index.js';
 import { namesCertificateDue } from '../../operations/certificates/names-certificate.js';
 import { convergeCluster } from '../../operations/deploy/converge.js';
@@ -74,68 +74,68 @@ export const cluster = defineResource(quorateCluster).handledBy({
   create: async (ctx) => ({ id: ctx.config.environment, ...(await apply(ctx, null)) }),
   update: async (ctx) => await apply(ctx, ctx.prior, ctx.prior.stranded_snapshots ?? []),
   read: async ({ provider, prior, warn }) => {
-    const seen = await observeForPlan(provider.environment(prior.environment));
-    if (seen) provider.run.observations.set(prior.environment, seen);
-    await assertCurrentStore(provider.environment(prior.environment), seen?.look ?? undefined);
+    const observed = await observeForPlan(provider.environment(prior.environment));
+    if (observed) provider.run.observations.set(prior.environment, observed);
+    await assertCurrentStore(provider.environment(prior.environment), observed?.observation ?? undefined);
     // A state from before the protection was switched on must not get around it.
-    const protection = seen?.spec.deletion_protection ? { deletion_protection: true } : {};
-    const verdict = seen?.look ? isConverged(seen.spec, seen.look) : 'unknown';
-    if (!seen?.look || verdict === 'unknown') {
-      warn(`the cluster of ${prior.environment} could not be observed`, whyUnseen(seen));
+    const protection = observed?.spec.deletion_protection ? { deletion_protection: true } : {};
+    const verdict = observed?.observation ? isConverged(observed.spec, observed.observation) : 'unknown';
+    if (!observed?.observation || verdict === 'unknown') {
+      warn(`the cluster of ${prior.environment} could not be observed`, whyUnseen(observed));
       return { ...protection, membership_plan: null };
     }
     // The login for plans only exists once the cluster is secured, and never on standby machines.
-    const lacksLogin = seen.as === 'deployer' && seen.look.observed.secured;
+    const lacksLogin = observed.as === 'deployer' && observed.observation.observed.secured;
     if (lacksLogin) warn(...noPlanningLogin(prior.environment));
-    const due = await namesCertificateDue(provider.environment(prior.environment), seen.spec);
-    const isLeftOver = verdict && isOfFailedDeploy(seen.spec, prior);
-    const stranded = seen.look.observed.opState.strandedSnapshots;
+    const due = await namesCertificateDue(provider.environment(prior.environment), observed.spec);
+    const isLeftOver = verdict && isOfFailedDeploy(observed.spec, prior);
+    const stranded = observed.observation.observed.opState.strandedSnapshots;
     // A failover gives standby machines a cluster without Terraform.
-    const arrived = seen.look.observed.cluster?.clusterId;
+    const arrived = observed.observation.observed.cluster?.clusterId;
     const cluster_id = prior.cluster_id === '' && arrived !== undefined ? { cluster_id: arrived } : {};
     return {
       ...cluster_id,
       ...protection,
-      ...restoredSince(prior, seen.spec, seen.look),
-      ...restoredFromEscrow(prior, seen.spec, seen.look),
+      ...restoredSince(prior, observed.spec, observed.observation),
+      ...restoredFromEscrow(prior, observed.spec, observed.observation),
       converged: verdict && !lacksLogin && due === null && !isLeftOver && stranded.length === 0,
       stranded_snapshots: stranded.length > 0 ? [...stranded] : null,
-      down: lostSlots(seen.spec, seen.look),
+      down: lostSlots(observed.spec, observed.observation),
       drift: markedDrift(
         [
-          ...driftOf(seen.spec, seen.look),
+          ...driftOf(observed.spec, observed.observation),
           ...(lacksLogin ? ['the login for plans is missing'] : []),
           ...(due === null ? [] : [due]),
           ...(stranded.length > 0 ? ['former members have snapshots that fit on no member'] : []),
           ...(isLeftOver ? ['it has the configuration of a deploy that did not finish'] : []),
         ],
-        seen.spec,
-        seen.look,
+        observed.spec,
+        observed.observation,
       ),
-      plugins: seen.special === null ? prior.plugins : [...seen.special.plugins],
-      executable_audit: seen.special === null ? prior.executable_audit : [...seen.special.executableAudit],
-      auth_contents: seen.special?.authContents ?? null,
-      second_leads: seen.look.observed.opState.secondLeads || null,
+      plugins: observed.special === null ? prior.plugins : [...observed.special.plugins],
+      executable_audit: observed.special === null ? prior.executable_audit : [...observed.special.executableAudit],
+      auth_contents: observed.special?.authContents ?? null,
+      second_leads: observed.observation.observed.opState.secondLeads || null,
       membership_plan: null,
     };
   },
   import: async ({ provider, id }) => {
-    const seen = await observeForPlan(provider.environment(id));
-    if (!seen?.look?.observed.cluster) throw notFound(id);
-    const { spec, look } = seen;
+    const observed = await observeForPlan(provider.environment(id));
+    if (!observed?.observation?.observed.cluster) throw notFound(id);
+    const { spec, observation } = observed;
     // Not converged until the next deploy has compared it with the stack, which is not known here.
     return {
       ...spec,
       id,
-      cluster_id: clusterIdOf(look, spec),
+      cluster_id: clusterIdOf(observation, spec),
       converged: false,
       down: [],
       drift: [],
-      plugins: seen.special && [...seen.special.plugins],
-      executable_audit: seen.special && [...seen.special.executableAudit],
+      plugins: observed.special && [...observed.special.plugins],
+      executable_audit: observed.special && [...observed.special.executableAudit],
       stranded_snapshots: null,
       auth_contents: null,
-      second_leads: look.observed.opState.secondLeads || null,
+      second_leads: observation.observed.opState.secondLeads || null,
       membership_plan: null,
     };
   },
@@ -159,10 +159,10 @@ async function apply(
   await disownLost(environment, config, prior);
   try {
     await replaceInTurn(environment, config, { signal, progress });
-    const look = await convergeCluster(environment, config, signal, progress, { strandedSnapshots });
+    const observation = await convergeCluster(environment, config, signal, progress, { strandedSnapshots });
     await identify(environment, config, provider.run.mark);
     await keepFor(environment, progress);
-    return { cluster_id: clusterIdOf(look, config), ...unplanned(planned) };
+    return { cluster_id: clusterIdOf(observation, config), ...unplanned(planned) };
   } finally {
     if (!signal.aborted) await claimMembers(environment, config);
   }
@@ -174,8 +174,8 @@ async function keepFor(environment: Environment, progress: (line: string) => voi
   if (!isKept) progress('the configuration is too large to be kept: `quorate heal` will not replace lost machines');
 }
 
-function whyUnseen(seen: PlanObservation | undefined): string {
-  if (seen?.look === null) {
+function whyUnseen(observed: PlanObservation | undefined): string {
+  if (observed?.observation === null) {
     return "Its state is kept as it was. There is no valid login for plans, and this identity may not use the deployer's. The next deploy creates one.";
   }
   return 'Its state is kept as it was. `quorate status` shows more.';
@@ -242,7 +242,7 @@ function unplanned({ membership_plan }: { readonly membership_plan: unknown }): 
 }
 
 /** The cluster's id; empty for standby machines, which have no cluster yet. */
-function clusterIdOf({ observed }: Look, { standby_of }: Pick<ClusterSpec, 'standby_of'>): string {
+function clusterIdOf({ observed }: Observation, { standby_of }: Pick<ClusterSpec, 'standby_of'>): string {
   if (observed.cluster) return observed.cluster.clusterId;
   if (standby_of !== null) return '';
   throw new Error('a converged cluster has an active node that tells its id');

@@ -38,7 +38,7 @@ function bar(step: ReportedStep, top: number, frame: Frame): string {
 }
 
 interface Stretch {
-  readonly look: string;
+  readonly style: string;
   readonly from: number;
   to: number;
 }
@@ -62,10 +62,10 @@ function row(id: string, report: RolloutReport, frame: Frame): string {
   const version = report.membership.flatMap(({ nodes }) => nodes).findLast((node) => node.id === id && node.version);
   const small = version?.version ? tag('tspan', { class: 'faint', dx: 6 }, escaped(version.version)) : '';
   const name = tag('text', { x: frame.left - 12, y: 14, 'text-anchor': 'end' }, escaped(id) + small);
-  const bars = stretches(id, report).map(({ look, from, to }) => {
+  const bars = stretches(id, report).map(({ style, from, to }) => {
     const x = frame.x(from);
     const width = Math.max(1, frame.x(to) - x);
-    return tag('rect', { x, y: 4, width, height: ROW - 8, class: `node ${look}` }, hint(`${id}: ${look}`));
+    return tag('rect', { x, y: 4, width, height: ROW - 8, class: `node ${style}` }, hint(`${id}: ${style}`));
   });
   return name + bars.join('');
 }
@@ -73,16 +73,16 @@ function row(id: string, report: RolloutReport, frame: Frame): string {
 function stretches(id: string, { membership, to }: RolloutReport): Stretch[] {
   const found: Stretch[] = [];
   membership.forEach((moment, index) => {
-    const look = lookOf(moment, id);
+    const style = styleOf(moment, id);
     const end = membership[index + 1]?.at ?? to;
     const last = found.at(-1);
-    if (last?.look === look && last.to === moment.at) last.to = end;
-    else if (look !== 'absent') found.push({ look, from: moment.at, to: end });
+    if (last?.style === style && last.to === moment.at) last.to = end;
+    else if (style !== 'absent') found.push({ style, from: moment.at, to: end });
   });
   return found;
 }
 
-function lookOf({ leader, nodes }: MembershipMoment, id: string): string {
+function styleOf({ leader, nodes }: MembershipMoment, id: string): string {
   const node = nodes.find((one) => one.id === id);
   if (!node) return 'absent';
   if (id === leader) return 'leader';
@@ -95,12 +95,12 @@ const dead = ({ member }: NodeMoment): string => `${member} dead`;
 
 /** What the colors mean. */
 export function nodeLegend(frame: Frame): string {
-  const looks = ['leader', 'voter', 'non-voter', 'outside', 'dead'];
-  return looks
-    .map((look, index) => {
+  const polls = ['leader', 'voter', 'non-voter', 'outside', 'dead'];
+  return polls
+    .map((style, index) => {
       const x = frame.left + index * 110;
-      const name = { outside: 'no member', dead: 'member, down' }[look] ?? look;
-      return tag('rect', { x, y: 6, width: 14, height: 10, class: `node ${look}` }) + label(x + 20, 15, name);
+      const name = { outside: 'no member', dead: 'member, down' }[style] ?? style;
+      return tag('rect', { x, y: 6, width: 14, height: 10, class: `node ${style}` }) + label(x + 20, 15, name);
     })
     .join('');
 }
@@ -137,7 +137,7 @@ export function quorumLegend(frame: Frame): string {
 
 interface SafetyBar {
   readonly name: string;
-  readonly look: string;
+  readonly style: string;
   readonly from: number;
   readonly to: number;
   readonly text: string;
@@ -147,9 +147,9 @@ interface SafetyBar {
 export function safetyStrip(report: RolloutReport, frame: Frame): Strip | null {
   const stretches = stretchesOf(report);
   if (stretches.length === 0) return null;
-  const rows = stretches.map(({ name, look, from, to, text }, index) => {
+  const rows = stretches.map(({ name, style, from, to, text }, index) => {
     const x = frame.x(from);
-    const bar = { x, y: 4, width: Math.max(2, frame.x(to) - x), height: ROW - 8, rx: 2, class: `safety ${look}` };
+    const bar = { x, y: 4, width: Math.max(2, frame.x(to) - x), height: ROW - 8, rx: 2, class: `safety ${style}` };
     const inner = label(frame.left - 12, 14, name, { 'text-anchor': 'end' }) + tag('rect', bar, hint(text));
     return tag('g', { transform: `translate(0 ${index * ROW})` }, inner);
   });
@@ -158,15 +158,15 @@ export function safetyStrip(report: RolloutReport, frame: Frame): Strip | null {
 
 function stretchesOf({ from, to, risk_window: risk, no_return: point, before, after }: RolloutReport): SafetyBar[] {
   if (before.version === null || before.version === after.version || isReturn({ before, after })) return [];
-  const back = { name: 'rollback possible', look: 'back', from, to: point ?? to };
+  const back = { name: 'rollback possible', style: 'back', from, to: point ?? to };
   const found: SafetyBar[] = [{ ...back, text: 'the old version is the leader: a failed gate rolls back by itself' }];
   if (risk) {
     const text = `${seconds(risk.to - risk.from)} in which an unplanned election could have made the new version the leader`;
-    found.push({ name: 'risk window', look: 'risk', ...risk, text });
+    found.push({ name: 'risk window', style: 'risk', ...risk, text });
   }
   if (point !== null) {
     const text = 'the new version has been the leader: finish the upgrade, or restore the snapshot taken before';
-    found.push({ name: 'restore needed', look: 'restore', from: point, to, text });
+    found.push({ name: 'restore needed', style: 'restore', from: point, to, text });
   }
   return found;
 }

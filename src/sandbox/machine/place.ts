@@ -40,7 +40,7 @@ export interface MachinePlace extends CopyPlace {
 export async function newMachines({ access, spec }: StepContext): Promise<readonly string[]> {
   const wanted = membersOf(spec).map(({ machine_id }) => machine_id);
   const machines = (await access.platform.machines()).filter(({ state }) => state !== 'gone' && state !== 'stopped');
-  const seen = await Promise.all(
+  const observed = await Promise.all(
     machines.map(async (machine) => {
       const status = await access.platform
         .agent(machine.id)
@@ -49,10 +49,10 @@ export async function newMachines({ access, spec }: StepContext): Promise<readon
       return { ...machine, status };
     }),
   );
-  const busy = seen.find(({ status }) => status?.engine.is_leader)?.host;
-  const isBusy = ({ host }: (typeof seen)[number]) => Number(host !== undefined && host === busy);
+  const busy = observed.find(({ status }) => status?.engine.is_leader)?.host;
+  const isBusy = ({ host }: (typeof observed)[number]) => Number(host !== undefined && host === busy);
   // One that does not answer stays in the list: it is a reason to hold the deploy, not to skip the trial.
-  return seen
+  return observed
     .filter(({ id, status }) => wanted.includes(id) && status?.listener !== 'public')
     .sort((a, b) => isBusy(a) - isBusy(b) || a.slot.localeCompare(b.slot))
     .map(({ id }) => id);

@@ -3,7 +3,7 @@ import type { SnapshotDir } from '../directory.js';
 import type { SnapshotCopies } from './snapshot-copies.js';
 
 /** The newest copy is deleted only after a newer one has come. That does not happen so many times in a row. */
-const LOOKS = 5;
+const ATTEMPTS = 5;
 
 /** The manifests of all copies, newest first, without those that are deleted while they are read. */
 export async function allCopies(copies: SnapshotCopies): Promise<readonly SnapshotManifest[]> {
@@ -13,7 +13,7 @@ export async function allCopies(copies: SnapshotCopies): Promise<readonly Snapsh
 
 /** The newest copy, null where there is none. @throws QuorateError `QRT-SNAPSHOT-STORAGE` */
 export async function newestCopy(copies: SnapshotCopies): Promise<SnapshotManifest | null> {
-  for (let look = 0; look < LOOKS; look += 1) {
+  for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
     const [newest] = await copies.list();
     if (newest === undefined) return null;
     const manifest = await copies.manifest(newest);
@@ -21,7 +21,7 @@ export async function newestCopy(copies: SnapshotCopies): Promise<SnapshotManife
   }
   throw new QuorateError(
     'QRT-SNAPSHOT-STORAGE',
-    `${copies.place}: the newest listed copy was missing, ${LOOKS} times in a row`,
+    `${copies.place}: the newest listed copy was missing, ${ATTEMPTS} times in a row`,
     'Find out what else deletes objects there, then run the command again.',
   );
 }

@@ -12,13 +12,13 @@ test('a server without TLS is inspected on loopback, and under another name only
   const env = { BAO_DEV_ROOT_TOKEN_ID: VAULT_TOKEN };
   const server = execa(await testEngine('2.7.2', 'openbao'), args, { cwd: dir, env, reject: false });
   onTestFinished(async () => void (server.kill() && (await server)));
-  const look = (host: string, ...more: string[]) =>
+  const poll = (host: string, ...more: string[]) =>
     call(adoptCommand, dir, ['--plan', '--json', '--from', `http://${host}:${port}`, ...more], { VAULT_TOKEN });
   const seen = { exitCode: 0, stdout: expect.stringContaining('secret/ (kv)') };
-  await expect.poll(() => look('127.0.0.1'), { interval: 500 }).toMatchObject(seen);
+  await expect.poll(() => poll('127.0.0.1'), { interval: 500 }).toMatchObject(seen);
   // Linux connects this address to the same server.
   const refused = { exitCode: 1, stderr: expect.stringContaining('--allow-http 0.0.0.0') };
-  expect(await look('0.0.0.0')).toMatchObject(refused);
-  expect(await look('0.0.0.0', '--allow-http', 'vault.example.com')).toMatchObject(refused);
-  expect(await look('0.0.0.0', '--allow-http', '0.0.0.0')).toMatchObject(seen);
+  expect(await poll('0.0.0.0')).toMatchObject(refused);
+  expect(await poll('0.0.0.0', '--allow-http', 'vault.example.com')).toMatchObject(refused);
+  expect(await poll('0.0.0.0', '--allow-http', '0.0.0.0')).toMatchObject(seen);
 });

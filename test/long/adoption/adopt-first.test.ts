@@ -89,11 +89,11 @@ seal "transit" {
     const args = [path.join(lab.dir, 'bin/quorate.mjs'), 'adopt', lab.environment, '--snapshot', file];
     const { pid, ended } = lab.start(process.execPath, args, { input: keys.shares.slice(1, 4).join('\n') });
     let memory = 0;
-    const look = setInterval(() => {
+    const poll = setInterval(() => {
       memory = Math.max(memory, peakMemory(pid));
     }, 100);
     const outcome = await ended;
-    clearInterval(look);
+    clearInterval(poll);
     return { ...outcome, memory };
   };
   const leads = () => until('it leads', async () => (await old.client.health()).code === 200 || { not: 'yet' }, 60_000);

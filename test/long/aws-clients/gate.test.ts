@@ -86,9 +86,9 @@ describe('an emulated account behind the judge', () => {
     onTestFinished(() => amazon.close());
     const at = { region: REGION, endpoint: await amazon.listen() };
     const ec2 = new EC2Client(await as('young', [allow('ec2:Describe*')], undefined, at));
-    const look = () => outcome(ec2.send(new DescribeVpcsCommand({})));
-    expect(await look()).toMatch(/^UnauthorizedOperation/);
-    await expect.poll(look, { timeout: 20_000 }).toBe('done');
+    const poll = () => outcome(ec2.send(new DescribeVpcsCommand({})));
+    expect(await poll()).toMatch(/^UnauthorizedOperation/);
+    await expect.poll(poll, { timeout: 20_000 }).toBe('done');
   });
 
   test('does not use a key whose policy leaves out who calls, whatever IAM says', async () => {

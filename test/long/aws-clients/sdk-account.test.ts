@@ -103,33 +103,33 @@ describe('an emulated AWS account', () => {
     kms.destroy();
   });
 
-  const look = (at: { region: string; endpoint: string }, change: Partial<typeof ORDER> = {}) =>
+  const poll = (at: { region: string; endpoint: string }, change: Partial<typeof ORDER> = {}) =>
     preflight({ ...ORDER, subnet_ids, seal_key: null, ...change }, async () => ({
       account: await openAccount(at),
       ec2: await openEc2(at),
     }));
 
   test('passes the preflight check if it has room, and otherwise is told what is missing', async () => {
-    expect(await look(await behind(quotaOf(64)))).toEqual([]);
+    expect(await poll(await behind(quotaOf(64)))).toEqual([]);
     await trouble?.close();
-    const small = await look(await behind(quotaOf(9)));
+    const small = await poll(await behind(quotaOf(9)));
     expect(small).toMatchObject([{ severity: 'error', code: 'QRT-QUOTA' }]);
-    const crowded = await look(place(), { interfaces: 10 });
+    const crowded = await poll(place(), { interfaces: 10 });
     expect(crowded.filter(({ code }) => code === 'QRT-SUBNET-FULL')).toHaveLength(2);
     // The emulator knows only quotas of networks.
     expect(crowded.filter(({ severity }) => severity === 'warning')).toMatchObject([{ code: 'QRT-PREFLIGHT' }]);
   });
 
   test('is refused without permission to launch instances, or when AWS has no capacity', async () => {
-    const forbidden = await look(await behind({ ...quotaOf(64), RunInstances: denied('UnauthorizedOperation') }));
+    const forbidden = await poll(await behind({ ...quotaOf(64), RunInstances: denied('UnauthorizedOperation') }));
     expect(forbidden).toMatchObject([{ severity: 'error', code: 'QRT-PERMISSION' }]);
     await trouble?.close();
-    const empty = await look(await behind({ ...quotaOf(64), RunInstances: denied('InsufficientInstanceCapacity') }));
+    const empty = await poll(await behind({ ...quotaOf(64), RunInstances: denied('InsufficientInstanceCapacity') }));
     expect(empty.map(({ code }) => code)).toEqual(['QRT-NO-CAPACITY', 'QRT-NO-CAPACITY', 'QRT-NO-CAPACITY']);
   });
 
   test('is not refused when its quotas may not be read', async () => {
-    const findings = await look(await behind({ GetServiceQuota: refusal('AccessDeniedException') }));
+    const findings = await poll(await behind({ GetServiceQuota: refusal('AccessDeniedException') }));
     expect(findings).toMatchObject([{ severity: 'warning', code: 'QRT-PREFLIGHT' }]);
     expect(findings[0]?.message).toContain('AccessDenied');
   });

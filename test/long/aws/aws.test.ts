@@ -303,7 +303,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the stack prod on emulated AWS', D
   test('goes on serving without one zone, and removes no voter that EC2 does not report as gone', async () => {
     const lost = before.nodes.filter(({ zone }) => zone === FIRST_ZONE);
     await world.network.cut('10.20.0', true);
-    const seen = await until(
+    const observed = await until(
       'the rest has a leader',
       async () => {
         const now = await status();
@@ -312,7 +312,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the stack prod on emulated AWS', D
       },
       NOTICED_MS,
     );
-    expect(seen).toMatchObject({ voters: 5, cluster_id: before.cluster_id });
+    expect(observed).toMatchObject({ voters: 5, cluster_id: before.cluster_id });
   });
 
   test('has five voters again after the next deploy, once EC2 reports the machines of that zone as gone', async () => {

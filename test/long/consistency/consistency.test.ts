@@ -51,7 +51,7 @@ describe.runIf(HAS_GO)('requests through the load balancer are linearizable', { 
   const check = async (name: string, work: Parameters<typeof recorded>[2]) =>
     expect((await recorded(name, scene.access, work)).verdict).toEqual({ result: 'Ok' });
   const replaced = (old: Member) =>
-    scene.look('another node is active', ({ leader }) => ![null, old.id].includes(leader));
+    scene.observe('another node is active', ({ leader }) => ![null, old.id].includes(leader));
 
   beforeAll(async () => {
     scene = new Scene(1);

@@ -23,7 +23,7 @@ import { until as untilSoon } from '../../support/until.js';
 
 /** A node tries storage that failed again after 15 s. */
 const CATCH_UP_MS = 60_000;
-const until = <T>(what: string, look: () => Promise<T>) => untilSoon(what, look, CATCH_UP_MS);
+const until = <T>(what: string, poll: () => Promise<T>) => untilSoon(what, poll, CATCH_UP_MS);
 
 /** Secrets that make a snapshot larger than everything else that a command sends. */
 const PARTS = 8;

@@ -78,8 +78,8 @@ describe.runIf(HAS_MACHINES)('a lab on real machines', () => {
     until(
       'the cluster is healthy again',
       async () => {
-        const seen = await lab.status();
-        return seen.healthy ? seen : { not: seen };
+        const observed = await lab.status();
+        return observed.healthy ? observed : { not: observed };
       },
       BACK_MS,
     );

@@ -109,8 +109,9 @@ async function project(place: Place, edit = (main: string) => main) {
 
 /** What the systems of a rig's machines have complained of. */
 async function warningsOf(rig: Rig): Promise<string> {
-  const look = 'systemctl --failed; journalctl --priority=warning --lines=20; journalctl --unit="quorate*" --lines=20';
-  return (await Promise.all((await rig.list()).map(({ name }) => rig.run(name, look)))).join('\n');
+  const command =
+    'systemctl --failed; journalctl --priority=warning --lines=20; journalctl --unit="quorate*" --lines=20';
+  return (await Promise.all((await rig.list()).map(({ name }) => rig.run(name, command)))).join('\n');
 }
 
 interface Change {

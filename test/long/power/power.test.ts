@@ -15,7 +15,7 @@ const SECONDS = Number(process.env['QUORATE_POWER_SECONDS'] ?? (REAL ? 1_200 : 1
 const SEED = Number(process.env['QUORATE_POWER_SEED'] ?? 1);
 /** Longest time between full tolerance and the next loss. */
 const CALM_MS = 20_000;
-/** A look of `quorate heal` every 30 s, and the replacement of two machines on a busy computer. */
+/** A poll of `quorate heal` every 30 s, and the replacement of two machines on a busy computer. */
 const WHOLE_MS = 300_000;
 const BETWEEN_WRITES_MS = 50;
 
@@ -65,9 +65,9 @@ describe('machines and zones that lose their power again and again', () => {
         await until(
           `${lost.join(' and ')} made up for`,
           async () => {
-            const seen = await lab.status();
-            const isWhole = seen.healthy && seen.voters === 5 && seen.failure_tolerance === 2;
-            return isWhole || { not: seen.problems };
+            const observed = await lab.status();
+            const isWhole = observed.healthy && observed.voters === 5 && observed.failure_tolerance === 2;
+            return isWhole || { not: observed.problems };
           },
           WHOLE_MS,
         );

@@ -15,7 +15,7 @@ test('with damaged data on both standbys, the recovery that status and deploy na
   const { nodes, leader } = await lab.status();
   await scene.clientsCount();
   for (const node of nodes.filter(({ id }) => id !== leader)) await damageData(scene, node);
-  await scene.look('status names the lost quorum', ({ problems }) => problems[0]?.code === 'QRT-QUORUM-LOST');
+  await scene.observe('status names the lost quorum', ({ problems }) => problems[0]?.code === 'QRT-QUORUM-LOST');
   expect((await lab.tryDeploy()).text).toContain(`npx quorate recover quorum ${lab.environment}`);
 
   const recovered = await lab.quorate(['recover', 'quorum', lab.environment, '--yes', '--accept-loss', '--json']);

@@ -12,7 +12,7 @@ import { until as untilSoon } from '../../support/until.js';
 
 /** Long enough for the growing delays between the starts of an engine that exits at once. */
 const BACK_OFF_MS = 90_000;
-const until = <T>(what: string, look: () => Promise<T>) => untilSoon(what, look, BACK_OFF_MS);
+const until = <T>(what: string, poll: () => Promise<T>) => untilSoon(what, poll, BACK_OFF_MS);
 
 describe('a cluster that is unsealed by a KMS key', () => {
   let lab: Lab;
@@ -79,8 +79,8 @@ describe('a cluster that is unsealed by a KMS key', () => {
   /** The same cluster on the same machines, without a deploy. */
   async function expectHealthy(): Promise<void> {
     const status = await until('the cluster is healthy', async () => {
-      const seen = await lab.status();
-      return seen.healthy ? seen : { not: seen.problems };
+      const observed = await lab.status();
+      return observed.healthy ? observed : { not: observed.problems };
     });
     expect(status).toMatchObject({ voters: 3, cluster_id: before.cluster_id });
     expect(status.nodes.map(({ id }) => id)).toEqual(before.nodes.map(({ id }) => id));

@@ -64,9 +64,9 @@ describe('a plan of a cluster that is deployed', () => {
     if (!spec) throw new Error('nothing was deployed');
     const view = await viewToPlan(environment, spec, left, { elsewhere: true });
     const opState = await new OpStateStore(environment.store).read();
-    const look = await observe(view, spec, opState);
-    expect(look.observed.nodes.map(({ report }) => report?.sealed)).toEqual([false, false, false]);
-    expect(isConverged(spec, look)).toBe(true);
+    const observation = await observe(view, spec, opState);
+    expect(observation.observed.nodes.map(({ report }) => report?.sealed)).toEqual([false, false, false]);
+    expect(isConverged(spec, observation)).toBe(true);
     await view.logins.close();
   });
 

@@ -41,11 +41,11 @@ export function lifeCycleOn({ name, play, place, zones, seal, left }: (typeof CL
 
     /** Expects five healthy voters in three zones, all behind the balancer, and no other machine. */
     async function whole(version: string): Promise<StatusReport> {
-      const look = async () => {
+      const poll = async () => {
         const now = await lab.status();
         return now.healthy ? now : { not: now.problems };
       };
-      const now = await until('the cluster is healthy', look, 120_000);
+      const now = await until('the cluster is healthy', poll, 120_000);
       expect(now).toMatchObject({
         voters: 5,
         failure_tolerance: 2,
@@ -109,7 +109,7 @@ export function lifeCycleOn({ name, play, place, zones, seal, left }: (typeof CL
       );
       const ask = (user: string, place: string) =>
         `setpriv --reuid ${user} curl -s -m 5 -o /dev/null http://${place}/ && echo reached || echo refused`;
-      const look = [
+      const command = [
         ask('quorate-engine', '169.254.169.254'),
         ask('root', '169.254.169.254'),
         ask('root', '127.0.0.1:8203'),
@@ -117,7 +117,7 @@ export function lifeCycleOn({ name, play, place, zones, seal, left }: (typeof CL
       ];
       const seen = await rig.run(
         `${lab.environment}-${status.leader}`,
-        `${look.join('\n')}\nsystemctl list-units --plain --no-legend --state=running 'google-*'; getent passwd quorate-set-up || true`,
+        `${command.join('\n')}\nsystemctl list-units --plain --no-legend --state=running 'google-*'; getent passwd quorate-set-up || true`,
       );
       expect(seen.split('\n')).toEqual(['refused', 'reached', 'refused', 'reached']);
     });

@@ -28,9 +28,9 @@ export class RunningDeploy {
   }
 
   /** Waits for the moment; throws if the deploy ends before it. */
-  async reaches(moment: string, look: () => boolean): Promise<void> {
+  async reaches(moment: string, poll: () => boolean): Promise<void> {
     await until(moment, () => {
-      if (look()) return true;
+      if (poll()) return true;
       if (this.outcome) throw new Error(`the deploy ended before ${moment}:\n${this.outcome.text}`);
       return false;
     });

@@ -15,18 +15,18 @@ export interface Patience {
 }
 
 /**
- * Waits until `look` gives something.
+ * Waits until `poll` gives something.
  *
  * @throws Error when the deadline passes
  */
 export async function until<T>(
   what: string,
-  look: () => T | undefined | false | null,
+  poll: () => T | undefined | false | null,
   { withinMs = PATIENCE_MS, intervalMs = INTERVAL_MS, last = () => '' }: Patience = {},
 ): Promise<T> {
   const deadline = performance.now() + withinMs;
   for (;;) {
-    const seen = look();
+    const seen = poll();
     if (seen) return seen;
     if (performance.now() > deadline) throw new Error(`${what} did not happen within ${withinMs} ms; ${last()}`);
     await delay(intervalMs);

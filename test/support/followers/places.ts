@@ -38,8 +38,8 @@ export class Places {
   /** Expects a healthy cluster in which exactly the nodes of this place vote and take traffic. */
   async expectLedBy(place: 'first' | 'second'): Promise<StatusReport> {
     const status = await until('the cluster is healthy', async () => {
-      const seen = await this.lab.status();
-      return seen.healthy ? seen : { not: seen.problems };
+      const observed = await this.lab.status();
+      return observed.healthy ? observed : { not: observed.problems };
     });
     const leading = idsOf(status.nodes.filter(({ zone }) => (zone === 'dc-2') === (place === 'second')));
     expect(idsOf(status.nodes.filter(({ voter }) => voter))).toEqual(leading);

@@ -143,11 +143,11 @@ export class OwnMachines {
 
   /** The next status that is healthy. An emulated engine does not always answer in time. */
   healthy(): Promise<StatusReport> {
-    const look = async () => {
+    const poll = async () => {
       const status = await this.lab.status();
       return status.healthy ? status : { not: status.problems };
     };
-    return until('the cluster is healthy', look, 180_000);
+    return until('the cluster is healthy', poll, 180_000);
   }
 
   /** Expects three healthy voters, and no other server than theirs. Returns their ids by slot. */

@@ -49,12 +49,12 @@ export class VoterWatch {
 
   private async watch(): Promise<void> {
     while (this.running) {
-      await this.look();
+      await this.poll();
       await delay(INTERVAL_MS);
     }
   }
 
-  private async look(): Promise<void> {
+  private async poll(): Promise<void> {
     const machines = await this.access.cluster.platform.machines();
     const health = new Map(
       await Promise.all(

@@ -65,8 +65,8 @@ export class Watched {
   /** Waits until this alert has fired since the beginning. */
   async fired(name: string, withinMs: number): Promise<void> {
     const query = `max_over_time(ALERTS{alertname="${name}",alertstate="firing"}[1h])`;
-    const look = async () => (await this.prometheus.query(query)).length > 0 || { not: 'never' };
-    await until(`${name} fires`, look, withinMs);
+    const poll = async () => (await this.prometheus.query(query)).length > 0 || { not: 'never' };
+    await until(`${name} fires`, poll, withinMs);
   }
 
   /** Waits until this alert is neither firing nor pending. */

@@ -98,7 +98,7 @@ export abstract class Deployment {
   /** Expects that the same cluster serves its secret at the endpoint, with three live voters. Returns their ids. */
   async serving(): Promise<readonly string[]> {
     let voters: readonly string[] = [];
-    const look = async () => {
+    const poll = async () => {
       const admin = await this.access.admin(this.entry);
       const { servers } = await admin.autopilot.state();
       voters = (await admin.raft.configuration())
@@ -113,7 +113,7 @@ export abstract class Deployment {
     };
     const expected = { cluster: this.clusterId, secret: { value: 'from the beginning' }, live: 3 };
     // Not `expect.poll`, which cannot be used in a hook.
-    await vi.waitFor(async () => expect(await look()).toEqual(expected), { timeout: 60_000, interval: 250 });
+    await vi.waitFor(async () => expect(await poll()).toEqual(expected), { timeout: 60_000, interval: 250 });
     return voters;
   }
 

@@ -180,10 +180,10 @@ export class ToyWorkshop {
 }
 
 /** Waits for a condition; the message shows the last state seen. */
-export async function until<T>(what: string, look: () => T | undefined | false, withinMs = 120_000): Promise<T> {
+export async function until<T>(what: string, poll: () => T | undefined | false, withinMs = 120_000): Promise<T> {
   const deadline = Date.now() + withinMs;
   for (;;) {
-    const seen = look();
+    const seen = poll();
     if (seen) return seen;
     if (Date.now() > deadline) throw new Error(`${what} did not happen within ${withinMs} ms; last seen: ${seen}`);
     await delay(50);

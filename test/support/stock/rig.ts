@@ -91,7 +91,7 @@ export async function startRig({ kind }: { readonly kind: Kind }) {
     run: (name: string, script: string) => ask('run', { name }, script),
     /** Waits until cloud-init has finished in this boot. */
     async booted(name: string): Promise<void> {
-      const look = async () => {
+      const poll = async () => {
         await sleep(250);
         const seen = await ask('console', { name });
         const notYet = () => ({ not: seen.slice(-2000) });
@@ -99,7 +99,7 @@ export async function startRig({ kind }: { readonly kind: Kind }) {
         if ((kinds.get(name) ?? kind) === 'qemu' && !/Cloud-init .* finished/.test(seen)) return notYet();
         return await ask('run', { name }, 'test -e /run/cloud-init/result.json').catch(notYet);
       };
-      await until(`${name} boots`, look, BOOT_MS);
+      await until(`${name} boots`, poll, BOOT_MS);
     },
     /** An address of the network that no machine gets, and that was not returned before. */
     freeAddress(): string {

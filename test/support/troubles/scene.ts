@@ -15,7 +15,7 @@ export type Member = StatusReport['nodes'][number];
 
 const CLIENTS = 2;
 const BETWEEN_COUNTS_MS = 400;
-const BETWEEN_LOOKS_MS = 3_000;
+const POLL_MS = 3_000;
 /** Generous: the computer may be busy. */
 const PATIENCE_MS = 300_000;
 /** A trouble that needs more commands is not repaired by them. */
@@ -66,17 +66,17 @@ export class Scene {
   /** A random node in this state. @default the active one or a standby */
   async member(state?: 'active' | 'standby'): Promise<Member> {
     const wanted = state ?? (this.random.chance(0.5) ? 'active' : 'standby');
-    const { nodes } = await this.look('the cluster is healthy', ({ healthy }) => healthy);
+    const { nodes } = await this.observe('the cluster is healthy', ({ healthy }) => healthy);
     const found = this.random.pick(nodes.filter((node) => node.state === wanted));
     if (found) return found;
     throw new Error(`no node is ${wanted}: ${JSON.stringify(nodes)}`);
   }
 
   /** Runs `quorate status` until it shows this. */
-  look(what: string, shows: (report: StatusReport) => boolean): Promise<StatusReport> {
+  observe(what: string, shows: (report: StatusReport) => boolean): Promise<StatusReport> {
     const ask = async () => {
       const report = await this.lab.status();
-      return shows(report) ? report : await delay(BETWEEN_LOOKS_MS, { not: report });
+      return shows(report) ? report : await delay(POLL_MS, { not: report });
     };
     return until(what, ask, PATIENCE_MS);
   }
@@ -84,7 +84,7 @@ export class Scene {
   /** Waits until status names this problem of this node, with this advice. */
   async told(code: string, { id }: Member, advice = ''): Promise<void> {
     const isIt = (one: Problem) => one.code === code && one.message.includes(id) && one.fix.includes(advice);
-    await this.look(`status names ${code} of ${id}`, ({ healthy, problems }) => !healthy && problems.some(isIt));
+    await this.observe(`status names ${code} of ${id}`, ({ healthy, problems }) => !healthy && problems.some(isIt));
   }
 
   /** What the node's agent answers on its probe port. */
@@ -103,13 +103,13 @@ export class Scene {
     const line = new RegExp(`^quorate_node_fault\\{.*kind="${kind}".*\\} 1$`, 'm');
     await until(`the metrics have the fault ${kind}`, async () => {
       const metrics = await this.probe('/metrics', node);
-      return line.test(metrics) || (await delay(BETWEEN_LOOKS_MS, { not: metrics }));
+      return line.test(metrics) || (await delay(POLL_MS, { not: metrics }));
     });
   }
 
   /** Waits until the load balancer sends this node no clients. */
   async outOfBalancer({ id }: Member): Promise<void> {
-    await this.look(`${id} gets no clients`, ({ load_balancer }) =>
+    await this.observe(`${id} gets no clients`, ({ load_balancer }) =>
       (load_balancer?.targets ?? []).some((target) => target.id === id && target.state === 'unhealthy'),
     );
   }
@@ -125,7 +125,7 @@ export class Scene {
   async followStatus(): Promise<void> {
     const outcomes: Outcome[] = [];
     for (;;) {
-      const { problems } = await this.look(
+      const { problems } = await this.observe(
         'status is healthy or names a command',
         (report) => report.healthy || commandIn(report.problems) !== undefined,
       );
@@ -144,7 +144,7 @@ export class Scene {
   /** Expects the same cluster, healthy, with nothing to deploy, and clients that have read nothing old. */
   async expectWhole(): Promise<void> {
     await this.clientsCount();
-    const report = await this.look('the cluster is healthy', ({ healthy }) => healthy);
+    const report = await this.observe('the cluster is healthy', ({ healthy }) => healthy);
     expect(report).toMatchObject({ voters: 3, failure_tolerance: 1, cluster_id: this.clusterId });
     const { exitCode, text } = await this.lab.quorate(['diff', this.lab.environment]);
     expect.soft(exitCode, `status says healthy, and a deploy has something to do:\n${text}`).toBe(0);

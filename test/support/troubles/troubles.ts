@@ -116,7 +116,7 @@ export async function onOwnDisks(scene: Scene, work: (leader: Member, disk: OwnD
     await scene.clientsCount();
     const leader = await scene.member('active');
     await work(leader, disks.get(leader.id) as OwnDisk);
-    await scene.look('the node is back without a command', ({ healthy }) => healthy);
+    await scene.observe('the node is back without a command', ({ healthy }) => healthy);
   } finally {
     await powerOff(scene);
     for (const disk of disks.values()) await disk.remove();
@@ -172,11 +172,11 @@ export async function killedRollout(scene: Scene): Promise<void> {
 
 async function killDeployWhen({ lab }: Scene, isDestroying: () => Promise<boolean>): Promise<void> {
   const deploy = RunningDeploy.start(lab);
-  const look = async () => {
+  const poll = async () => {
     if (deploy.outcome) throw new Error(`the deploy ended before it was killed:\n${deploy.outcome.text}`);
     return (await isDestroying()) || { not: 'yet' };
   };
-  await until('an old machine is being destroyed', look, 900_000).finally(() => deploy.kill());
+  await until('an old machine is being destroyed', poll, 900_000).finally(() => deploy.kill());
 }
 
 async function expectToGo(scene: Scene, old: readonly Member[]): Promise<void> {

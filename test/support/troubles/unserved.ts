@@ -51,11 +51,11 @@ export async function fullAuditVolume(scene: Scene): Promise<void> {
     symlinkSync(path.join(volume, 'audit.log'), log);
     await reopenLogs(scene, leader);
     await scene.told('QRT-AUDIT-LOG', leader);
-    await scene.look('another node is active', (report) => ![null, leader.id].includes(report.leader));
+    await scene.observe('another node is active', (report) => ![null, leader.id].includes(report.leader));
     await scene.clientsCount();
     await scene.metricsShow('audit', leader);
     expect(await scene.probe('/ready', leader)).toBe('not ready: the audit log cannot be written\n');
-    const { problems } = await scene.look('only the log is wrong', (report) => report.problems.length === 1);
+    const { problems } = await scene.observe('only the log is wrong', (report) => report.problems.length === 1);
     expect(problems[0]?.message).toContain(`the file system of ${log} is full`);
   } finally {
     rmSync(log, { force: true });
@@ -94,7 +94,7 @@ async function blockedSocket(scene: Scene): Promise<void> {
   const writers = setInterval(write, 500);
   try {
     await scene.told('QRT-AUDIT-LOG', leader);
-    await scene.look('another node is active', (report) => ![null, leader.id].includes(report.leader));
+    await scene.observe('another node is active', (report) => ![null, leader.id].includes(report.leader));
   } finally {
     clearInterval(writers);
     blocks = false;
@@ -110,7 +110,7 @@ export async function twoSealed(scene: Scene): Promise<void> {
   const { lab } = scene;
   const first = await scene.member('active');
   await (await scene.access.admin(first.address)).write('sys/seal', {});
-  const { nodes } = await scene.look('another node is active', ({ leader }) => ![null, first.id].includes(leader));
+  const { nodes } = await scene.observe('another node is active', ({ leader }) => ![null, first.id].includes(leader));
   const second = nodes.find(({ state }) => state === 'active') as Member;
   await (await scene.access.admin(second.address)).write('sys/seal', {});
   await scene.told('QRT-SEALED', second);
@@ -137,7 +137,7 @@ async function expiredCertificates(scene: Scene): Promise<void> {
     const { certificate } = await longAgo.signServer(csr, identityOf(spec, member));
     await agent.enrol({ certificate, server_ca: bundle(server), client_ca: bundle(client) });
   }
-  await scene.look('status names the cause first', ({ problems }) => /has expired/.test(problems[0]?.message ?? ''));
+  await scene.observe('status names the cause first', ({ problems }) => /has expired/.test(problems[0]?.message ?? ''));
   const { text } = await scene.lab.tryDeploy();
   expect(text).toContain('certs renew');
   expect(text).not.toContain('recover quorum');
@@ -146,10 +146,10 @@ async function expiredCertificates(scene: Scene): Promise<void> {
 
 async function partition(scene: Scene): Promise<void> {
   const { lab } = scene;
-  const { nodes } = await scene.look('the cluster is healthy', ({ healthy }) => healthy);
+  const { nodes } = await scene.observe('the cluster is healthy', ({ healthy }) => healthy);
   const undos = await Promise.all(nodes.map(({ address }) => blockClusterPort(address)));
   try {
-    await scene.look('no node is active', ({ leader }) => leader === null);
+    await scene.observe('no node is active', ({ leader }) => leader === null);
     const { exitCode, text } = await lab.tryDeploy();
     expect(exitCode, text).toBe(1);
     expect(text).toMatch(/QRT-NO-LEADER.*firewall/s);
@@ -210,7 +210,7 @@ export async function sealedNamespace(scene: Scene): Promise<void> {
   expect((await lab.quorate(['diff', lab.environment], changed)).text).toMatch(warning);
   expect((await lab.quorate(['step-down', lab.environment, '--plan'])).text).toMatch(warning);
   expect((await lab.quorate(['step-down', lab.environment])).text).toMatch(warning);
-  const { problems } = await scene.look(
+  const { problems } = await scene.observe(
     'only the namespace is wrong',
     (report) => report.problems.length === 1 && report.problems[0]?.code === 'QRT-NAMESPACE-SEALED',
   );
@@ -254,7 +254,7 @@ export async function orphanedTerraform(scene: Scene): Promise<void> {
   try {
     signal(command, 'SIGKILL');
     const named = `its Terraform (process ${terraform.pid}) is still applying`;
-    const { problems } = await scene.look('status names it', (report) => report.problems[0]?.code === 'QRT-LOCKED');
+    const { problems } = await scene.observe('status names it', (report) => report.problems[0]?.code === 'QRT-LOCKED');
     expect(problems[0]?.message).toContain(named);
     const resume = (line: string) => line.includes(named) && signal(terraform.pid, 'SIGCONT');
     const next = await lab.tryDeploy({ onLine: resume });

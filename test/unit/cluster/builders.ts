@@ -16,7 +16,7 @@ import { capabilitiesNow, desiredOf } from '../../../src/cluster/spec/desired.js
 import { inShort } from '../../support/cluster/shorthand.js';
 import { spec, THREE } from '../../support/cluster/spec/example.js';
 
-/** The time of every look in these examples. The leader has been active for a quarter of an hour. */
+/** The time of every poll in these examples. The leader has been active for a quarter of an hour. */
 export const NOW = 1_000_000_000;
 export const CLUSTER = 'the-cluster';
 const LEADING_SINCE = NOW - 900_000;
@@ -144,17 +144,17 @@ export function running(ids: readonly string[], change: Partial<NodeReport> = {}
   };
 }
 
-/** The same look with more machines. */
+/** The same observation with more machines. */
 export function plus(observed: Observed, ...nodes: readonly ObservedNode[]): Observed {
   return { ...observed, nodes: [...observed.nodes, ...nodes] };
 }
 
-/** The same look with one node different. */
+/** The same observation with one node different. */
 export function withNode(observed: Observed, id: string, change: Partial<ObservedNode>): Observed {
   return { ...observed, nodes: observed.nodes.map((each) => (each.id === id ? { ...each, ...change } : each)) };
 }
 
-/** The same look with one report different. */
+/** The same observation with one report different. */
 export function withReport(observed: Observed, id: string, change: Partial<NodeReport>): Observed {
   const nodes = observed.nodes.map((each) =>
     each.id === id && each.report !== null ? { ...each, report: { ...each.report, ...change } } : each,
@@ -162,7 +162,7 @@ export function withReport(observed: Observed, id: string, change: Partial<NodeR
   return { ...observed, nodes };
 }
 
-/** The same look after the node was started again. */
+/** The same observation after the node was started again. */
 export function started(observed: Observed, id: string): Observed {
   const { opState } = observed;
   const node = opState.nodes[id];
@@ -170,14 +170,14 @@ export function started(observed: Observed, id: string): Observed {
   return { ...observed, opState: { ...opState, nodes: { ...opState.nodes, [id]: { ...node, startAskedAt: NOW } } } };
 }
 
-/** The same look with another membership. */
+/** The same observation with another membership. */
 export function withMembership(observed: Observed, change: Partial<Membership>): Observed {
   const { cluster } = observed;
   if (cluster?.membership == null) throw new Error('the cluster of this example has no membership');
   return { ...observed, cluster: { ...cluster, membership: { ...cluster.membership, ...change } } };
 }
 
-/** The same look with other servers. */
+/** The same observation with other servers. */
 export function withServers(
   observed: Observed,
   change: (servers: readonly RaftServer[]) => readonly RaftServer[],

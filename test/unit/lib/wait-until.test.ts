@@ -2,16 +2,16 @@ import { expect, test } from 'vitest';
 import { waitUntil } from '../../../src/lib/index.js';
 
 test('returns what the probe found', async () => {
-  let looks = 0;
-  expect(await waitUntil(() => (++looks === 3 ? 'found' : undefined), { deadlineMs: 5_000, intervalMs: 1 })).toBe(
+  let polls = 0;
+  expect(await waitUntil(() => (++polls === 3 ? 'found' : undefined), { deadlineMs: 5_000, intervalMs: 1 })).toBe(
     'found',
   );
 });
 
 test('returns undefined after the deadline, having looked once more', async () => {
-  let looks = 0;
-  expect(await waitUntil(() => void looks++, { deadlineMs: 0 })).toBeUndefined();
-  expect(looks).toBe(1);
+  let polls = 0;
+  expect(await waitUntil(() => void polls++, { deadlineMs: 0 })).toBeUndefined();
+  expect(polls).toBe(1);
 });
 
 test('an abort ends the wait at once with its reason', async () => {

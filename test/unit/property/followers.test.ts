@@ -68,8 +68,8 @@ describe('with followers, the laws of the planner', () => {
   });
 
   test.each<[string, (planContext: Parameters<Stage>[0]) => Parameters<Stage>[0]]>([
-    ['treats followers as voters', (seen) => ({ ...seen, voting: seen.wanted, following: [] })],
-    ['wipes nobody', (seen) => ({ ...seen, returned: [] })],
+    ['treats followers as voters', (observed) => ({ ...observed, voting: observed.wanted, following: [] })],
+    ['wipes nobody', (observed) => ({ ...observed, returned: [] })],
   ])('catch a planner that %s', (_, mistake) => {
     const stages = STAGES.map(
       (stage): Stage =>

@@ -4,7 +4,7 @@ import { noteObservation, plan } from '../../../src/cluster/plan/index.js';
 import { engineCapabilities } from '../../../src/engine/index.js';
 import { inShort } from '../../support/cluster/shorthand.js';
 import { SUNNY } from '../../support/property/sim/faults.js';
-import { look } from '../../support/property/sim/look.js';
+import { observe } from '../../support/property/sim/observe.js';
 import { type Stack, Terraform } from '../../support/property/sim/terraform.js';
 import { pass } from '../../support/property/sim/time.js';
 import { World } from '../../support/property/sim/world.js';
@@ -46,8 +46,8 @@ describe.each(ENGINES)(
 function foresee(world: World, terraform: Terraform, stack: Stack): readonly PlannedStep[] {
   terraform.createMachines(stack);
   const desired = terraform.desired(stack);
-  const seen = look(world);
-  const observed = { ...seen, opState: noteObservation(seen, world.now) };
+  const current = observe(world);
+  const observed = { ...current, opState: noteObservation(current, world.now) };
   const planned = plan(desired, observed, engineCapabilities(desired.engine), world.now);
   expect(planned.kind).toBe('steps');
   if (planned.kind === 'steps') expect(planned.outlook).toBeNull();

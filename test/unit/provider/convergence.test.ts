@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ClusterSpec, Look } from '../../../src/cluster/index.js';
+import type { ClusterSpec, Observation } from '../../../src/cluster/index.js';
 import { restoredFromEscrow, restoredSince } from '../../../src/provider/convergence.js';
 import type { EngineRelease } from '../../../src/schema/index.js';
 
@@ -7,9 +7,12 @@ const VAULT: EngineRelease = { name: 'vault', version: '1.21.1' };
 const OPENBAO: EngineRelease = { name: 'openbao', version: '2.7.2' };
 
 /** A cluster that this engine leads. */
-function ledBy(release: EngineRelease): Look {
+function ledBy(release: EngineRelease): Observation {
   const observed = { id: 'a-1', report: { release, version: release.version } };
-  return { nodes: [{ machine: { id: 'a-1' }, observed }], observed: { cluster: { active: 'a-1' } } } as unknown as Look;
+  return {
+    nodes: [{ machine: { id: 'a-1' }, observed }],
+    observed: { cluster: { active: 'a-1' } },
+  } as unknown as Observation;
 }
 
 test.each([
@@ -35,6 +38,6 @@ test.each([
 ])('%s: %s in the state, %s deployed last, %s in custody, %s leads, state is corrected: %j', (...given) => {
   const [, known, asked, recorded, active, told] = given;
   const custody = { state: 'confirmed', clusterId: 'one', seal: recorded };
-  const look = { nodes: [], observed: { cluster: { active }, custody } } as unknown as Look;
-  expect('seal' in restoredFromEscrow(sealedBy(known, 'a-0'), sealedBy(asked, active), look)).toBe(told);
+  const observation = { nodes: [], observed: { cluster: { active }, custody } } as unknown as Observation;
+  expect('seal' in restoredFromEscrow(sealedBy(known, 'a-0'), sealedBy(asked, active), observation)).toBe(told);
 });

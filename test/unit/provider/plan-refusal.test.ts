@@ -21,7 +21,12 @@ afterEach(() => void vi.unstubAllEnvs());
 /** A provider whose refresh has seen this cluster. `plan` returns severity and code of what it reports. */
 async function refreshed(observed: Observed, stored: ClusterSpec = DEPLOYED) {
   const provider = new Deployment(await emptyProject());
-  provider.run.observations.set('test', { spec: stored, look: { observed, nodes: [] }, as: 'deployer', special: null });
+  provider.run.observations.set('test', {
+    spec: stored,
+    observation: { observed, nodes: [] },
+    as: 'deployer',
+    special: null,
+  });
   const plan = async (edit: object, state: object = {}) => {
     const found: string[] = [];
     const report = (severity: string) => (summary: string) => void found.push(`${severity} ${summary.split(':')[0]}`);

@@ -12,7 +12,7 @@ type Told = boolean | null;
 const NAMES = ['a-new', 'b-new', 'c-new', 'd-old'];
 
 /** The voters at one moment, each with what it told: live, not live, or nothing (null). */
-function look(seconds: number, ...told: Told[]): MembershipSighting {
+function poll(seconds: number, ...told: Told[]): MembershipSighting {
   const nodes = told.map((live, index): NodeSighting => {
     return { id: NAMES[index] ?? 'e-old', member: 'voter', live, version: '1.21.1' };
   });
@@ -27,9 +27,9 @@ function seen(...membership: MembershipSighting[]) {
 describe('a voter that does not tell its state', () => {
   test('keeps its last known state during a short silence, and the report says for how long', () => {
     const report = seen(
-      look(0, true, true, true, true),
-      look(5, true, null, null, true),
-      look(7, true, true, true, true),
+      poll(0, true, true, true, true),
+      poll(5, true, null, null, true),
+      poll(7, true, true, true, true),
     );
     expect(report).toMatchObject({ lowest_tolerance: 1, unheard_ms: 2_000 });
     expect(renderReport(report)).toContain('For up to 2.00 s a voter did not report its state');
@@ -43,31 +43,31 @@ describe('a voter that does not tell its state', () => {
 
   test('makes the tolerance unknown when the silence lasts as long as autopilot waits', () => {
     const report = seen(
-      look(0, true, true, true, true),
-      look(5, true, null, true, true),
-      look(9, true, null, null, true),
-      look(15, true, true, true, true),
+      poll(0, true, true, true, true),
+      poll(5, true, null, true, true),
+      poll(9, true, null, null, true),
+      poll(15, true, true, true, true),
     );
     expect(report).toMatchObject({ lowest_tolerance: null, unheard_ms: 10_000 });
     expect(renderReport(report)).toContain('lowest tolerance unknown (a voter did not answer for 10.00 s)');
   });
 
   test('is no outage when the record ends in a long silence', () => {
-    expect(seen(look(0, true, true, true, true), look(10, null, null, null, null)).lowest_tolerance).toBeNull();
-    expect(seen(look(0, true, true, true, true), look(11, true, true, true, null)).lowest_tolerance).toBe(1);
+    expect(seen(poll(0, true, true, true, true), poll(10, null, null, null, null)).lowest_tolerance).toBeNull();
+    expect(seen(poll(0, true, true, true, true), poll(11, true, true, true, null)).lowest_tolerance).toBe(1);
   });
 
   test('counts by the first state that it tells when no earlier state is known', () => {
-    expect(seen(look(0, true, null, true, true), look(2, true, true, true, true)).lowest_tolerance).toBe(1);
-    expect(seen(look(0, true, null, true, true), look(2, true, false, true, true)).lowest_tolerance).toBe(0);
+    expect(seen(poll(0, true, null, true, true), poll(2, true, true, true, true)).lowest_tolerance).toBe(1);
+    expect(seen(poll(0, true, null, true, true), poll(2, true, false, true, true)).lowest_tolerance).toBe(0);
   });
 });
 
 test('a voter that reports that it is down counts as lost at once, even for a moment', () => {
   const report = seen(
-    look(0, true, true, true, true),
-    look(5, true, false, false, true),
-    look(5.2, true, true, true, true),
+    poll(0, true, true, true, true),
+    poll(5, true, false, false, true),
+    poll(5.2, true, true, true, true),
   );
   expect(report).toMatchObject({ lowest_tolerance: 0, unheard_ms: 0 });
   expect(renderReport(report)).toContain('lowest tolerance 0 (no quorum)');

@@ -27,12 +27,12 @@ test('a lease is dead at once when its holder’s process is gone, and otherwise
 });
 
 test('whatever the clocks say, a lease is taken over only after it was not renewed in time', async () => {
-  const looks = fc.array(fc.record({ after: fc.integer({ min: 1, max: 9_000 }), renewal: fc.boolean() }), {
+  const polls = fc.array(fc.record({ after: fc.integer({ min: 1, max: 9_000 }), renewal: fc.boolean() }), {
     minLength: 1,
   });
   const time = fc.date({ min: new Date(0), max: new Date('2200-01-01'), noInvalidDate: true });
   await fc.assert(
-    fc.asyncProperty(looks, time, async (all, renewed) => {
+    fc.asyncProperty(polls, time, async (all, renewed) => {
       let [now, since, renewals] = [0, 0, 0];
       const watch = new LeaseWatch(() => now);
       const judge = () =>

@@ -5,7 +5,7 @@ import { createFileExclusively, identityOf, isAlive, processIdentity } from '../
 import { hasCode, onCode } from '../../../schema/index.js';
 import type { OnProgress } from '../progress.js';
 
-const LOOK_AGAIN_MS = 100;
+const POLL_MS = 100;
 
 const turnFile = processIdentity.extend({ since: z.string() });
 type Turn = z.infer<typeof turnFile>;
@@ -49,7 +49,7 @@ async function take(
     }
     if (shown !== found) onProgress?.({ type: 'waiting', pid: holder.pid, since: holder.since });
     shown = found;
-    await sleep(LOOK_AGAIN_MS, undefined, { ...(signal ? { signal } : {}) }).catch(() => signal?.throwIfAborted());
+    await sleep(POLL_MS, undefined, { ...(signal ? { signal } : {}) }).catch(() => signal?.throwIfAborted());
   }
 }
 

@@ -22,7 +22,7 @@ export type EngineStamp = z.infer<typeof engineStamp>;
 
 /** Writes the stamp of a program that was just verified. */
 export async function writeStamp(place: CachePlace, artefact: Artefact, sha256: string): Promise<EngineStamp> {
-  const stamp = { schema: 1 as const, artefact: artefact.sha256, sha256, ...(await looks(place.program)) };
+  const stamp = { schema: 1 as const, artefact: artefact.sha256, sha256, ...(await statsOf(place.program)) };
   await writeFileAtomically(place.stamp, `${JSON.stringify(stamp)}\n`, { mode: 0o644 });
   return stamp;
 }
@@ -39,7 +39,7 @@ export async function readStamp(place: CachePlace, artefact: Artefact): Promise<
 
 /** Whether the program is unchanged since the stamp was written. `thorough` hashes it in any case. */
 export async function isIntact(place: CachePlace, stamp: EngineStamp, thorough: boolean): Promise<boolean> {
-  const now = await looks(place.program).catch(() => null);
+  const now = await statsOf(place.program).catch(() => null);
   if (now === null || now.size !== stamp.size) return false;
   const same = now.mtime_ms === stamp.mtime_ms && now.inode === stamp.inode;
   return same && !thorough ? true : (await sha256Of(place.program)) === stamp.sha256;
@@ -51,7 +51,7 @@ function expectedProgram(artefact: Artefact, stamp: EngineStamp): string {
 }
 
 // The ctime and the link count are left out, because images hard-link the program, which changes both.
-async function looks(program: string): Promise<Pick<EngineStamp, 'size' | 'mtime_ms' | 'inode'>> {
+async function statsOf(program: string): Promise<Pick<EngineStamp, 'size' | 'mtime_ms' | 'inode'>> {
   const { size, mtimeMs, ino } = await stat(program);
   return { size, mtime_ms: mtimeMs, inode: ino };
 }

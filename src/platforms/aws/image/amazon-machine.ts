@@ -84,7 +84,7 @@ export async function prepareForAmazon(session: SshSession, signal: AbortSignal)
 }
 
 /** Cleans the builder and checks the result. Has to be the last step on it. @throws QuorateError `QRT-IMAGE-UNCLEAN` */
-export async function cleanAndLookAfter(session: SshSession, signal: AbortSignal): Promise<void> {
+export async function cleanAndVerify(session: SshSession, signal: AbortSignal): Promise<void> {
   await runOn(session, 'clean it', CLEAN_SCRIPT, signal);
   const found = (await runOn(session, 'look for what is left', FINDINGS_SCRIPT, signal)).trim();
   if (found !== '') {

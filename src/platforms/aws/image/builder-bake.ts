@@ -29,7 +29,7 @@ import {
   reasonOf,
 } from '../../../schema/index.js';
 import type { BaseAmi } from '../recipe.js';
-import { cleanAndLookAfter, prepareForAmazon } from './amazon-machine.js';
+import { cleanAndVerify, prepareForAmazon } from './amazon-machine.js';
 import { assertSystem, baseAmi, unfitBase } from './base-ami.js';
 import { type BuilderPlace, removeBuilders, startBuilder } from './builder.js';
 import { builderData } from './builder-data.js';
@@ -110,7 +110,7 @@ export class BuilderBake {
       ...this.bake.provision.map((step) =>
         this.#unlessThere(step.name, (signal) => customize(earlierResult(this.#session), step, signal)),
       ),
-      this.#unlessThere('clean it', (signal) => cleanAndLookAfter(earlierResult(this.#session), signal)),
+      this.#unlessThere('clean it', (signal) => cleanAndVerify(earlierResult(this.#session), signal)),
       this.#unlessThere('stop it', (signal) => this.#stop(signal)),
       this.#unlessThere('create an image from it', (signal) => this.#register(signal)),
     ];
@@ -182,9 +182,9 @@ export class BuilderBake {
     const { ec2, time, place, progress } = this.bake;
     const running = await waitUntil(
       async () => {
-        const seen = await ec2.instance(id);
-        if (seen?.state === 'terminated' || seen?.state === 'shutting-down') throw ended(id, seen.state);
-        return seen?.state === 'running' ? seen : undefined;
+        const observed = await ec2.instance(id);
+        if (observed?.state === 'terminated' || observed?.state === 'shutting-down') throw ended(id, observed.state);
+        return observed?.state === 'running' ? observed : undefined;
       },
       { ...BOOTED, time, signal },
     );

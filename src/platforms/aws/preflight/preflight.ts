@@ -80,7 +80,7 @@ export async function preflight(
   order: PreflightOrder,
   open: () => Promise<Pick<Sight, 'account' | 'ec2'>> = () => opened(order.region),
 ): Promise<readonly AccountFinding[]> {
-  const look = async (): Promise<Sight> => {
+  const observe = async (): Promise<Sight> => {
     const { account, ec2 } = await open();
     const tagged = await ec2.instancesTagged({ 'quorate:environment': order.environment });
     const there = tagged.filter(({ state, tags }) => state !== 'terminated' && tags['quorate:slot']);
@@ -88,7 +88,7 @@ export async function preflight(
     const missing = order.slots.filter((slot) => !wanted.some(({ tags }) => tags['quorate:slot'] === slot));
     return { order, account, ec2, missing, isFirst: there.length === 0 };
   };
-  const sight = await inTime(look()).catch(unanswered('the existing machines'));
+  const sight = await inTime(observe()).catch(unanswered('the existing machines'));
   if ('code' in sight) return [sight];
   const found = await Promise.all(
     Object.entries(CHECKS).map(([what, check]) =>

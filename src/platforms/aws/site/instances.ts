@@ -10,15 +10,15 @@ const KNOWN_EVERYWHERE_MS = 600_000;
 const FRESH_MS = 1_000;
 
 /** A machine on EC2: what EC2 reports, and what the environment's store has recorded. */
-export interface SeenMachine extends Machine {
+export interface Ec2Machine extends Machine {
   readonly instance: string;
   readonly state: MachineState;
   readonly pin: Pin | null;
 }
 
 /** The environment's machines on EC2, found by their tags, and recorded ones by their instance ids. */
-export class SeenMachines {
-  #last: { readonly at: number; readonly seen: Promise<readonly SeenMachine[]> } | undefined;
+export class Ec2Machines {
+  #last: { readonly at: number; readonly seen: Promise<readonly Ec2Machine[]> } | undefined;
 
   constructor(
     private readonly environment: string,
@@ -26,16 +26,16 @@ export class SeenMachines {
     private readonly pins: Pins,
   ) {}
 
-  async all(): Promise<readonly SeenMachine[]> {
+  async all(): Promise<readonly Ec2Machine[]> {
     const now = performance.now();
-    if (this.#last === undefined || now - this.#last.at > FRESH_MS) this.#last = { at: now, seen: this.#look() };
+    if (this.#last === undefined || now - this.#last.at > FRESH_MS) this.#last = { at: now, seen: this.#poll() };
     const { seen } = this.#last;
     // A failed request is not reused.
     seen.catch(() => this.forget());
     return await seen;
   }
 
-  async one(id: string): Promise<SeenMachine | undefined> {
+  async one(id: string): Promise<Ec2Machine | undefined> {
     return (await this.all()).find((machine) => machine.id === id);
   }
 
@@ -44,7 +44,7 @@ export class SeenMachines {
     this.#last = undefined;
   }
 
-  async #look(): Promise<readonly SeenMachine[]> {
+  async #poll(): Promise<readonly Ec2Machine[]> {
     const [tagged, all] = await Promise.all([
       this.ec2.instancesTagged({ 'quorate:environment': this.environment }),
       this.pins.all(),
@@ -66,14 +66,14 @@ export class SeenMachines {
   }
 }
 
-function pinned(pin: Pin, instance: Ec2Instance | undefined, now: number): SeenMachine {
+function pinned(pin: Pin, instance: Ec2Instance | undefined, now: number): Ec2Machine {
   const { id, slot, zone, image, address, claimed } = pin;
   const state = instance ? stateOf(instance.state) : hasLongBeenKnown(pin, now) ? 'gone' : 'unknown';
   return { id, role: 'member', slot, zone, image, address, claimed, instance: pin.instance, state, pin };
 }
 
 /** An instance that is not enrolled yet: it is booting, or a killed create has left it. */
-function stranger({ id, state, zone, privateAddress, tags }: Ec2Instance): SeenMachine | null {
+function stranger({ id, state, zone, privateAddress, tags }: Ec2Instance): Ec2Machine | null {
   const [slot, image] = [tags['quorate:slot'], tags['quorate:image']];
   const machine = machineId.safeParse(nodeIdOf(slot ?? '', id));
   if (!slot || !image || !machine.success || privateAddress === null || state === 'terminated') return null;

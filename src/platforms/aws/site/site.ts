@@ -29,7 +29,7 @@ import { Pins } from '../../pins.js';
 import type { SiteOwner } from '../../platform.js';
 import type { Faults } from '../../site.js';
 import { type ListedMachine, type Machine, noMachine, type Site } from '../../site.js';
-import { type SeenMachine, SeenMachines } from './instances.js';
+import { type Ec2Machine, Ec2Machines } from './instances.js';
 
 const refuse = async (): Promise<never> => {
   throw new QuorateError(
@@ -89,24 +89,24 @@ export async function openEc2Site({ name, store, sshKey }: SiteOwner, place: Mac
 export class Ec2Site implements Site {
   readonly faults = noFaults;
   readonly dialEngine: Site['dialEngine'];
-  readonly #seen: SeenMachines;
+  readonly #machines: Ec2Machines;
   readonly #pool = new SshPool();
 
   constructor(private readonly props: Props) {
-    this.#seen = new SeenMachines(props.environment, props.ec2, props.pins);
+    this.#machines = new Ec2Machines(props.environment, props.ec2, props.pins);
     this.dialEngine = props.dial ? (address) => this.#engineAt(address) : null;
   }
 
   async machines(): Promise<readonly ListedMachine[]> {
-    return (await this.#seen.all()).map((machine) => ({ ...machine, ownDisk: true }));
+    return (await this.#machines.all()).map((machine) => ({ ...machine, ownDisk: true }));
   }
 
   async machine(id: string): Promise<Machine | null> {
-    return (await this.#seen.one(id)) ?? null;
+    return (await this.#machines.one(id)) ?? null;
   }
 
   async state(id: string): Promise<MachineState> {
-    return (await this.#seen.one(id))?.state ?? 'unknown';
+    return (await this.#machines.one(id))?.state ?? 'unknown';
   }
 
   async channel(id: string): Promise<AgentChannel> {
@@ -119,8 +119,8 @@ export class Ec2Site implements Site {
   async meet(id: string, signal: AbortSignal): Promise<void> {
     const { ec2, pins } = this.props;
     const find = async () => {
-      this.#seen.forget();
-      return await this.#seen.one(id);
+      this.#machines.forget();
+      return await this.#machines.one(id);
     };
     const machine = await waitUntil(find, { deadlineMs: TOLD_MS, intervalMs: POLL_MS, signal });
     if (!machine) throw noMachine(this.props.environment, id);
@@ -132,7 +132,7 @@ export class Ec2Site implements Site {
       const now = new Date().toISOString();
       const about = { id, instance, slot, zone, image, address, host_key: hostKey, pinned_at: now };
       await pins.add({ ...about, claimed: false, released: false });
-      this.#seen.forget();
+      this.#machines.forget();
     }
     await this.#awaitAgent(machine, signal);
   }
@@ -142,7 +142,7 @@ export class Ec2Site implements Site {
     // An earlier deploy may have given it up.
     await this.props.ec2.setTerminationProtection(instance, true);
     await this.props.pins.change(id, { claimed: true });
-    this.#seen.forget();
+    this.#machines.forget();
   }
 
   async abandon(id: string): Promise<void> {
@@ -158,28 +158,28 @@ export class Ec2Site implements Site {
     await ec2.start(machine.instance);
     const runs = async () => ((await state()) === 'running' ? true : undefined);
     await waitUntil(runs, { deadlineMs: STARTED_MS, intervalMs: POLL_MS, signal });
-    this.#seen.forget();
+    this.#machines.forget();
     await this.#awaitAgent(machine, signal);
   }
 
   async release(id: string): Promise<void> {
-    const machine = await this.#seen.one(id);
+    const machine = await this.#machines.one(id);
     if (machine && machine.state !== 'gone') {
       await this.props.ec2.setTerminationProtection(machine.instance, false);
       // Terraform terminates the instance next, and fails if EC2 refuses that once.
       await delay(this.props.liftingMs ?? LIFTING_MS);
     }
     await this.props.pins.change(id, { released: true });
-    this.#seen.forget();
+    this.#machines.forget();
   }
 
   async disown(id: string): Promise<void> {
     await this.props.pins.change(id, { claimed: false });
-    this.#seen.forget();
+    this.#machines.forget();
   }
 
   async logs(id: string, lines: number) {
-    const machine = await this.#seen.one(id);
+    const machine = await this.#machines.one(id);
     const text = machine ? endOfLog(await this.props.ec2.consoleOutput(machine.instance), lines) : '';
     return text === '' ? [] : [{ source: 'console', text } as const];
   }
@@ -196,7 +196,7 @@ export class Ec2Site implements Site {
     };
     await waitUntil(ended, { deadlineMs: TERMINATED_MS, intervalMs: POLL_MS });
     await pins.change(id, { released: true });
-    this.#seen.forget();
+    this.#machines.forget();
   }
 
   async targets(): Promise<ReadonlyMap<string, TargetState> | null> {
@@ -217,7 +217,7 @@ export class Ec2Site implements Site {
     const { groups, environment } = this.props;
     const found = await groups.targetsOf(environment).catch(() => null);
     if (found === null) return null;
-    const machines = await this.#seen.all();
+    const machines = await this.#machines.all();
     const targets = found.targets.flatMap(({ instance, state }) => {
       const id = machines.find((machine) => machine.instance === instance)?.id;
       return id === undefined ? [] : [{ id, state }];
@@ -225,8 +225,8 @@ export class Ec2Site implements Site {
     return { address: found.address, targets };
   }
 
-  async #known(id: string): Promise<SeenMachine> {
-    const machine = await this.#seen.one(id);
+  async #known(id: string): Promise<Ec2Machine> {
+    const machine = await this.#machines.one(id);
     if (machine && machine.state !== 'gone') return machine;
     throw noMachine(this.props.environment, id);
   }
@@ -243,7 +243,7 @@ export class Ec2Site implements Site {
 
   /** Connects through the machine's agent. An agent of an earlier version cannot relay: then the network has to do. */
   async #engineAt(address: string): Promise<Duplex> {
-    const pin = (await this.#seen.all()).find((machine) => machine.address === address)?.pin;
+    const pin = (await this.#machines.all()).find((machine) => machine.address === address)?.pin;
     if (!pin) return await connectDirectly(address, PORTS.api);
     try {
       return await this.#pool.engine(await this.#target(pin.address, pin.host_key), AGENT_SOCKET);
@@ -255,7 +255,7 @@ export class Ec2Site implements Site {
     }
   }
 
-  async #awaitAgent({ id, instance }: SeenMachine, signal: AbortSignal): Promise<void> {
+  async #awaitAgent({ id, instance }: Ec2Machine, signal: AbortSignal): Promise<void> {
     const reason = await silenceOf(await this.channel(id), { deadlineMs: AGENT_MS, intervalMs: POLL_MS, signal });
     if (reason === null) return;
     throw new QuorateError(
@@ -271,7 +271,7 @@ function unlessProtected(error: unknown): void {
   if (awsCodeOf(error) !== 'OperationNotPermitted') throw error;
 }
 
-function silentConsole({ id, instance }: SeenMachine, tail: string): QuorateError {
+function silentConsole({ id, instance }: Ec2Machine, tail: string): QuorateError {
   return new QuorateError(
     'QRT-CONSOLE-SILENT',
     `${id} (${instance}) has not shown its SSH host key on its console within ${CONSOLE_MS / 60_000} minutes${tail}`,
@@ -279,7 +279,7 @@ function silentConsole({ id, instance }: SeenMachine, tail: string): QuorateErro
   );
 }
 
-function notMet({ id, instance }: SeenMachine): QuorateError {
+function notMet({ id, instance }: Ec2Machine): QuorateError {
   return new QuorateError(
     'QRT-NOT-MET',
     `the SSH host key of ${id} (${instance}) is not recorded yet, so nothing is sent to it`,

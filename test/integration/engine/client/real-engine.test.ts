@@ -95,8 +95,8 @@ describe.runIf(HAS_VAULT)('EngineClient with a real single node', () => {
       expect.objectContaining({ node_id: 'a-client00', address: `${host}:8201`, leader: true, voter: true }),
     ]);
     const state = await until('autopilot knows the voter', async () => {
-      const seen = await root.autopilot.state().catch((error: unknown) => ({ not: error }));
-      return 'not' in seen || seen.voters.length === 1 ? seen : { not: seen };
+      const observed = await root.autopilot.state().catch((error: unknown) => ({ not: error }));
+      return 'not' in observed || observed.voters.length === 1 ? observed : { not: observed };
     });
     expect(state).toMatchObject({ leader: 'a-client00', voters: ['a-client00'], failure_tolerance: 0 });
     expect((await root.haStatus())[0]).toMatchObject({ api_address: engine.address, active_node: true });

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 /** File that grows with every call that changes machines, network or load balancer. */
 const CHANGES = 'changes';
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** Tests also change the account past the platform's front. */
 const ANYWAY_MS = 3_000;
 
@@ -23,7 +23,7 @@ export class Changes {
   async next(): Promise<void> {
     const [before, deadline] = [this.#seen, Date.now() + ANYWAY_MS];
     while (this.#seen === before && Date.now() < deadline) {
-      await delay(LOOK_MS);
+      await delay(POLL_MS);
       this.#seen = statSync(join(this.dir, CHANGES), { throwIfNoEntry: false })?.size ?? 0;
     }
   }

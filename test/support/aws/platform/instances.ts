@@ -68,12 +68,12 @@ export class Instances {
   async #run(): Promise<void> {
     const changes = new Changes(this.props.dir);
     while (!this.#end) {
-      await this.#look().catch((error: unknown) => this.#failures.push(error));
+      await this.#poll().catch((error: unknown) => this.#failures.push(error));
       await changes.next();
     }
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { Reservations = [] } = await this.#client.send(new DescribeInstancesCommand({}));
     const all = Reservations.flatMap(({ Instances: some = [] }) => some);
     await Promise.all(all.map((instance) => this.#follow(instance)));

@@ -29,13 +29,13 @@ export class NetworkBalancer {
 
   start(changes: Changes): void {
     const again = (): void =>
-      void this.#look()
+      void this.#poll()
         .catch((error: unknown) => process.stderr.write(`${error}\n`))
         .finally(() => changes.next().then(again));
     again();
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { TargetGroups = [] } = await this.groups.send(new DescribeTargetGroupsCommand({}));
     const [group] = TargetGroups;
     if (group?.TargetGroupArn === undefined) return;

@@ -37,7 +37,7 @@ export interface Fault {
 
 /** A planned sequence of faults. {@link SUNNY} has none. */
 export class Storm implements Weather {
-  #looks = 0;
+  #polls = 0;
   #pauses = 0;
   #steps = 0;
   #heads = 0;
@@ -52,9 +52,9 @@ export class Storm implements Weather {
     return this.#pauses;
   }
 
-  beforeLook(): void {
-    this.#looks += 1;
-    for (const fault of this.faults) if (fault.at === this.#looks) strike(this.world, this.terraform, fault);
+  beforeObserve(): void {
+    this.#polls += 1;
+    for (const fault of this.faults) if (fault.at === this.#polls) strike(this.world, this.terraform, fault);
   }
 
   inStep(): void {
@@ -77,7 +77,7 @@ export class Storm implements Weather {
   }
 }
 
-export const SUNNY: Weather = { beforeLook() {}, inStep() {}, losesLease: () => false, losesReply: () => false };
+export const SUNNY: Weather = { beforeObserve() {}, inStep() {}, losesLease: () => false, losesReply: () => false };
 
 function strike(world: World, terraform: Terraform, fault: Fault): void {
   const nodes = [...world.nodes.values()].filter(({ machine }) => machine === 'running');

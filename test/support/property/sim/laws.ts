@@ -8,7 +8,7 @@ import type { World } from './world.js';
 /** One autopilot update and one reconcile interval, as configured. */
 const CONFIRMATION = 400;
 
-/** The true state at the time of a look. Decisions are judged by it, not by what happens afterwards. */
+/** The true state at the time of a poll. Decisions are judged by it, not by what happens afterwards. */
 export interface Truth {
   readonly at: number;
   readonly voters: readonly string[];
@@ -54,7 +54,7 @@ function isWholeAttempt(world: World, asked: readonly string[]): boolean {
 /** Judges a step that is about to run by all laws about steps. */
 export function judgeStep(
   world: World,
-  seen: Truth,
+  observed: Truth,
   step: Step,
   desired: Desired,
   capabilities: EngineCapabilities,
@@ -62,29 +62,29 @@ export function judgeStep(
   switch (step.type) {
     case 'remove':
     case 'demote':
-      judgeLossOfVote(world, seen, step);
+      judgeLossOfVote(world, observed, step);
       return;
     case 'migrate-seal':
-      judgeMigration(world, seen, step.node, step.to);
-      judgeRestart(world, seen, step.node);
+      judgeMigration(world, observed, step.node, step.to);
+      judgeRestart(world, observed, step.node);
       return;
     case 'open':
     case 'restart':
-      judgeRestart(world, seen, step.node);
+      judgeRestart(world, observed, step.node);
       return;
     case 'wake':
       judgeWake(world, step.node);
       return;
     case 'reset':
-      judgeWipe(world, seen, step.node);
+      judgeWipe(world, observed, step.node);
       return;
     case 'join':
-      judgeJoin(world, seen, step, desired, capabilities);
+      judgeJoin(world, observed, step, desired, capabilities);
       return;
     case 'prove':
     case 'follow':
     case 'admit':
-      judgeTrust(world, seen, step, desired);
+      judgeTrust(world, observed, step, desired);
       return;
     case 'promote':
       judgeHook(world, step.node, desired);
@@ -92,11 +92,12 @@ export function judgeStep(
       return;
     case 'release':
       judgeHook(world, 'everybody', desired);
-      judgeRelease(world, seen);
+      judgeRelease(world, observed);
       return;
     case 'step-down':
-      judgeMove(world, seen, step.node, capabilities);
-      if (wouldStrand(world, seen, step.node)) world.violated('6', `${step.node} steps down and its vote is needed`);
+      judgeMove(world, observed, step.node, capabilities);
+      if (wouldStrand(world, observed, step.node))
+        world.violated('6', `${step.node} steps down and its vote is needed`);
       return;
     case 'roll-back':
       if (hasLed(world, desired) && pairOf(world, desired) !== null) {
@@ -104,7 +105,7 @@ export function judgeStep(
       }
       return;
     case 'restore':
-      judgeRestore(world, seen, desired);
+      judgeRestore(world, observed, desired);
       return;
     default:
       return;
@@ -119,26 +120,26 @@ function hasLed(world: World, { engine }: Desired): boolean {
 }
 
 /** A restore may lose data only for the version for which an operator accepted that, and only if all members run it. */
-function judgeRestore(world: World, seen: Truth, { engine }: Desired): void {
+function judgeRestore(world: World, observed: Truth, { engine }: Desired): void {
   if (world.opState.returnTo?.version !== engine.version) world.violated('7', 'restores, and nobody accepted the loss');
   const members = [...(world.raft?.servers.keys() ?? [])];
   const other = members.filter((id) => world.node(id).version !== engine.version);
   if (other.length > 0) world.violated('7', `restores while ${other.join()} of another version are members`);
-  const missing = seen.wanted.filter((id) => !seen.live.includes(id));
+  const missing = observed.wanted.filter((id) => !observed.live.includes(id));
   if (missing.length > 0) world.violated('3', `restores while ${missing.join()} is no live voter`);
 }
 
-function judgeLossOfVote(world: World, seen: Truth, step: Extract<Step, { type: 'remove' | 'demote' }>): void {
+function judgeLossOfVote(world: World, observed: Truth, step: Extract<Step, { type: 'remove' | 'demote' }>): void {
   const { node } = step;
-  const { hadThree, voters, live, wanted, leader } = seen;
+  const { hadThree, voters, live, wanted, leader } = observed;
   const target = world.nodes.get(node);
-  const cut = target !== undefined && target.machine === 'running' && seen.at < target.cutUntil;
+  const cut = target !== undefined && target.machine === 'running' && observed.at < target.cutUntil;
   if (step.type === 'remove' && cut && !world.opState.declaredLost.includes(node)) {
     world.violated('9', `${node} cannot be reached, is not known to be down, and is removed`);
   }
   if (
     step.type === 'remove' &&
-    seen.at - world.lastRemoval.at < CONFIRMATION &&
+    observed.at - world.lastRemoval.at < CONFIRMATION &&
     !world.raft?.servers.has(world.lastRemoval.id)
   ) {
     world.violated('2', `${node} is removed before the removal before it was read back twice`);
@@ -162,7 +163,7 @@ function judgeLossOfVote(world: World, seen: Truth, step: Extract<Step, { type: 
   const dead = voters.filter((id) => !live.includes(id) && id !== node);
   if (live.includes(node) && dead.length > 0)
     world.violated('3', `${step.type} ${node} before the dead ${dead.join()}`);
-  if (step.type === 'remove' && leader === node && !wouldStrand(world, seen, node))
+  if (step.type === 'remove' && leader === node && !wouldStrand(world, observed, node))
     world.violated('3', `removes ${node}, which leads`);
 }
 
@@ -178,32 +179,33 @@ function isDown(world: World, id: string): boolean {
 }
 
 /** Leadership first moves to a node with the new seal. Only then may the former leader restart with it. */
-function judgeMigration(world: World, seen: Truth, node: string, to: string): void {
-  if (seen.leader === node && world.seal !== to && seen.voters.length > 1)
+function judgeMigration(world: World, observed: Truth, node: string, to: string): void {
+  if (observed.leader === node && world.seal !== to && observed.voters.length > 1)
     world.violated('6', `${node} leads and is started with ${to} before another node has sealed anew`);
 }
 
-function judgeRestart(world: World, seen: Truth, node: string): void {
+function judgeRestart(world: World, observed: Truth, node: string): void {
   const target = world.node(node);
   if (target.data !== null && target.shares === 0) world.violated('2', `${node} is restarted before its first log`);
-  if (seen.founding || !seen.live.includes(node) || seen.voters.length === 1) return;
-  const unused = seen.voters.every((id) => !world.node(id).admitted);
-  if (unused && seen.voters.length === 2) return;
-  const others = seen.voters.filter((id) => id !== node);
-  const away = others.filter((id) => !seen.live.includes(id) && world.nodes.get(id)?.machine === 'running');
-  const steady = others.filter((id) => seen.live.includes(id)).length;
-  if (steady < quorumOf(seen.voters.length))
+  if (observed.founding || !observed.live.includes(node) || observed.voters.length === 1) return;
+  const unused = observed.voters.every((id) => !world.node(id).admitted);
+  if (unused && observed.voters.length === 2) return;
+  const others = observed.voters.filter((id) => id !== node);
+  const away = others.filter((id) => !observed.live.includes(id) && world.nodes.get(id)?.machine === 'running');
+  const steady = others.filter((id) => observed.live.includes(id)).length;
+  if (steady < quorumOf(observed.voters.length))
     world.violated('1', `${node} restarts with ${steady} live voters beside it`);
   if (away.length > 0) world.violated('2', `${node} restarts while ${away.join()} is away`);
 }
 
 /** A voter is wiped only if it has no usable data, and the others are a quorum without it. */
-function judgeWipe(world: World, seen: Truth, id: string): void {
-  if (!seen.voters.includes(id)) return;
+function judgeWipe(world: World, observed: Truth, id: string): void {
+  if (!observed.voters.includes(id)) return;
   const { data, damaged } = world.node(id);
   if (data !== null && !damaged) world.violated('2', `${id} is wiped and is a voter`);
-  const others = seen.live.filter((voter) => voter !== id).length;
-  if (others < quorumOf(seen.voters.length)) world.violated('1', `${id} is wiped with ${others} live voters beside it`);
+  const others = observed.live.filter((voter) => voter !== id).length;
+  if (others < quorumOf(observed.voters.length))
+    world.violated('1', `${id} is wiped with ${others} live voters beside it`);
 }
 
 function judgeWake(world: World, node: string): void {
@@ -213,7 +215,13 @@ function judgeWake(world: World, node: string): void {
 
 type Join = Extract<Step, { type: 'join' }>;
 
-function judgeJoin(world: World, seen: Truth, step: Join, desired: Desired, capabilities: EngineCapabilities): void {
+function judgeJoin(
+  world: World,
+  observed: Truth,
+  step: Join,
+  desired: Desired,
+  capabilities: EngineCapabilities,
+): void {
   const pair = world.opState.returnTo?.version === desired.engine.version ? null : pairOf(world, desired);
   if (pair !== null && judgePair(...pair).verdict === 'refused') {
     world.violated('10', `${step.node} joins although the pair is refused`);
@@ -221,25 +229,25 @@ function judgeJoin(world: World, seen: Truth, step: Join, desired: Desired, capa
   if (pair !== null && judgePair(...pair).verdict === 'unknown' && !world.tried.has(desired.engine.version)) {
     world.violated('10', `${step.node} joins and nobody tried ${desired.engine.version} on a copy`);
   }
-  const dead = seen.voters.filter(
-    (id) => isDown(world, id) && !seen.wanted.includes(id) && world.now >= world.node(id).cutUntil,
+  const dead = observed.voters.filter(
+    (id) => isDown(world, id) && !observed.wanted.includes(id) && world.now >= world.node(id).cutUntil,
   );
-  if (dead.length > 0 && seen.live.length >= quorumOf(seen.voters.length))
+  if (dead.length > 0 && observed.live.length >= quorumOf(observed.voters.length))
     world.violated('3', `${step.node} joins while the dead ${dead.join()} has a vote`);
   if (capabilities.nonVoters) {
     if (!step.nonVoter) world.violated('4', `${step.node} joins as a voter`);
     return;
   }
-  const replaced = seen.live.some((id) => !seen.wanted.includes(id));
-  if (seen.founding || !replaced) return;
+  const replaced = observed.live.some((id) => !observed.wanted.includes(id));
+  if (observed.founding || !replaced) return;
   const hold = world.raft?.settings.serverStabilizationTime ?? 0;
-  const age = (seen.at - seen.leaderSince) / 1_000;
+  const age = (observed.at - observed.leaderSince) / 1_000;
   if (hold < 2 || hold > age) world.violated('4', `${step.node} joins unbraked: hold ${hold} s, leader's age ${age} s`);
 }
 
 function judgeTrust(
   world: World,
-  seen: Truth,
+  observed: Truth,
   step: Extract<Step, { type: 'prove' | 'admit' | 'follow' }>,
   desired: Desired,
 ): void {
@@ -249,7 +257,11 @@ function judgeTrust(
   if (step.type === 'admit' && world.follows(step.node)) world.violated('14', `the follower ${step.node} gets traffic`);
   if (established) return;
   if (lag > 200) world.violated('5', `${step.type} ${step.node}, ${lag} entries behind`);
-  if (node.version !== desired.engine.version && seen.wanted.includes(step.node) && world.opState.rollback === null) {
+  if (
+    node.version !== desired.engine.version &&
+    observed.wanted.includes(step.node) &&
+    world.opState.rollback === null
+  ) {
     world.violated('5', `${step.type} ${step.node}, which runs ${node.version}`);
   }
   if (step.type !== 'prove' && !node.proven) world.violated('5', `${step.node} is admitted before a write through it`);
@@ -266,11 +278,11 @@ function judgeHook(world: World, whom: string, desired: Desired): void {
   if (replaced && fresh && open) world.violated('7', `${whom} may vote and the hook has not said yes`);
 }
 
-function judgeRelease(world: World, seen: Truth): void {
+function judgeRelease(world: World, observed: Truth): void {
   const held = [...(world.raft?.servers ?? [])].filter(([, { voter }]) => !voter).map(([id]) => id);
   const established = world.opState.established ?? [];
   const early = held.filter((id) => world.serves(id) && !world.node(id).proven && !established.includes(id));
-  if (!seen.founding && early.length > 0) world.violated('5', `${early.join()} is released before it is trusted`);
+  if (!observed.founding && early.length > 0) world.violated('5', `${early.join()} is released before it is trusted`);
 }
 
 /** Whether leadership moves for a seal migration: then all members run the same version, and any of them may lead. */
@@ -279,16 +291,16 @@ function isMigration(world: World, leader: string): boolean {
   return world.seal !== world.wantedSeal && versions.every((version) => version === world.node(leader).version);
 }
 
-function judgeMove(world: World, seen: Truth, node: string, capabilities: EngineCapabilities): void {
-  const old = seen.voters.filter((id) => !seen.wanted.includes(id));
+function judgeMove(world: World, observed: Truth, node: string, capabilities: EngineCapabilities): void {
+  const old = observed.voters.filter((id) => !observed.wanted.includes(id));
   const migrates = isMigration(world, node);
   if (old.length > 1 && !migrates) world.violated('6', `${node} steps down while ${old.join()} are old voters`);
   const asked = world.raft?.servers.get(node)?.demoteAsked === true;
-  if (capabilities.nonVoters && !asked && !migrates && !seen.wanted.includes(node))
+  if (capabilities.nonVoters && !asked && !migrates && !observed.wanted.includes(node))
     world.violated('6', `${node} steps down before its demotion is recorded`);
-  if (seen.at - seen.leaderSince < 10_000)
-    world.violated('6', `${node} steps down ${seen.at - seen.leaderSince} ms after it won`);
-  const spare = seen.live.filter((id) => id !== node).length;
-  if (spare < Math.min(seen.wanted.length, quorumOf(seen.voters.length)))
+  if (observed.at - observed.leaderSince < 10_000)
+    world.violated('6', `${node} steps down ${observed.at - observed.leaderSince} ms after it won`);
+  const spare = observed.live.filter((id) => id !== node).length;
+  if (spare < Math.min(observed.wanted.length, quorumOf(observed.voters.length)))
     world.violated('1', `${node} steps down with ${spare} live voters beside it`);
 }

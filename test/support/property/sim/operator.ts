@@ -15,7 +15,7 @@ import { capabilitiesNow } from '../../../../src/cluster/spec/desired.js';
 import type { Step } from '../../../../src/schema/steps/convergence.js';
 import { inShort } from '../../cluster/shorthand.js';
 import { judgeStep, truth } from './laws.js';
-import { look } from './look.js';
+import { observe } from './observe.js';
 import { OperatorKilled, runStep, StepFailure } from './steps.js';
 import { pass } from './time.js';
 import type { World } from './world.js';
@@ -23,9 +23,9 @@ import type { World } from './world.js';
 /** How a convergence ended: `done`, a problem's code, `failed` (a step's error), `killed`, or `endless` (never). */
 export type Outcome = 'done' | 'failed' | 'killed' | 'endless' | `QRT-${string}`;
 
-/** What may go wrong around the operator; called before every look and at every pause inside a step. */
+/** What may go wrong around the operator; called before every poll and at every pause inside a step. */
 export interface Weather {
-  beforeLook(): void;
+  beforeObserve(): void;
   /** May throw {@link OperatorKilled}. */
   inStep(): void;
   /** True: another operator took the lock after this one decided, and did all there was to do. */
@@ -35,7 +35,7 @@ export interface Weather {
 }
 
 const CALM: Weather = {
-  beforeLook() {},
+  beforeObserve() {},
   inStep() {},
   losesLease: () => false,
   losesReply: () => false,
@@ -51,9 +51,9 @@ export function converge(world: World, desired: Desired, weather: Weather, stage
   let patience = 200;
   for (let turn = 0; turn < LONGEST_RUN; turn += 1) {
     if (world.violations.length > 0) return 'failed';
-    weather.beforeLook();
-    const seen = truth(world, desired);
-    const first = look(world);
+    weather.beforeObserve();
+    const current = truth(world, desired);
+    const first = observe(world);
     const observed = { ...first, opState: noteObservation(first, world.now) };
     const capabilities = capabilitiesNow(desired, observed);
     const decision = decide(desired, observed, capabilities, world.now, stages);
@@ -76,7 +76,7 @@ export function converge(world: World, desired: Desired, weather: Weather, stage
     }
     if (decision.steps.some(({ reason }) => reason === '')) world.violated('12', 'a step has no reason');
     for (const step of steps) {
-      if (isMutating(step)) judgeStep(world, seen, step, desired, capabilities);
+      if (isMutating(step)) judgeStep(world, current, step, desired, capabilities);
     }
     patience = steps.some(isMutating) ? 200 : Math.min(2_000, Math.floor(patience * 1.2));
     const ended = runHead(world, steps, weather, patience, repetition);

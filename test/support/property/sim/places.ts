@@ -3,7 +3,7 @@ import { planContextOf } from '../../../../src/cluster/plan/index.js';
 import { capabilitiesNow } from '../../../../src/cluster/spec/desired.js';
 import { lostSite } from '../../../../src/operations/failover/lost-site.js';
 import { QuorateError } from '../../../../src/schema/index.js';
-import { look } from './look.js';
+import { observe } from './observe.js';
 import { stopProcess } from './process.js';
 import { pass } from './time.js';
 import type { World } from './world.js';
@@ -54,7 +54,7 @@ export function failOver(world: World, desired: Desired): void {
 }
 
 function placeOf(world: World, desired: Desired) {
-  const observed = look(world);
+  const observed = observe(world);
   try {
     return lostSite(planContextOf(desired, observed, capabilitiesNow(desired, observed), world.now), new Map(), []);
   } catch (error) {

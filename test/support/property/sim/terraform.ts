@@ -3,7 +3,7 @@ import type { Stage } from '../../../../src/cluster/plan/decision.js';
 import { askRollback, mayStop, noteObservation } from '../../../../src/cluster/plan/index.js';
 import { capabilitiesNow } from '../../../../src/cluster/spec/desired.js';
 import type { EngineName, EngineRelease } from '../../../../src/schema/index.js';
-import { look } from './look.js';
+import { observe } from './observe.js';
 import { converge, type Outcome, type Weather } from './operator.js';
 import { stopProcess } from './process.js';
 import { pass } from './time.js';
@@ -85,8 +85,8 @@ export class Terraform {
   rollBack(stack: Stack, weather: Weather, stages?: readonly Stage[]): Outcome {
     const { world } = this;
     const desired = this.desired(stack);
-    const seen = look(world);
-    const observed = { ...seen, opState: noteObservation(seen, world.now) };
+    const current = observe(world);
+    const observed = { ...current, opState: noteObservation(current, world.now) };
     const request = askRollback(desired, observed, capabilitiesNow(desired, observed), world.now, 'ann@desk');
     if (request.kind === 'impossible') return request.problem.code;
     world.opState = { ...world.opState, rollback: request.rollback };
@@ -128,7 +128,7 @@ export class Terraform {
 
   #destroy(id: string): boolean {
     const { world } = this;
-    const observed = look(world);
+    const observed = observe(world);
     const verdict = mayStop(id, { ...observed, opState: noteObservation(observed, world.now) }, CONFIRMATION);
     if (!verdict.may) {
       world.note(`${id} is kept: ${verdict.problem.code}`);

@@ -11,7 +11,7 @@ function guarding(isReady: () => boolean) {
   const succession = { isReady: async () => isReady(), end: async () => void ended.push(now) };
   const guard = new DiskGuard(probe, succession);
   const until = async (seconds: number) => {
-    for (; now < seconds * S; now += S) await guard.look(now);
+    for (; now < seconds * S; now += S) await guard.poll(now);
   };
   return { ended, until };
 }

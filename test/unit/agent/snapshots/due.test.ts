@@ -13,9 +13,9 @@ test('a period that has a snapshot gets no second one, whichever node asks', () 
 });
 
 test('leader changes at any moment leave no period without a snapshot, and none with two', () => {
-  const looks = fc.array(fc.integer({ min: 1, max: 900 }), { minLength: 50, maxLength: 200 });
+  const polls = fc.array(fc.integer({ min: 1, max: 900 }), { minLength: 50, maxLength: 200 });
   fc.assert(
-    fc.property(fc.integer({ min: 1, max: 3600 }), looks, (every, steps) => {
+    fc.property(fc.integer({ min: 1, max: 3600 }), polls, (every, steps) => {
       let now = 1_900_000_000_000;
       let newest: number | null = null;
       const taken: number[] = [];

@@ -15,7 +15,7 @@ const [ME, LEADS, OTHER] = ['127.64.206.11', '127.64.206.12', '127.64.206.13'] a
 
 type Answer = Partial<Leader> | null;
 
-/** A member with two others. `said` is what each engine says, by address, and can be changed between two looks. */
+/** A member with two others. `said` is what each engine says, by address, and can be changed between two polls. */
 async function member(said: Record<string, Answer>) {
   const answer = async (address: string) => {
     const says = said[address];
@@ -56,11 +56,11 @@ describe('a standby', () => {
     await open();
     const said = { [ME]: { raft_applied_index: 118 }, [LEADS]: leading(118) };
     const { node, watch } = await member(said);
-    await watch.look(0);
+    await watch.poll(0);
     said[LEADS] = leading(119);
-    await watch.look(2 * S);
+    await watch.poll(2 * S);
     expect(await isReady(node)).toBe(true);
-    await watch.look(13 * S);
+    await watch.poll(13 * S);
     expect(node.faults.all).toEqual([
       {
         kind: 'log',
@@ -70,7 +70,7 @@ describe('a standby', () => {
     ]);
     expect(await isReady(node)).toBe(false);
     said[ME] = { raft_applied_index: 119 };
-    await watch.look(15 * S);
+    await watch.poll(15 * S);
     expect(await isReady(node)).toBe(true);
   });
 
@@ -78,17 +78,17 @@ describe('a standby', () => {
     await open();
     const said = { [ME]: { raft_applied_index: 5, leader_address: '' }, [OTHER]: leading(9) };
     const { node, watch } = await member(said);
-    for (const at of [0, 11 * S]) await watch.look(at);
+    for (const at of [0, 11 * S]) await watch.poll(at);
     expect(kinds(node)).toEqual(['log']);
   });
 
   test('that finds no leader for longer than an election takes is not ready', async () => {
     await open();
     const { node, watch } = await member({ [ME]: { raft_applied_index: 5 }, [OTHER]: {} });
-    await watch.look(0);
-    await watch.look(9 * S);
+    await watch.poll(0);
+    await watch.poll(9 * S);
     expect(await isReady(node)).toBe(true);
-    await watch.look(11 * S);
+    await watch.poll(11 * S);
     expect([kinds(node), await isReady(node)]).toEqual([['leader'], false]);
   });
 });
@@ -96,14 +96,14 @@ describe('a standby', () => {
 describe('an engine without its cluster port', () => {
   test('is started again once nobody else has the port, and not again within a minute', async () => {
     const { node, calls, watch } = await member({ [ME]: { raft_applied_index: 5 }, [LEADS]: leading(5) });
-    await watch.look(0);
+    await watch.poll(0);
     expect(calls).toEqual([]);
-    for (const at of [2, 4, 6]) await watch.look(at * S);
+    for (const at of [2, 4, 6]) await watch.poll(at * S);
     expect([kinds(node), calls]).toEqual([['port'], ['restart']]);
-    await watch.look(63 * S);
+    await watch.poll(63 * S);
     expect(calls).toEqual(['restart', 'restart']);
     await open();
-    await watch.look(65 * S);
+    await watch.poll(65 * S);
     expect(kinds(node)).toEqual([]);
   });
 });
@@ -112,6 +112,6 @@ test('a node that was not admitted yet may load its data for as long as it takes
   await open();
   const { node, watch } = await member({ [ME]: { raft_applied_index: 5 }, [LEADS]: leading(5_000) });
   node.memory.update({ admitted: false });
-  for (const at of [0, 20, 40]) await watch.look(at * S);
+  for (const at of [0, 20, 40]) await watch.poll(at * S);
   expect(kinds(node)).toEqual([]);
 });

@@ -19,7 +19,7 @@ test.runIf(process.platform === 'linux')(
       changes: { run: vi.fn() },
     };
     const watch = new PortWatch(node as never, {} as never);
-    const check = () => watch.look({ is_self: false } as never, Date.now());
+    const check = () => watch.poll({ is_self: false } as never, Date.now());
     const other = createServer().listen(PORTS.cluster, ADDRESS);
     await once(other, 'listening');
     await check().finally(() => once(other.close(), 'close'));

@@ -13,7 +13,7 @@ const PATIENT_MS = 20_000;
 /** A sealed node. `unseals`: number of status calls after the last share until it is unsealed; null if it never is. */
 class SealedNode {
   private readonly given = new Set<string>();
-  private looks = 0;
+  private polls = 0;
 
   constructor(
     private readonly behaviour: {
@@ -38,9 +38,9 @@ class SealedNode {
 
   private status(): AgentStatus {
     const full = this.given.size >= THRESHOLD;
-    if (full) this.looks += 1;
+    if (full) this.polls += 1;
     const { unseals = 0 } = this.behaviour;
-    const sealed = !full || unseals === null || this.looks <= unseals;
+    const sealed = !full || unseals === null || this.polls <= unseals;
     const engine = { ...ENGINE, sealed, unseal_progress: full ? 0 : this.given.size };
     return { ...STATUS, engine };
   }

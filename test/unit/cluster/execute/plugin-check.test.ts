@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { PluginCheck } from '../../../../src/cluster/execute/plugin-check.js';
 import type { ClusterAccess } from '../../../../src/cluster/index.js';
-import type { Look } from '../../../../src/cluster/observe/observe.js';
+import type { Observation } from '../../../../src/cluster/observe/observe.js';
 import { EngineError, EngineUnreachable, type Mount } from '../../../../src/engine/index.js';
 import type { CataloguePlugin } from '../../../../src/schema/index.js';
 
@@ -41,29 +41,29 @@ function checkOf(given: World, image: readonly CataloguePlugin[] = []): PluginCh
 }
 
 /** Members of one image, led by the first, and the machines of another image that are to join. */
-function look(joining: readonly string[], image = 'new'): Look {
+function poll(joining: readonly string[], image = 'new'): Observation {
   const nodes = [
     ...['a-old', 'b-old'].map((id) => ({ machine: { id, address: id, image: 'old' }, status: {} })),
     ...joining.map((id) => ({ machine: { id, address: id, image }, status: {} })),
   ];
   const servers = ['a-old', 'b-old'].map((id) => ({ id }));
-  return { observed: { cluster: { active: 'a-old', membership: { servers } } }, nodes } as unknown as Look;
+  return { observed: { cluster: { active: 'a-old', membership: { servers } } }, nodes } as unknown as Observation;
 }
 
 const NEW = ['a-new', 'b-new'];
 
 test('names the plugins of secret and auth mounts that the new engine lacks, but no built-in ones', async () => {
   const check = checkOf(world({ 'a-new': LACKING, 'b-new': LACKING }));
-  expect(await check.missing(look(NEW), NEW)).toEqual(['aws (cloud/)', 'approle (app/)']);
+  expect(await check.missing(poll(NEW), NEW)).toEqual(['aws (cloud/)', 'approle (app/)']);
 });
 
 test('finds nothing missing in an engine with all plugins, nor when the image has the external plugin of a mount', async () => {
-  expect(await checkOf(world({ 'a-new': FULL })).missing(look(['a-new']), ['a-new'])).toEqual([]);
+  expect(await checkOf(world({ 'a-new': FULL })).missing(poll(['a-new']), ['a-new'])).toEqual([]);
   const external = world({ 'a-new': { ...FULL, secret: ['kv', 'pki'] } });
   external.secret = { 'own/': { type: 'ours', running_sha256: 'abc' } };
   const ours = { type: 'secret', name: 'ours', version: null, command: 'ours', sha256: 'abc' } as const;
-  expect(await checkOf(external, [ours]).missing(look(['a-new']), ['a-new'])).toEqual([]);
-  expect(await checkOf(external).missing(look(['a-new']), ['a-new'])).toEqual(['secret ours with sha256 abc (own/)']);
+  expect(await checkOf(external, [ours]).missing(poll(['a-new']), ['a-new'])).toEqual([]);
+  expect(await checkOf(external).missing(poll(['a-new']), ['a-new'])).toEqual(['secret ours with sha256 abc (own/)']);
 });
 
 test('needs no plugin for what is a part of the leader itself, but one for what is in its catalogue', async () => {
@@ -74,7 +74,7 @@ test('needs no plugin for what is a part of the leader itself, but one for what 
     'cloud/': { type: 'aws', running_plugin_version, deprecation_status: 'supported' },
     'lost/': { type: 'gone', running_plugin_version: '' },
   };
-  expect(await checkOf(given).missing(look(['a-new']), ['a-new'])).toEqual([
+  expect(await checkOf(given).missing(poll(['a-new']), ['a-new'])).toEqual([
     'aws (cloud/)',
     'gone (lost/)',
     'approle (app/)',
@@ -84,23 +84,23 @@ test('needs no plugin for what is a part of the leader itself, but one for what 
 test('asks one node per image, once', async () => {
   const given = world({ 'a-new': LACKING, 'b-new': LACKING });
   const check = checkOf(given);
-  const first = await check.missing(look(NEW), NEW);
-  expect(await check.missing(look(NEW), NEW)).toEqual(first);
+  const first = await check.missing(poll(NEW), NEW);
+  expect(await check.missing(poll(NEW), NEW)).toEqual(first);
   expect(given.asked).toEqual(['a-new']);
 });
 
-test('does not take a failed answer for nothing missing: the next look asks another node of the image', async () => {
+test('does not take a failed answer for nothing missing: the next poll asks another node of the image', async () => {
   const given = world({ 'a-new': SILENT, 'b-new': LACKING });
   const check = checkOf(given);
-  expect(await check.missing(look(NEW), NEW)).toEqual([]);
-  expect(await check.missing(look(NEW), NEW)).toEqual(['aws (cloud/)', 'approle (app/)']);
+  expect(await check.missing(poll(NEW), NEW)).toEqual([]);
+  expect(await check.missing(poll(NEW), NEW)).toEqual(['aws (cloud/)', 'approle (app/)']);
   expect(given.asked).toEqual(['a-new', 'b-new']);
 });
 
 test('gives up on an engine that never answers, and leaves it to the gates', async () => {
   const given = world({});
   const check = checkOf(given);
-  for (let looks = 0; looks < 5; looks += 1) expect(await check.missing(look(NEW), NEW)).toEqual([]);
+  for (let polls = 0; polls < 5; polls += 1) expect(await check.missing(poll(NEW), NEW)).toEqual([]);
   expect(given.asked).toEqual(['a-new', 'b-new']);
 });
 
@@ -113,17 +113,17 @@ test('checks again later if the leader does not answer', async () => {
     new EngineError('GET', 'sys/mounts', 503, []),
   ]) {
     given.secret = error;
-    expect(await check.missing(look(['a-new']), ['a-new'])).toEqual([]);
+    expect(await check.missing(poll(['a-new']), ['a-new'])).toEqual([]);
   }
   given.secret = secret;
-  expect(await check.missing(look(['a-new']), ['a-new'])).toEqual(['aws (cloud/)', 'approle (app/)']);
+  expect(await check.missing(poll(['a-new']), ['a-new'])).toEqual(['aws (cloud/)', 'approle (app/)']);
 });
 
 test('checks nothing if operators may not read mounts, and asks no node whose image is in use already', async () => {
   const given = world({ 'a-new': LACKING });
   given.secret = new EngineError('GET', 'sys/mounts', 403, []);
-  expect(await checkOf(given).missing(look(['a-new']), ['a-new'])).toEqual([]);
+  expect(await checkOf(given).missing(poll(['a-new']), ['a-new'])).toEqual([]);
   const same = world({ 'a-new': LACKING });
-  expect(await checkOf(same).missing(look(['a-new'], 'old'), ['a-new'])).toEqual([]);
+  expect(await checkOf(same).missing(poll(['a-new'], 'old'), ['a-new'])).toEqual([]);
   expect(same.asked).toEqual([]);
 });

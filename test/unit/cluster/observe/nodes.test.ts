@@ -3,9 +3,9 @@ import { type ClusterPlatform, NO_NODE_RECORD, NO_OP_STATE } from '../../../../s
 import type { NodeRecord } from '../../../../src/cluster/model/operation-state.js';
 import { observeNodes } from '../../../../src/cluster/observe/nodes.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
-import { look } from '../status/look.js';
+import { observationOf } from '../status/observation.js';
 
-const [NODE] = look().nodes;
+const [NODE] = observationOf().nodes;
 if (!NODE?.status) throw new Error('the look has no node');
 const { machine, status } = NODE;
 

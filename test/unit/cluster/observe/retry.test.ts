@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { observeWithRetry } from '../../../../src/cluster/index.js';
 import { THREE } from '../../../support/cluster/spec/example.js';
 import { running } from '../builders.js';
-import { look } from '../status/look.js';
+import { observationOf } from '../status/observation.js';
 import { context } from '../steps/support/context.js';
 
 const [A, B] = THREE;
@@ -14,7 +14,7 @@ test.each([
   [B, 9, 2, A],
 ])('%s, which misses %i requests, is asked %i times', async (slow, misses, times, leader) => {
   let asked = 0;
-  const agents = look().nodes.map(({ machine: { id }, status: answer }) => {
+  const agents = observationOf().nodes.map(({ machine: { id }, status: answer }) => {
     const status = async () => {
       if (id === slow && ++asked <= misses) throw new Error('timeout');
       return { ...answer, agent: {}, configuration: { digest: null } };

@@ -18,12 +18,12 @@ const AHEAD: Partial<NodeReport> = {
 
 /** A cluster with the Shamir seal, of which these standbys already run with the new seal. */
 function moved(...ids: readonly string[]): Observed {
-  const seen = running(IDS, { sealType: 'shamir' });
-  const nodes = seen.nodes.map(
+  const observed = running(IDS, { sealType: 'shamir' });
+  const nodes = observed.nodes.map(
     (node) => ({ ...node, configuration: ids.includes(node.id) ? 'current' : 'restart' }) as const,
   );
-  const begun: Observed = { ...seen, nodes, opState: { ...seen.opState, snapshotFor: 'shamir to transit' } };
-  return ids.reduce((look, id) => withReport(look, id, AHEAD), begun);
+  const begun: Observed = { ...observed, nodes, opState: { ...observed.opState, snapshotFor: 'shamir to transit' } };
+  return ids.reduce((observation, id) => withReport(observation, id, AHEAD), begun);
 }
 
 test('a standby with the new seal counts as live before the storage is migrated: the next one can follow', () => {
@@ -35,8 +35,8 @@ test('once all standbys have the new seal, leadership moves', () => {
 });
 
 test('a standby with the new seal does not count if the leader does not call it healthy', () => {
-  const seen = withServers(moved('b-1'), (servers) =>
+  const observed = withServers(moved('b-1'), (servers) =>
     servers.map((server) => (server.id === 'b-1' ? { ...server, healthy: null } : server)),
   );
-  expect(decided(TO_TRANSIT, seen)).toBe('wait sync a-1 b-1');
+  expect(decided(TO_TRANSIT, observed)).toBe('wait sync a-1 b-1');
 });

@@ -109,17 +109,17 @@ describe('a roll-back that was asked for', () => {
 
 describe('the hook', () => {
   const trusted = (): Observed => {
-    const seen = halfWay();
+    const observed = halfWay();
     const proven = Object.fromEntries(
-      NEW.map((id) => [id, { ...seen.opState.nodes['a-1'], writeProvenAt: NOW - 100, memberSince: NOW - 5_000 }]),
+      NEW.map((id) => [id, { ...observed.opState.nodes['a-1'], writeProvenAt: NOW - 100, memberSince: NOW - 5_000 }]),
     );
-    const nodes = { ...seen.opState.nodes, ...proven } as Observed['opState']['nodes'];
+    const nodes = { ...observed.opState.nodes, ...proven } as Observed['opState']['nodes'];
     const key = `vault@1.21.1 ${NEW.join()}`;
-    const record = { ...seen.opState, nodes, snapshotFor: key, noReturnIntent: '1.21.1' };
+    const record = { ...observed.opState, nodes, snapshotFor: key, noReturnIntent: '1.21.1' };
     return NEW.reduce<Observed>(
-      (look, id) => withNode(look, id, { target: 'healthy', report: { ...STANDBY, admitted: true } }),
+      (observation, id) => withNode(observation, id, { target: 'healthy', report: { ...STANDBY, admitted: true } }),
       {
-        ...seen,
+        ...observed,
         opState: record,
       },
     );
@@ -133,20 +133,22 @@ describe('the hook', () => {
   });
 
   test('that fails takes the new nodes out again', () => {
-    const seen = trusted();
-    const record = { ...seen.opState, hookFinding: 'it exited with 3' };
-    expect(decided(wanted, { ...seen, opState: record })).toBe('roll-back a-2 b-2 c-2');
+    const observed = trusted();
+    const record = { ...observed.opState, hookFinding: 'it exited with 3' };
+    expect(decided(wanted, { ...observed, opState: record })).toBe('roll-back a-2 b-2 c-2');
   });
 
   test('that fails after the new version has led holds the rollout', () => {
-    const seen = led(trusted());
-    const record = { ...seen.opState, hookFinding: 'it exited with 3' };
-    expect(decided(wanted, { ...seen, opState: record })).toBe('held QRT-GATE-FAILED');
+    const observed = led(trusted());
+    const record = { ...observed.opState, hookFinding: 'it exited with 3' };
+    expect(decided(wanted, { ...observed, opState: record })).toBe('held QRT-GATE-FAILED');
   });
 
   test('that passed does not run again', () => {
-    const seen = trusted();
-    expect(decided(wanted, { ...seen, opState: { ...seen.opState, hookDoneFor: rollout } })).not.toMatch(/hook/);
+    const observed = trusted();
+    expect(decided(wanted, { ...observed, opState: { ...observed.opState, hookDoneFor: rollout } })).not.toMatch(
+      /hook/,
+    );
   });
 });
 

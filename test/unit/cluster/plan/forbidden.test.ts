@@ -42,9 +42,9 @@ describe('a move to another version (law 10)', () => {
     (before, from, after, to) => {
       const engine = { name: after, version: to };
       const wanted = desired(NEW, { engine });
-      const seen = between({ name: before, version: from }, engine);
-      const taken = { ...seen, opState: { ...seen.opState, snapshotFor: `${after}@${to} ${NEW.join(',')}` } };
-      expect(decided(wanted, seen)).toBe('snapshot');
+      const observed = between({ name: before, version: from }, engine);
+      const taken = { ...observed, opState: { ...observed.opState, snapshotFor: `${after}@${to} ${NEW.join(',')}` } };
+      expect(decided(wanted, observed)).toBe('snapshot');
       expect(decided(wanted, taken)).toBe(`try-version ${after} ${to}`);
       expect(decided({ ...wanted, allowUnknownVersionPair: true }, taken)).not.toContain('try');
     },
@@ -54,8 +54,8 @@ describe('a move to another version (law 10)', () => {
     const engine = { name: 'vault', version: '1.21.9' } as const;
     const wanted = { ...desired(NEW, { engine }), unknownRelease: true };
     const from = (version: string) => {
-      const seen = between({ name: 'vault', version }, engine);
-      return { ...seen, opState: { ...seen.opState, snapshotFor: `vault@1.21.9 ${NEW.join(',')}` } };
+      const observed = between({ name: 'vault', version }, engine);
+      return { ...observed, opState: { ...observed.opState, snapshotFor: `vault@1.21.9 ${NEW.join(',')}` } };
     };
     expect(decided(wanted, from('1.21.1'))).toBe('try-version vault 1.21.9');
     expect(decided({ ...wanted, unknownRelease: false }, from('1.21.1'))).not.toContain('try');
@@ -65,10 +65,10 @@ describe('a move to another version (law 10)', () => {
   test('that nobody has tested needs explicit consent if only one new machine joins the old ones', () => {
     const [kept = '', ...others] = OLD;
     const wanted = desired([NEW[0] ?? '', ...others], { engine: { name: 'vault', version: '1.21.1' } });
-    const seen = ready('1.15.0', '1.21.1');
+    const observed = ready('1.15.0', '1.21.1');
     const dead = {
-      ...seen,
-      nodes: seen.nodes.map((one) => (one.id === kept ? { ...one, machine: 'gone' as const, report: null } : one)),
+      ...observed,
+      nodes: observed.nodes.map((one) => (one.id === kept ? { ...one, machine: 'gone' as const, report: null } : one)),
     };
     expect(decided(wanted, dead)).toBe('held QRT-VERSION-PAIR-UNKNOWN');
   });
@@ -78,8 +78,8 @@ describe('a move to another version (law 10)', () => {
     ['vault', '1.21.1', 'openbao', '2.6.1'],
   ] as const)('is refused from %s %s to %s %s', (before, from, after, to) => {
     const engine = { name: after, version: to };
-    const seen = between({ name: before, version: from }, engine);
-    expect(decided(desired(NEW, { engine }), seen)).toBe('refused QRT-VERSION-PAIR');
+    const observed = between({ name: before, version: from }, engine);
+    expect(decided(desired(NEW, { engine }), observed)).toBe('refused QRT-VERSION-PAIR');
   });
 
   test('to an older one than has led this cluster is refused, and a restore is suggested', () => {
@@ -95,8 +95,8 @@ describe('a move to another version (law 10)', () => {
 
 describe('a change', () => {
   test('is held while paused, but a converged cluster stays converged', () => {
-    const paused = (seen: Observed): Observed => ({
-      ...seen,
+    const paused = (observed: Observed): Observed => ({
+      ...observed,
       paused: { by: 'ann@desk', since: '2026-01-01T00:00:00Z' },
     });
     expect(decided(desired(OLD), paused(running([...OLD, 'd-1', 'e-1'])))).toBe('held QRT-PAUSED');
@@ -105,8 +105,8 @@ describe('a change', () => {
 
   test('is refused before any node joins if the new engine lacks the plugin of a mount', () => {
     const missingPlugins = ['aws (cloud/)'];
-    const seen = ready('1.19.0', '1.21.1');
-    expect(decided(desired(NEW), { ...seen, missingPlugins })).toBe('refused QRT-PLUGIN-MISSING');
+    const observed = ready('1.19.0', '1.21.1');
+    expect(decided(desired(NEW), { ...observed, missingPlugins })).toBe('refused QRT-PLUGIN-MISSING');
     expect(decided(desired(OLD), { ...running(OLD), missingPlugins })).toBe('nothing');
   });
 });
@@ -120,8 +120,8 @@ describe('an inconsistent state', () => {
   });
 
   test('with the keys of another cluster is refused', () => {
-    const seen: Observed = { ...running(OLD), custody: { state: 'archived', clusterId: 'another' } };
-    expect(decided(desired(OLD), seen)).toBe('refused QRT-OTHER-CLUSTER');
+    const observed: Observed = { ...running(OLD), custody: { state: 'archived', clusterId: 'another' } };
+    expect(decided(desired(OLD), observed)).toBe('refused QRT-OTHER-CLUSTER');
   });
 
   test('with a machine that is listed twice is refused', () => {
@@ -146,7 +146,10 @@ describe('without a leader', () => {
     const opState = { ...down.opState, waiting: { key: 'leader', since: NOW - 61_000 } };
     const silent = withNode({ ...down, opState }, 'a-1', { report: null, machine: 'unknown' });
     expect(decided(desired(OLD), silent)).toBe('held QRT-LEADER-UNKNOWN');
-    const alone = ['b-1', 'c-1'].reduce((seen, id) => withNode(seen, id, { report: null, machine: 'stopped' }), silent);
+    const alone = ['b-1', 'c-1'].reduce(
+      (observed, id) => withNode(observed, id, { report: null, machine: 'stopped' }),
+      silent,
+    );
     expect(decided(desired(OLD), alone)).toBe('held QRT-NO-LEADER');
   });
 
@@ -156,14 +159,17 @@ describe('without a leader', () => {
     expect(decided(desired(OLD), hanging)).toBe('wake b-1');
     const woken = { ...opState, nodes: { 'b-1': { ...NO_NODE_RECORD, startAskedAt: NOW } } };
     expect(decided(desired(OLD), { ...hanging, opState: woken })).toBe('wait leader');
-    const slow = OLD.reduce((seen, id) => withReport(seen, id, { healthCode: null, sealed: null }), hanging);
+    const slow = OLD.reduce((observed, id) => withReport(observed, id, { healthCode: null, sealed: null }), hanging);
     expect(decided(desired(OLD), slow)).toBe('wait leader');
   });
 
   test('a node that has left is not taken for the leader that hangs', () => {
     const nodes = { 'a-1': { ...NO_NODE_RECORD, removeAskedAt: NOW, absentSince: NOW } };
     const opState = { ...down.opState, nodes, waiting: { key: 'leader', since: NOW - 21_000 } };
-    const silent = ['a-1', 'b-1'].reduce((seen, id) => withReport(seen, id, { healthCode: null, sealed: null }), down);
+    const silent = ['a-1', 'b-1'].reduce(
+      (observed, id) => withReport(observed, id, { healthCode: null, sealed: null }),
+      down,
+    );
     expect(decided(desired(OLD), { ...silent, opState })).toBe('wake b-1');
   });
 
@@ -177,7 +183,7 @@ describe('configuration that changed', () => {
     expect(decided(desired(OLD), withNode(running(OLD), 'b-1', { configuration: 'outdated' }))).toBe('configure b-1');
   });
 
-  const pending = OLD.reduce((seen, id) => withNode(seen, id, { configuration: 'restart' }), running(OLD));
+  const pending = OLD.reduce((observed, id) => withNode(observed, id, { configuration: 'restart' }), running(OLD));
 
   test('restarts one voter at a time, the leader last', () => {
     expect(decided(desired(OLD), pending)).toBe('restart b-1');
@@ -199,14 +205,15 @@ describe('configuration that changed', () => {
 });
 
 test('a membership that cannot be read does not count as empty', () => {
-  const seen = running(OLD);
-  const blind = seen.cluster === null ? seen : { ...seen, cluster: { ...seen.cluster, membership: null } };
+  const observed = running(OLD);
+  const blind =
+    observed.cluster === null ? observed : { ...observed, cluster: { ...observed.cluster, membership: null } };
   expect(decided(desired(OLD), blind)).toBe('wait leader a-1');
-  expect(decided(desired(OLD), withMembership(seen, {}))).toBe('nothing');
+  expect(decided(desired(OLD), withMembership(observed, {}))).toBe('nothing');
 });
 
 test('a cluster that another environment took over is refused, whatever is left of it', () => {
-  const seen = running(OLD);
-  const moved = { ...seen, opState: { ...seen.opState, movedTo: 'elsewhere' } };
+  const observed = running(OLD);
+  const moved = { ...observed, opState: { ...observed.opState, movedTo: 'elsewhere' } };
   expect(decided(desired(OLD), moved)).toBe('refused QRT-MOVED');
 });

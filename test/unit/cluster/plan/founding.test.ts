@@ -7,7 +7,7 @@ const WANTED = desired(IDS);
 
 /** Every node configured, none initialized. */
 function configured(): Observed {
-  return IDS.reduce((seen, id) => withNode(seen, id, { configuration: 'current' }), fresh(IDS));
+  return IDS.reduce((observed, id) => withNode(observed, id, { configuration: 'current' }), fresh(IDS));
 }
 
 /** Custody knows of an initialization of `a-1`. */
@@ -57,9 +57,9 @@ describe('founding a cluster', () => {
   test('if the machine of the intent is gone, another node is initialized, but only while no other has data', () => {
     const gone = withNode(asked('intent', 'none', false), 'a-1', { machine: 'gone', report: null });
     const others = desired(['b-1', 'c-1', 'd-1']);
-    const seen = plus(gone, node('d-1', EMPTY));
-    expect(decided(others, seen)).toBe('initialize b-1');
-    expect(decided(others, withReport(seen, 'c-1', { hasData: true, initialized: true }))).toMatch(/^refused QRT-/);
+    const observed = plus(gone, node('d-1', EMPTY));
+    expect(decided(others, observed)).toBe('initialize b-1');
+    expect(decided(others, withReport(observed, 'c-1', { hasData: true, initialized: true }))).toMatch(/^refused QRT-/);
   });
 
   test('keys in custody are never overwritten because all nodes are empty', () => {
@@ -129,10 +129,10 @@ describe('founding a cluster', () => {
 
   test('the first nodes have to be in sync only for a moment, because there is no data to load', () => {
     const since = (inSyncSince: number): Observed => {
-      const seen = running(IDS, { admitted: false });
+      const observed = running(IDS, { admitted: false });
       const recent = { ...NO_NODE_RECORD, memberSince: NOW - 1_000, inSyncSince };
       const nodes = Object.fromEntries(IDS.map((id) => [id, recent]));
-      return { ...seen, opState: { ...seen.opState, established: null, nodes } };
+      return { ...observed, opState: { ...observed.opState, established: null, nodes } };
     };
     expect(decided(WANTED, since(NOW - 100))).toBe('wait stabilization a-1 b-1 c-1');
     expect(decided(WANTED, since(NOW - 300))).toBe('prove a-1, prove b-1, prove c-1');
@@ -144,7 +144,7 @@ describe('founding a cluster', () => {
   });
 });
 
-/** The same look once `a-1` leads and nobody can read the membership yet. */
+/** The same observation once `a-1` leads and nobody can read the membership yet. */
 function leading(observed: Observed): Observed {
   const { cluster } = running(IDS);
   if (cluster === null) throw new Error('a running cluster has a leader');
@@ -159,15 +159,15 @@ function leading(observed: Observed): Observed {
 
 /** Three members of which `b-1` has no vote yet, in a plan that never converged. */
 function founded(): Observed {
-  const seen = running(IDS);
+  const observed = running(IDS);
   const recent = Object.fromEntries(IDS.map((id) => [id, { ...NO_NODE_RECORD, memberSince: NOW - 1_000 }]));
-  const { cluster } = seen;
+  const { cluster } = observed;
   if (cluster === null || cluster.membership === null) throw new Error('a running cluster has a membership');
   const servers = cluster.membership.servers.map((server) => ({
     ...server,
     voter: server.id !== 'b-1',
     healthy: null,
   }));
-  const opState = { ...seen.opState, established: null, nodes: recent };
-  return { ...seen, opState, cluster: { ...cluster, membership: { ...cluster.membership, servers } } };
+  const opState = { ...observed.opState, established: null, nodes: recent };
+  return { ...observed, opState, cluster: { ...cluster, membership: { ...cluster.membership, servers } } };
 }

@@ -32,7 +32,7 @@ const PROVEN: Partial<NodeRecord> = { writeProvenAt: NOW - 100 };
 /** New nodes have joined and are held back. They are open, and have been in sync for five seconds. */
 function joined(record: Partial<NodeRecord> = {}, report: Partial<NodeReport> = {}, hold = 60): Observed {
   const news = NEW.map((id) => node(id, { ...STANDBY, admitted: false, ...report }, { target: 'unhealthy' }));
-  const seen = withServers(plus(running(OLD, OLD_IMAGE), ...news), (servers) => [
+  const observed = withServers(plus(running(OLD, OLD_IMAGE), ...news), (servers) => [
     ...servers,
     ...NEW.map((id) => ({ id, address: `${id}.test`, voter: false, healthy: true })),
   ]);
@@ -43,11 +43,11 @@ function joined(record: Partial<NodeRecord> = {}, report: Partial<NodeReport> = 
     inSyncSince: NOW - 5_000,
     ...record,
   };
-  const nodes = { ...seen.opState.nodes, ...Object.fromEntries(NEW.map((id) => [id, recent])) };
+  const nodes = { ...observed.opState.nodes, ...Object.fromEntries(NEW.map((id) => [id, recent])) };
   return {
-    ...withMembership(seen, { autopilot: { ...autopilotOf(seen), serverStabilizationTime: hold } }),
+    ...withMembership(observed, { autopilot: { ...autopilotOf(observed), serverStabilizationTime: hold } }),
     opState: {
-      ...seen.opState,
+      ...observed.opState,
       nodes,
       snapshotFor: KEY,
       noReturnIntent: '1.21.1',
@@ -76,7 +76,7 @@ describe('a new node is trusted (law 5)', () => {
     expect(decided(WANTED, joined(PROVEN))).toBe('admit a-2, admit b-2, admit c-2');
     const admitted = joined(PROVEN, { admitted: true });
     expect(decided(WANTED, admitted)).toBe('wait healthy-target a-2 b-2 c-2');
-    const healthy = NEW.reduce((seen, id) => withNode(seen, id, { target: 'healthy' }), admitted);
+    const healthy = NEW.reduce((observed, id) => withNode(observed, id, { target: 'healthy' }), admitted);
     expect(decided({ ...WANTED, hook: true }, healthy)).toBe('hook');
     expect(decided(WANTED, healthy)).toBe('release');
   });
@@ -100,7 +100,7 @@ describe('a new node is trusted (law 5)', () => {
 describe('a new node that a slow deploy verified late', () => {
   const verified = (ago: number) =>
     NEW.reduce(
-      (seen, id) => withNode(seen, id, { target: 'healthy' }),
+      (observed, id) => withNode(observed, id, { target: 'healthy' }),
       joined({ memberSince: NOW - 200_000, writeProvenAt: NOW - ago }, { admitted: true }, 600),
     );
 
@@ -119,7 +119,7 @@ describe('a new node that a slow deploy verified late', () => {
 describe('a new node that has much to load', () => {
   const behind = (nearest: NodeRecord['nearest']) =>
     joined({ memberSince: NOW - 200_000, inSyncSince: null, nearest }, { appliedIndex: 100 }, 600);
-  const nearestOf = (seen: Observed) => noteObservation(seen, NOW).nodes['a-2']?.nearest;
+  const nearestOf = (observed: Observed) => noteObservation(observed, NOW).nodes['a-2']?.nearest;
 
   test('has time for as long as it comes nearer to the leader', () => {
     expect(decided(WANTED, behind({ lag: 400, at: NOW - 60_000 }))).toBe('wait sync a-2 b-2 c-2');
@@ -165,8 +165,8 @@ describe('roll-back', () => {
     const nodes = same.nodes.map((each) =>
       each.report === null ? each : { ...each, report: { ...each.report, version: '1.21.1' } },
     );
-    const seen = withMembership({ ...same, nodes }, { versionHistory: ['1.21.1'] });
-    expect(decided(WANTED, seen)).toBe('roll-back a-2 b-2 c-2');
+    const observed = withMembership({ ...same, nodes }, { versionHistory: ['1.21.1'] });
+    expect(decided(WANTED, observed)).toBe('roll-back a-2 b-2 c-2');
   });
 
   test('is impossible when the old nodes alone are too few', () => {
@@ -178,7 +178,7 @@ describe('roll-back', () => {
 describe('the intent to let a new version lead', () => {
   test('is recorded before a node of it can vote', () => {
     const healthy = NEW.reduce(
-      (seen, id) => withNode(seen, id, { target: 'healthy' }),
+      (observed, id) => withNode(observed, id, { target: 'healthy' }),
       joined(PROVEN, { admitted: true }),
     );
     expect(decided(WANTED, { ...healthy, opState: { ...healthy.opState, noReturnIntent: null } })).toBe(
@@ -193,8 +193,11 @@ describe('the hold of nodes that are not verified', () => {
     ['have no data', { hasData: false, initialized: false, healthCode: 501 }],
   ] as const)('is renewed before joiners that %s are wiped: they must not get a vote meanwhile', ([, report]) => {
     const next = (memberMs: number) => {
-      const seen = joined({ memberSince: NOW - memberMs, inSyncSince: null }, report, 48);
-      return decided(WANTED, { ...seen, cluster: seen.cluster && { ...seen.cluster, activeSince: NOW - 300_000 } });
+      const observed = joined({ memberSince: NOW - memberMs, inSyncSince: null }, report, 48);
+      return decided(WANTED, {
+        ...observed,
+        cluster: observed.cluster && { ...observed.cluster, activeSince: NOW - 300_000 },
+      });
     };
     expect(next(5_000)).toMatch(/^reset a-2/);
     expect(next(33_000)).toBe('hold 299');
@@ -207,9 +210,9 @@ describe('the hold of nodes that are not verified', () => {
       expect(hold, `after ${member} s`).toBeGreaterThan(member);
       // They keep coming nearer to the leader, so their gate stays open.
       const record = { memberSince: NOW - member * 1000, inSyncSince: null, nearest: { lag: 900, at: NOW } };
-      const seen = joined(record, { appliedIndex: 100 }, hold);
-      const cluster = seen.cluster && { ...seen.cluster, activeSince: NOW - (leaderAge + member) * 1000 };
-      const [step, seconds] = decided(WANTED, { ...seen, cluster }).split(' ');
+      const observed = joined(record, { appliedIndex: 100 }, hold);
+      const cluster = observed.cluster && { ...observed.cluster, activeSince: NOW - (leaderAge + member) * 1000 };
+      const [step, seconds] = decided(WANTED, { ...observed, cluster }).split(' ');
       if (step !== 'hold') continue;
       hold = Number(seconds);
       renewals += 1;
@@ -222,8 +225,12 @@ test.for([
   [{ memberSince: NOW - 3_600_000 }, /did not pass verification within \d+ s: its engine does not respond/],
   [{ silentSince: NOW - 31_000 }, /its engine is running and has been silent for 30 s/],
 ] as const)('an engine that stalls is rolled back with the limit that expired: %o', ([record, reason]) => {
-  const seen = joined({ inSyncSince: null, ...record }, { healthCode: null, sealed: null, appliedIndex: null }, 3_600);
-  const planned = plan(WANTED, seen, engineCapabilities(WANTED.engine), NOW);
+  const observed = joined(
+    { inSyncSince: null, ...record },
+    { healthCode: null, sealed: null, appliedIndex: null },
+    3_600,
+  );
+  const planned = plan(WANTED, observed, engineCapabilities(WANTED.engine), NOW);
   expect(planned.steps[0]?.reason).toMatch(reason);
 });
 
@@ -258,8 +265,8 @@ describe('a slow cluster waits longer', () => {
     ['for a join to show', withServers(joined(asked, {}, 600), (all) => all.filter(({ voter }) => voter))],
     ['for the first log entry', joined(asked, { restarted: true, sealed: true, shares: 0 }, 600)],
     ['for a member to replicate', { ...unhealthy, opState: { ...unhealthy.opState, waiting } }],
-  ] as const)('%s', ([, seen]) => {
-    expect(decided(WANTED, seen)).toMatch(/^(reset|wake) /);
-    expect(decided(desired(NEW, SLOW), seen)).toMatch(/^wait /);
+  ] as const)('%s', ([, observed]) => {
+    expect(decided(WANTED, observed)).toMatch(/^(reset|wake) /);
+    expect(decided(desired(NEW, SLOW), observed)).toMatch(/^wait /);
   });
 });

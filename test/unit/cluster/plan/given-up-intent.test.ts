@@ -27,19 +27,19 @@ test.each<[string, string, NodeReport | null, Partial<ObservedNode>]>([
 });
 
 test('no other node is chosen to initialize while one has data', () => {
-  const seen = afterFailure(null, { machine: 'gone' });
-  expect(decided(desired(IDS), withReport(seen, 'b-2', { hasData: true }))).toBe('refused QRT-INIT-LOST');
+  const observed = afterFailure(null, { machine: 'gone' });
+  expect(decided(desired(IDS), withReport(observed, 'b-2', { hasData: true }))).toBe('refused QRT-INIT-LOST');
 });
 
 test.each(['intent', 'reply'] as const)(
   'a first deploy that got no further than the %s may have its machines stopped',
   (state) => {
-    const seen = { ...afterFailure(ready), custody: { state, node: 'a-1' } };
-    expect(mayStop('a-1', seen, 400)).toEqual({ may: true });
+    const observed = { ...afterFailure(ready), custody: { state, node: 'a-1' } };
+    expect(mayStop('a-1', observed, 400)).toEqual({ may: true });
   },
 );
 
-test('once the keys are confirmed, no machine may be stopped without a look at the membership', () => {
-  const seen = { ...afterFailure(ready), custody: { state: 'confirmed', clusterId: 'the-cluster' } as const };
-  expect(mayStop('a-1', seen, 400)).toMatchObject({ may: false, problem: { code: 'QRT-MEMBERSHIP-UNREADABLE' } });
+test('once the keys are confirmed, no machine may be stopped without a check of the membership', () => {
+  const observed = { ...afterFailure(ready), custody: { state: 'confirmed', clusterId: 'the-cluster' } as const };
+  expect(mayStop('a-1', observed, 400)).toMatchObject({ may: false, problem: { code: 'QRT-MEMBERSHIP-UNREADABLE' } });
 });

@@ -12,7 +12,7 @@ const fault = (kind: FaultKind) => ({ faults: [{ kind, since: '2026-12-22T10:00:
 const unhealthy = (observed: Observed, ...ids: readonly string[]): Observed =>
   withServers(observed, (all) => all.map((one) => ({ ...one, healthy: !ids.includes(one.id) })));
 
-/** The same look after the plan has waited for these nodes for so many seconds. */
+/** The same observation after the plan has waited for these nodes for so many seconds. */
 const waited = (observed: Observed, seconds: number, ...ids: readonly string[]): Observed => {
   const waiting = { key: `live ${ids.join(' ')}`, since: NOW - seconds * 1_000 };
   return { ...observed, opState: { ...observed.opState, waiting } };

@@ -53,10 +53,14 @@ describe('joining', () => {
   test('uses durable non-voters where the engine has them, one node at a time: of two at once one gets lost', () => {
     const engine = { name: 'openbao', version: '2.5.5' } as const;
     const report = { ...EMPTY, release: engine, version: engine.version };
-    const seen = plus(running(OLD, { release: engine, version: '2.5.5' }), node('d-1', report), node('e-1', report));
+    const observed = plus(
+      running(OLD, { release: engine, version: '2.5.5' }),
+      node('d-1', report),
+      node('e-1', report),
+    );
     const wanted = desired([...OLD, 'd-1', 'e-1'], { engine });
-    expect(decided(wanted, seen)).toBe('release');
-    expect(decided(wanted, held(seen, 1))).toBe('join d-1 nonVoter');
+    expect(decided(wanted, observed)).toBe('release');
+    expect(decided(wanted, held(observed, 1))).toBe('join d-1 nonVoter');
   });
 
   test('waits in a rollout until the leader has led for long enough to hold joiners back; a repair does not', () => {

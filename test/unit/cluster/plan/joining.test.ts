@@ -17,8 +17,8 @@ const JOINING: JoiningRecord = {
 
 /** Machines that are configured and empty, of which none has joined yet. */
 function waiting(joining: JoiningRecord | null): Observed {
-  const seen = IDS.reduce((each, id) => withNode(each, id, { configuration: 'current' }), fresh(IDS));
-  return { ...seen, opState: { ...seen.opState, joining } };
+  const observed = IDS.reduce((each, id) => withNode(each, id, { configuration: 'current' }), fresh(IDS));
+  return { ...observed, opState: { ...observed.opState, joining } };
 }
 
 describe('while machines join a cluster that Quorate did not create', () => {
@@ -29,8 +29,8 @@ describe('while machines join a cluster that Quorate did not create', () => {
   });
 
   test('none of them is stopped, not even to destroy the environment: it may be a voter there', () => {
-    const verdict = (seen: Observed) => {
-      const found = mayStop('a-1', seen, 400);
+    const verdict = (observed: Observed) => {
+      const found = mayStop('a-1', observed, 400);
       return found.may ? 'may' : found.problem.code;
     };
     const joining = withReport(waiting(JOINING), 'a-1', { ...EMPTY, hasData: true });

@@ -12,10 +12,10 @@ function verdict(observed: Observed, id = 'd-1'): string {
 }
 
 function removed(change: Partial<NodeRecord>): Observed {
-  const seen = plus(running(IDS), node('d-1'));
+  const observed = plus(running(IDS), node('d-1'));
   return {
-    ...seen,
-    opState: { ...seen.opState, nodes: { ...seen.opState.nodes, 'd-1': { ...NO_NODE_RECORD, ...change } } },
+    ...observed,
+    opState: { ...observed.opState, nodes: { ...observed.opState.nodes, 'd-1': { ...NO_NODE_RECORD, ...change } } },
   };
 }
 
@@ -38,8 +38,8 @@ describe('a machine is stopped for good', () => {
 
   test('at any time before there is a cluster, after it was destroyed, and if the machine is gone anyway', () => {
     expect(verdict(fresh(['d-1']))).toBe('may');
-    const seen = running([...IDS, 'd-1']);
-    expect(verdict({ ...seen, opState: { ...seen.opState, dissolved: true } })).toBe('may');
+    const observed = running([...IDS, 'd-1']);
+    expect(verdict({ ...observed, opState: { ...observed.opState, dissolved: true } })).toBe('may');
     expect(verdict(plus(running(IDS), node('d-1', null, { machine: 'gone' })))).toBe('may');
   });
 });

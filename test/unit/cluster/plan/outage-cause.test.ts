@@ -10,8 +10,12 @@ const SILENT = { sealed: null, healthCode: null };
 
 /** A cluster that has waited for a leader this long, in which the first two nodes report this. */
 function leaderless(waited: number, report: Partial<NodeReport>): Observed {
-  const seen = withReport(withReport(running(IDS), 'a-1', report), 'b-1', report);
-  return { ...seen, cluster: null, opState: { ...seen.opState, waiting: { key: 'leader', since: NOW - waited } } };
+  const observed = withReport(withReport(running(IDS), 'a-1', report), 'b-1', report);
+  return {
+    ...observed,
+    cluster: null,
+    opState: { ...observed.opState, waiting: { key: 'leader', since: NOW - waited } },
+  };
 }
 
 function fixFor(observed: Observed): string {
@@ -69,15 +73,15 @@ test('a recovery is recommended only when too few voters have their data', () =>
 
 test('a deploy waits for a leader that cannot audit to hand over, and then names its log', () => {
   const faults = [{ kind: 'audit', since: '', reason: 'full' }] as const;
-  const seen = withReport(running(IDS), 'a-1', { faults });
-  const failing = { ...seen, cluster: seen.cluster && { ...seen.cluster, membership: null } };
+  const observed = withReport(running(IDS), 'a-1', { faults });
+  const failing = { ...observed, cluster: observed.cluster && { ...observed.cluster, membership: null } };
   expect(decided(desired(IDS), failing)).toBe('wait new-leader a-1');
   const waiting = { key: 'new-leader a-1', since: NOW - 21_000 };
-  expect(decided(desired(IDS), { ...failing, opState: { ...seen.opState, waiting } })).toBe('held QRT-AUDIT-LOG');
+  expect(decided(desired(IDS), { ...failing, opState: { ...observed.opState, waiting } })).toBe('held QRT-AUDIT-LOG');
 });
 
 test('a standby that cannot audit does not hold up a deploy', () => {
   const faults = [{ kind: 'audit', since: '', reason: 'full' }] as const;
-  const seen = withNode(withReport(running(IDS), 'b-1', { faults }), 'b-1', { target: 'unhealthy' });
-  expect(decided(desired(IDS), seen)).toBe('nothing');
+  const observed = withNode(withReport(running(IDS), 'b-1', { faults }), 'b-1', { target: 'unhealthy' });
+  expect(decided(desired(IDS), observed)).toBe('nothing');
 });

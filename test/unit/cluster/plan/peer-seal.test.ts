@@ -8,9 +8,15 @@ const IDS = ['a-1', 'b-1', 'c-1'];
 const WANTED = desired(IDS, { seal: 'peers' });
 
 function sealed(change: Partial<NonNullable<Observed['peerSeal']>> = {}): Observed {
-  const look = IDS.reduce((seen, id) => withReport(seen, id, { sealType: 'peers', keyRevision: 3 }), running(IDS));
-  const custody = look.custody.state === 'confirmed' ? { ...look.custody, seal: 'peers' as const } : look.custody;
-  return { ...look, custody, peerSeal: { revision: 3, generation: 1, members: IDS, exposed: false, ...change } };
+  const observation = IDS.reduce(
+    (observed, id) => withReport(observed, id, { sealType: 'peers', keyRevision: 3 }),
+    running(IDS),
+  );
+  const custody =
+    observation.custody.state === 'confirmed'
+      ? { ...observation.custody, seal: 'peers' as const }
+      : observation.custody;
+  return { ...observation, custody, peerSeal: { revision: 3, generation: 1, members: IDS, exposed: false, ...change } };
 }
 
 describe('a cluster with a peer seal', () => {
@@ -19,9 +25,9 @@ describe('a cluster with a peer seal', () => {
   });
 
   test.each([null, 2])('gives the keys to a member with revision %s, also without a leader', (keyRevision) => {
-    const look = withReport(sealed(), 'b-1', { keyRevision });
-    expect(decided(WANTED, look)).toBe('give-seal-key b-1');
-    expect(decided(WANTED, { ...look, cluster: null })).toBe('give-seal-key b-1');
+    const observation = withReport(sealed(), 'b-1', { keyRevision });
+    expect(decided(WANTED, observation)).toBe('give-seal-key b-1');
+    expect(decided(WANTED, { ...observation, cluster: null })).toBe('give-seal-key b-1');
   });
 
   test.each([{ exposed: true }, { members: [...IDS, 'd-1'] }])('rotates the key after a removal: %j', (change) => {
@@ -29,9 +35,11 @@ describe('a cluster with a peer seal', () => {
   });
 
   test('finishes one rotation before the next', () => {
-    const look = sealed({ exposed: true });
-    const nodes = look.nodes.map((node) => (node.id === 'b-1' ? { ...node, configuration: 'restart' as const } : node));
-    expect(decided(WANTED, { ...look, nodes })).toBe('restart b-1');
+    const observation = sealed({ exposed: true });
+    const nodes = observation.nodes.map((node) =>
+      node.id === 'b-1' ? { ...node, configuration: 'restart' as const } : node,
+    );
+    expect(decided(WANTED, { ...observation, nodes })).toBe('restart b-1');
   });
 });
 

@@ -16,13 +16,13 @@ const PENDING: NodeReport = {
 };
 
 function asked(milliseconds: number, unattendedUnseal: boolean, change: Partial<NodeReport> = {}): string {
-  const seen = running(OLD, { sealType: 'shamir' });
+  const observed = running(OLD, { sealType: 'shamir' });
   const joiners = ['d-1', 'e-1'].map((id) => node(id, { ...PENDING, ...change }));
   const record = { ...NO_NODE_RECORD, joinAskedAt: NOW - milliseconds };
-  const nodes = { ...seen.opState.nodes, 'd-1': record, 'e-1': record };
+  const nodes = { ...observed.opState.nodes, 'd-1': record, 'e-1': record };
   return decided(desired(WANTED, { seal: 'shamir', unattendedUnseal }), {
-    ...plus(seen, ...joiners),
-    opState: { ...seen.opState, nodes },
+    ...plus(observed, ...joiners),
+    opState: { ...observed.opState, nodes },
   });
 }
 

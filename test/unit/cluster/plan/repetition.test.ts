@@ -10,15 +10,15 @@ const WAIT: Step = { type: 'wait', until: 'leader', nodes: [] };
 describe('a step that is planned again', () => {
   test('ends the convergence with an error that names it if nothing has changed since it was done', () => {
     const repetition = new Repetition();
-    const seen = running(['a-1', 'b-1', 'c-1']);
-    expect(repetition.judge(seen, [SETTLE])).toBeNull();
+    const observed = running(['a-1', 'b-1', 'c-1']);
+    expect(repetition.judge(observed, [SETTLE])).toBeNull();
     repetition.done(SETTLE);
-    for (let look = 0; look < 5; look += 1) expect(repetition.judge(seen, [WAIT])).toBeNull();
+    for (let poll = 0; poll < 5; poll += 1) expect(repetition.judge(observed, [WAIT])).toBeNull();
     // The step's own write advances the log, and time passes: neither counts as a change.
     const later = {
-      ...seen,
-      cluster: seen.cluster && { ...seen.cluster, appliedIndex: 999 },
-      opState: { ...seen.opState, waiting: { key: 'leader', since: 5 } },
+      ...observed,
+      cluster: observed.cluster && { ...observed.cluster, appliedIndex: 999 },
+      opState: { ...observed.opState, waiting: { key: 'leader', since: 5 } },
     };
     expect(repetition.judge(later, [SETTLE])).toMatchObject({
       code: 'QRT-STEP-REPEATED',
@@ -28,12 +28,12 @@ describe('a step that is planned again', () => {
 
   test('may run again after a failure and after a change, and another step may run at any time', () => {
     const repetition = new Repetition();
-    const seen = running(['a-1', 'b-1', 'c-1']);
-    expect(repetition.judge(seen, [SETTLE])).toBeNull();
-    expect(repetition.judge(seen, [SETTLE])).toBeNull();
+    const observed = running(['a-1', 'b-1', 'c-1']);
+    expect(repetition.judge(observed, [SETTLE])).toBeNull();
+    expect(repetition.judge(observed, [SETTLE])).toBeNull();
     repetition.done(SETTLE);
-    expect(repetition.judge(seen, [{ type: 'admit', node: 'a-1' }])).toBeNull();
-    expect(repetition.judge({ ...seen, secured: !seen.secured }, [SETTLE])).toBeNull();
+    expect(repetition.judge(observed, [{ type: 'admit', node: 'a-1' }])).toBeNull();
+    expect(repetition.judge({ ...observed, secured: !observed.secured }, [SETTLE])).toBeNull();
   });
 
   test('may be a promotion as often as the wait for it lasts, because autopilot can miss one', () => {
@@ -52,9 +52,9 @@ describe('a step that is planned again', () => {
 
   test('ends the convergence even if two steps undo each other', () => {
     const repetition = new Repetition();
-    const seen = running(['a-1', 'b-1', 'c-1']);
+    const observed = running(['a-1', 'b-1', 'c-1']);
     const done = Array.from({ length: 500 }, (_, turn) => {
-      const found = repetition.judge({ ...seen, secured: turn % 2 === 0 }, [SETTLE]);
+      const found = repetition.judge({ ...observed, secured: turn % 2 === 0 }, [SETTLE]);
       repetition.done(SETTLE);
       return found;
     });

@@ -27,8 +27,8 @@ function withOpState(observed: Observed, id: string, change: Partial<NodeRecord>
 
 function withdrawn(ids: readonly string[], observed: Observed): Observed {
   return ids.reduce(
-    (seen, id) =>
-      withNode(withOpState(withReport(seen, id, { admitted: false }), id, { withdrawnAt: NOW - 500 }), id, DRAINED),
+    (observed, id) =>
+      withNode(withOpState(withReport(observed, id, { admitted: false }), id, { withdrawnAt: NOW - 500 }), id, DRAINED),
     observed,
   );
 }
@@ -54,8 +54,8 @@ describe('scaling down', () => {
   });
 
   test('keeps the former leader while clients that were redirected to it may repeat their requests there', () => {
-    const seen = withdrawn(['d-1', 'e-1'], running(FIVE));
-    const moved = (ago: number) => ({ ...seen, opState: { ...seen.opState, lastLeadershipMoveAt: NOW - ago } });
+    const observed = withdrawn(['d-1', 'e-1'], running(FIVE));
+    const moved = (ago: number) => ({ ...observed, opState: { ...observed.opState, lastLeadershipMoveAt: NOW - ago } });
     expect(decided(THREE, moved(4_900))).toBe('wait leadership-spacing d-1');
     expect(decided(THREE, moved(5_000))).toBe('remove d-1');
     const misjudged = withServers(moved(4_900), (servers) =>
@@ -67,11 +67,11 @@ describe('scaling down', () => {
   });
 
   test('counts that time from the start of the next leader, however long ago the move was asked for', () => {
-    const seen = withdrawn(['d-1', 'e-1'], running(FIVE));
+    const observed = withdrawn(['d-1', 'e-1'], running(FIVE));
     const leads = (ago: number) => ({
-      ...seen,
-      cluster: seen.cluster && { ...seen.cluster, activeSince: NOW - ago },
-      opState: { ...seen.opState, lastLeadershipMoveAt: NOW - 30_000 },
+      ...observed,
+      cluster: observed.cluster && { ...observed.cluster, activeSince: NOW - ago },
+      opState: { ...observed.opState, lastLeadershipMoveAt: NOW - 30_000 },
     });
     expect(decided(THREE, leads(4_900))).toBe('wait leadership-spacing d-1');
     expect(decided(THREE, leads(5_000))).toBe('remove d-1');
@@ -81,9 +81,9 @@ describe('scaling down', () => {
   });
 
   test('keeps a former leader that could not forward until the clients who waited there are through', () => {
-    const seen = withdrawn(['d-1', 'e-1'], running(FIVE));
+    const observed = withdrawn(['d-1', 'e-1'], running(FIVE));
     const held = (heldClientAgo: number, moved: number) =>
-      withReport({ ...seen, opState: { ...seen.opState, lastLeadershipMoveAt: NOW - moved } }, 'd-1', {
+      withReport({ ...observed, opState: { ...observed.opState, lastLeadershipMoveAt: NOW - moved } }, 'd-1', {
         heldClientAgo,
       });
     expect(decided(THREE, held(4_900, 12_000))).toBe('wait leadership-spacing d-1');
@@ -92,8 +92,8 @@ describe('scaling down', () => {
   });
 
   test('keeps a former leader whose engine did not answer while it gave up leadership', () => {
-    const seen = withdrawn(['d-1', 'e-1'], running(FIVE));
-    const silent = withReport(seen, 'd-1', { sealed: null, healthCode: null, clusterId: null });
+    const observed = withdrawn(['d-1', 'e-1'], running(FIVE));
+    const silent = withReport(observed, 'd-1', { sealed: null, healthCode: null, clusterId: null });
     const moved = (ago: number) => ({ ...silent, opState: { ...silent.opState, lastLeadershipMoveAt: NOW - ago } });
     expect(decided(THREE, moved(1_500))).toBe('wait leadership-spacing d-1');
     expect(decided(THREE, moved(5_000))).toBe('remove d-1');
@@ -141,8 +141,8 @@ describe('the leader', () => {
     const engine = { name: 'openbao', version: '2.7.2' } as const;
     const beside = (ids: string[]) => {
       const all = withdrawn(['a-1'], running(['a-1', ...ids], { release: engine, version: engine.version }));
-      const seen = withReport(all, 'a-1', { release: { name: 'vault', version: '1.21.4' }, version: '1.21.4' });
-      return decided(desired(ids, { engine }), seen);
+      const observed = withReport(all, 'a-1', { release: { name: 'vault', version: '1.21.4' }, version: '1.21.4' });
+      return decided(desired(ids, { engine }), observed);
     };
     expect(beside(['b-1'])).toBe('remove a-1');
     expect(beside(['b-1', 'c-1', 'd-1'])).toBe('step-down a-1');
@@ -152,9 +152,9 @@ describe('the leader', () => {
     const engine = { name: 'openbao', version: '2.5.5' } as const;
     const report = { release: engine, version: '2.5.5' };
     const wanted = desired(['c-1', 'd-1', 'e-1'], { engine });
-    const seen = withdrawn(['a-1', 'b-1'], running(FIVE, report));
-    expect(decided(wanted, seen)).toBe('demote b-1');
-    const demoted = withServers(seen, (servers) => servers.map((each) => ({ ...each, voter: each.id !== 'b-1' })));
+    const observed = withdrawn(['a-1', 'b-1'], running(FIVE, report));
+    expect(decided(wanted, observed)).toBe('demote b-1');
+    const demoted = withServers(observed, (servers) => servers.map((each) => ({ ...each, voter: each.id !== 'b-1' })));
     expect(decided(wanted, demoted)).toBe('demote a-1');
     expect(decided(wanted, withOpState(demoted, 'a-1', { demoteAskedAt: NOW - 100 }))).toBe('step-down a-1');
   });
@@ -162,12 +162,13 @@ describe('the leader', () => {
   test('of OpenBao stays for redirected clients while the other old nodes leave', () => {
     const engine = { name: 'openbao', version: '2.5.5' } as const;
     const wanted = desired(['a-1', 'b-1', 'c-1'], { engine });
-    const seen = withServers(withdrawn(['d-1', 'e-1'], running(FIVE, { release: engine, version: '2.5.5' })), (all) =>
-      all.map((each) => ({ ...each, voter: each.id < 'd-1' })),
+    const observed = withServers(
+      withdrawn(['d-1', 'e-1'], running(FIVE, { release: engine, version: '2.5.5' })),
+      (all) => all.map((each) => ({ ...each, voter: each.id < 'd-1' })),
     );
     const moved = (d: number, e: number) =>
       withOpState(
-        withOpState({ ...seen, opState: { ...seen.opState, lastLeadershipMoveAt: NOW - 1_000 } }, 'd-1', {
+        withOpState({ ...observed, opState: { ...observed.opState, lastLeadershipMoveAt: NOW - 1_000 } }, 'd-1', {
           demoteAskedAt: d,
         }),
         'e-1',
@@ -204,8 +205,8 @@ describe('a dead member', () => {
   });
 
   test('is not removed before its replacement votes', () => {
-    const seen = withServers(replaced, (servers) => servers.map((each) => ({ ...each, voter: each.id !== 'b-2' })));
-    const dead = withNode(seen, 'b-1', { report: null, machine: 'gone' });
+    const observed = withServers(replaced, (servers) => servers.map((each) => ({ ...each, voter: each.id !== 'b-2' })));
+    const dead = withNode(observed, 'b-1', { report: null, machine: 'gone' });
     expect(decided(wanted, dead)).not.toContain('remove');
   });
 });
@@ -230,7 +231,7 @@ test('a cluster at rest has nothing to do (law 11)', () => {
 });
 
 test('the production settings of autopilot return at the end', () => {
-  const seen = running(['a-1', 'b-1', 'c-1']);
-  const released = withMembership(seen, { autopilot: { ...THREE.autopilot, serverStabilizationTime: 1 } });
+  const observed = running(['a-1', 'b-1', 'c-1']);
+  const released = withMembership(observed, { autopilot: { ...THREE.autopilot, serverStabilizationTime: 1 } });
   expect(decided(THREE, released)).toBe('settle');
 });

@@ -7,11 +7,14 @@ const IDS = ['a-1', 'b-1', 'c-1', 'd-1', 'e-1'];
 /** Vault's issue 32099: `e-1` joined, and called itself removed while it replayed its first log. */
 function selfRemoved(record: Partial<NodeRecord> = {}, established: readonly string[] = IDS.slice(0, 4)) {
   const report = { sealed: true, removed: true, healthCode: 530, admitted: false };
-  const seen = withServers(withReport(running(IDS), 'e-1', report), (servers) =>
+  const observed = withServers(withReport(running(IDS), 'e-1', report), (servers) =>
     servers.map((server) => (server.id === 'e-1' ? { ...server, voter: false, healthy: false } : server)),
   );
   const joined = { ...NO_NODE_RECORD, joinAskedAt: NOW - 6_000, memberSince: NOW - 6_000, ...record };
-  return { ...seen, opState: { ...seen.opState, established, nodes: { ...seen.opState.nodes, 'e-1': joined } } };
+  return {
+    ...observed,
+    opState: { ...observed.opState, established, nodes: { ...observed.opState.nodes, 'e-1': joined } },
+  };
 }
 
 test('a joiner that took itself for removed is wiped and taken out, so that it can join again', () => {
@@ -24,6 +27,8 @@ test('this is repeated until the gate runs out of time; then the joiner is turne
 });
 
 test('a voter that calls itself removed is never wiped', () => {
-  const seen = withServers(selfRemoved({}, IDS), (servers) => servers.map((server) => ({ ...server, voter: true })));
-  expect(decided(desired(IDS), seen)).not.toContain('wipe');
+  const observed = withServers(selfRemoved({}, IDS), (servers) =>
+    servers.map((server) => ({ ...server, voter: true })),
+  );
+  expect(decided(desired(IDS), observed)).not.toContain('wipe');
 });

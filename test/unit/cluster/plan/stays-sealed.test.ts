@@ -7,12 +7,12 @@ const IDS = ['a-1', 'b-1', 'c-1'];
 
 /** A member that has been seen sealed for this long. */
 function sealedFor(milliseconds: number, record: Partial<NodeRecord> = {}) {
-  const seen = withServers(withReport(running(IDS), 'b-1', { sealed: true, healthCode: 503 }), (servers) =>
+  const observed = withServers(withReport(running(IDS), 'b-1', { sealed: true, healthCode: 503 }), (servers) =>
     servers.map((server) => (server.id === 'b-1' ? { ...server, healthy: false } : server)),
   );
   const waiting = { key: 'unsealed b-1', since: NOW - milliseconds };
-  const nodes = { ...seen.opState.nodes, 'b-1': { ...NO_NODE_RECORD, memberSince: NOW - 900_000, ...record } };
-  return { ...seen, opState: { ...seen.opState, waiting, nodes } };
+  const nodes = { ...observed.opState.nodes, 'b-1': { ...NO_NODE_RECORD, memberSince: NOW - 900_000, ...record } };
+  return { ...observed, opState: { ...observed.opState, waiting, nodes } };
 }
 
 test('a sealed node gets the time that auto-unseal takes', () => {
@@ -28,8 +28,8 @@ test('a restart that did not help is not repeated', () => {
 });
 
 test('a joiner whose first log has not arrived is not restarted: that would brick it', () => {
-  const seen = withReport(sealedFor(8_000), 'b-1', { shares: 0 });
-  expect(decided(desired(IDS), seen)).toBe('wait unsealed b-1');
+  const observed = withReport(sealedFor(8_000), 'b-1', { shares: 0 });
+  expect(decided(desired(IDS), observed)).toBe('wait unsealed b-1');
 });
 
 test('a node whose engine answers nothing gets time to start, and is then restarted once', () => {

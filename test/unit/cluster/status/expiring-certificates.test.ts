@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { expiringCertificates, expiringNames } from '../../../../src/cluster/status/problems.js';
-import { look } from './look.js';
+import { observationOf } from './observation.js';
 
 const NOW = Date.parse('2030-01-01T00:00:00Z');
 
 /** The first node's certificate ends at this time; nothing is known of the others. */
 function endingAt(not_after: string) {
-  const { nodes } = look();
+  const { nodes } = observationOf();
   return {
     nodes: nodes.map((node, index) =>
       index === 0 && node.status
@@ -30,7 +30,7 @@ test('a certificate is a problem three weeks before its end, and after it', () =
 
 test('a certificate of another authority is a problem in the last quarter of its lifetime, three weeks at most', () => {
   const named = (not_before: string, not_after: string) => {
-    const { nodes } = look();
+    const { nodes } = observationOf();
     const names_certificate = { serial: '01', not_before, not_after };
     const shown = nodes.map((node) => ({ ...node, status: node.status && { ...node.status, names_certificate } }));
     return expiringNames({ nodes: shown }, { environment: 'lab', names: ['vault.example.com'] }, NOW);

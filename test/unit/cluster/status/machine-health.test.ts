@@ -2,15 +2,15 @@ import { expect, test } from 'vitest';
 import { fullDisks, wrongClocks } from '../../../../src/cluster/status/problems.js';
 import { statusOf } from '../../../../src/cluster/status/report.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
-import { look } from './look.js';
+import { observationOf } from './observation.js';
 
 const [A, B] = THREE;
 const MIB = 1024 ** 2;
 const GIB = 1024 ** 3;
-const disk = (free_bytes: number, size_bytes: number) => look({ [A]: { disk: { free_bytes, size_bytes } } });
+const disk = (free_bytes: number, size_bytes: number) => observationOf({ [A]: { disk: { free_bytes, size_bytes } } });
 
 test('a disk is reported before it is full: below 2 GiB, or below a twentieth of a small one', () => {
-  for (const roomy of [disk(3 * GIB, 500 * GIB), disk(10 * MIB, 100 * MIB), look()])
+  for (const roomy of [disk(3 * GIB, 500 * GIB), disk(10 * MIB, 100 * MIB), observationOf()])
     expect(fullDisks(roomy)).toEqual([]);
   for (const full of [disk(GIB, 500 * GIB), disk(4 * MIB, 100 * MIB), disk(0, 50 * GIB)]) {
     expect(fullDisks(full)).toMatchObject([{ code: 'QRT-NODE-DISK', message: expect.stringContaining(A) }]);
@@ -18,8 +18,10 @@ test('a disk is reported before it is full: below 2 GiB, or below a twentieth of
 });
 
 test('a clock that is wrong by more than five seconds is reported, as ahead or as behind', () => {
-  expect(wrongClocks(look({ [A]: { skewMs: 4_000 }, [B]: { skewMs: -4_000 } }))).toEqual([]);
-  const said = wrongClocks(look({ [A]: { skewMs: 61_000 }, [B]: { skewMs: -7_200 } })).map(({ message }) => message);
+  expect(wrongClocks(observationOf({ [A]: { skewMs: 4_000 }, [B]: { skewMs: -4_000 } }))).toEqual([]);
+  const said = wrongClocks(observationOf({ [A]: { skewMs: 61_000 }, [B]: { skewMs: -7_200 } })).map(
+    ({ message }) => message,
+  );
   expect(said).toEqual([
     `the clock of ${A} is 61.0 s ahead of this host's`,
     `the clock of ${B} is 7.2 s behind this host's`,
@@ -29,7 +31,7 @@ test('a clock that is wrong by more than five seconds is reported, as ahead or a
 test('both make the cluster unhealthy, and have a fix', () => {
   const { healthy, problems } = statusOf(
     spec(THREE),
-    look({ [A]: { disk: { free_bytes: 0, size_bytes: GIB } }, [B]: { skewMs: 90_000 } }),
+    observationOf({ [A]: { disk: { free_bytes: 0, size_bytes: GIB } }, [B]: { skewMs: 90_000 } }),
     null,
   );
   expect(healthy).toBe(false);

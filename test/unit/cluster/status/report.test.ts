@@ -6,7 +6,7 @@ import { NO_NODE_RECORD } from '../../../../src/cluster/model/index.js';
 import { type StatusReport, statusReport } from '../../../../src/schema/index.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 import { running, withNode, withServers } from '../builders.js';
-import { look } from './look.js';
+import { observationOf } from './observation.js';
 
 const [A, B, C] = THREE;
 const BALANCER: StatusReport['load_balancer'] = {
@@ -15,8 +15,8 @@ const BALANCER: StatusReport['load_balancer'] = {
   targets: THREE.map((id) => ({ id, state: 'healthy' })),
 };
 
-const report = (seen = look(), balancer: StatusReport['load_balancer'] = BALANCER) =>
-  statusOf(spec(THREE), seen, balancer);
+const report = (observed = observationOf(), balancer: StatusReport['load_balancer'] = BALANCER) =>
+  statusOf(spec(THREE), observed, balancer);
 const codes = ({ problems }: StatusReport) => problems.map(({ code }) => code);
 const stateOf = ({ nodes }: StatusReport, wanted: string) => nodes.find(({ id }) => id === wanted)?.state;
 
@@ -35,8 +35,8 @@ describe('the report of a healthy cluster', () => {
 
   it('has the version that the voters run, not that of a deploy that failed', () => {
     const failed = spec(THREE, { engine: { name: 'vault', version: '1.20.0' } });
-    for (const seen of [look(), look({}, { ...running(THREE), cluster: null })])
-      expect(statusOf(failed, seen, BALANCER).engine).toEqual({ name: 'vault', version: '1.21.1' });
+    for (const observed of [observationOf(), observationOf({}, { ...running(THREE), cluster: null })])
+      expect(statusOf(failed, observed, BALANCER).engine).toEqual({ name: 'vault', version: '1.21.1' });
   });
 
   it('has exactly the fields that others script against', () => {
@@ -44,7 +44,7 @@ describe('the report of a healthy cluster', () => {
   });
 
   it('tells how far a node is behind the leader, unless the node does not answer', () => {
-    const { nodes } = report(look({ [B]: { engine: { applied_index: 450 } }, [C]: { silent: true } }));
+    const { nodes } = report(observationOf({ [B]: { engine: { applied_index: 450 } }, [C]: { silent: true } }));
     expect(nodes.map(({ id, lag }) => [id, lag])).toEqual([
       [A, 0],
       [B, 50],
@@ -58,19 +58,19 @@ describe('a node that is no member any more', () => {
 
   it('is called removed when it gets no log: no firewall is to blame', () => {
     const faults = [{ kind: 'log' as const, since: '2026-12-21T20:00:00.000Z', reason: 'it is behind' }];
-    expect(codes(report(look({ [C]: { faults } }, without)))).toEqual(['QRT-TOLERANCE', 'QRT-REMOVED']);
+    expect(codes(report(observationOf({ [C]: { faults } }, without)))).toEqual(['QRT-TOLERANCE', 'QRT-REMOVED']);
   });
 
   it('is called removed when its engine was not asked', () => {
     const opState = { ...without.opState, nodes: { [C]: { ...NO_NODE_RECORD, removeAskedAt: 1, absentSince: 2 } } };
-    expect(stateOf(report(look({ [C]: { engine: { health_code: null } } }, { ...without, opState })), C)).toBe(
+    expect(stateOf(report(observationOf({ [C]: { engine: { health_code: null } } }, { ...without, opState })), C)).toBe(
       'removed',
     );
   });
 });
 
 it('says of machines in a foreign cluster only that they are, because who leads and votes there is not known', () => {
-  const seen = look();
+  const current = observationOf();
   const joining = {
     by: 'me@here',
     since: '2026-12-21T20:00:00.000Z',
@@ -81,26 +81,26 @@ it('says of machines in a foreign cluster only that they are, because who leads 
     stabilization: '10s',
     messages: [],
   };
-  const observed = { ...seen.observed, cluster: null, opState: { ...seen.observed.opState, joining } };
-  expect(codes(report({ ...seen, observed }))).toEqual(['QRT-JOINING']);
+  const observed = { ...current.observed, cluster: null, opState: { ...current.observed.opState, joining } };
+  expect(codes(report({ ...current, observed }))).toEqual(['QRT-JOINING']);
 });
 
 describe('a node', () => {
   it('is down only when its machine or engine has stopped, and then one fewer may fail', () => {
-    const seen = report(look({ [C]: { machine: 'stopped', silent: true } }));
-    expect([stateOf(seen, C), seen.failure_tolerance, seen.healthy]).toEqual(['down', 0, false]);
-    expect(codes(seen)).toEqual(['QRT-DOWN', 'QRT-TOLERANCE']);
+    const observed = report(observationOf({ [C]: { machine: 'stopped', silent: true } }));
+    expect([stateOf(observed, C), observed.failure_tolerance, observed.healthy]).toEqual(['down', 0, false]);
+    expect(codes(observed)).toEqual(['QRT-DOWN', 'QRT-TOLERANCE']);
   });
 
   it('that does not answer on a machine that runs is unknown, not down', () => {
-    const seen = report(look({ [C]: { silent: true } }));
-    expect([stateOf(seen, C), codes(seen)[0]]).toEqual(['unknown', 'QRT-UNREACHABLE']);
+    const observed = report(observationOf({ [C]: { silent: true } }));
+    expect([stateOf(observed, C), codes(observed)[0]]).toEqual(['unknown', 'QRT-UNREACHABLE']);
   });
 
   it('that is cut off from its leader is unknown, and does not count as live', () => {
-    const seen = report(look({ [C]: { engine: { health_code: 474 } } }));
-    expect([stateOf(seen, C), seen.failure_tolerance, seen.healthy]).toEqual(['unknown', 0, false]);
-    expect(codes(seen)).toEqual(['QRT-UNREACHABLE', 'QRT-TOLERANCE']);
+    const observed = report(observationOf({ [C]: { engine: { health_code: 474 } } }));
+    expect([stateOf(observed, C), observed.failure_tolerance, observed.healthy]).toEqual(['unknown', 0, false]);
+    expect(codes(observed)).toEqual(['QRT-UNREACHABLE', 'QRT-TOLERANCE']);
   });
 
   it.each([
@@ -110,86 +110,88 @@ describe('a node', () => {
     ['down', { health_code: null, process: 'backing-off' }, 'QRT-DOWN'],
     ['unknown', { health_code: null }, 'QRT-UNREACHABLE'],
   ] as const)('that is %s is a problem of its own and does not count as live', (state, engine, code) => {
-    const seen = report(look({ [C]: { engine } }));
-    expect([stateOf(seen, C), codes(seen)[0], seen.failure_tolerance]).toEqual([state, code, 0]);
+    const observed = report(observationOf({ [C]: { engine } }));
+    expect([stateOf(observed, C), codes(observed)[0], observed.failure_tolerance]).toEqual([state, code, 0]);
   });
 
   it('that serves without a vote is reported, and the cluster lacks a voter', () => {
     const servers = withServers(running(THREE), (all) => all.map((one) => ({ ...one, voter: one.id !== C })));
-    expect(codes(report(look({}, servers)))).toEqual(['QRT-NOT-A-VOTER', 'QRT-TOLERANCE']);
+    expect(codes(report(observationOf({}, servers)))).toEqual(['QRT-NOT-A-VOTER', 'QRT-TOLERANCE']);
   });
 });
 
 describe('a cluster', () => {
   it('without a leader serves nothing, and has the voters that were seen last', () => {
     const leaderless = { ...running(THREE), cluster: null };
-    const seen = report(look({ [A]: { engine: { health_code: 429 } } }, leaderless));
-    expect([seen.leader, seen.voters, seen.healthy]).toEqual([null, 3, false]);
-    expect(codes(seen)).toContain('QRT-NO-LEADER');
-    expect(seen.cluster_id).toBe('the-cluster');
+    const observed = report(observationOf({ [A]: { engine: { health_code: 429 } } }, leaderless));
+    expect([observed.leader, observed.voters, observed.healthy]).toEqual([null, 3, false]);
+    expect(codes(observed)).toContain('QRT-NO-LEADER');
+    expect(observed.cluster_id).toBe('the-cluster');
   });
 
   it('whose leader did not answer in time is unknown, and has neither an outage nor a lower tolerance', () => {
-    const seen = report(
-      look({ [A]: { silent: true } }, withNode({ ...running(THREE), cluster: null }, A, { report: null })),
+    const observed = report(
+      observationOf({ [A]: { silent: true } }, withNode({ ...running(THREE), cluster: null }, A, { report: null })),
     );
-    expect([codes(seen), exitOf(seen)]).toEqual([['QRT-LEADER-UNKNOWN', 'QRT-UNREACHABLE'], 2]);
-    expect(renderStatus(seen)).toMatch(/^test: unknown, .*\nleader unknown; .* without the unknown voters/);
+    expect([codes(observed), exitOf(observed)]).toEqual([['QRT-LEADER-UNKNOWN', 'QRT-UNREACHABLE'], 2]);
+    expect(renderStatus(observed)).toMatch(/^test: unknown, .*\nleader unknown; .* without the unknown voters/);
   });
 
   it('with a voter that has no machine counts its vote and names it', () => {
     const ghost = { id: 'd-00000004', address: 'd.test', voter: true, healthy: false };
-    const seen = report(
-      look(
+    const observed = report(
+      observationOf(
         {},
         withServers(running(THREE), (all) => [...all, ghost]),
       ),
     );
-    expect([seen.voters, seen.quorum, seen.failure_tolerance]).toEqual([4, 3, 0]);
-    expect(seen.problems.find(({ code }) => code === 'QRT-GHOST-VOTER')?.message).toContain('d-00000004');
+    expect([observed.voters, observed.quorum, observed.failure_tolerance]).toEqual([4, 3, 0]);
+    expect(observed.problems.find(({ code }) => code === 'QRT-GHOST-VOTER')?.message).toContain('d-00000004');
   });
 
   it('never says that a negative number of nodes may fail', () => {
     const down = { machine: 'stopped', silent: true } as const;
-    expect(report(look({ [B]: down, [C]: down })).failure_tolerance).toBe(0);
+    expect(report(observationOf({ [B]: down, [C]: down })).failure_tolerance).toBe(0);
   });
 });
 
 describe('the balancer', () => {
   it('that fails open is a problem although clients are served', () => {
-    expect(codes(report(look(), { ...BALANCER, failing_open: true } as StatusReport['load_balancer']))).toEqual([
-      'QRT-FAILING-OPEN',
-    ]);
+    expect(
+      codes(report(observationOf(), { ...BALANCER, failing_open: true } as StatusReport['load_balancer'])),
+    ).toEqual(['QRT-FAILING-OPEN']);
   });
 
   it('that does not answer is a problem only where there is one', () => {
-    expect(codes(report(look(), null))).toEqual(['QRT-BALANCER-DOWN']);
-    expect(statusOf(spec(THREE, { balancer_address: null }), look(), null).healthy).toBe(true);
+    expect(codes(report(observationOf(), null))).toEqual(['QRT-BALANCER-DOWN']);
+    expect(statusOf(spec(THREE, { balancer_address: null }), observationOf(), null).healthy).toBe(true);
   });
 });
 
 describe('the seal server', () => {
   it.each(['sealed', 'down', 'unknown'] as const)('that is %s is reported before a restart needs it', (state) => {
-    expect(codes(statusOf(spec(THREE), look(), BALANCER, { id: 'seal-00000009', state }))).toEqual(['QRT-SEAL-DOWN']);
+    expect(codes(statusOf(spec(THREE), observationOf(), BALANCER, { id: 'seal-00000009', state }))).toEqual([
+      'QRT-SEAL-DOWN',
+    ]);
   });
 });
 
 describe('every problem', () => {
   it('comes with a fix that names the environment or a place to look', () => {
     const down = { machine: 'stopped', silent: true } as const;
-    const { problems } = report(look({ [B]: down, [C]: { silent: true } }), null);
+    const { problems } = report(observationOf({ [B]: down, [C]: { silent: true } }), null);
     for (const { fix } of problems) expect(fix).toMatch(/ test`|logs\/|below/);
   });
 });
 
 describe('a node on a host', () => {
-  const onHost = (seen: ReturnType<typeof look>, more: object) => ({
-    ...seen,
-    nodes: seen.nodes.map((node) =>
+  const onHost = (observed: ReturnType<typeof observationOf>, more: object) => ({
+    ...observed,
+    nodes: observed.nodes.map((node) =>
       node.machine.id === C ? { ...node, machine: { ...node.machine, ...more } } : node,
     ),
   });
-  const silent = look({ [C]: { machine: 'unknown', silent: true } });
+  const silent = observationOf({ [C]: { machine: 'unknown', silent: true } });
 
   it('is one problem when its host is off', () => {
     const { problems } = report(onHost(silent, { host: 'three' }));
@@ -209,7 +211,7 @@ describe('a node on a host', () => {
 
   it('is told its own ports', () => {
     const faults = [{ kind: 'port-taken', since: '2026-01-01T00:00:00Z', reason: 'in use' }] as const;
-    const { problems } = report(onHost(look({ [C]: { faults: [...faults] } }), { address: '10.0.0.13:8220' }));
+    const { problems } = report(onHost(observationOf({ [C]: { faults: [...faults] } }), { address: '10.0.0.13:8220' }));
     expect(problems.map(({ fix }) => fix).join()).toContain("'sport = :8221'");
   });
 });

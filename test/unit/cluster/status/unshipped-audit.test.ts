@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { unshippedAudit } from '../../../../src/cluster/status/problems.js';
 import { auditState } from '../../../../src/schema/index.js';
-import { look } from './look.js';
+import { observationOf } from './observation.js';
 
 const AWAY = { at: '2030-01-01T12:00:00Z', reason: 'no answer' };
 
@@ -10,7 +10,7 @@ const AWAY = { at: '2030-01-01T12:00:00Z', reason: 'no answer' };
  * the first four fields.
  */
 function said(change: object): readonly string[] {
-  const { nodes } = look();
+  const { nodes } = observationOf();
   const audit = auditState.parse({ pending: 0, shipped: null, gaps: 0, failure: null, ...change });
   const [node] = nodes;
   if (!node?.status) throw new Error('the look has no node');

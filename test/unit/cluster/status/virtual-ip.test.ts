@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Look } from '../../../../src/cluster/index.js';
+import type { Observation } from '../../../../src/cluster/index.js';
 import { virtualIpOf, virtualIpProblems } from '../../../../src/cluster/status/virtual-ip.js';
 
 const ADDRESS = '10.0.0.10';
@@ -10,9 +10,9 @@ function node(id: string, holds: boolean, { address = ADDRESS, code = 429 } = {}
 }
 
 function told(...nodes: object[]) {
-  const look = { nodes } as unknown as Look;
-  const report = virtualIpOf({ balancer_address: ADDRESS, port: null }, look);
-  return { holders: report.virtual_ip?.holders, codes: virtualIpProblems(report, look).map(({ code }) => code) };
+  const observation = { nodes } as unknown as Observation;
+  const report = virtualIpOf({ balancer_address: ADDRESS, port: null }, observation);
+  return { holders: report.virtual_ip?.holders, codes: virtualIpProblems(report, observation).map(({ code }) => code) };
 }
 
 test('one holder is no problem, also beside the holder of a former address', () => {

@@ -13,10 +13,10 @@ const engine = { name: 'openbao', version: '2.7.2' } as const;
 
 /** Three followers at entry 500, and no leader. */
 function without(ids: readonly string[], machine: 'stopped' | 'gone' | 'unknown'): Observed {
-  const whole = FOLLOWERS.reduce((seen, id) => withReport(seen, id, { follows: true }), running(ALL));
+  const whole = FOLLOWERS.reduce((observed, id) => withReport(observed, id, { follows: true }), running(ALL));
   const lastServers = ALL.map((id) => ({ id, address: id, voter: VOTERS.includes(id), healthy: true }));
   const leaderless = { ...whole, cluster: null, opState: { ...whole.opState, lastServers } };
-  return ids.reduce<Observed>((seen, id) => withNode(seen, id, { machine, report: null }), leaderless);
+  return ids.reduce<Observed>((observed, id) => withNode(observed, id, { machine, report: null }), leaderless);
 }
 
 /** The status of a follower that heard of this entry so many seconds ago. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Look, NO_OP_STATE } from '../../../../src/cluster/index.js';
+import { NO_OP_STATE, type Observation } from '../../../../src/cluster/index.js';
 import { decideHealing, type HealingRules, notStarted } from '../../../../src/operations/heal/losses.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 
@@ -15,7 +15,7 @@ function seen(...states: readonly ('gone' | 'stopped' | 'unknown')[]) {
     id,
     machine: states[index] ?? 'running',
   }));
-  return { spec: deployed, look: { observed: { nodes, opState: NO_OP_STATE } } as unknown as Look };
+  return { spec: deployed, observation: { observed: { nodes, opState: NO_OP_STATE } } as unknown as Observation };
 }
 
 /** What is decided minute by minute while the machines stay as they are. */
@@ -81,15 +81,15 @@ describe('a lost machine', () => {
     );
     const large = {
       spec: { ...five.spec, members: { ...five.spec.members, ...more } },
-      look: {
+      observation: {
         observed: {
           opState: NO_OP_STATE,
           nodes: [
-            ...five.look.observed.nodes,
+            ...five.observation.observed.nodes,
             ...Object.values(more).map(({ machine_id }) => ({ id: machine_id, machine: 'running' })),
           ],
         },
-      } as unknown as Look,
+      } as unknown as Observation,
     };
     expect(decided(5, large, night)).toMatchObject({ kind: 'wait', reason: expect.stringContaining('window') });
     expect(decided(5, large, night, NOTHING, Date.parse('2026-06-01T23:00:00Z'))).toMatchObject({ kind: 'replace' });

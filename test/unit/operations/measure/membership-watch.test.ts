@@ -8,22 +8,22 @@ import { until } from '../../../support/until.js';
 type Answer = number | 'timeout' | 'refused' | 'other' | 'unknown';
 type Voters = readonly string[];
 
-/** A cluster with other answers at every look. The last ones are repeated. */
+/** A cluster with other answers at every poll. The last ones are repeated. */
 class Answers {
-  #look = 0;
+  #poll = 0;
   constructor(
-    private readonly looks: readonly { readonly health: Record<string, Answer>; readonly voters: Voters }[],
+    private readonly polls: readonly { readonly health: Record<string, Answer>; readonly voters: Voters }[],
   ) {}
 
   get now() {
-    const look = this.looks[Math.min(this.#look, this.looks.length) - 1];
-    if (!look) throw new Error('nobody has looked yet');
-    return look;
+    const observation = this.polls[Math.min(this.#poll, this.polls.length) - 1];
+    if (!observation) throw new Error('nobody has looked yet');
+    return observation;
   }
 
   get access(): Pick<ClusterAccess, 'platform' | 'logins'> {
     const machines = async () => {
-      this.#look += 1;
+      this.#poll += 1;
       return Object.keys(this.now.health).map((id) => ({
         id,
         address: id,
@@ -45,12 +45,12 @@ class Answers {
   }
 }
 
-/** Compares the recorded states of node `b`, one per change. The last look is repeated until the watch ends. */
-async function expectSeen(
-  looks: ConstructorParameters<typeof Answers>[0],
+/** Compares the recorded states of node `b`, one per change. The last poll is repeated until the watch ends. */
+async function expectObserved(
+  polls: ConstructorParameters<typeof Answers>[0],
   expected: readonly (boolean | null)[],
 ): Promise<void> {
-  const watch = new MembershipWatch(new Answers(looks).access, new AbortController().signal);
+  const watch = new MembershipWatch(new Answers(polls).access, new AbortController().signal);
   watch.start();
   const seen = () => watch.moments.map(({ nodes }) => nodes.find(({ id }) => id === 'b')?.live);
   await until('every look was noted', async () => (seen().length >= expected.length ? true : { not: seen() }));
@@ -59,28 +59,28 @@ async function expectSeen(
 }
 
 const ALL = ['a', 'b', 'c'];
-const look = (b: Answer, voters: Voters = ALL) => ({ health: { a: 200, b, c: 429 }, voters });
+const poll = (b: Answer, voters: Voters = ALL) => ({ health: { a: 200, b, c: 429 }, voters });
 
 test('active and standby nodes are live; sealed, removed and refusing nodes are down', async () => {
-  await expectSeen(
-    [look(429), look(503), look(429), look(530), look(429), look('refused')],
+  await expectObserved(
+    [poll(429), poll(503), poll(429), poll(530), poll(429), poll('refused')],
     [true, false, true, false, true, false],
   );
 });
 
 test('a node that does not answer in time, or has no leader, is in an unknown state', async () => {
-  await expectSeen([look(429), look('timeout'), look(429), look(474)], [true, null, true, null]);
+  await expectObserved([poll(429), poll('timeout'), poll(429), poll(474)], [true, null, true, null]);
 });
 
 test('a node that is down while its vote changes is in an unknown state: it may not have been a member', async () => {
-  await expectSeen([look(503, ['a', 'c']), look(503)], [false, null, false]);
+  await expectObserved([poll(503, ['a', 'c']), poll(503)], [false, null, false]);
 });
 
 test('a removed node is not asked any more: its engine shuts down, and requests would time out', async () => {
-  await expectSeen([look(429), look(530, ['a', 'c']), look(429, ['a', 'c']), look(429, ['a', 'c'])], [true, null]);
-  await expectSeen([look(429), look(530, ['a', 'c']), look(429), look(429)], [true, null, null, true]);
+  await expectObserved([poll(429), poll(530, ['a', 'c']), poll(429, ['a', 'c']), poll(429, ['a', 'c'])], [true, null]);
+  await expectObserved([poll(429), poll(530, ['a', 'c']), poll(429), poll(429)], [true, null, null, true]);
 });
 
 test('a node whose machine missed a probe, or whose tunnel failed, is in an unknown state', async () => {
-  await expectSeen([look(429), look('unknown'), look(429), look('other')], [true, null, true, null]);
+  await expectObserved([poll(429), poll('unknown'), poll(429), poll('other')], [true, null, true, null]);
 });

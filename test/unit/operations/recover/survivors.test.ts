@@ -10,7 +10,7 @@ const FIVE = ['a-1', 'b-1', 'c-1', 'd-1', 'e-1'];
 const LOST = ['a-1', 'b-1', 'c-1'];
 
 const without = (ids: readonly string[], machine: 'stopped' | 'gone' | 'running'): Observed =>
-  ids.reduce<Observed>((seen, id) => withNode(seen, id, { machine, report: null }), {
+  ids.reduce<Observed>((observed, id) => withNode(observed, id, { machine, report: null }), {
     ...running(FIVE),
     cluster: null,
   });
@@ -43,8 +43,8 @@ test('a machine that may come back with its data is given up only if the operato
 });
 
 test('the survivor with the newest log goes on, the others are wiped, and the plan says what is lost', () => {
-  const seen = withReport(without(LOST, 'gone'), 'e-1', { appliedIndex: 501 });
-  const { node, others, lost, text } = judge(seen);
+  const observed = withReport(without(LOST, 'gone'), 'e-1', { appliedIndex: 501 });
+  const { node, others, lost, text } = judge(observed);
   expect({ node, others, lost }).toEqual({ node: 'e-1', others: ['d-1'], lost: LOST });
   expect(text).toMatch(/e-1 continues alone with its log up to entry 501\. Lost permanently: .* a-1, b-1 and c-1/);
 });
@@ -52,7 +52,7 @@ test('the survivor with the newest log goes on, the others are wiped, and the pl
 test('voters with damaged data do not count, and are wiped', () => {
   const faults = [{ kind: 'data', since: '', reason: 'invalid database' }] as const;
   const damaged = (ids: readonly string[]) =>
-    ids.reduce((seen, id) => withReport(seen, id, { faults, appliedIndex: null }), without([], 'gone'));
+    ids.reduce((observed, id) => withReport(observed, id, { faults, appliedIndex: null }), without([], 'gone'));
   expect(refusal(damaged(['a-1', 'b-1']))).toBe('QRT-QUORUM-THERE');
   const { text, ...loss } = judge(damaged(LOST));
   expect(loss).toEqual({ node: 'd-1', others: [...LOST, 'e-1'], lost: [] });
@@ -63,7 +63,7 @@ test('nodes that answer can be declared lost only if they run Vault beside OpenB
   const vault = without([], 'gone');
   expect(refusal(vault, LOST)).toBe('QRT-QUORUM-THERE');
   const release = { name: 'openbao', version: '2.7.2' } as const;
-  const mixed = ['d-1', 'e-1'].reduce((seen, id) => withReport(seen, id, { release }), vault);
+  const mixed = ['d-1', 'e-1'].reduce((observed, id) => withReport(observed, id, { release }), vault);
   expect(refusal(mixed)).toBe('QRT-QUORUM-THERE');
   expect(refusal(mixed, ['c-1', 'd-1', 'e-1'])).toBe('QRT-QUORUM-THERE');
   expect(judge(mixed, LOST)).toMatchObject({ node: 'd-1', others: [...LOST, 'e-1'], lost: [] });
@@ -72,9 +72,9 @@ test('nodes that answer can be declared lost only if they run Vault beside OpenB
 });
 
 test('failed joiners count as voters once they are declared lost, and the others are unsealed', () => {
-  const seen = withReport(without(LOST, 'gone'), 'e-1', { appliedIndex: 501 });
-  const lastServers = seen.opState.lastServers.map((server) => ({ ...server, voter: server.id === 'd-1' }));
-  const joining = { ...seen, opState: { ...seen.opState, lastServers } };
+  const observed = withReport(without(LOST, 'gone'), 'e-1', { appliedIndex: 501 });
+  const lastServers = observed.opState.lastServers.map((server) => ({ ...server, voter: server.id === 'd-1' }));
+  const joining = { ...observed, opState: { ...observed.opState, lastServers } };
   expect(refusal(joining)).toBe('QRT-QUORUM-THERE');
   expect(refusal(withReport(joining, 'd-1', { sealed: true }), LOST)).toBe('QRT-QUORUM-THERE');
   expect(judge(joining, LOST)).toMatchObject({ node: 'e-1', others: ['d-1'], lost: LOST });
@@ -82,7 +82,7 @@ test('failed joiners count as voters once they are declared lost, and the others
 
 test('no survivor is chosen when no engine tells how far its log goes', () => {
   const sealed = ['d-1', 'e-1'].reduce(
-    (seen, id) => withReport(seen, id, { appliedIndex: null, sealed: true }),
+    (observed, id) => withReport(observed, id, { appliedIndex: null, sealed: true }),
     without(LOST, 'gone'),
   );
   expect(refusal(sealed)).toBe('QRT-NO-SURVIVOR');

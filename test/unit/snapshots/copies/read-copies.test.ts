@@ -5,13 +5,13 @@ import { allCopies, newestCopy, type SnapshotCopies, type StoredCopy } from '../
 const copyOf = (id: string): StoredCopy => ({ id, kind: 'scheduled', taken: '2030-01-01T00:00:00Z' });
 
 /**
- * Storage from which copies are deleted meanwhile: `looks` are the results of its listings, `there` can still be read.
+ * Storage from which copies are deleted meanwhile: `polls` are the results of its listings, `there` can still be read.
  */
-function thinned(looks: readonly (readonly string[])[], there: readonly string[]): SnapshotCopies {
-  let look = -1;
+function thinned(polls: readonly (readonly string[])[], there: readonly string[]): SnapshotCopies {
+  let attempt = -1;
   const list = async () => {
-    look = Math.min(look + 1, looks.length - 1);
-    return (looks[look] ?? []).map(copyOf);
+    attempt = Math.min(attempt + 1, polls.length - 1);
+    return (polls[attempt] ?? []).map(copyOf);
   };
   const manifest = async ({ id }: StoredCopy) => (there.includes(id) ? ({ id } as SnapshotManifest) : null);
   return { place: 's3://somewhere/', list, manifest } as unknown as SnapshotCopies;

@@ -102,7 +102,7 @@ export function nameCalls({ method, path, body }: Question): readonly Call[] {
   if (kind === 'tags')
     return [call(`route53:${method === 'GET' ? 'List' : 'Change'}TagsForResource`, `arn:aws:route53:::${id}/${part}`)];
   if (kind !== 'hostedzone') throw notPlayed(`${method} ${pathname}`);
-  // A private zone needs a look at its network.
+  // A private zone needs a check of its network.
   if (id === undefined) return [call('route53:CreateHostedZone', '*'), call('ec2:DescribeVpcs', '*')];
   if (part === undefined && method === 'POST') return [call('route53:UpdateHostedZoneComment', arn)];
   if (part === undefined) return [call(`route53:${method === 'DELETE' ? 'Delete' : 'Get'}HostedZone`, arn)];

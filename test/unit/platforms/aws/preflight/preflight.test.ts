@@ -3,30 +3,30 @@ import { preflight } from '../../../../../src/platforms/aws/preflight/preflight.
 import { ORDER, OTHER_IMAGE, ToldAccount } from '../../../../support/platforms/aws/preflight/told-account.js';
 
 const SLOTS = ORDER.slots;
-const look = (account: ToldAccount, change: Partial<typeof ORDER> = {}) =>
+const observe = (account: ToldAccount, change: Partial<typeof ORDER> = {}) =>
   preflight({ ...ORDER, ...change }, account.open);
 
 describe('the check of the AWS account before a deploy', () => {
   test('finds nothing where there is room for everything', async () => {
-    expect(await look(new ToldAccount())).toEqual([]);
+    expect(await observe(new ToldAccount())).toEqual([]);
   });
 
   test('only asks for the keys when no new machine is needed', async () => {
     const account = new ToldAccount().has(SLOTS);
-    expect(await look(account)).toEqual([]);
+    expect(await observe(account)).toEqual([]);
     expect(new Set(account.asked)).toEqual(new Set(['key']));
   });
 
   test('refuses to bake from an AMI that is not there, unless the image is baked already', async () => {
     const change = { base_image_id: 'ami-0123456789abcdef0' };
-    expect(await look(new ToldAccount(), change)).toMatchObject([{ severity: 'error', code: 'QRT-BASE-IMAGE' }]);
-    expect(await look(new ToldAccount().has(SLOTS), change)).toEqual([]);
+    expect(await observe(new ToldAccount(), change)).toMatchObject([{ severity: 'error', code: 'QRT-BASE-IMAGE' }]);
+    expect(await observe(new ToldAccount().has(SLOTS), change)).toEqual([]);
   });
 
   test('tries a launch with a volume that is large enough for the image', async () => {
     const account = new ToldAccount();
     account.imageSize = 30;
-    expect(await look(account)).toEqual([]);
+    expect(await observe(account)).toEqual([]);
     expect(account.asked).toContain('launch');
   });
 
@@ -34,9 +34,9 @@ describe('the check of the AWS account before a deploy', () => {
     const account = new ToldAccount().has(SLOTS, OTHER_IMAGE);
     account.running.push('c5.4xlarge', 'g5.xlarge', 'inf2.xlarge', 'x2idn.xlarge', 'p4d.24xlarge');
     account.quotas['L-1216C47A'] = 36;
-    expect(await look(account)).toEqual([]);
+    expect(await observe(account)).toEqual([]);
     account.quotas['L-1216C47A'] = 35;
-    const [finding, ...more] = await look(account);
+    const [finding, ...more] = await observe(account);
     expect(more).toEqual([]);
     expect(finding).toMatchObject({ severity: 'error', code: 'QRT-QUOTA' });
     expect(finding?.message).toContain(
@@ -48,17 +48,17 @@ describe('the check of the AWS account before a deploy', () => {
   test('counts only the missing machines for a repair', async () => {
     const account = new ToldAccount().has(['a', 'b', 'c', 'd']);
     account.quotas['L-1216C47A'] = 10;
-    expect(await look(account)).toEqual([]);
+    expect(await observe(account)).toEqual([]);
     account.quotas['L-1216C47A'] = 9;
-    expect(await look(account)).toMatchObject([{ severity: 'error', code: 'QRT-QUOTA' }]);
+    expect(await observe(account)).toMatchObject([{ severity: 'error', code: 'QRT-QUOTA' }]);
   });
 
   test('warns at the first deploy that a rollout would not fit', async () => {
     const account = new ToldAccount();
     account.quotas['L-1216C47A'] = 19;
-    expect(await look(account)).toMatchObject([{ severity: 'warning', code: 'QRT-QUOTA' }]);
+    expect(await observe(account)).toMatchObject([{ severity: 'warning', code: 'QRT-QUOTA' }]);
     account.quotas['L-1216C47A'] = 20;
-    expect(await look(account)).toEqual([]);
+    expect(await observe(account)).toEqual([]);
   });
 
   test.each([
@@ -72,51 +72,51 @@ describe('the check of the AWS account before a deploy', () => {
   ])('checks %s against the quota %s of its family', async (instance_type, code) => {
     const account = new ToldAccount();
     account.quotas = { [code]: 1 };
-    const [finding] = await look(account, { instance_type });
+    const [finding] = await observe(account, { instance_type });
     expect(finding?.message).toContain(`quota ${code}`);
   });
 
   test('needs an address in each subnet for every new machine, and at the first deploy for endpoints too', async () => {
     const first = new ToldAccount();
     first.free = { 'subnet-1': 6, 'subnet-2': 5, 'subnet-3': 5 };
-    expect((await look(first)).map(({ message }) => message)).toEqual([
+    expect((await observe(first)).map(({ message }) => message)).toEqual([
       'subnet-2 in eu-west-1b has 5 free addresses; expected 6, for 2 new machines in addition to the existing ones',
     ]);
     const rollout = new ToldAccount().has(SLOTS, OTHER_IMAGE);
     rollout.free = { 'subnet-1': 2, 'subnet-2': 2, 'subnet-3': 0 };
-    expect(await look(rollout)).toMatchObject([{ severity: 'error', code: 'QRT-SUBNET-FULL' }]);
+    expect(await observe(rollout)).toMatchObject([{ severity: 'error', code: 'QRT-SUBNET-FULL' }]);
   });
 
   test('checks the quota of networks, and no subnet, before the subnets are made', async () => {
     const account = new ToldAccount();
     const own = { own_network: true, subnet_ids: null };
-    expect(await look(account, own)).toEqual([]);
+    expect(await observe(account, own)).toEqual([]);
     expect(account.asked).not.toContain('subnets');
     account.networks = 5;
-    expect(await look(account, own)).toMatchObject([{ severity: 'error', code: 'QRT-QUOTA' }]);
-    expect(await look(account)).toEqual([]);
+    expect(await observe(account, own)).toMatchObject([{ severity: 'error', code: 'QRT-QUOTA' }]);
+    expect(await observe(account)).toEqual([]);
   });
 
   test('does not ask for room for a network in which machines of the environment run', async () => {
     const account = new ToldAccount().has(['a']);
     account.networks = 5;
-    expect(await look(account, { own_network: true, subnet_ids: null })).toEqual([]);
+    expect(await observe(account, { own_network: true, subnet_ids: null })).toEqual([]);
   });
 
   test('refuses a zone that does not offer the type, and a type of another architecture', async () => {
     const account = new ToldAccount();
     account.offered = ['eu-west-1a', 'eu-west-1b'];
-    expect((await look(account)).map(({ message }) => message)).toEqual([
+    expect((await observe(account)).map(({ message }) => message)).toEqual([
       'm6i.large is not offered in eu-west-1c; in eu-west-1 it is in eu-west-1a, eu-west-1b',
     ]);
-    expect(await look(account, { slots: ['a', 'b'] })).toEqual([]);
-    expect(await look(account, { instance_type: 'm7g.large' })).toMatchObject([{ code: 'QRT-NO-CAPACITY' }]);
+    expect(await observe(account, { slots: ['a', 'b'] })).toEqual([]);
+    expect(await observe(account, { instance_type: 'm7g.large' })).toMatchObject([{ code: 'QRT-NO-CAPACITY' }]);
   });
 
   test('takes Graviton for an image of arm64, and nothing else', async () => {
     const account = new ToldAccount();
-    expect(await look(account, { architecture: 'arm64', instance_type: 'm7g.large' })).toEqual([]);
-    expect(await look(account, { architecture: 'arm64' })).toMatchObject([
+    expect(await observe(account, { architecture: 'arm64', instance_type: 'm7g.large' })).toEqual([]);
+    expect(await observe(account, { architecture: 'arm64' })).toMatchObject([
       { message: 'm6i.large is not a arm64 instance type' },
     ]);
   });
@@ -124,18 +124,18 @@ describe('the check of the AWS account before a deploy', () => {
   test('refuses a zone in which EC2 has no capacity now', async () => {
     const account = new ToldAccount();
     account.launches = { 'subnet-2': 'InsufficientInstanceCapacity' };
-    expect(await look(account)).toMatchObject([
+    expect(await observe(account)).toMatchObject([
       { severity: 'error', code: 'QRT-NO-CAPACITY', message: expect.stringContaining('eu-west-1b') },
     ]);
     account.launches = { 'subnet-2': 'InvalidParameterValue' };
-    expect(await look(account)).toMatchObject([{ severity: 'warning', code: 'QRT-NO-CAPACITY' }]);
+    expect(await observe(account)).toMatchObject([{ severity: 'warning', code: 'QRT-NO-CAPACITY' }]);
   });
 
   test('names a missing permission once', async () => {
     const account = new ToldAccount();
     account.launches = Object.fromEntries(Object.keys(account.free).map((id) => [id, 'UnauthorizedOperation']));
     account.calls = { CreateLaunchTemplate: 'UnauthorizedOperation' };
-    expect((await look(account)).map(({ code, message }) => [code, message])).toEqual([
+    expect((await observe(account)).map(({ code, message }) => [code, message])).toEqual([
       ['QRT-PERMISSION', 'the deploying identity may not do ec2:RunInstances (UnauthorizedOperation)'],
       ['QRT-PERMISSION', 'the deploying identity may not do ec2:CreateLaunchTemplate (UnauthorizedOperation)'],
     ]);
@@ -144,13 +144,13 @@ describe('the check of the AWS account before a deploy', () => {
   test.each(['Disabled', null])('refuses while the key that unseals is %s', async (state) => {
     const account = new ToldAccount().has(SLOTS);
     account.keyState = state;
-    expect(await look(account)).toMatchObject([{ severity: 'error', code: 'QRT-SEAL-KEY' }]);
+    expect(await observe(account)).toMatchObject([{ severity: 'error', code: 'QRT-SEAL-KEY' }]);
   });
 
   test('names every key of the stack whose deletion is scheduled', async () => {
     const account = new ToldAccount().has(SLOTS);
     account.keyState = 'PendingDeletion';
-    expect(await look(account)).toMatchObject([
+    expect(await observe(account)).toMatchObject([
       { severity: 'error', code: 'QRT-SEAL-KEY' },
       { severity: 'error', code: 'QRT-KEY-DELETION', message: expect.stringContaining('alias/quorate-prod-seal') },
       { severity: 'error', code: 'QRT-KEY-DELETION', message: expect.stringContaining('alias/quorate-prod-stores') },
@@ -160,14 +160,14 @@ describe('the check of the AWS account before a deploy', () => {
   test('expects no key before the first deploy has made it', async () => {
     const account = new ToldAccount();
     account.keyState = null;
-    expect(await look(account)).toEqual([]);
+    expect(await observe(account)).toEqual([]);
   });
 
   test('warns about checks that it is not permitted to make, and makes the others', async () => {
     const account = new ToldAccount();
     account.silent = ['quota', 'key'];
     account.offered = [];
-    const findings = await look(account);
+    const findings = await observe(account);
     expect(findings.filter(({ severity }) => severity === 'warning')).toMatchObject([
       { code: 'QRT-PREFLIGHT', message: expect.stringContaining('the quota of machines could not be checked') },
       { code: 'QRT-PREFLIGHT', message: expect.stringContaining('the seal key could not be checked') },
@@ -179,6 +179,6 @@ describe('the check of the AWS account before a deploy', () => {
   test('refuses nothing when EC2 does not answer', async () => {
     const account = new ToldAccount();
     account.ec2.failing = true;
-    expect(await look(account)).toMatchObject([{ severity: 'warning', code: 'QRT-PREFLIGHT' }]);
+    expect(await observe(account)).toMatchObject([{ severity: 'warning', code: 'QRT-PREFLIGHT' }]);
   });
 });

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { SeenMachines } from '../../../../../src/platforms/aws/site/instances.js';
+import { Ec2Machines } from '../../../../../src/platforms/aws/site/instances.js';
 import { Pins } from '../../../../../src/platforms/pins.js';
 import { ID, IMAGE, MACHINE, PIN, ToldEc2 } from '../../../../support/platforms/aws/site/told-ec2.js';
 import { MemoryStore } from '../../../../support/state/memory-store.js';
@@ -7,13 +7,13 @@ import { MemoryStore } from '../../../../support/state/memory-store.js';
 describe('the list of machines on EC2', () => {
   let ec2: ToldEc2;
   let pins: Pins;
-  let seen: SeenMachines;
+  let seen: Ec2Machines;
   const pin = async (change: { pinned_at?: string; claimed?: boolean } = {}) => await pins.add({ ...PIN, ...change });
 
   beforeEach(() => {
     ec2 = new ToldEc2();
     pins = new Pins(new MemoryStore());
-    seen = new SeenMachines('prod', ec2.client, pins);
+    seen = new Ec2Machines('prod', ec2.client, pins);
   });
 
   test('finds machines by their tags; an id is the slot and the last eight digits of the instance id', async () => {

@@ -2,7 +2,7 @@ import type { NodeReport, Observed, ObservedNode, RaftServer } from '../../../..
 import type { SimNode, World } from './world.js';
 
 /** What the real observer would see now. */
-export function look(world: World): Observed {
+export function observe(world: World): Observed {
   const { raft } = world;
   const nodes = [...world.nodes.values()].map((node) => observeNode(world, node));
   const active = raft?.leader ?? null;

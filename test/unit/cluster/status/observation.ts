@@ -1,4 +1,4 @@
-import type { Look, Observed } from '../../../../src/cluster/index.js';
+import type { Observation, Observed } from '../../../../src/cluster/index.js';
 import type { MachineState } from '../../../../src/cluster/model/index.js';
 import type { AgentStatus } from '../../../../src/schema/index.js';
 import { THREE } from '../../../support/cluster/spec/example.js';
@@ -14,8 +14,11 @@ export interface NodeChange {
   readonly faults?: AgentStatus['faults'];
 }
 
-/** One look at three voters of which the first leads, with these nodes different. */
-export function look(changes: Readonly<Record<string, NodeChange>> = {}, observed: Observed = running(THREE)): Look {
+/** One observation of three voters of which the first leads, with these nodes different. */
+export function observationOf(
+  changes: Readonly<Record<string, NodeChange>> = {},
+  observed: Observed = running(THREE),
+): Observation {
   const nodes = THREE.map((id) => {
     const {
       machine = 'running',
@@ -25,15 +28,15 @@ export function look(changes: Readonly<Record<string, NodeChange>> = {}, observe
       skewMs = 0,
       faults = [],
     } = changes[id] ?? {};
-    const seen = observed.nodes.find((node) => node.id === id);
-    if (!seen) throw new Error(`the look has no ${id}`);
+    const current = observed.nodes.find((node) => node.id === id);
+    if (!current) throw new Error(`the look has no ${id}`);
     const slot = id.slice(0, 1);
     const view = { id, slot, zone: 'zone-1', address: `${id}.test`, image: 'sha256:1', state: machine, claimed: true };
     return {
       machine: view,
       status: silent ? null : { ...status(id === observed.cluster?.active, engine, faults), disk },
       skewMs: silent ? null : skewMs,
-      observed: seen,
+      observed: current,
     };
   });
   return { observed, nodes };
