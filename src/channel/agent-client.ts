@@ -27,10 +27,10 @@ import {
   type SnapshotList,
   type SnapshotManifest,
   type SnapshotOffer,
-  type SnapshotOrder,
   snapshotList,
   snapshotManifest,
   snapshotPiece,
+  type TakeRequest,
   type TrialReply,
   type TrialRequest,
   type TrialSocket,
@@ -259,7 +259,7 @@ export class AgentClient {
    *
    * @throws QuorateError `QRT-SNAPSHOT-STORAGE`, or what is wrong with the snapshot
    */
-  async takeSnapshot(body: SnapshotOrder, signal: AbortSignal): Promise<SnapshotManifest | null> {
+  async takeSnapshot(body: TakeRequest, signal: AbortSignal): Promise<SnapshotManifest | null> {
     const path = '/v1/snapshots/take';
     const known = await this.callIfKnown({ method: 'POST', path, body, timeoutMs: TRANSFER_TIMEOUT_MS, signal });
     return known && snapshotManifest.parse(known.answer);

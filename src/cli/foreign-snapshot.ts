@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import type { Command } from 'commander';
 import { EngineClient } from '../engine/index.js';
 import { type CommandIO, interruptible, textOf } from '../lib/index.js';
-import type { OpeningOrder } from '../operations/rehearse/foreign-copy.js';
+import type { OpenRequest } from '../operations/rehearse/foreign-copy.js';
 import { givenText } from '../operations/rehearse/input-files.js';
 import { isBucket } from '../operations/rehearse/newest-snapshot.js';
 import { programAt } from '../operations/rehearse/route.js';
@@ -72,7 +72,7 @@ export async function opening<R>(
     options,
     needsShares,
   }: { io: CommandIO; input: ShareInput; options: OpeningOptions; needsShares: boolean },
-  work: (order: OpeningOrder) => Promise<R>,
+  work: (request: OpenRequest) => Promise<R>,
 ): Promise<R> {
   const { env, cwd } = io;
   const optional = (file: string | undefined) => (file === undefined ? undefined : resolve(cwd, file));
@@ -92,7 +92,7 @@ export async function opening<R>(
       PATIENCE_MS,
     );
   };
-  const shares: OpeningOrder['shares'] = async ({ type, shares: all, threshold }) => {
+  const shares: OpenRequest['shares'] = async ({ type, shares: all, threshold }) => {
     const needed = `${threshold} of the ${all} ${type === 'shamir' ? 'unseal' : 'recovery'} shares`;
     if (given.length >= threshold) return given.slice(0, threshold);
     if (options.shares && !options.shares.includes('-')) {

@@ -2,7 +2,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { environmentOf } from '../environment/index.js';
 import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { lineText } from '../operations/logs/lines.js';
-import { followLogs, type LogsOrder, showLogs } from '../operations/logs/logs.js';
+import { followLogs, type ShowLogsRequest, showLogs } from '../operations/logs/logs.js';
 import { MOST_LOG_LINES } from '../schema/index.js';
 import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
 
@@ -24,15 +24,15 @@ export function logsCommand(io: CommandIO = processIO): Command {
     .action((name: string, node: string | undefined, { follow, json, lines, platform }: LogsOptions) =>
       ending(io, EXIT.failed, async () => {
         const environment = environmentOf(io.cwd, name);
-        const order: LogsOrder = {
+        const request: ShowLogsRequest = {
           node,
           lines,
           platform,
           onLine: (line) => io.print(json ? JSON.stringify(line) : lineText(line)),
           onNotice: io.note,
         };
-        if (!follow) return (await showLogs(environment, order)) ? EXIT.done : EXIT.failed;
-        await interruptible((signal) => followLogs(environment, { ...order, signal }));
+        if (!follow) return (await showLogs(environment, request)) ? EXIT.done : EXIT.failed;
+        await interruptible((signal) => followLogs(environment, { ...request, signal }));
         return EXIT.done;
       }),
     );

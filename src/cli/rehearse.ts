@@ -8,7 +8,7 @@ import { backupDocument, backupMetrics } from '../operations/rehearse/backup-ren
 import { asMarkdown, asPage, asText, type Document } from '../operations/rehearse/document.js';
 import { givenText, refusal } from '../operations/rehearse/input-files.js';
 import { readLogins } from '../operations/rehearse/logins.js';
-import { type RehearsalOrder, rehearse } from '../operations/rehearse/rehearse.js';
+import { type RehearsalRequest, rehearse } from '../operations/rehearse/rehearse.js';
 import { rehearsalDocument } from '../operations/rehearse/render.js';
 import { engineName, paintFor, reasonOf } from '../schema/index.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
@@ -142,7 +142,9 @@ async function upgrade(io: CommandIO, input: ShareInput, options: Options, to: s
       options.changelog && (await givenText(path(options.changelog), 'the changelog', LARGEST_CHANGELOG_BYTES)),
     auditLogs,
   };
-  const report = await opening({ io, input, options, needsShares: true }, (order) => rehearse({ ...order, ...given }));
+  const report = await opening({ io, input, options, needsShares: true }, (request) =>
+    rehearse({ ...request, ...given }),
+  );
   await publish(io, options, rehearsalDocument(report), report);
   return CODES[report.verdict];
 }
@@ -152,8 +154,8 @@ async function backup(io: CommandIO, input: ShareInput, options: Options): Promi
   const place = snapshotPlace(io, snapshot);
   let report: BackupReport | null = null;
   try {
-    report = await opening({ io, input, options, needsShares: false }, (order) =>
-      checkBackup({ ...order, place, maxAgeMs }),
+    report = await opening({ io, input, options, needsShares: false }, (request) =>
+      checkBackup({ ...request, place, maxAgeMs }),
     );
   } finally {
     // Also after an error, or yesterday's success would stand. The collector runs as another user.
@@ -176,13 +178,13 @@ async function publish(io: CommandIO, { out = [], json }: Options, document: Doc
   io.print(json ? asJson(report) : wrap(`\n${asText(document, paint, layOut)}`, io.columns));
 }
 
-function targetOf(text: string): RehearsalOrder['to'] {
+function targetOf(text: string): RehearsalRequest['to'] {
   if (text === 'newest') return { newest: null };
   const name = engineName.safeParse(/^(\w+)@newest$/.exec(text)?.[1]);
   return name.success ? { newest: name.data } : parseRelease(text);
 }
 
-async function liveSource(io: CommandIO, url: string, options: Options): Promise<RehearsalOrder['source']> {
+async function liveSource(io: CommandIO, url: string, options: Options): Promise<RehearsalRequest['source']> {
   const from = foreignAddress(url, options.allowHttp, 'QRT-REHEARSE');
   if (!tokenOf(io)) throw refusal('VAULT_TOKEN is empty', 'Give a token that may read sys/storage/raft/snapshot.');
   return { from, connect: await connector(io, options, 'QRT-REHEARSE') };

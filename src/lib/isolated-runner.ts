@@ -10,7 +10,7 @@ import {
   ENDED,
   type Endpoint,
   type IsolationReport,
-  type NetworkOrder,
+  type NetworkRequest,
   type NextProgram,
 } from '../protocol/sandbox/network.js';
 
@@ -23,7 +23,7 @@ export class IsolatedRunner {
 
   /** @param fail is called when a program cannot be started */
   constructor(
-    private readonly places: Pick<NetworkOrder, 'home' | 'log'>,
+    private readonly places: Pick<NetworkRequest, 'home' | 'log'>,
     private readonly fail: (error: unknown) => void,
   ) {}
 

@@ -99,7 +99,7 @@ export interface FoundImage {
 /** The user's account in a cloud. */
 export interface Account {
   /** Finds what the account would not let a deploy do, and changes nothing. */
-  preflight(order: PreflightOrder): Promise<readonly AccountFinding[]>;
+  preflight(request: PreflightRequest): Promise<readonly AccountFinding[]>;
   /** The permissions that a stack needs. Sends no request. @param configuration content of its `cdk.tf.json` */
   permissions(stack: string, configuration: unknown, store: StorePlace | undefined): NeededPermissions;
   /**
@@ -121,7 +121,7 @@ export interface ImageAccount extends Account {
 }
 
 /** What a stack needs of the account; `subnet_ids` is null while the stack's own subnets do not exist yet. */
-export type PreflightOrder = Readonly<Omit<ConfigOf<(typeof quoratePreflight)['attributes']>, 'subnet_ids'>> & {
+export type PreflightRequest = Readonly<Omit<ConfigOf<(typeof quoratePreflight)['attributes']>, 'subnet_ids'>> & {
   readonly subnet_ids: readonly string[] | null;
 };
 

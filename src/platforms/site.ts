@@ -74,7 +74,7 @@ export interface HostAddresses {
 }
 
 /** A machine that is to be made in a server. */
-export interface HostedOrder extends Pick<Machine, 'slot' | 'zone' | 'image' | 'address'> {
+export interface HostedRequest extends Pick<Machine, 'slot' | 'zone' | 'image' | 'address'> {
   readonly host: Host;
   /** Whether it is not started, because another machine still has its address. */
   readonly waits: boolean;
@@ -99,7 +99,7 @@ export interface Hosting {
    */
   assertFree(host: Host, addresses: HostAddresses, signal?: AbortSignal): Promise<void>;
   /** Makes a machine and returns its id. Unless it waits, its agent answers by then. A failure leaves nothing. */
-  create(order: HostedOrder): Promise<string>;
+  create(request: HostedRequest): Promise<string>;
   /** Starts a machine that is off or waits, and waits for its agent. */
   start(id: string, signal?: AbortSignal): Promise<void>;
   /** The machines that have an address, or wait for one. `createdOn` is the name that the server had then. */

@@ -216,10 +216,10 @@ export const snapshotPieceRequest = z.object({ id: snapshotId, offset: z.coerce.
 export const snapshotPiece = z.object({ data: z.base64() });
 
 /** `POST /v1/snapshots/take`: why the snapshot is taken. The reply is its manifest. */
-export const snapshotOrder = snapshotManifest.pick({ taken_by: true, reason: true }).extend({
+export const takeRequest = snapshotManifest.pick({ taken_by: true, reason: true }).extend({
   kind: snapshotKind.exclude(['scheduled', 'escrow']),
 });
-export type SnapshotOrder = z.infer<typeof snapshotOrder>;
+export type TakeRequest = z.infer<typeof takeRequest>;
 
 /** `POST /v1/snapshots/restore`: a snapshot on the node's disk, and a token of the engine that may restore it. */
 export const restoreRequest = z.object({

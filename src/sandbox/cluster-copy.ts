@@ -43,7 +43,7 @@ import { NotServing, Sandbox, type SandboxSettings } from './sandbox.js';
 const READER = 'quorate-reader';
 
 /** What a copy of a snapshot needs. */
-export interface CopyOrder {
+export interface CopyRequest {
   readonly manifest: SnapshotManifest;
   /** For a Shamir seal: the shares that were valid when the snapshot was taken. */
   readonly shares: readonly string[];
@@ -79,12 +79,12 @@ export class ClusterCopy {
   static async restore(
     ctx: StepContext,
     environment: Environment,
-    { manifest, shares, ...order }: CopyOrder,
+    { manifest, shares, ...request }: CopyRequest,
     onInitialized: () => void = () => undefined,
   ): Promise<ClusterCopy> {
     const { access, spec, signal, progress } = ctx;
     const { seal } = runtimeConfigurationOf(spec);
-    if (!order.place) {
+    if (!request.place) {
       assertLinux();
       assertUsable(seal);
     }
@@ -92,13 +92,13 @@ export class ClusterCopy {
     // The archive is verified while the engine starts, which is mostly waiting.
     const verified = environment.snapshots.verify(manifest);
     verified.catch(() => undefined);
-    const engine = order.engine ?? (await engineBinary(environment, spec));
+    const engine = request.engine ?? (await engineBinary(environment, spec));
     const members = (await (await environment.site()).machines()).filter(({ role }) => role === 'member');
     const {
       enclosure: isolation,
       settings,
       denied,
-    } = order.place ?? (await openLocally(environment, seal, manifest, engine));
+    } = request.place ?? (await openLocally(environment, seal, manifest, engine));
     try {
       await isolation.forbid(
         members

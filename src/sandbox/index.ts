@@ -1,6 +1,6 @@
 export { ENDED, type Endpoint, endpointIn } from '../protocol/sandbox/network.js';
 export { Baseline } from './baseline.js';
-export { ClusterCopy, type CopyOrder, drillSockets, sharesForCopy } from './cluster-copy.js';
+export { ClusterCopy, type CopyRequest, drillSockets, sharesForCopy } from './cluster-copy.js';
 export { assertUsable } from './cluster-seal.js';
 export { SPACE_FACTOR } from './enclosure.js';
 export { assertLinux, Isolation, PLUGINS, probeSandbox, temporaryPaths } from './isolation.js';

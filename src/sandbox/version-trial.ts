@@ -55,8 +55,8 @@ export function versionTrial(environment: Environment): VersionTrial {
       const shares = await sharesForCopy(ctx, manifest);
       const attempt: Attempt = async (setting, onInitialized) => {
         const { next, current, place } = setting;
-        const order = { manifest, shares, engine: current ?? next, ...(place && { place }) };
-        const copy = await ClusterCopy.restore(ctx, environment, order, onInitialized);
+        const request = { manifest, shares, engine: current ?? next, ...(place && { place }) };
+        const copy = await ClusterCopy.restore(ctx, environment, request, onInitialized);
         wasRestored = true;
         await check(copy, setting, shares, ctx).finally(() => copy.close());
       };

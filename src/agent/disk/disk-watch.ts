@@ -5,7 +5,7 @@ import { layoutOf } from '../home.js';
 import type { Node } from '../node.js';
 import { noteFault } from '../watch/faults.js';
 import { DiskProbe } from './probe.js';
-import { GUARD_PROGRAM, type GuardOrder, type Ward } from './ward.js';
+import { GUARD_PROGRAM, type GuardOptions, type Ward } from './ward.js';
 
 const POLL_MS = 1_000;
 /** Busy disks answer sooner. */
@@ -55,7 +55,7 @@ export class DiskWatch {
   }
 
   #start(program: string): Worker {
-    const workerData: GuardOrder = { file: this.node.home.diskCheck, verbs: layoutOf(this.node.identity).verbs };
+    const workerData: GuardOptions = { file: this.node.home.diskCheck, verbs: layoutOf(this.node.identity).verbs };
     const guard = new Worker(program, { workerData, resourceLimits: { maxYoungGenerationSizeMb: 1 } });
     guard.unref();
     const ended = (error?: unknown) => {

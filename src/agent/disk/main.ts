@@ -6,7 +6,7 @@ import { askMachine } from '../engine/machine-verb.js';
 import { areQuorum, isAbleToLead } from '../watch/succession.js';
 import { DiskGuard } from './guard.js';
 import { DiskProbe } from './probe.js';
-import type { GuardOrder, Ward } from './ward.js';
+import type { GuardOptions, Ward } from './ward.js';
 
 // A thread of the agent, because the agent itself may hang in a file call when the disk does. It makes none.
 
@@ -18,7 +18,7 @@ parentPort?.on('message', (next: Ward) => {
   ward = next;
 });
 
-const { file, verbs } = workerData as GuardOrder;
+const { file, verbs } = workerData as GuardOptions;
 const guard = new DiskGuard(new DiskProbe(file), { isReady, end });
 const poll = (): void => void guard.poll(performance.now()).finally(() => setTimeout(poll, POLL_MS));
 poll();

@@ -14,7 +14,7 @@ export interface Ward {
 }
 
 /** What the guard is started with. */
-export interface GuardOrder {
+export interface GuardOptions {
   /** File that is written to try the disk. */
   readonly file: string;
   /** Socket through which systemd restarts the engine, where it runs it. */

@@ -1,5 +1,5 @@
 import { uploadSnapshot } from '../../engine/upload-snapshot.js';
-import { QuorateError, type RestoreRequest, type SnapshotManifest, type SnapshotOrder } from '../../protocol/index.js';
+import { QuorateError, type RestoreRequest, type SnapshotManifest, type TakeRequest } from '../../protocol/index.js';
 import { copyAll } from '../../snapshots/copies/copy-all.js';
 import { fetchCopy } from '../../snapshots/copies/read-copies.js';
 import { SnapshotDir } from '../../snapshots/directory.js';
@@ -19,9 +19,9 @@ export function exchangedSnapshots(node: Node) {
      *
      * @throws QuorateError `QRT-SNAPSHOT-STORAGE`, or what is wrong with the snapshot
      */
-    take: async (order: SnapshotOrder): Promise<SnapshotManifest> => {
+    take: async (request: TakeRequest): Promise<SnapshotManifest> => {
       const { configuration, storage } = settingsOf(node);
-      const manifest = await takeSnapshot(node, configuration, dir, order);
+      const manifest = await takeSnapshot(node, configuration, dir, request);
       await dir.hold(manifest);
       const copies = copiesIn(node, storage, manifest.cluster_id);
       try {

@@ -16,14 +16,14 @@ export const checkAccount: Check = async ({ environment, configuration }) => {
   if (environment === null) return ok(NAME, 'specify an environment to check its account');
   if (configuration === undefined) return ok(NAME, `there is no stack ${environment} to check`);
   const { resource } = synthesised.parse(configuration);
-  const [order] = Object.values(resource.quorate_preflight ?? {});
-  if (order === undefined) return ok(NAME, `${environment} needs none`);
-  const isMade = !order.subnet_ids.some((id) => id.includes('${'));
-  const account = await accountOf([], order.site);
-  const findings = await account.preflight({ ...order, subnet_ids: isMade ? order.subnet_ids : null });
+  const [request] = Object.values(resource.quorate_preflight ?? {});
+  if (request === undefined) return ok(NAME, `${environment} needs none`);
+  const isMade = !request.subnet_ids.some((id) => id.includes('${'));
+  const account = await accountOf([], request.site);
+  const findings = await account.preflight({ ...request, subnet_ids: isMade ? request.subnet_ids : null });
   const [worst] = findings.toSorted((one, other) => one.severity.localeCompare(other.severity));
   if (worst === undefined) {
-    return ok(NAME, `${order.region} has quota for ${order.slots.length} more ${order.instance_type}`);
+    return ok(NAME, `${request.region} has quota for ${request.slots.length} more ${request.instance_type}`);
   }
   const message = findings.map((finding) => `${finding.code}: ${finding.message}`).join('; ');
   return (worst.severity === 'error' ? fail : warn)(NAME, message, worst.fix);

@@ -12,7 +12,7 @@ export interface StackEdit {
 }
 
 /** A change of one stack of a project. */
-interface Order {
+interface EditRequest {
   /** Directory of the project. */
   readonly root: string;
   readonly stack: StackReleases;
@@ -24,7 +24,7 @@ interface Order {
 }
 
 /** Every other byte of the file stays. When synthesis fails, the file is restored and the error is thrown. */
-export async function editStack({ root, stack, stacks, target, synthesize }: Order): Promise<StackEdit> {
+export async function editStack({ root, stack, stacks, target, synthesize }: EditRequest): Promise<StackEdit> {
   const { engine, place: call } = stack;
   if (stack.isFile) return { place: call, obstacle: 'the stack specifies a binary with Engine.file' };
   if (engine.name !== target.name) return { place: call, obstacle: 'another engine may need another seal or plugins' };

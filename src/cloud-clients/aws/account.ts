@@ -1,4 +1,4 @@
-import type { LaunchOrder, Tags } from './ec2.js';
+import type { LaunchRequest, Tags } from './ec2.js';
 
 export interface InstanceType {
   readonly name: string;
@@ -36,7 +36,7 @@ export interface Account {
   /** State of a KMS key, by its id, ARN or alias; null when there is no such key. */
   keyState(key: string): Promise<string | null>;
   /** Dry run of a launch: null when it would succeed, otherwise the AWS error code. */
-  tryLaunch(order: LaunchOrder): Promise<string | null>;
+  tryLaunch(request: LaunchRequest): Promise<string | null>;
   /** The same for another call, with the tags that the new object would get: permissions may depend on them. */
   tryCall(call: TriedCall, tags: Tags): Promise<string | null>;
 }

@@ -37,7 +37,7 @@ export interface Ec2Image {
 }
 
 /** A machine to launch. Two launches with the same `clientToken` give the same machine. */
-export interface LaunchOrder {
+export interface LaunchRequest {
   readonly clientToken: string;
   readonly imageId: string;
   readonly instanceType: string;
@@ -70,7 +70,7 @@ export interface Ec2 {
   consoleOutput(id: string): Promise<string>;
   setTerminationProtection(id: string, on: boolean): Promise<void>;
 
-  launch(order: LaunchOrder): Promise<Ec2Instance>;
+  launch(request: LaunchRequest): Promise<Ec2Instance>;
   /** Starts a stopped instance; it keeps its id, its private address and its disks. */
   start(id: string): Promise<void>;
   stop(id: string): Promise<void>;
@@ -87,7 +87,7 @@ export interface Ec2 {
   /** Begins to make an image and returns its id; the image is still pending then. */
   createImage(instanceId: string, name: string, tags: Tags): Promise<string>;
   /** Copies an image from another region into this one, encrypted, and returns the copy's id. */
-  copyImage(order: CopyOrder): Promise<string>;
+  copyImage(request: CopyRequest): Promise<string>;
   /** From this time on the image is listed only for those who name it. */
   deprecateImage(id: string, at: Date): Promise<void>;
   /** Deletes the image and then its snapshots. */
@@ -97,7 +97,7 @@ export interface Ec2 {
 }
 
 /** A copy to make of an image in another region. */
-export interface CopyOrder {
+export interface CopyRequest {
   readonly clientToken: string;
   readonly name: string;
   readonly sourceImageId: string;

@@ -14,7 +14,7 @@ import { GetServiceQuotaCommand, ServiceQuotasClient } from '@aws-sdk/client-ser
 import type { Account, InstanceType, SubnetRoom, TriedCall } from './account.js';
 import { awsCodeOf, awsFailure } from './aws-error.js';
 import { type AwsPlace, clientSettings } from './client-settings.js';
-import type { LaunchOrder, Tags } from './ec2.js';
+import type { LaunchRequest, Tags } from './ec2.js';
 import { tagList, told } from './ec2-answers.js';
 import { runInstances } from './run-instances.js';
 
@@ -113,8 +113,8 @@ export class SdkAccount implements Account {
     }
   }
 
-  async tryLaunch(order: LaunchOrder): Promise<string | null> {
-    return await answerTo(() => this.#ec2.send(new RunInstancesCommand({ ...runInstances(order), DryRun: true })));
+  async tryLaunch(request: LaunchRequest): Promise<string | null> {
+    return await answerTo(() => this.#ec2.send(new RunInstancesCommand({ ...runInstances(request), DryRun: true })));
   }
 
   async tryCall(call: TriedCall, tags: Tags): Promise<string | null> {

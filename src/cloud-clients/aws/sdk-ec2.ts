@@ -18,7 +18,7 @@ import {
 } from '@aws-sdk/client-ec2';
 import { awsCodeOf, awsFailure } from './aws-error.js';
 import { type AwsPlace, clientSettings } from './client-settings.js';
-import type { CopyOrder, Ec2, Ec2Image, Ec2Instance, LaunchOrder, Tags } from './ec2.js';
+import type { CopyRequest, Ec2, Ec2Image, Ec2Instance, LaunchRequest, Tags } from './ec2.js';
 import { imageOf, instanceOf, tagFilters, tagList, told } from './ec2-answers.js';
 import { runInstances } from './run-instances.js';
 
@@ -63,9 +63,9 @@ export class SdkEc2 implements Ec2 {
     );
   }
 
-  async launch(order: LaunchOrder): Promise<Ec2Instance> {
+  async launch(request: LaunchRequest): Promise<Ec2Instance> {
     return await this.#call('start an instance', async (client) => {
-      const { Instances = [] } = await client.send(new RunInstancesCommand(runInstances(order)));
+      const { Instances = [] } = await client.send(new RunInstancesCommand(runInstances(request)));
       return instanceOf(told('the instance', Instances[0]));
     });
   }
@@ -116,7 +116,7 @@ export class SdkEc2 implements Ec2 {
     );
   }
 
-  async copyImage({ clientToken, name, sourceImageId, sourceRegion, tags }: CopyOrder): Promise<string> {
+  async copyImage({ clientToken, name, sourceImageId, sourceRegion, tags }: CopyRequest): Promise<string> {
     const types = ['image', 'snapshot'] as const;
     const copy = {
       ClientToken: clientToken,

@@ -37,11 +37,11 @@ export class SdkSecrets implements Secrets {
 
   async create(name: string, body: Uint8Array): Promise<string | undefined> {
     const { kmsKeyId } = this.place;
-    const order = { Name: name, SecretBinary: body, ...(kmsKeyId === null ? {} : { KmsKeyId: kmsKeyId }) };
+    const request = { Name: name, SecretBinary: body, ...(kmsKeyId === null ? {} : { KmsKeyId: kmsKeyId }) };
     const end = performance.now() + FREE_AGAIN_MS;
     for (;;) {
       try {
-        return (await this.#client.send(new CreateSecretCommand(order))).VersionId;
+        return (await this.#client.send(new CreateSecretCommand(request))).VersionId;
       } catch (error) {
         if (awsCodeOf(error) === 'ResourceExistsException') return undefined;
         // An earlier secret of this name is still being deleted.

@@ -27,9 +27,9 @@ export class SdkSigningKeys implements SigningKeys {
       bytes.length > LONGEST_MESSAGE
         ? ({ Message: createHash('sha256').update(bytes).digest(), MessageType: 'DIGEST' } as const)
         : ({ Message: bytes, MessageType: 'RAW' } as const);
-    const order = { KeyId: name, ...message, SigningAlgorithm: 'ECDSA_SHA_256' } as const;
+    const request = { KeyId: name, ...message, SigningAlgorithm: 'ECDSA_SHA_256' } as const;
     return await this.#call(`sign with ${name}`, async () => {
-      const { Signature } = await this.#client.send(new SignCommand(order));
+      const { Signature } = await this.#client.send(new SignCommand(request));
       if (Signature === undefined) throw new Error('KMS answered without a signature');
       return Signature;
     });

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hasCode, type SnapshotManifest, type SnapshotOrder, sealInUse, sealKeyOf } from '../../schema/index.js';
+import { hasCode, type SnapshotManifest, sealInUse, sealKeyOf, type TakeRequest } from '../../schema/index.js';
 import { fetchCopy } from '../../snapshots/index.js';
 import { who } from '../../state/index.js';
 import { shareSnapshot } from '../snapshots/share.js';
@@ -19,7 +19,7 @@ const PAUSE_MS = 1_000;
 /** Takes a {@link localSnapshot}, and stores it on the nodes too. */
 export async function snapshot(
   context: StepContext,
-  kind: SnapshotOrder['kind'],
+  kind: TakeRequest['kind'],
   reason: string,
 ): Promise<SnapshotManifest> {
   const manifest = await localSnapshot(context, kind, reason);
@@ -30,7 +30,7 @@ export async function snapshot(
 /** Takes a snapshot from the active node, and keeps it in the environment's directory once it is verified. */
 export async function localSnapshot(
   context: StepContext,
-  kind: SnapshotOrder['kind'],
+  kind: TakeRequest['kind'],
   reason: string,
 ): Promise<SnapshotManifest> {
   return await untilIntact(context, () => take(context, kind, reason));
@@ -53,7 +53,7 @@ export async function untilIntact(
   }
 }
 
-async function take(context: StepContext, kind: SnapshotOrder['kind'], reason: string): Promise<SnapshotManifest> {
+async function take(context: StepContext, kind: TakeRequest['kind'], reason: string): Promise<SnapshotManifest> {
   const { access, spec, signal } = context;
   const address = await activeAddress(context);
   const engine = await access.logins.as('operator', address);

@@ -114,7 +114,7 @@ export abstract class CloudPlatform implements Platform {
     { environment, image, slots }: PlacementRequest,
     about: { site: Site; instanceType: string; names: Record<string, string>; disk?: Disk },
   ): TerraformResource {
-    const order = {
+    const request = {
       ...about,
       environment,
       region: about.site.region ?? '',
@@ -125,7 +125,7 @@ export abstract class CloudPlatform implements Platform {
     const unused = { subnetIds: [], ownNetwork: false, interfaces: 0 };
     return pinned(
       new QuoratePreflight(scope, 'preflight', {
-        ...order,
+        ...request,
         ...unused,
         ...(image.architecture && { architecture: image.architecture }),
       }),

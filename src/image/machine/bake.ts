@@ -25,7 +25,7 @@ import { billOfMaterials } from './sbom.js';
 import { runSteps, type Step } from './steps.js';
 
 /** What a builder is booted from. */
-export interface BuilderOrder {
+export interface BuilderRequest {
   /** Directory of the unpacked base; it stays as it is. */
   readonly lower: string;
   /** Directory of the builder, empty; all that it changes is kept below it. */
@@ -48,7 +48,7 @@ export interface Builder {
 
 /** Boots machines to make images on them, on this host or in a cloud. */
 export interface Builders {
-  boot(order: BuilderOrder, signal?: AbortSignal): Promise<Builder>;
+  boot(request: BuilderRequest, signal?: AbortSignal): Promise<Builder>;
   /** Removes the builder of this directory, complete or not, running or not. Nothing happens when there is none. */
   remove(home: string): Promise<void>;
 }
@@ -145,13 +145,13 @@ class Bake {
   /** Boots the builder. Its two keys are created here, written nowhere else, and valid for this builder only. */
   private async boot(home: string, signal: AbortSignal): Promise<void> {
     const [host, operator] = await Promise.all([newSshKeyPair(''), newSshKeyPair('')]);
-    const order = {
+    const request = {
       lower: earlierResult(this.base).root,
       home,
       hostKey: host.privateKey,
       authorizedKey: operator.publicKey,
     };
-    this.builder = await this.bake.builders.boot(order, signal);
+    this.builder = await this.bake.builders.boot(request, signal);
     const target = {
       host: this.builder.host,
       user: this.builder.user,
@@ -171,8 +171,8 @@ class Bake {
       engine: earlierResult(this.engine),
     };
     const programs = await programsOf(this.manifest(), sources);
-    const order = { assets, engineFile: this.manifest().engine.file, programs };
-    this.installed = await provision(earlierResult(this.session), order, signal);
+    const request = { assets, engineFile: this.manifest().engine.file, programs };
+    this.installed = await provision(earlierResult(this.session), request, signal);
   }
 
   private async shutDown(signal: AbortSignal): Promise<void> {

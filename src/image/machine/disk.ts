@@ -68,10 +68,10 @@ export interface DiskBake {
  *
  * @throws QuorateError `QRT-IMAGE-DISK`, `QRT-BAKE-PROGRAM`, both before anything is made
  */
-export async function bakeDisk({ file, cache, signal, progress, ...order }: DiskBake): Promise<void> {
+export async function bakeDisk({ file, cache, signal, progress, ...request }: DiskBake): Promise<void> {
   const format = await formatOf(file);
   await assertInstalled(['mmdebstrap', 'sfdisk', 'mkfs.ext4', 'mformat', 'qemu-img']);
-  const programs = await order.programs();
+  const programs = await request.programs();
   await removeAbandonedDrafts(join(cache, 'disks'));
   const work = await draftOf(join(cache, 'disks', 'disk'));
   const [raw, unfinished] = [join(work, 'disk.raw'), `${file}.unfinished`];

@@ -91,7 +91,7 @@ export async function installedFiles(assets: string, engineFile: string): Promis
 }
 
 /** A node that runs as services of an existing server. */
-export interface ServicesOrder {
+export interface ServicesRequest {
   readonly identity: IdentityDocument;
   /** Path of the engine, relative to the image. */
   readonly engineFile: string;
@@ -100,8 +100,8 @@ export interface ServicesOrder {
 }
 
 /** The units and scripts of such a node. Agent and engine have the units that they have on a machine of their own. */
-export async function serviceFiles(image: string, order: ServicesOrder): Promise<InstalledFile[]> {
-  const { environment, machine_id: id, address, access, services } = order.identity;
+export async function serviceFiles(image: string, request: ServicesRequest): Promise<InstalledFile[]> {
+  const { environment, machine_id: id, address, access, services } = request.identity;
   if (!access || !services) throw new Error(`the identity of ${id} has no \`access\` or no \`services\``);
   const [layout, name] = [servicesLayout(`${environment}-${id}`), `quorate-${environment}-${id}`];
   const units = { ...unitsOf(name), prepare: `${name}.service`, filter: `${name}-filter.service` };
@@ -121,9 +121,9 @@ export async function serviceFiles(image: string, order: ServicesOrder): Promise
   };
   return await rendered(image, places, {
     ...layout,
-    ...{ services: true, environment, id, name, units, users: order.users, engine: order.engineFile },
+    ...{ services: true, environment, id, name, units, users: request.users, engine: request.engineFile },
     agent: agentOf(`services ${environment}-${id}`),
-    as: { agent: asUser(order.users.agent), engine: asUser(order.users.engine) },
+    as: { agent: asUser(request.users.agent), engine: asUser(request.users.engine) },
     trial: trialOf(layout, `${layout.root}/trial`, `${layout.root}/trial-files`),
     ip: ipOf(address),
     ports: { ...ports, first: portOf('api'), last: portOf('api') + BLOCK_SIZE - 1 },

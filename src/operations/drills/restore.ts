@@ -13,7 +13,7 @@ import {
 } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
-import { assertLinux, ClusterCopy, type CopyOrder, sharesForCopy } from '../../sandbox/index.js';
+import { assertLinux, ClusterCopy, type CopyRequest, sharesForCopy } from '../../sandbox/index.js';
 import { CERTIFICATE_MOUNT, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
@@ -82,17 +82,17 @@ async function exercise(
   ctx: RunContext,
   environment: Environment,
   canary: PlantedCanary,
-  order: CopyOrder,
+  request: CopyRequest,
 ): Promise<RestoreDrill> {
   const lap = stopwatch();
   const phases = { founded: 0, restored: 0, checked: 0, removed: 0 };
-  const copy = await ClusterCopy.restore(ctx, environment, order, () => {
+  const copy = await ClusterCopy.restore(ctx, environment, request, () => {
     phases.founded = lap();
   });
   let found: Omit<RestoreDrill, 'when' | 'phases'>;
   try {
     phases.restored = lap();
-    found = await check(copy, order.manifest, canary);
+    found = await check(copy, request.manifest, canary);
     phases.checked = lap();
   } finally {
     await copy.close();

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import type { CommandIO } from '../../lib/index.js';
 
 /** What a systemd service that heals an environment is made of. */
-export interface ServiceOrder {
+export interface ServiceRequest {
   readonly environment: string;
   /** The project, which names the environment's store. */
   readonly dir: string;
@@ -22,7 +22,7 @@ export interface Service {
 }
 
 /** The systemd service that runs this command from now on, also after the computer was started again. */
-export function serviceOf({ environment, dir, command, env, isRoot }: ServiceOrder): Service {
+export function serviceOf({ environment, dir, command, env, isRoot }: ServiceRequest): Service {
   const unit = `quorate-heal-${environment}.service`;
   const units = isRoot
     ? '/etc/systemd/system'

@@ -12,7 +12,7 @@ const PLATFORM_POLL_MS = 5_000;
 const SLOW_MS = 2_000;
 
 /** Which logs to show, and where. */
-export interface LogsOrder extends LogOptions {
+export interface ShowLogsRequest extends LogOptions {
   /** A node id or a slot. @default all nodes */
   readonly node?: string | undefined;
   readonly onLine: (line: LogLine) => void;
@@ -26,27 +26,30 @@ export interface LogsOrder extends LogOptions {
  * @returns whether there were logs of every node
  * @throws QuorateError `QRT-NOT-DEPLOYED`, `QRT-NO-MACHINE`, `QRT-FOREIGN-STORE`
  */
-export async function showLogs(environment: Environment, order: LogsOrder): Promise<boolean> {
-  const { site, ids } = await selected(environment, order.node);
-  const readings = await Promise.all(ids.map((id) => showOnce(new NodeLog(site, id, order), id, order)));
+export async function showLogs(environment: Environment, request: ShowLogsRequest): Promise<boolean> {
+  const { site, ids } = await selected(environment, request.node);
+  const readings = await Promise.all(ids.map((id) => showOnce(new NodeLog(site, id, request), id, request)));
   return readings.every(({ from }) => from !== null);
 }
 
 /** Like {@link showLogs}, then shows new lines until the signal is aborted, also of nodes that are created meanwhile. */
-export async function followLogs(environment: Environment, order: LogsOrder & { readonly signal: AbortSignal }) {
-  const { signal, node } = order;
+export async function followLogs(
+  environment: Environment,
+  request: ShowLogsRequest & { readonly signal: AbortSignal },
+) {
+  const { signal, node } = request;
   const pause = (ms: number) => delay(ms, undefined, { signal }).catch(() => undefined);
   const { site, ids } = await selected(environment, node);
   let listed = ids;
   const followers = new Map<string, Promise<void>>();
   const follow = async (id: string) => {
-    const log = new NodeLog(site, id, order);
+    const log = new NodeLog(site, id, request);
     let last: Reading | undefined;
     while (!signal.aborted && (id === node || listed.includes(id))) {
-      last = await showOnce(log, id, order, last);
+      last = await showOnce(log, id, request, last);
       await pause(last.from === 'agent' ? AGENT_POLL_MS : PLATFORM_POLL_MS);
     }
-    if (!signal.aborted) order.onNotice(`${id}: its machine was removed`);
+    if (!signal.aborted) request.onNotice(`${id}: its machine was removed`);
     followers.delete(id);
   };
   while (!signal.aborted) {
@@ -58,14 +61,14 @@ export async function followLogs(environment: Environment, order: LogsOrder & { 
 }
 
 /** Reads once. A notice is repeated only when the situation has changed since the last read. */
-async function showOnce(log: NodeLog, id: string, order: LogsOrder, last?: Reading): Promise<Reading> {
-  const slow = last ? undefined : setTimeout(() => order.onNotice(`${id}: waiting for its logs`), SLOW_MS);
+async function showOnce(log: NodeLog, id: string, request: ShowLogsRequest, last?: Reading): Promise<Reading> {
+  const slow = last ? undefined : setTimeout(() => request.onNotice(`${id}: waiting for its logs`), SLOW_MS);
   const reading = await log.read().finally(() => clearTimeout(slow));
-  if (order.signal?.aborted) return reading;
+  if (request.signal?.aborted) return reading;
   const { from, notice, lines } = reading;
   const hasChanged = last && (last.from !== from || (last.notice === null) !== (notice === null));
-  if (hasChanged || (!last && notice !== null)) order.onNotice(`${id}: ${notice ?? 'its logs are available again'}`);
-  for (const line of lines) order.onLine(line);
+  if (hasChanged || (!last && notice !== null)) request.onNotice(`${id}: ${notice ?? 'its logs are available again'}`);
+  for (const line of lines) request.onLine(line);
   return reading;
 }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { releaseName } from '../../engine/index.js';
 import { Baseline, Isolation, NotServing, temporaryPaths } from '../../sandbox/index.js';
 import { duration, hasCode, QuorateError, reasonOf } from '../../schema/index.js';
-import { assertSameSeal, ForeignCopy, type OpeningOrder } from './foreign-copy.js';
+import { assertSameSeal, ForeignCopy, type OpenRequest } from './foreign-copy.js';
 import { newestSnapshot } from './newest-snapshot.js';
 import { type Coverage, coverageOf, type RehearsalReport, snapshotInfo, type Untried, untriedIn } from './report.js';
 import { unrecordedRelease } from './route.js';
@@ -15,7 +15,7 @@ export const STAGES = ['archive', 'restore', 'unseal', 'data'] as const;
 export type Stage = (typeof STAGES)[number];
 
 /** Which backup to check. */
-export interface BackupOrder extends OpeningOrder {
+export interface BackupRequest extends OpenRequest {
   /** A file, a directory, or the URL of a bucket. */
   readonly place: string;
   readonly maxAgeMs: number;
@@ -57,8 +57,8 @@ const STORED: readonly string[] = ['secret', 'ciphertext', 'policy', 'identity',
  *
  * @throws QuorateError when the check cannot be made. A missing, old or damaged snapshot is no error, but in the report.
  */
-export async function checkBackup(order: BackupOrder): Promise<BackupReport> {
-  const { settings, place, signal } = order;
+export async function checkBackup(request: BackupRequest): Promise<BackupReport> {
+  const { settings, place, signal } = request;
   const report: Draft = {
     schema: 1,
     when: new Date().toISOString(),
@@ -81,12 +81,12 @@ export async function checkBackup(order: BackupOrder): Promise<BackupReport> {
   );
   const dir = isolation instanceof Isolation ? isolation.paths.dir : await mkdtemp(join(tmpdir(), 'quorate-backup-'));
   try {
-    const { file, name } = await newestSnapshot(place, dir, order);
+    const { file, name } = await newestSnapshot(place, dir, request);
     report.source = name;
-    order.progress(`reading ${name}`);
+    request.progress(`reading ${name}`);
     const snapshot = await inspectSnapshot(file, signal);
-    judgeArchive(report, snapshot, order.maxAgeMs);
-    if (snapshot.missing.length === 0) await restore(report, snapshot, isolation, order);
+    judgeArchive(report, snapshot, request.maxAgeMs);
+    if (snapshot.missing.length === 0) await restore(report, snapshot, isolation, request);
   } catch (error) {
     signal.throwIfAborted();
     if (!hasCode(error, 'QRT-SNAPSHOT-BROKEN', 'QRT-SNAPSHOT-UNKNOWN')) throw error;
@@ -116,21 +116,21 @@ async function restore(
   report: Draft,
   snapshot: ForeignSnapshot,
   isolation: Isolation | QuorateError,
-  order: BackupOrder,
+  request: BackupRequest,
 ) {
   const isAuto = snapshot.seal.type !== 'shamir';
-  if (order.settings.traits) assertSameSeal(snapshot, order.settings);
-  const shares = order.token && isAuto ? [] : await order.shares(snapshot.seal);
-  const hasKey = isAuto ? order.settings.seal !== 'shamir' : shares.length > 0;
+  if (request.settings.traits) assertSameSeal(snapshot, request.settings);
+  const shares = request.token && isAuto ? [] : await request.shares(snapshot.seal);
+  const hasKey = isAuto ? request.settings.seal !== 'shamir' : shares.length > 0;
   // Whoever gives a key expects it to be used.
   const without = (error: unknown) => {
     if (hasKey || !hasCode(error, 'QRT-FENCE', ...NO_ENGINE)) throw error;
     report.unverified = `${reasonOf(error)}. ${error.fix}`;
   };
   if (!(isolation instanceof Isolation)) return without(isolation);
-  const copy = await ForeignCopy.in(isolation, snapshot, { ...order, shares: async () => shares });
+  const copy = await ForeignCopy.in(isolation, snapshot, { ...request, shares: async () => shares });
   try {
-    const program = await copy.program(snapshot.release ?? unrecordedRelease(order.programs)).catch(without);
+    const program = await copy.program(snapshot.release ?? unrecordedRelease(request.programs)).catch(without);
     if (!program) return;
     report.fence = copy.fence;
     if (!hasKey) {
@@ -145,7 +145,7 @@ async function restore(
     await copy.open(program);
     report.cluster = await copy.cluster();
     report.verified = ['archive', 'restore', 'unseal'];
-    if (copy.hasToken) await checkData(report, copy, releaseName(program.release), order);
+    if (copy.hasToken) await checkData(report, copy, releaseName(program.release), request);
     else report.unverified = 'no token was given. Set VAULT_TOKEN to one that is older than the snapshot.';
   } catch (error) {
     const cause = error instanceof QuorateError && error.cause instanceof NotServing ? error.cause : error;
@@ -158,7 +158,7 @@ async function restore(
   }
 }
 
-async function checkData(report: Draft, copy: ForeignCopy, release: string, { progress, signal }: BackupOrder) {
+async function checkData(report: Draft, copy: ForeignCopy, release: string, { progress, signal }: BackupRequest) {
   progress('checking the restored data');
   const baseline = await Baseline.record(copy.engine, [], signal, copy.scope);
   copy.assertTokenLasted();

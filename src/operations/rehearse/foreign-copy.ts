@@ -22,7 +22,7 @@ import { archiveOf, type ForeignSnapshot } from './snapshot.js';
 const MOST = 1_000;
 
 /** What the user provides to open a snapshot. */
-export interface OpeningOrder {
+export interface OpenRequest {
   readonly settings: ServerSettings;
   /** With an auto-seal: a token of the cluster, to use in the copy instead of recovery shares. */
   readonly token: string | undefined;
@@ -46,7 +46,7 @@ export class ForeignCopy {
   #tokenEnds = Number.POSITIVE_INFINITY;
 
   private constructor(
-    private readonly order: OpeningOrder,
+    private readonly request: OpenRequest,
     readonly snapshot: ForeignSnapshot,
     readonly sandbox: Sandbox,
     readonly fence: RehearsalReport['fence'],
@@ -61,16 +61,16 @@ export class ForeignCopy {
   static async in(
     isolation: Isolation,
     snapshot: ForeignSnapshot,
-    order: OpeningOrder,
+    request: OpenRequest,
     addresses: readonly string[] = [],
   ) {
     await isolation.assertFree(SPACE_FACTOR * snapshot.bytes);
     await isolation.forbid([...snapshot.members, ...addresses].map(endpointOf));
-    const reaches = order.settings.endpoints.map(({ address, port }) => `${address}:${port}`);
+    const reaches = request.settings.endpoints.map(({ address, port }) => `${address}:${port}`);
     const fence = { ...isolation.proof, reaches };
-    order.progress(isolationLine(fence));
-    const sandbox = await Sandbox.in(isolation, order.signal);
-    return new ForeignCopy(order, snapshot, sandbox, fence, await AuditSinks.open(isolation.root));
+    request.progress(isolationLine(fence));
+    const sandbox = await Sandbox.in(isolation, request.signal);
+    return new ForeignCopy(request, snapshot, sandbox, fence, await AuditSinks.open(isolation.root));
   }
 
   /** A client with the token, once {@link open} has got one. */
@@ -96,7 +96,7 @@ export class ForeignCopy {
 
   /** The binary of a release. @throws as {@link programOf} */
   program(release: EngineRelease): Promise<Program> {
-    const { programs, env, signal, progress } = this.order;
+    const { programs, env, signal, progress } = this.request;
     const onProgress = (event: Parameters<typeof describeProgress>[0]) =>
       progress(`${releaseName(release)}: ${describeProgress(event)}`);
     return programOf(release, programs, { env, signal, onProgress });
@@ -104,21 +104,21 @@ export class ForeignCopy {
 
   /** Has an empty engine take the snapshot, which needs no key. @throws NotServing */
   async restore(program: Program, audit = true): Promise<void> {
-    const { sandbox, order, snapshot } = this;
+    const { sandbox, request, snapshot } = this;
     const name = releaseName(program.release);
-    order.progress(`restoring ${Math.ceil(snapshot.bytes / 1e6)} MB into ${name}, the current release`);
-    const { raft } = await sandbox.initialize(program, order.settings);
+    request.progress(`restoring ${Math.ceil(snapshot.bytes / 1e6)} MB into ${name}, the current release`);
+    const { raft } = await sandbox.initialize(program, request.settings);
     this.hasData = true;
-    const limits = { signal: order.signal, deadlineMs: SERVING_MS };
+    const limits = { signal: request.signal, deadlineMs: SERVING_MS };
     await sandbox.restore(() =>
-      raft.snapshotRestore(archiveOf(snapshot, audit, order.signal), { force: true }, limits),
+      raft.snapshotRestore(archiveOf(snapshot, audit, request.signal), { force: true }, limits),
     );
   }
 
   /** Asks for the shares, unless a token replaces them. @returns whether there are any */
   async askForShares(): Promise<boolean> {
-    const { order, snapshot } = this;
-    if (snapshot.seal.type === 'shamir' || !order.token) this.#shares = await order.shares(snapshot.seal);
+    const { request, snapshot } = this;
+    if (snapshot.seal.type === 'shamir' || !request.token) this.#shares = await request.shares(snapshot.seal);
     return this.#shares.length > 0;
   }
 
@@ -134,7 +134,7 @@ export class ForeignCopy {
       if (!(await this.sandbox.auditFailed())) throw error;
       const reason = 'none of them works in the sandbox, so the copy ran without them';
       this.untried.push({ kind: 'audit', subject: 'sys/audit', reason });
-      this.order.progress('no audit device works in the sandbox: starting again without them');
+      this.request.progress('no audit device works in the sandbox: starting again without them');
       return await this.#open(program, false);
     };
     return await this.#open(program, true)
@@ -148,7 +148,7 @@ export class ForeignCopy {
 
   /** Starts a binary on the same data. @returns milliseconds until it is active */
   restart(program: Program): Promise<number> {
-    return this.sandbox.restart(program, this.order.settings, this.#shares);
+    return this.sandbox.restart(program, this.request.settings, this.#shares);
   }
 
   async cluster(): Promise<RehearsalReport['cluster']> {
@@ -183,7 +183,7 @@ export class ForeignCopy {
   async #open(program: Program, audit: boolean): Promise<number> {
     await this.restore(program, audit);
     const took = await this.restart(program);
-    this.#token = this.#shares.length > 0 ? await this.sandbox.rootToken(this.#shares) : (this.order.token ?? '');
+    this.#token = this.#shares.length > 0 ? await this.sandbox.rootToken(this.#shares) : (this.request.token ?? '');
     if (!this.hasToken) return took;
     const { ttl } = await this.engine.token.lookupSelf().catch((cause: unknown) => {
       throw refusal(

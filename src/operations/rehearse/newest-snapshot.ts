@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { STORAGE_TOKENS } from '../../environment/index.js';
 import { type Bucket, openBucket } from '../../object-storage/index.js';
 import { cloudBucketAt, QuorateError, reasonOf } from '../../schema/index.js';
-import type { OpeningOrder } from './foreign-copy.js';
+import type { OpenRequest } from './foreign-copy.js';
 import { refusal } from './input-files.js';
 import { HEADER_BYTES, headerIn } from './snapshot.js';
 
@@ -23,7 +23,7 @@ export interface ChosenSnapshot {
   readonly name: string;
 }
 
-type Order = Pick<OpeningOrder, 'env' | 'progress' | 'signal'>;
+type FetchRequest = Pick<OpenRequest, 'env' | 'progress' | 'signal'>;
 
 export const isBucket = (place: string): boolean => /^[a-z0-9]+:\/\//.test(place);
 
@@ -35,26 +35,26 @@ export const isBucket = (place: string): boolean => /^[a-z0-9]+:\/\//.test(place
  * @param downloads directory for a snapshot from a bucket
  * @throws QuorateError `QRT-SNAPSHOT-UNKNOWN` when there is none, `QRT-REHEARSE` when the place cannot be read
  */
-export async function newestSnapshot(place: string, downloads: string, order: Order): Promise<ChosenSnapshot> {
+export async function newestSnapshot(place: string, downloads: string, request: FetchRequest): Promise<ChosenSnapshot> {
   if (!isBucket(place)) {
     if (!(await stat(place).catch(() => null))?.isDirectory()) return { file: place, name: place };
     const paths = (await readdir(place, { recursive: true })).map((name) => join(place, name));
     const areFiles = await Promise.all(paths.map(async (path) => (await stat(path).catch(() => null))?.isFile()));
     const files = paths.filter((_, at) => areFiles[at]);
-    const file = await newestOf(place, files, async (path) => createReadStream(path), order).catch(unreadable(place));
+    const file = await newestOf(place, files, async (path) => createReadStream(path), request).catch(unreadable(place));
     return { file, name: file };
   }
-  const { bucket, prefix } = bucketAt(place, order.env);
+  const { bucket, prefix } = bucketAt(place, request.env);
   try {
     const read = async (key: string) => (await bucket.get(key)).body;
     const keys = (await bucket.list(prefix)).filter((key) => !key.endsWith('/'));
-    const key = keys.includes(prefix) ? prefix : await newestOf(place, keys, read, order);
+    const key = keys.includes(prefix) ? prefix : await newestOf(place, keys, read, request);
     const file = join(downloads, 'downloaded.snap');
-    order.progress(`downloading ${bucket.url}${key}`);
-    await pipeline(await read(key), createWriteStream(file, { mode: 0o600 }), { signal: order.signal });
+    request.progress(`downloading ${bucket.url}${key}`);
+    await pipeline(await read(key), createWriteStream(file, { mode: 0o600 }), { signal: request.signal });
     return { file, name: `${bucket.url}${key}` };
   } catch (error) {
-    order.signal.throwIfAborted();
+    request.signal.throwIfAborted();
     return unreadable(place)(error);
   } finally {
     await bucket.close();
@@ -96,7 +96,7 @@ async function newestOf(
   place: string,
   names: readonly string[],
   read: (name: string) => Promise<Readable>,
-  order: Order,
+  request: FetchRequest,
 ) {
   if (names.length > MOST_FILES) {
     throw refusal(
@@ -104,12 +104,12 @@ async function newestOf(
       'Specify a longer prefix or a subdirectory, such as that of this month.',
     );
   }
-  order.progress(`looking for the newest snapshot among ${names.length} ${names.length === 1 ? 'file' : 'files'}`);
+  request.progress(`looking for the newest snapshot among ${names.length} ${names.length === 1 ? 'file' : 'files'}`);
   const found: { name: string; taken: string; index: number }[] = [];
   const waiting = names.values();
   const work = async () => {
     for (const name of waiting) {
-      order.signal.throwIfAborted();
+      request.signal.throwIfAborted();
       const header = await headerOf(await read(name));
       if (header) found.push({ name, ...header });
     }

@@ -16,10 +16,10 @@ import {
 } from './report.js';
 import { routeOf, unrecordedRelease } from './route.js';
 import { type ForeignSnapshot, inspectSnapshot, takeSnapshot } from './snapshot.js';
-import { type RunOrder, UpgradeRun } from './upgrade-run.js';
+import { type RunRequest, UpgradeRun } from './upgrade-run.js';
 
 /** What to rehearse. */
-export interface RehearsalOrder extends RunOrder {
+export interface RehearsalRequest extends RunRequest {
   /** `file` may also be a directory or a bucket, whose newest snapshot is taken. */
   readonly source: { readonly file: string } | { readonly from: string; connect(address: string): EngineClient };
   /** A release, or the newest one of an engine; without a name, of the engine that the cluster runs. */
@@ -35,22 +35,22 @@ export interface RehearsalOrder extends RunOrder {
  *
  * @throws QuorateError when the rehearsal cannot be made. What breaks is no error, but in the report.
  */
-export async function rehearse(order: RehearsalOrder): Promise<RehearsalReport> {
-  const { settings, source } = order;
+export async function rehearse(request: RehearsalRequest): Promise<RehearsalReport> {
+  const { settings, source } = request;
   const isolation = await Isolation.open(await temporaryPaths(), settings.endpoints, settings);
   let copy: ForeignCopy | undefined;
   try {
-    const snapshot = await snapshotOf(order, isolation);
-    const from = snapshot.release ?? unrecordedRelease(order.programs);
-    const route = routeOf(from, await targetOf(order, from), order.via);
-    copy = await ForeignCopy.in(isolation, snapshot, order, 'from' in source ? [source.from] : []);
+    const snapshot = await snapshotOf(request, isolation);
+    const from = snapshot.release ?? unrecordedRelease(request.programs);
+    const route = routeOf(from, await targetOf(request, from), request.via);
+    copy = await ForeignCopy.in(isolation, snapshot, request, 'from' in source ? [source.from] : []);
     const programs: Program[] = [];
     for (const release of route) programs.push(await copy.program(release));
-    const run = new UpgradeRun(order, copy);
+    const run = new UpgradeRun(request, copy);
     const { baseline, replay } = await run.along(programs);
     const { features } = baseline.inventory;
     features.set(`seal/${settings.seal}`, [`seal ${settings.seal}`]);
-    const changelog = await changelogFor(order, route, features, run.untried);
+    const changelog = await changelogFor(request, route, features, run.untried);
     const foreseen = route
       .slice(1)
       .flatMap((to, at) => foreseenBreaks(route[at] ?? to, to, settings.traits, snapshot.members.length));
@@ -86,9 +86,9 @@ export async function rehearse(order: RehearsalOrder): Promise<RehearsalReport> 
   }
 }
 
-async function snapshotOf(order: RehearsalOrder, { paths: { dir } }: Isolation): Promise<ForeignSnapshot> {
-  const { source, settings, progress, signal } = order;
-  const file = 'file' in source ? (await newestSnapshot(source.file, dir, order)).file : join(dir, 'taken.snap');
+async function snapshotOf(request: RehearsalRequest, { paths: { dir } }: Isolation): Promise<ForeignSnapshot> {
+  const { source, settings, progress, signal } = request;
+  const file = 'file' in source ? (await newestSnapshot(source.file, dir, request)).file : join(dir, 'taken.snap');
   let running: string | undefined;
   if ('from' in source) {
     progress(`taking a snapshot of ${source.from}`);
@@ -100,14 +100,14 @@ async function snapshotOf(order: RehearsalOrder, { paths: { dir } }: Isolation):
   return running ? { ...snapshot, release: { name: snapshot.release?.name ?? 'vault', version: running } } : snapshot;
 }
 
-async function targetOf({ to, env, signal }: RehearsalOrder, from: EngineRelease): Promise<EngineRelease> {
+async function targetOf({ to, env, signal }: RehearsalRequest, from: EngineRelease): Promise<EngineRelease> {
   if (!('newest' in to)) return to;
   const name = to.newest ?? from.name;
   return { name, version: await newestPublished(name, { env, signal }) };
 }
 
 async function changelogFor(
-  order: RehearsalOrder,
+  request: RehearsalRequest,
   route: readonly EngineRelease[],
   features: Features,
   untried: Untried[],
@@ -115,11 +115,11 @@ async function changelogFor(
   const all: Note[] = [];
   for (const span of spansOf(route)) {
     const missing = (reason: string) => untried.push({ kind: 'changelog', subject: span.name, reason });
-    const given = span.name === route.at(-1)?.name ? order.changelog : undefined;
+    const given = span.name === route.at(-1)?.name ? request.changelog : undefined;
     try {
-      if (given === undefined) order.progress(`reading the changelog of ${span.name}`);
+      if (given === undefined) request.progress(`reading the changelog of ${span.name}`);
       const { notes, isComplete } = changelogNotes(
-        given ?? (await publishedChangelog(span.name, span.after, order)),
+        given ?? (await publishedChangelog(span.name, span.after, request)),
         span,
         features,
       );

@@ -14,14 +14,14 @@ import { type EngineRelease, hasCode, seconds } from '../../schema/index.js';
 import { type Verification, verifyConfiguration } from './configuration-check.js';
 import { apisOf, goneEndpoints, limitChecks } from './endpoints.js';
 import { fixFor, fixForStart, withCli } from './fixes.js';
-import type { ForeignCopy, OpeningOrder } from './foreign-copy.js';
+import type { ForeignCopy, OpenRequest } from './foreign-copy.js';
 import { LoggedErrors } from './logged-errors.js';
 import { loginCheck, type NamedLogin } from './logins.js';
 import { Replay } from './replay.js';
 import { type Break, type Finding, type RehearsalReport, type Run, type Untried, untriedIn } from './report.js';
 
 /** What the user provides for a run. */
-export interface RunOrder extends OpeningOrder {
+export interface RunRequest extends OpenRequest {
   readonly logins: readonly NamedLogin[];
   /** Files whose requests are replayed. */
   readonly auditLogs: readonly string[];
@@ -49,7 +49,7 @@ export class UpgradeRun {
   #configured: Verification | undefined;
 
   constructor(
-    private readonly order: RunOrder,
+    private readonly request: RunRequest,
     private readonly copy: ForeignCopy,
   ) {
     this.#log = new LoggedErrors(join(copy.sandbox.isolation.paths.dir, 'engine.log'));
@@ -71,7 +71,7 @@ export class UpgradeRun {
   }
 
   async #control(program: Program): Promise<Control> {
-    const { order, copy, untried } = this;
+    const { request, copy, untried } = this;
     const name = releaseName(program.release);
     if (copy.snapshot.release === null) {
       const reason =
@@ -82,17 +82,19 @@ export class UpgradeRun {
     const took = await copy.open(program);
     this.#memory = 0;
     this.cluster = await copy.cluster();
-    order.progress(`${name} is active after ${seconds(took)}; recording how it behaves`);
+    request.progress(`${name} is active after ${seconds(took)}; recording how it behaves`);
     const more = async (inventory: Inventory) => [
-      ...order.logins.map((login) => loginCheck(login, inventory, (tls) => copy.sandbox.client(tls))),
+      ...request.logins.map((login) => loginCheck(login, inventory, (tls) => copy.sandbox.client(tls))),
       ...limitChecks(inventory),
     ];
-    const ownLogins = new Map(order.logins.map(({ path, body }) => [path.toLowerCase(), body]));
-    const baseline = await Baseline.record(copy.engine, more, order.signal, { ...copy.scope, ownLogins });
+    const ownLogins = new Map(request.logins.map(({ path, body }) => [path.toLowerCase(), body]));
+    const baseline = await Baseline.record(copy.engine, more, request.signal, { ...copy.scope, ownLogins });
     untried.push(...copy.untried, ...untriedIn(baseline, name));
-    if (order.auditLogs.length > 0) order.progress('reading the audit log');
+    if (request.auditLogs.length > 0) request.progress('reading the audit log');
     const replay =
-      order.auditLogs.length > 0 ? await Replay.record(order.auditLogs, baseline.inventory, order.signal) : undefined;
+      request.auditLogs.length > 0
+        ? await Replay.record(request.auditLogs, baseline.inventory, request.signal)
+        : undefined;
     const catalog = [(await copy.engine.read('sys/plugins/catalog').catch(() => null))?.['detailed'] ?? []]
       .flat()
       .map(fields);
@@ -106,11 +108,11 @@ export class UpgradeRun {
 
   /** @returns whether the release serves */
   async #upgrade(program: Program, control: Control, isLast: boolean): Promise<boolean> {
-    const { copy, order } = this;
+    const { copy, request } = this;
     const { release } = program;
     const name = releaseName(release);
     const checks = control.baseline.passing.length;
-    order.progress(`upgrading the copy to ${name}`);
+    request.progress(`upgrading the copy to ${name}`);
     await copy.sandbox.isolation.stop();
     await this.#configure(program, control.program);
     await this.#log.skip();
@@ -120,7 +122,7 @@ export class UpgradeRun {
       took = await copy.restart(program);
       await copy.engine.token.lookupSelf();
     } catch (error) {
-      order.signal.throwIfAborted();
+      request.signal.throwIfAborted();
       if (!isOfEngine(error)) throw error;
       const reason = error instanceof NotServing ? error.reason : reasonForReport(error);
       const cure = fixForStart(release, copy.snapshot.seal.type, reason, control.plugins);
@@ -128,7 +130,7 @@ export class UpgradeRun {
       this.#record(program, null, 0, checks);
       return false;
     }
-    order.progress(`${name} is active after ${seconds(took)}; ${checks} checks`);
+    request.progress(`${name} is active after ${seconds(took)}; ${checks} checks`);
     const failed = await this.#compare(release, control, isLast);
     this.#record(program, took, checks - failed, failed);
     return true;
@@ -136,7 +138,7 @@ export class UpgradeRun {
 
   /** Gives the servers' configuration to a release. Only if it objects is the current release asked as well. */
   async #configure(program: Program, current: Program): Promise<void> {
-    const { settings, signal } = this.order;
+    const { settings, signal } = this.request;
     if (settings.sources.length === 0) return;
     const verify = (one: Program, more?: string) =>
       verifyConfiguration(this.copy.sandbox.isolation, one, settings, signal, more);

@@ -1,7 +1,7 @@
 import { type EngineClient, EngineError, EngineUnreachable, enginePath } from '../../engine/index.js';
 import { Isolation, temporaryPaths } from '../../sandbox/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
-import { assertSameSeal, ForeignCopy, type OpeningOrder } from '../rehearse/foreign-copy.js';
+import { assertSameSeal, ForeignCopy, type OpenRequest } from '../rehearse/foreign-copy.js';
 import { newestSnapshot } from '../rehearse/newest-snapshot.js';
 import { unrecordedRelease } from '../rehearse/route.js';
 import { inspectSnapshot } from '../rehearse/snapshot.js';
@@ -9,7 +9,7 @@ import { noAccess, type Sides } from './compare.js';
 import type { Mounted } from './mounted.js';
 
 /** A snapshot and a running cluster that Quorate does not manage. */
-export interface ForeignOrder extends OpeningOrder {
+export interface ForeignRequest extends OpenRequest {
   /** A file, a directory, or the URL of a bucket. */
   readonly place: string;
   /** With the user's own token. */
@@ -21,18 +21,18 @@ export interface ForeignOrder extends OpeningOrder {
  *
  * @throws QuorateError `QRT-SECRET-ACCESS` before any share is asked for, if the cluster does not accept the token
  */
-export async function withForeignSnapshot<R>(order: ForeignOrder, use: (sides: Sides) => Promise<R>): Promise<R> {
-  const { settings, cluster, place, progress, signal } = order;
+export async function withForeignSnapshot<R>(request: ForeignRequest, use: (sides: Sides) => Promise<R>): Promise<R> {
+  const { settings, cluster, place, progress, signal } = request;
   await assertAccepted(cluster);
   const isolation = await Isolation.open(await temporaryPaths(), settings.endpoints, settings);
   let copy: ForeignCopy | undefined;
   try {
-    const { file, name } = await newestSnapshot(place, isolation.paths.dir, order);
+    const { file, name } = await newestSnapshot(place, isolation.paths.dir, request);
     progress(`reading ${name}`);
     const snapshot = await inspectSnapshot(file, signal);
     assertSameSeal(snapshot, settings);
-    copy = await ForeignCopy.in(isolation, snapshot, order, [cluster.address]);
-    const program = await copy.program(snapshot.release ?? unrecordedRelease(order.programs));
+    copy = await ForeignCopy.in(isolation, snapshot, request, [cluster.address]);
+    const program = await copy.program(snapshot.release ?? unrecordedRelease(request.programs));
     await copy.askForShares();
     await copy.open(program);
     const [then, now] = [await copy.cluster(), await cluster.sealStatus()];

@@ -14,7 +14,7 @@ import { diffSecrets, noAccess, restoreSecrets, type SecretDiff, type SecretRest
 import { type Mounted, mountedAt } from './mounted.js';
 
 /** Which secrets of which snapshot an operator wants. */
-export interface SecretOrder {
+export interface SecretRequest {
   /** As clients write it, for example `secret/app/db`; with a trailing slash, everything below it. */
   readonly path: string;
   /** Id of the snapshot, or `latest`. */
@@ -24,8 +24,8 @@ export interface SecretOrder {
 }
 
 /** Compares a secret, or everything below a path, with a snapshot. Only this process sees the values. */
-export function secretDiffJob(environment: Environment, order: SecretOrder): Preparation<SecretDiff> {
-  return secretJob(environment, order, 'compare', (sides) => diffSecrets(sides, order.path));
+export function secretDiffJob(environment: Environment, request: SecretRequest): Preparation<SecretDiff> {
+  return secretJob(environment, request, 'compare', (sides) => diffSecrets(sides, request.path));
 }
 
 /**
@@ -35,14 +35,14 @@ export function secretDiffJob(environment: Environment, order: SecretOrder): Pre
  */
 export function secretRestoreJob(
   environment: Environment,
-  order: SecretOrder & { readonly overwrite: boolean },
+  request: SecretRequest & { readonly overwrite: boolean },
 ): Preparation<SecretRestore> {
-  return secretJob(environment, order, 'restore', (sides) => restoreSecrets(sides, order.path, order.overwrite));
+  return secretJob(environment, request, 'restore', (sides) => restoreSecrets(sides, request.path, request.overwrite));
 }
 
 function secretJob<R>(
   environment: Environment,
-  { path, snapshot, token }: SecretOrder,
+  { path, snapshot, token }: SecretRequest,
   verb: 'compare' | 'restore',
   act: (sides: Sides) => Promise<R>,
 ): Preparation<R> {

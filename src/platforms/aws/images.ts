@@ -30,7 +30,7 @@ async function bake({ ec2, base_image_id, provision }: DeclaredImage, baker: Bak
   if (ec2 === null) throw new Error('an image of the form ami needs the attribute ec2');
   const place = withoutReferences(ec2);
   const { region, instance_connect: way } = place;
-  const order: Ec2Bake = {
+  const request: Ec2Bake = {
     ...baker,
     ec2: await openEc2({ region }),
     copies: await Promise.all(place.copies.map((copy) => openEc2({ region: copy }))),
@@ -48,7 +48,7 @@ async function bake({ ec2, base_image_id, provision }: DeclaredImage, baker: Bak
     cache: cacheDirectory(),
     provision,
   };
-  const { imageId, baked } = await bakeOnEc2(order);
+  const { imageId, baked } = await bakeOnEc2(request);
   return { path: imageId, baked };
 }
 

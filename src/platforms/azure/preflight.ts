@@ -3,7 +3,7 @@ import { arm, armList, armPath } from '../../cloud-clients/azure/index.js';
 import { nullOn } from '../../lib/index.js';
 import { type AzureSite, azureSite } from '../../schema/index.js';
 import { findingsOf, roomIn, wantedOf } from '../machines/cloud.js';
-import type { AccountFinding, PreflightOrder } from '../platform.js';
+import type { AccountFinding, PreflightRequest } from '../platform.js';
 import { COMPUTE } from './virtual-machines.js';
 
 /** Objects whose names are unique in the world. */
@@ -36,10 +36,10 @@ const usage = z.object({
 });
 
 /** Finds what the subscription would not let a deploy do, before anything is created. */
-export async function preflight(order: PreflightOrder): Promise<readonly AccountFinding[]> {
-  const site = azureSite.parse({ ...order.site });
+export async function preflight(request: PreflightRequest): Promise<readonly AccountFinding[]> {
+  const site = azureSite.parse({ ...request.site });
   const named = Object.entries(NAMED).flatMap(([what, kind]) => {
-    const name = order.names?.[what];
+    const name = request.names?.[what];
     return name === undefined ? [] : [{ ...kind, name }];
   });
   const providers = [...ALWAYS, ...named.map(({ provider }) => provider)];
@@ -49,7 +49,7 @@ export async function preflight(order: PreflightOrder): Promise<readonly Account
   const names = named.map((one) => [`the name ${one.name}`, () => taken(site, one)] as const);
   return [
     ...first,
-    ...(await findingsOf({ 'the quota for machines': () => room(site, order), ...Object.fromEntries(names) })),
+    ...(await findingsOf({ 'the quota for machines': () => room(site, request), ...Object.fromEntries(names) })),
   ];
 }
 
@@ -69,23 +69,23 @@ async function unregistered({ subscription }: AzureSite, providers: readonly str
   ];
 }
 
-async function room(site: AzureSite, order: PreflightOrder): Promise<AccountFinding[]> {
+async function room(site: AzureSite, request: PreflightRequest): Promise<AccountFinding[]> {
   const { subscription, region } = site;
   const present = await armList(`${armPath(site, 'Microsoft.Compute/virtualMachines')}?${COMPUTE}`, machine).catch(
     nullOn(404),
   );
   const wanted = wantedOf(
-    order,
+    request,
     (present ?? []).map(({ tags, properties }) => ({ labels: tags ?? {}, type: properties.hardwareProfile.vmSize })),
   );
   if (wanted.missing === 0) return [];
   const compute = `/subscriptions/${subscription}/providers/Microsoft.Compute`;
   const filter = encodeURIComponent(`location eq '${region}'`);
   const size = (await armList(`${compute}/skus?api-version=2021-07-01&$filter=${filter}`, sku)).find(
-    ({ name }) => name === order.instance_type,
+    ({ name }) => name === request.instance_type,
   );
   const capability = (wished: string) => size?.capabilities.find(({ name }) => name === wished)?.value;
-  const message = size ? unfit(size, capability, order) : `${region} has no size ${order.instance_type}`;
+  const message = size ? unfit(size, capability, request) : `${region} has no size ${request.instance_type}`;
   if (message) {
     const fix = `Specify another \`size\`, \`architecture\` or \`zones\` in Platform.azure; az vm list-skus --location ${region} --zone lists what there is.`;
     return [{ severity: 'error', code: 'QRT-NO-CAPACITY', message, fix }];
@@ -96,26 +96,26 @@ async function room(site: AzureSite, order: PreflightOrder): Promise<AccountFind
     .map(({ name, currentValue: used, limit }) => ({ name: name.value, used, limit }));
   const fix = (name: string, least: number) =>
     `Ask Microsoft for at least ${least} (machines that are off count): az quota update --resource-name ${name} --scope ${compute}/locations/${region} --limit-object value=${least}`;
-  return roomIn(quotas, order, { ...wanted, cpus: Number(capability('vCPUs')) }, fix);
+  return roomIn(quotas, request, { ...wanted, cpus: Number(capability('vCPUs')) }, fix);
 }
 
 function unfit(
   { name, locationInfo, restrictions }: z.infer<typeof sku>,
   capability: (name: string) => string | undefined,
-  order: PreflightOrder,
+  request: PreflightRequest,
 ): string | null {
   const processor = capability('CpuArchitectureType');
-  if (processor && processor !== PROCESSORS[order.architecture ?? 'amd64'])
+  if (processor && processor !== PROCESSORS[request.architecture ?? 'amd64'])
     return `${name} has the architecture ${processor}`;
   if (capability('PremiumIO') === 'False') return `${name} does not support Premium SSD`;
   const isBarred = (zone: string) =>
     restrictions.some(({ type, restrictionInfo }) => type === 'Location' || restrictionInfo?.zones.includes(zone));
-  const lacking = order.zones.filter(
+  const lacking = request.zones.filter(
     (zone) => isBarred(zone) || !locationInfo.some(({ zones }) => zones.includes(zone)),
   );
   return lacking.length === 0
     ? null
-    : `${name} is not offered to this subscription in zone ${lacking.join(', ')} of ${order.region}`;
+    : `${name} is not offered to this subscription in zone ${lacking.join(', ')} of ${request.region}`;
 }
 
 async function taken(

@@ -3,7 +3,7 @@ import { googleApi } from '../../cloud-clients/google/index.js';
 import { isRefusal, nullOn } from '../../lib/index.js';
 import { type GoogleSite, googleSite } from '../../schema/index.js';
 import { findingsOf, type Present, type Quota, roomIn, wantedOf } from '../machines/cloud.js';
-import type { AccountFinding, PreflightOrder } from '../platform.js';
+import type { AccountFinding, PreflightRequest } from '../platform.js';
 
 /** Without `iamcredentials` Terraform would succeed, and no engine could unseal. */
 const ALWAYS = ['compute', 'iam', 'iamcredentials'];
@@ -20,15 +20,15 @@ const machineType = z.object({ guestCpus: z.number(), architecture: z.string().o
 const quotas = z.object({ quotas: z.array(z.object({ metric: z.string(), limit: z.number(), usage: z.number() })) });
 
 /** Finds what the project would not let a deploy do, before anything is created. */
-export async function preflight(order: PreflightOrder): Promise<readonly AccountFinding[]> {
-  const site = googleSite.parse({ ...order.site });
-  const { key, storage } = order.names ?? {};
+export async function preflight(request: PreflightRequest): Promise<readonly AccountFinding[]> {
+  const site = googleSite.parse({ ...request.site });
+  const { key, storage } = request.names ?? {};
   const services = [...ALWAYS, ...(key ? ['cloudkms'] : []), ...(storage ? ['storage'] : [])];
   // An API that is not enabled refuses all other questions.
   const first = await findingsOf({ 'the APIs': () => notEnabled(site, services) });
   if (first.some(({ severity }) => severity === 'error')) return first;
   const others = await findingsOf({
-    'the quota for machines': () => room(site, order),
+    'the quota for machines': () => room(site, request),
     ...(key && { 'the key': () => keyLeft(key) }),
     ...(storage && { 'the name of the bucket': () => bucketTaken(storage) }),
   });
@@ -48,8 +48,8 @@ async function notEnabled({ project }: GoogleSite, services: readonly string[]):
   ];
 }
 
-async function room({ project, region }: GoogleSite, order: PreflightOrder): Promise<AccountFinding[]> {
-  const { zones, instance_type: name } = order;
+async function room({ project, region }: GoogleSite, request: PreflightRequest): Promise<AccountFinding[]> {
+  const { zones, instance_type: name } = request;
   const compute = `compute/v1/projects/${project}`;
   // A zone that does not exist is refused as a wrong request.
   const types = await Promise.all(
@@ -57,7 +57,7 @@ async function room({ project, region }: GoogleSite, order: PreflightOrder): Pro
   );
   const lacking = zones.filter((_, at) => types[at] === null);
   const type = lacking.length === 0 ? machineType.parse(types[0]) : undefined;
-  if (!type || (type.architecture && (type.architecture === 'ARM64') !== (order.architecture === 'arm64'))) {
+  if (!type || (type.architecture && (type.architecture === 'ARM64') !== (request.architecture === 'arm64'))) {
     const message = type
       ? `${name} has the architecture ${type.architecture}`
       : `there is no ${name} in ${lacking.join(', ')}`;
@@ -65,13 +65,13 @@ async function room({ project, region }: GoogleSite, order: PreflightOrder): Pro
     return [{ severity: 'error', code: 'QRT-NO-CAPACITY', message, fix }];
   }
   const wanted = wantedOf(
-    order,
+    request,
     (await Promise.all(zones.map((zone) => present(`${compute}/zones/${zone}/instances`)))).flat(),
   );
   if (wanted.missing === 0) return [];
   // E2 and N1 share one quota; the newest series have quotas that this interface does not list.
   const metric = /^(e2|n1)-/.test(name) ? 'CPUS' : `${name.split('-')[0]?.toUpperCase()}_CPUS`;
-  const { disk } = order;
+  const { disk } = request;
   const limits = async (path: string, metrics: Readonly<Record<string, Pick<Quota, 'each' | 'scope'>>>) =>
     quotas
       .parse(await googleApi('compute', path))
@@ -80,7 +80,7 @@ async function room({ project, region }: GoogleSite, order: PreflightOrder): Pro
   const fix = (quota: string, least: number) =>
     `Ask Google for at least ${least} of ${quota}: https://console.cloud.google.com/iam-admin/quotas?project=${project}${quota === SSD ? ' Or lower `diskSize` in Platform.google.' : ''}`;
   const fitting = async (...asked: Parameters<typeof limits>) =>
-    roomIn(await limits(...asked), order, { ...wanted, cpus: type.guestCpus }, fix);
+    roomIn(await limits(...asked), request, { ...wanted, cpus: type.guestCpus }, fix);
   return await findingsOf({
     "the region's quotas": () =>
       fitting(`${compute}/regions/${region}`, {

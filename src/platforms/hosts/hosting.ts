@@ -4,7 +4,7 @@ import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError } from '../
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
 import { hasRecordOf, type Pin } from '../pins.js';
 import type { SiteOwner } from '../platform.js';
-import type { HostAddresses, HostedOrder, Hosting } from '../site.js';
+import type { HostAddresses, HostedRequest, Hosting } from '../site.js';
 import { prepareContainer, prepareServices } from './install.js';
 import { admitServers, assertConnected, lacksMembers } from './members.js';
 import { isAbsent, type Servers } from './servers.js';
@@ -33,9 +33,9 @@ export function hostingOf(owner: SiteOwner, servers: Servers, boot: Hosting['sta
   /** Machines that left the cluster while their host did not answer. */
   const leftBehind = async () => (await pins.all()).filter(({ released, phase }) => released && phase !== 'wiped');
 
-  async function make(shell: HostShell, order: HostedOrder): Promise<string> {
-    const { host, slot, zone, image, address, waits, progress } = order;
-    await assertNoOtherNodes(shell, owner, order.addresses ?? { nodes: [address], virtual: undefined });
+  async function make(shell: HostShell, request: HostedRequest): Promise<string> {
+    const { host, slot, zone, image, address, waits, progress } = request;
+    await assertNoOtherNodes(shell, owner, request.addresses ?? { nodes: [address], virtual: undefined });
     const isHere = (pin: Pin) =>
       [pin.instance, pin.host?.address].includes(host.address) ||
       (hasPortBlock(address) && ipOf(pin.address) === ipOf(address));
@@ -46,18 +46,18 @@ export function hostingOf(owner: SiteOwner, servers: Servers, boot: Hosting['sta
       progress(`machine ${pin.id} was left on ${host.address} with old data, and is wiped`);
     }
     const id = newMachineId({ role: 'member', slot });
-    const told = { ...order.seed, environment, role: 'member', slot, zone, image, address, machine_id: id };
+    const told = { ...request.seed, environment, role: 'member', slot, zone, image, address, machine_id: id };
     const identity = identityDocument.parse(told);
-    const needs = { architecture: order.architecture, addresses: [address], port: identity.services?.port };
+    const needs = { architecture: request.architecture, addresses: [address], port: identity.services?.port };
     await assertHostFit(shell, needs, waits ? null : address);
-    const prepared = await (hasPortBlock(address) ? prepareServices : prepareContainer)(shell, identity, order);
+    const prepared = await (hasPortBlock(address) ? prepareServices : prepareContainer)(shell, identity, request);
     const about = { id, instance: host.address, slot, zone, image, address, host_key: prepared.hostKey, host };
     const phase = waits ? 'waiting' : 'started';
     await pins.add({ ...about, pinned_at: new Date().toISOString(), claimed: waits, released: false, phase });
     try {
       if (hasPortBlock(address)) await assertConnected(servers, shell, id, await lost());
       await prepared.complete();
-      if (!waits) await start(id, order.signal);
+      if (!waits) await start(id, request.signal);
       return id;
     } catch (error) {
       await pins.change(id, { released: true });
@@ -82,8 +82,8 @@ export function hostingOf(owner: SiteOwner, servers: Servers, boot: Hosting['sta
     start,
     assertFree: (host, addresses, signal) =>
       servers.logIn(host, (shell) => assertNoOtherNodes(shell, owner, addresses), { signal }),
-    create: (order) =>
-      servers.logIn(order.host, (shell) => make(shell, order), { signal: order.signal, patient: true }),
+    create: (request) =>
+      servers.logIn(request.host, (shell) => make(shell, request), { signal: request.signal, patient: true }),
     holders: async () =>
       (await servers.nodes()).map(({ id, slot, address, instance }) => ({ id, slot, address, createdOn: instance })),
     isOn: async (id, host, signal) =>

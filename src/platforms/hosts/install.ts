@@ -8,7 +8,7 @@ import { HostedMachine, type HostShell, ServicesNode } from '../../drivers/index
 import { inspectImage, programsIn, ROOT_FILE, readManifest, serviceFiles } from '../../image/index.js';
 import { inTurn } from '../../lib/index.js';
 import { type IdentityDocument, QuorateError } from '../../schema/index.js';
-import type { HostedOrder } from '../site.js';
+import type { HostedRequest } from '../site.js';
 
 /** A node whose directory exists. */
 export interface Prepared {
@@ -22,17 +22,17 @@ export interface Prepared {
 export async function prepareContainer(
   shell: HostShell,
   identity: IdentityDocument,
-  order: HostedOrder,
+  request: HostedRequest,
 ): Promise<Prepared> {
   const { environment, machine_id: id } = identity;
-  const manifest = readManifest(order.imagePath);
+  const manifest = readManifest(request.imagePath);
   const machine = new HostedMachine(shell, { environment, id });
   return {
-    hostKey: await machine.prepare(identity, order.gateway),
+    hostKey: await machine.prepare(identity, request.gateway),
     complete: async () => {
       const megabytes = Math.round((manifest?.machine?.size ?? 0) / 1e6);
-      order.progress(`machine ${id}: ${shell.host.address} gets its image of ${megabytes} MB`);
-      await machine.receive(join(order.imagePath, ROOT_FILE), manifest?.files[ROOT_FILE] ?? '');
+      request.progress(`machine ${id}: ${shell.host.address} gets its image of ${megabytes} MB`);
+      await machine.receive(join(request.imagePath, ROOT_FILE), manifest?.files[ROOT_FILE] ?? '');
     },
   };
 }
@@ -41,10 +41,10 @@ export async function prepareContainer(
 export async function prepareServices(
   shell: HostShell,
   identity: IdentityDocument,
-  order: HostedOrder,
+  request: HostedRequest,
 ): Promise<Prepared> {
   const { environment, machine_id: id } = identity;
-  const { imagePath: dir, architecture, signal, progress } = order;
+  const { imagePath: dir, architecture, signal, progress } = request;
   // Root runs some of its files.
   const found = await inspectImage(dir);
   if (found.condition !== 'intact') {

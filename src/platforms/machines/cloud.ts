@@ -1,7 +1,7 @@
 // What the platforms of Azure and Google Cloud have in common. Their machines are stock servers with these labels.
 import type { Discovery } from '../../monitoring/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
-import type { AccountFinding, PreflightOrder } from '../platform.js';
+import type { AccountFinding, PreflightRequest } from '../platform.js';
 import { imageLabel, LABELS } from './recipe.js';
 
 /** Entries of `relabel_configs` that keep an environment's machines and name them. @param prefix of a label in Prometheus */
@@ -22,7 +22,7 @@ export interface Present {
 }
 
 /** How many machines a deploy has to create, and whether the environment has none yet. */
-export function wantedOf({ environment, image, instance_type, slots }: PreflightOrder, all: readonly Present[]) {
+export function wantedOf({ environment, image, instance_type, slots }: PreflightRequest, all: readonly Present[]) {
   const own = all.filter(({ labels }) => labels[LABELS.environment] === environment);
   const fresh = own.filter(({ labels, type }) => labels[LABELS.image] === imageLabel(image) && type === instance_type);
   return { missing: Math.max(0, slots.length - fresh.length), isFirst: own.length === 0 };
@@ -42,7 +42,7 @@ export interface Quota {
 /** Quotas need room for the new machines, and for old and new ones in the next rollout. @param cpus of one machine */
 export function roomIn(
   quotas: readonly Quota[],
-  { region, instance_type: type }: PreflightOrder,
+  { region, instance_type: type }: PreflightRequest,
   { missing, isFirst, cpus }: ReturnType<typeof wantedOf> & { readonly cpus: number },
   fix: (quota: string, least: number) => string,
 ): AccountFinding[] {

@@ -122,8 +122,8 @@ export async function takeOn(owner: Owner, declared: DeclaredMachine, ctx: Setup
     const carried = isClosed && found.system === 'debian 12' ? architecture : undefined;
     await installMissing(root, declared.packages, { signal, progress, carried });
     await records.change(id, { set_up: 'begun' });
-    const order = { dir, manifest: image.manifest, architecture, steps: declared.provision, identity };
-    await setUp(root, { ...order, caller: found.caller, signal, progress });
+    const request = { dir, manifest: image.manifest, architecture, steps: declared.provision, identity };
+    await setUp(root, { ...request, caller: found.caller, signal, progress });
     await records.change(id, { set_up: 'done' });
   } finally {
     login.close();

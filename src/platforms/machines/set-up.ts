@@ -80,7 +80,7 @@ interface SetupContext {
 }
 
 /** What a server is set up from. */
-interface Order extends SetupContext {
+interface SetupRequest extends SetupContext {
   /** Directory of the image, and its checked manifest. */
   readonly dir: string;
   readonly manifest: ImageManifest;
@@ -98,9 +98,9 @@ interface Order extends SetupContext {
  * @throws QuorateError `QRT-IMAGE-STEP` when a step of the stack fails; `QRT-SERVER-UNFIT` when the server's SSH
  *   configuration overrides Quorate's
  */
-export async function setUp(root: Runner, order: Order): Promise<void> {
-  const { dir, manifest, steps, identity, signal, progress } = order;
-  const programs = await programsIn(order);
+export async function setUp(root: Runner, request: SetupRequest): Promise<void> {
+  const { dir, manifest, steps, identity, signal, progress } = request;
+  const programs = await programsIn(request);
   const lacking = await lackingOf(root, programs, signal);
   progress(lacking.length === 0 ? 'its disk has engine and agent' : 'copy engine and agent');
   const engineFile = manifest.engine.file;
@@ -116,12 +116,12 @@ export async function setUp(root: Runner, order: Order): Promise<void> {
       throw new QuorateError('QRT-IMAGE-STEP', reasonOf(error), fix);
     });
   }
-  await assertSshSettings(root, order);
+  await assertSshSettings(root, request);
   await runOn(root, 'start its agent', START, signal);
 }
 
 /** Runs while the set-up's own login still works: after it, nobody could find out why operators cannot connect. */
-async function assertSshSettings(root: Runner, { identity, caller, signal }: Order): Promise<void> {
+async function assertSshSettings(root: Runner, { identity, caller, signal }: SetupRequest): Promise<void> {
   const script = `caller=${quotedWord(caller)}${OVERRIDDEN_SSH_SETTINGS}`;
   const overridden = (await runOn(root, 'report its SSH settings', script, signal)).trim();
   if (overridden === '') return;

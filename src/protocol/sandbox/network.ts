@@ -5,7 +5,7 @@ const endpoint = z.object({ address: z.string(), port: z.number().int() });
 export type Endpoint = z.infer<typeof endpoint>;
 
 /** What runs in the sandbox, and its holes: unix sockets, which belong to no network. */
-export const networkOrder = z.object({
+export const networkRequest = z.object({
   /** The first program and its arguments. */
   command: z.array(z.string()).min(1),
   home: z.string(),
@@ -20,7 +20,7 @@ export const networkOrder = z.object({
   /** What must not be reachable: this is verified before anything is started. */
   forbidden: z.array(endpoint),
 });
-export type NetworkOrder = z.infer<typeof networkOrder>;
+export type NetworkRequest = z.infer<typeof networkRequest>;
 
 /** A line on the sandbox's standard input: stop the program that runs, and start this one. */
 export const nextProgram = z.object({

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type ClusterSpec, OpStateStore, readSpec } from '../../cluster/index.js';
 import { type Environment, mayOnlyPlan } from '../../environment/index.js';
-import { type Account, accountOf, type PreflightOrder } from '../../platforms/index.js';
+import { type Account, accountOf, type PreflightRequest } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { type ConfigOf, quoratePreflight, type StateOf } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
@@ -25,7 +25,7 @@ type Config = ConfigOf<(typeof quoratePreflight)['attributes']>;
  * A first deploy is refused in the plan. Later the plan warns and the apply refuses: Terraform plans a destroy like a
  * deploy first, and an account in trouble must not prevent the destroy.
  */
-export const preflight = preflightBy(async (order) => (await accountOf([], order.site)).preflight(order));
+export const preflight = preflightBy(async (request) => (await accountOf([], request.site)).preflight(request));
 
 /** @param examine replaced in tests only, like `plansOnly` */
 export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPlan) {
@@ -37,9 +37,9 @@ export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPl
       if (!isKnownAs<Omit<Config, 'subnet_ids'>>(rest)) return;
       set('id', rest.environment);
       if (prior === null) set('refused', []);
-      const order = { ...rest, disk: diskOf(rest.disk, prior), subnet_ids: isIds(subnet_ids) ? subnet_ids : null };
-      if (prior !== null) await checkDeployed(provider.environment(rest.environment), prior, order, warn);
-      const found = await examine(order);
+      const request = { ...rest, disk: diskOf(rest.disk, prior), subnet_ids: isIds(subnet_ids) ? subnet_ids : null };
+      if (prior !== null) await checkDeployed(provider.environment(rest.environment), prior, request, warn);
+      const found = await examine(request);
       // Whoever only reviews may not start machines. That says nothing about who will deploy.
       const isReview =
         found.some(({ code }) => code === FORBIDDEN) && (await plansOnly(provider.environment(rest.environment)));
@@ -86,8 +86,8 @@ function isIds(ids: unknown): ids is readonly string[] {
  */
 export async function checkDeployed(
   environment: Environment,
-  before: PreflightOrder,
-  after: PreflightOrder,
+  before: PreflightRequest,
+  after: PreflightRequest,
   warn: (summary: string, detail: string) => void,
 ): Promise<void> {
   for (const [kind, { holds, edit }] of Object.entries(STORAGE)) {
@@ -110,8 +110,8 @@ export async function checkDeployed(
 async function assertKeyKept(
   { name, store }: Environment,
   spec: ClusterSpec,
-  before: PreflightOrder,
-  { names }: PreflightOrder,
+  before: PreflightRequest,
+  { names }: PreflightRequest,
 ): Promise<void> {
   // On AWS earlier releases recorded no names. Only the platform's own key has its id outside of the seal's options.
   const key = before.names === null ? spec.seal.kms_key_id && before.seal_key : before.names['key'];

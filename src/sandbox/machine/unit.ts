@@ -56,8 +56,8 @@ export class TrialUnit implements Enclosure {
   readonly dial = (): Promise<Duplex> => this.agent.dialTrial('engine');
 
   /** @throws QuorateError `QRT-TRIAL-MACHINE` when the unit is not isolated */
-  async open(order: Omit<Extract<Command, { do: 'open' }>, 'do'>): Promise<Opened> {
-    return opened.parse(await this.#ask({ do: 'open', ...order }));
+  async open(request: Omit<Extract<Command, { do: 'open' }>, 'do'>): Promise<Opened> {
+    return opened.parse(await this.#ask({ do: 'open', ...request }));
   }
 
   async forbid(forbidden: readonly Endpoint[]): Promise<void> {

@@ -2,7 +2,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import { assertOnlyLoopback, IsolatedRunner, relay } from '../../lib/index.js';
-import { type NextProgram, networkOrder, nextProgram } from '../../protocol/sandbox/network.js';
+import { type NextProgram, networkRequest, nextProgram } from '../../protocol/sandbox/network.js';
 
 /**
  * Runs in a network of its own: verifies that nothing can be reached from there, opens the ways to the seal and to the
@@ -11,18 +11,20 @@ import { type NextProgram, networkOrder, nextProgram } from '../../protocol/sand
  * However it ends, unless it is killed itself, it deletes what is left: whoever started it may have been killed.
  */
 async function main(file: string): Promise<void> {
-  const order = networkOrder.parse(JSON.parse(readFileSync(file, 'utf8')));
+  const request = networkRequest.parse(JSON.parse(readFileSync(file, 'utf8')));
   process.once('exit', () => {
-    for (const path of order.leftovers) rmSync(path, { recursive: true, force: true, maxRetries: 5 });
+    for (const path of request.leftovers) rmSync(path, { recursive: true, force: true, maxRetries: 5 });
   });
   // Nobody may listen any more.
   process.stdout.on('error', () => undefined);
   assertOnlyLoopback();
-  for (const { socket, ...at } of order.seal) await relay(at, () => connect({ path: socket }));
-  await relay({ path: order.engine.socket }, () => connect({ host: order.engine.address, port: order.engine.port }));
-  const runner = new IsolatedRunner(order, fail);
+  for (const { socket, ...at } of request.seal) await relay(at, () => connect({ path: socket }));
+  await relay({ path: request.engine.socket }, () =>
+    connect({ host: request.engine.address, port: request.engine.port }),
+  );
+  const runner = new IsolatedRunner(request, fail);
   const take = async (next: NextProgram) => process.stdout.write(`${JSON.stringify(await runner.take(next))}\n`);
-  await take({ ...order, graceMs: 0 });
+  await take({ ...request, graceMs: 0 });
   for await (const line of createInterface(process.stdin)) await take(nextProgram.parse(JSON.parse(line)));
   await runner.stop(0);
   process.exit(0);

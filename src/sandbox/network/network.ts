@@ -11,7 +11,7 @@ import {
   type Endpoint,
   type IsolationReport,
   isolationReport,
-  type NetworkOrder,
+  type NetworkRequest,
   type NextProgram,
 } from '../../protocol/sandbox/network.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
@@ -43,7 +43,7 @@ export interface Opening extends Endpoint {
 }
 
 /** What to run in the sandbox. `sockets` is a directory with a short path, for the sockets and the order. */
-export interface NetworkSpec extends Omit<NetworkOrder, 'seal' | 'engine'> {
+export interface NetworkSpec extends Omit<NetworkRequest, 'seal' | 'engine'> {
   readonly program: string;
   readonly sockets: string;
   readonly seal: readonly Opening[];
@@ -62,7 +62,7 @@ export async function openNetwork(spec: NetworkSpec): Promise<IsolatedNetwork> {
   const file = join(sockets, 'order.json');
   const holes = seal.map((outside, index) => ({ outside, ...insideOf(outside, index, sockets) }));
   const hosts = await hostsFile(holes, sockets);
-  const order: NetworkOrder = {
+  const request: NetworkRequest = {
     command: spec.command,
     home: spec.home,
     log: spec.log,
@@ -71,7 +71,7 @@ export async function openNetwork(spec: NetworkSpec): Promise<IsolatedNetwork> {
     seal: holes.map(({ address, port, socket }) => ({ address, port, socket })),
     engine: { ...engine, socket: engineSocket },
   };
-  await writeFile(file, JSON.stringify(order), { mode: 0o600 });
+  await writeFile(file, JSON.stringify(request), { mode: 0o600 });
   const servers = await Promise.all(holes.map(({ socket, outside }) => relay(socket, outside)));
   const root = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user'];
   const mount = hosts ? ['--mount'] : [];

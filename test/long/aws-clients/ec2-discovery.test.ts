@@ -6,7 +6,7 @@ import { openEc2 } from '../../../src/cloud-clients/aws/index.js';
 import { scrapeConfiguration } from '../../../src/monitoring/index.js';
 import { aws } from '../../../src/platforms/aws/platform.js';
 import { withAws } from '../../support/aws/aws-server.js';
-import { LAUNCH } from '../../support/aws/launch-order.js';
+import { LAUNCH } from '../../support/aws/launch-request.js';
 import { PROMTOOL } from '../../support/monitoring/prometheus.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';
 

@@ -105,7 +105,7 @@ describe.runIf(HAS_MACHINES)('an instance with a real machine behind it', () => 
     };
     await front.send(new AuthorizeSecurityGroupIngressCommand({ GroupId, IpPermissions: [ssh] }));
     const Tags = Object.entries(tags).map(([name, Value]) => ({ Key: `quorate:${name}`, Value }));
-    const order = {
+    const request = {
       MinCount: 1,
       MaxCount: 1,
       ImageId: ami?.ImageId ?? '',
@@ -115,6 +115,6 @@ describe.runIf(HAS_MACHINES)('an instance with a real machine behind it', () => 
       UserData: Buffer.from(JSON.stringify({ ...tags, role: 'member', access })).toString('base64'),
       TagSpecifications: [{ ResourceType: 'instance' as const, Tags }],
     };
-    await front.send(new RunInstancesCommand(order));
+    await front.send(new RunInstancesCommand(request));
   }
 });

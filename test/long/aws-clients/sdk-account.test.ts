@@ -10,9 +10,9 @@ import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { openAccount, openEc2 } from '../../../src/cloud-clients/aws/index.js';
 import { preflight } from '../../../src/platforms/aws/preflight/preflight.js';
 import { withAws } from '../../support/aws/aws-server.js';
-import { LAUNCH } from '../../support/aws/launch-order.js';
+import { LAUNCH } from '../../support/aws/launch-request.js';
 import { type Answer, refusal, Trouble } from '../../support/aws/trouble.js';
-import { ORDER } from '../../support/platforms/aws/preflight/told-account.js';
+import { REQUEST } from '../../support/platforms/aws/preflight/told-account.js';
 
 const REGION = 'eu-west-1';
 const ALIAS = 'alias/quorate-prod-seal';
@@ -48,14 +48,14 @@ describe('an emulated AWS account', () => {
   beforeAll(async () => {
     const ec2 = new EC2Client(place());
     const { Vpc } = await ec2.send(new CreateVpcCommand({ CidrBlock: '10.20.0.0/20' }));
-    for (const [index, zone] of ORDER.zones.entries()) {
+    for (const [index, zone] of REQUEST.zones.entries()) {
       const subnet = { VpcId: Vpc?.VpcId, CidrBlock: `10.20.${index}.0/28`, AvailabilityZone: zone };
       subnet_ids.push((await ec2.send(new CreateSubnetCommand(subnet))).Subnet?.SubnetId ?? '');
     }
     // An image with the stack's digest, as after a bake: the trial launch uses it.
     const image = { Name: 'quorate', RootDeviceName: '/dev/xvda', Architecture: 'x86_64' as const };
     const { ImageId = '' } = await ec2.send(new RegisterImageCommand(image));
-    const Tags = [{ Key: 'quorate:image', Value: ORDER.image }];
+    const Tags = [{ Key: 'quorate:image', Value: REQUEST.image }];
     await ec2.send(new CreateTagsCommand({ Resources: [ImageId], Tags }));
     ec2.destroy();
   }, 120_000);
@@ -72,7 +72,7 @@ describe('an emulated AWS account', () => {
         { name: 'm7g.large', vcpus: 2, architectures: ['arm64'] },
       ]),
     );
-    expect(await account.zonesOffering('m6i.large')).toEqual(expect.arrayContaining([...ORDER.zones]));
+    expect(await account.zonesOffering('m6i.large')).toEqual(expect.arrayContaining([...REQUEST.zones]));
     expect(await account.subnets(subnet_ids)).toEqual(subnet_ids.map((id) => ({ id, free: 11 })));
     expect(await account.networks()).toBe(2);
     expect(await account.quota('vpc', 'L-F678F1CE')).toBe(5);
@@ -103,8 +103,8 @@ describe('an emulated AWS account', () => {
     kms.destroy();
   });
 
-  const poll = (at: { region: string; endpoint: string }, change: Partial<typeof ORDER> = {}) =>
-    preflight({ ...ORDER, subnet_ids, seal_key: null, ...change }, async () => ({
+  const poll = (at: { region: string; endpoint: string }, change: Partial<typeof REQUEST> = {}) =>
+    preflight({ ...REQUEST, subnet_ids, seal_key: null, ...change }, async () => ({
       account: await openAccount(at),
       ec2: await openEc2(at),
     }));

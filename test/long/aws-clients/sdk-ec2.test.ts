@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { awsCodeOf, openEc2 } from '../../../src/cloud-clients/aws/index.js';
 import { withAws } from '../../support/aws/aws-server.js';
-import { LAUNCH } from '../../support/aws/launch-order.js';
+import { LAUNCH } from '../../support/aws/launch-request.js';
 import { Trouble } from '../../support/aws/trouble.js';
 
 describe('an emulated EC2', () => {

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import type { RequestListener } from 'node:http';
 import { join } from 'node:path';
-import type { LaunchOrder } from '../../../src/cloud-clients/aws/ec2.js';
+import type { LaunchRequest } from '../../../src/cloud-clients/aws/ec2.js';
 import type { Ec2Instance, Tags } from '../../../src/cloud-clients/aws/index.js';
 import type { Time } from '../../../src/platforms/aws/image/time.js';
 import { METADATA_ADDRESS } from '../../../src/schema/index.js';
@@ -58,20 +58,20 @@ export class VirtualEc2 extends ModelEc2 {
   }
 
   /** The model has one address for all: the instance before this one has to be terminated. */
-  override async launch(order: LaunchOrder): Promise<Ec2Instance> {
-    const image = this.#images.get(order.imageId) ?? (await debianDisk(DEBIAN_ON_EC2));
+  override async launch(request: LaunchRequest): Promise<Ec2Instance> {
+    const image = this.#images.get(request.imageId) ?? (await debianDisk(DEBIAN_ON_EC2));
     this.address = `10.20.0.${10 + this.guests.length}`;
-    const instance = await super.launch(order);
+    const instance = await super.launch(request);
     const dir = join(this.dir, instance.id);
     await mkdir(dir);
     const lease = { ...this.vpc, address: this.address, hostName: `ip-${this.address.replaceAll('.', '-')}` };
     const network = await VirtualNetwork.open(dir, lease);
     const uuid = `ec2${randomUUID().slice(3)}`;
-    const system = { manufacturer: 'Amazon EC2', product: order.instanceType, uuid, serial: uuid };
-    const machine = new VirtualMachine({ dir, image, gibibytes: order.rootSize, network, system });
+    const system = { manufacturer: 'Amazon EC2', product: request.instanceType, uuid, serial: uuid };
+    const machine = new VirtualMachine({ dir, image, gibibytes: request.rootSize, network, system });
     const guest = { ...lease, id: instance.id, machine, network };
     this.guests.push(guest);
-    await network.serve(METADATA_ADDRESS, metadataService(metadataOf(guest, this.region, order.userData)));
+    await network.serve(METADATA_ADDRESS, metadataService(metadataOf(guest, this.region, request.userData)));
     await this.vpc.equip(network);
     await machine.powerOn();
     return instance;

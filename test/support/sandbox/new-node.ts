@@ -30,7 +30,7 @@ export async function newNodeOn(rig: Rig, server: Server) {
     ...{ ...place, environment, machine_id: id, role: 'member', services: { port: 8200, named: false } },
     access: { operator_key: host_key, operators: networks, balancers: networks, members: [] },
   });
-  const order = {
+  const request = {
     ...({ ...place, host, imagePath, waits: false, gateway: null, architecture: 'amd64', seed: {} } as const),
     signal: new AbortController().signal,
     progress: () => undefined,
@@ -38,7 +38,7 @@ export async function newNodeOn(rig: Rig, server: Server) {
   const onServer = <T>(work: (shell: HostShell, node: ServicesNode) => Promise<T>) =>
     HostShell.on(host, { project: rig.dir }, (shell) => work(shell, new ServicesNode(shell, { environment, id })));
   await onServer(async (shell, node) => {
-    await (await prepareServices(shell, identity, order)).complete();
+    await (await prepareServices(shell, identity, request)).complete();
     await node.admit([address]);
     await node.start();
   });

@@ -17,7 +17,7 @@ export interface Guest {
   release(): Promise<void>;
 }
 
-export interface GuestOrder {
+export interface GuestRequest {
   readonly name: string;
   readonly userData: string;
   readonly image: Image;
@@ -28,7 +28,7 @@ export interface GuestOrder {
 }
 
 /** Writes the files of cloud-init's data source NoCloud. */
-export async function writeSeed(dir: string, { name, userData, image, address }: GuestOrder): Promise<void> {
+export async function writeSeed(dir: string, { name, userData, image, address }: GuestRequest): Promise<void> {
   // The kernel of an uploaded disk names its cards itself.
   const card = image.endsWith('.qcow2') ? { match: { macaddress: macOf(address) } } : {};
   const files = {

@@ -10,7 +10,7 @@ import { IMAGES, type Image } from './systems.js';
 export type Kind = 'nspawn' | 'qemu';
 export type State = 'running' | 'off' | 'gone';
 
-interface Order {
+interface ServerRequest {
   readonly name: string;
   readonly userData: string;
   readonly image?: string | undefined;
@@ -21,7 +21,7 @@ interface Order {
   readonly id?: string | undefined;
 }
 
-interface Machine extends Pick<Order, 'id'> {
+interface Machine extends Pick<ServerRequest, 'id'> {
   readonly address: string;
   readonly home: string;
   readonly guest: Guest;
@@ -42,7 +42,7 @@ export class Hypervisor {
   ) {}
 
   /** Returns its address as soon as it is switched on, as a cloud does. */
-  create({ name, userData, id, ...wishes }: Order): Promise<string> {
+  create({ name, userData, id, ...wishes }: ServerRequest): Promise<string> {
     return this.#inTurn(async () => {
       if (!HOST_NAME.test(name)) throw new Error(`the name of a server must be a host name, received "${name}"`);
       if (this.#machines.has(name)) throw new Error(`server name ${name} is already used (uniqueness_error)`);

@@ -6,7 +6,7 @@ import { boot, cutPower, isRunning, processesOf } from '../../../src/drivers/nsp
 import { namespaceOfMachine, unplug } from '../../../src/drivers/nspawn/fabric.js';
 import { mountRoot, unmountRoot } from '../../../src/drivers/nspawn/root.js';
 import { until } from '../until.js';
-import { type Guest, type GuestOrder, writeSeed } from './guest.js';
+import { type Guest, type GuestRequest, writeSeed } from './guest.js';
 import { BRIDGE, macOf } from './network.js';
 import { stockRoot } from './systems.js';
 
@@ -24,11 +24,11 @@ ExecStart=sh -ec 'mount --mkdir -t sysfs -o ro sysfs /run/sys; for d in class de
 `;
 
 /** A stock system in systemd-nspawn, in which systemd-nspawn can run again. */
-export async function nspawnGuest(order: GuestOrder): Promise<Guest> {
-  const { home, address, network } = order;
+export async function nspawnGuest(request: GuestRequest): Promise<Guest> {
+  const { home, address, network } = request;
   const host = address.split('.')[3];
   const [name, link] = [`rig${network.fabric.index}-${host}`, `m${host}`];
-  const root = await makeRoot(order).catch(async (error: unknown) => {
+  const root = await makeRoot(request).catch(async (error: unknown) => {
     await unmountRoot(home);
     throw error;
   });
@@ -48,7 +48,7 @@ export async function nspawnGuest(order: GuestOrder): Promise<Guest> {
       await execa('ip', ['-n', own, 'link', 'set', 'dev', 'eth0', 'address', macOf(address)]);
       await network.ip(`link set dev ${link} master ${BRIDGE} up`);
       await boot({ name, home, root, limits: { memory: 4096, cpus: 2 } });
-      await until(`${order.name} starts`, async () => (await initOf(name)) ?? { not: await console() });
+      await until(`${request.name} starts`, async () => (await initOf(name)) ?? { not: await console() });
     },
     async cutPower() {
       await cutPower(name);
@@ -61,7 +61,7 @@ export async function nspawnGuest(order: GuestOrder): Promise<Guest> {
     console,
     async run(script) {
       const init = await initOf(name);
-      if (init === undefined) throw new Error(`${order.name} is off`);
+      if (init === undefined) throw new Error(`${request.name} is off`);
       const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root' };
       const options = { env, extendEnv: false, all: true, input: '' } as const;
       return (await execa('nsenter', ['--all', `--target=${init}`, 'sh', '-c', script], options)).all.trim();
@@ -70,15 +70,15 @@ export async function nspawnGuest(order: GuestOrder): Promise<Guest> {
   };
 }
 
-async function makeRoot(order: GuestOrder): Promise<string> {
-  const { home, image } = order;
+async function makeRoot(request: GuestRequest): Promise<string> {
+  const { home, image } = request;
   const lower = await stockRoot(image);
   const root = await mountRoot({ lower, home });
   // An overlay cannot keep its changes on another overlay: inner machines need a plain file system.
   await execa('cp', ['-a', join(lower, 'var'), home]);
   await execa('mount', ['--bind', join(home, 'var'), join(root, 'var')]);
   if (existsSync(join(root, 'etc/cloud'))) {
-    await writeSeed(join(root, 'var/lib/cloud/seed/nocloud'), order);
+    await writeSeed(join(root, 'var/lib/cloud/seed/nocloud'), request);
     await writeFile(join(root, 'etc/cloud/cloud.cfg.d/90_hypervisor.cfg'), 'datasource_list: [NoCloud, None]\n');
   }
   const units = join(root, 'etc/systemd/system');

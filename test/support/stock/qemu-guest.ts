@@ -1,21 +1,21 @@
 import { join } from 'node:path';
 import { VirtualMachine } from '../qemu/virtual-machine.js';
-import { type Guest, type GuestOrder, writeSeed } from './guest.js';
+import { type Guest, type GuestRequest, writeSeed } from './guest.js';
 import { BRIDGE, macOf } from './network.js';
 import { stockDisk } from './systems.js';
 
 /** Stock Debian 12 with a kernel of its own, or an uploaded disk. It finds its user data on a drive with the label `cidata`. */
-export async function qemuGuest(order: GuestOrder): Promise<Guest> {
-  const { home, address, network } = order;
-  const isOwn = order.image.endsWith('.qcow2');
-  if (order.image !== 'debian-12' && !isOwn)
-    throw new Error(`virtual machines have debian-12 only, received ${order.image}`);
+export async function qemuGuest(request: GuestRequest): Promise<Guest> {
+  const { home, address, network } = request;
+  const isOwn = request.image.endsWith('.qcow2');
+  if (request.image !== 'debian-12' && !isOwn)
+    throw new Error(`virtual machines have debian-12 only, received ${request.image}`);
   const tap = `tap${address.split('.')[3]}`;
   const seed = join(home, 'seed');
-  await writeSeed(seed, order);
+  await writeSeed(seed, request);
   const machine = new VirtualMachine({
     dir: home,
-    image: isOwn ? { file: order.image, format: 'qcow2' } : await stockDisk(),
+    image: isOwn ? { file: request.image, format: 'qcow2' } : await stockDisk(),
     gibibytes: 10,
     network,
     system: { manufacturer: 'QEMU' },

@@ -34,7 +34,7 @@ export const kindOfServer = (kind: Kind, index: number): Kind => (index < VIRTUA
 
 export type Rig = Awaited<ReturnType<typeof startRig>>;
 
-interface Order {
+interface ServerRequest {
   readonly name: string;
   readonly userData: string;
   /** @default 'debian-12' */
@@ -77,9 +77,9 @@ export async function startRig({ kind }: { readonly kind: Kind }) {
     /** For `rigAt` in another process. */
     dir,
     /** Returns when it is switched on, before it has booted. @throws Error when the name is taken */
-    async create({ userData, ...order }: Order) {
-      kinds.set(order.name, order.kind ?? kind);
-      return { address: await ask('create', order, userData) };
+    async create({ userData, ...request }: ServerRequest) {
+      kinds.set(request.name, request.kind ?? kind);
+      return { address: await ask('create', request, userData) };
     },
     destroy: async (name: string) => void (await ask('destroy', { name })),
     cutPower: async (name: string) => void (await ask('cut-power', { name })),

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import { type ClusterSpec, writeSpec } from '../../../src/cluster/index.js';
 import { openEnvironment } from '../../../src/environment/index.js';
-import type { PreflightOrder } from '../../../src/platforms/index.js';
+import type { PreflightRequest } from '../../../src/platforms/index.js';
 import { checkDeployed } from '../../../src/provider/resources/preflight.js';
 import { spec, THREE } from '../../support/cluster/spec/example.js';
-import { ORDER } from '../../support/platforms/aws/preflight/told-account.js';
+import { REQUEST } from '../../support/platforms/aws/preflight/told-account.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';
 
-const DEPLOYED = { ...ORDER, names: { key: 'ours', audit: 'logs' } };
+const DEPLOYED = { ...REQUEST, names: { key: 'ours', audit: 'logs' } };
 
 /** Codes of the warnings. @param cluster null before the first cluster */
-async function edited(edit: Partial<PreflightOrder>, cluster: Partial<ClusterSpec> | null = {}, before = {}) {
+async function edited(edit: Partial<PreflightRequest>, cluster: Partial<ClusterSpec> | null = {}, before = {}) {
   const environment = openEnvironment(await temporaryDir(), 'prod');
   if (cluster) await writeSpec(environment.store, spec(THREE, cluster));
   const warnings: string[] = [];
@@ -19,8 +19,8 @@ async function edited(edit: Partial<PreflightOrder>, cluster: Partial<ClusterSpe
   return warnings;
 }
 
-test.each<[string, Partial<PreflightOrder>]>([
-  ['QRT-ZONE-ORDER', { zones: ORDER.zones.toReversed() }],
+test.each<[string, Partial<PreflightRequest>]>([
+  ['QRT-ZONE-ORDER', { zones: REQUEST.zones.toReversed() }],
   ['QRT-ZONE-ORDER', { subnet_ids: ['subnet-2', 'subnet-1', 'subnet-3'] }],
   ['QRT-SEAL-IN-USE', { names: { key: 'another', audit: 'logs' } }],
 ])('refuses with %s only once there is a cluster: %j', async (code, edit) => {

@@ -212,8 +212,8 @@ export class BuilderBake {
     const packages = await installPackages(session, join(cache, 'packages'), signal, architectureOf(inputs));
     const staged = this.#staged;
     if (!staged && place.dial) progress(SLOWLY);
-    const order = { assets, engineFile: manifest.engine.file, programs, ...(staged && { put: staged.put }) };
-    await provision(session, order, signal);
+    const request = { assets, engineFile: manifest.engine.file, programs, ...(staged && { put: staged.put }) };
+    await provision(session, request, signal);
     await prepareForAmazon(session, signal);
     const bill = `${JSON.stringify(billOfMaterials(manifest, { packages, node }), null, 2)}\n`;
     const file = { path: join(MACHINE_PROGRAM, 'sbom.cdx.json'), mode: 0o644, sha256: hexSha256(bill), content: bill };

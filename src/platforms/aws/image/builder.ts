@@ -98,7 +98,7 @@ export async function removeBuildersOf(ec2: Ec2, digest: string): Promise<void> 
 
 async function launch(wish: BuilderWish, generation: number): Promise<Ec2Instance | 'taken'> {
   const { ec2, time, signal, digest, run, place, base, progress } = wish;
-  const order = {
+  const request = {
     ...place,
     clientToken: hexSha256(`${digest} ${base.id} ${generation}`),
     imageId: base.id,
@@ -111,7 +111,7 @@ async function launch(wish: BuilderWish, generation: number): Promise<Ec2Instanc
   const started = await waitUntil(
     async () => {
       try {
-        const instance = await ec2.launch(order);
+        const instance = await ec2.launch(request);
         return ALIVE.includes(instance.state) ? instance : ('taken' as const);
       } catch (error) {
         const code = awsCodeOf(error);

@@ -1,11 +1,11 @@
 import type { Account, Ec2 } from '../../../cloud-clients/aws/index.js';
-import type { AccountFinding, PreflightOrder } from '../../platform.js';
+import type { AccountFinding, PreflightRequest } from '../../platform.js';
 
-export type { AccountFinding, PreflightOrder };
+export type { AccountFinding, PreflightRequest };
 
 /** Input of every check. */
 export interface Sight {
-  readonly order: PreflightOrder;
+  readonly request: PreflightRequest;
   readonly account: Account;
   readonly ec2: Ec2;
   /** Slots that need a new machine. */

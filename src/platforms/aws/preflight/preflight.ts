@@ -1,12 +1,12 @@
 import { openAccount, openEc2 } from '../../../cloud-clients/aws/index.js';
 import { reasonOf } from '../../../schema/index.js';
-import type { AccountCheck, AccountFinding, PreflightOrder, Sight } from './finding.js';
+import type { AccountCheck, AccountFinding, PreflightRequest, Sight } from './finding.js';
 import { checkNetworkQuota, checkQuota } from './quota.js';
 import { checkBase, checkLaunches, checkOffers, checkPermissions } from './zones.js';
 
 /** Each subnet needs a free address for every new machine, because the old machines still have theirs. */
-const checkAddresses: AccountCheck = async ({ order, account, missing, isFirst }) => {
-  const { subnet_ids: subnetIds, slots, zones, interfaces } = order;
+const checkAddresses: AccountCheck = async ({ request, account, missing, isFirst }) => {
+  const { subnet_ids: subnetIds, slots, zones, interfaces } = request;
   if (subnetIds === null || missing.length === 0) return [];
   const room = new Map((await account.subnets(subnetIds)).map(({ id, free }) => [id, free]));
   return subnetIds.flatMap((id, index) => {
@@ -28,16 +28,16 @@ const checkAddresses: AccountCheck = async ({ order, account, missing, isFirst }
 const BRING_BACK = 'As the break-glass role: aws kms cancel-key-deletion, then aws kms enable-key.';
 
 /** Whether the KMS key can unseal: without it new nodes cannot unseal, nor old ones after their next restart. */
-const checkSealKey: AccountCheck = async ({ order, account, isFirst }) => {
-  if (order.seal_key === null) return [];
-  const state = await account.keyState(order.seal_key);
+const checkSealKey: AccountCheck = async ({ request, account, isFirst }) => {
+  if (request.seal_key === null) return [];
+  const state = await account.keyState(request.seal_key);
   // The first deploy creates the stack's own key.
   if (state === 'Enabled' || (state === null && isFirst)) return [];
   return [
     {
       severity: 'error',
       code: 'QRT-SEAL-KEY',
-      message: `the key ${order.seal_key} that unseals ${order.environment} is ${state ?? 'not there'}; expected it to be Enabled`,
+      message: `the key ${request.seal_key} that unseals ${request.environment} is ${state ?? 'not there'}; expected it to be Enabled`,
       fix:
         state === null
           ? 'If only its alias was deleted, point it at the key again: aws kms create-alias. Restart no node while the key is gone: it could not unseal.'
@@ -47,8 +47,8 @@ const checkSealKey: AccountCheck = async ({ order, account, isFirst }) => {
 };
 
 /** Terraform's provider takes a key whose deletion is scheduled for gone: it would forget it, and create another one. */
-const checkOwnKeys: AccountCheck = async ({ order, account }) => {
-  const aliases = ['seal', 'stores'].map((name) => `alias/quorate-${order.environment}-${name}`);
+const checkOwnKeys: AccountCheck = async ({ request, account }) => {
+  const aliases = ['seal', 'stores'].map((name) => `alias/quorate-${request.environment}-${name}`);
   const states = await Promise.all(aliases.map((alias) => account.keyState(alias)));
   return aliases
     .filter((_, index) => states[index] === 'PendingDeletion' || states[index] === 'PendingReplicaDeletion')
@@ -77,16 +77,16 @@ const CHECKS: Readonly<Record<string, AccountCheck>> = {
 
 /** Finds what the account would not let a deploy do, before anything is created. A failed check is a warning. */
 export async function preflight(
-  order: PreflightOrder,
-  open: () => Promise<Pick<Sight, 'account' | 'ec2'>> = () => opened(order.region),
+  request: PreflightRequest,
+  open: () => Promise<Pick<Sight, 'account' | 'ec2'>> = () => opened(request.region),
 ): Promise<readonly AccountFinding[]> {
   const observe = async (): Promise<Sight> => {
     const { account, ec2 } = await open();
-    const tagged = await ec2.instancesTagged({ 'quorate:environment': order.environment });
+    const tagged = await ec2.instancesTagged({ 'quorate:environment': request.environment });
     const there = tagged.filter(({ state, tags }) => state !== 'terminated' && tags['quorate:slot']);
-    const wanted = there.filter(({ tags }) => tags['quorate:image'] === order.image);
-    const missing = order.slots.filter((slot) => !wanted.some(({ tags }) => tags['quorate:slot'] === slot));
-    return { order, account, ec2, missing, isFirst: there.length === 0 };
+    const wanted = there.filter(({ tags }) => tags['quorate:image'] === request.image);
+    const missing = request.slots.filter((slot) => !wanted.some(({ tags }) => tags['quorate:slot'] === slot));
+    return { request, account, ec2, missing, isFirst: there.length === 0 };
   };
   const sight = await inTime(observe()).catch(unanswered('the existing machines'));
   if ('code' in sight) return [sight];

@@ -19,19 +19,19 @@ const STANDARD = 'L-1216C47A';
 const NETWORKS = 'L-F678F1CE';
 
 /** The quota needs room for the new machines beside the running ones, and for old and new ones in a later rollout. */
-export const checkQuota: AccountCheck = async ({ order, account, missing, isFirst }) => {
+export const checkQuota: AccountCheck = async ({ request, account, missing, isFirst }) => {
   if (missing.length === 0) return [];
-  const code = quotaOf(order.instance_type);
+  const code = quotaOf(request.instance_type);
   const running = (await account.runningTypes()).filter((type) => quotaOf(type) === code);
-  const types = new Set([...running, order.instance_type]);
+  const types = new Set([...running, request.instance_type]);
   const known = new Map((await account.instanceTypes([...types])).map(({ name, vcpus }) => [name, vcpus]));
-  const size = known.get(order.instance_type);
+  const size = known.get(request.instance_type);
   // `checkOffers` reports a type that does not exist.
   if (size === undefined) return [];
   const limit = await account.quota('ec2', code);
   const used = running.reduce((sum, type) => sum + (known.get(type) ?? 0), 0);
   const wanted = missing.length * size;
-  const said = `${limit} vCPUs may run in ${order.region} (quota ${code}), ${used} do, and ${missing.length} ${order.instance_type} need ${wanted}`;
+  const said = `${limit} vCPUs may run in ${request.region} (quota ${code}), ${used} do, and ${missing.length} ${request.instance_type} need ${wanted}`;
   if (used + wanted > limit) return [tooSmall('error', said, used + wanted, code)];
   // After a first deploy, the next rollout runs every machine twice, old and new. Later `used` contains the old ones.
   const peak = used + wanted + (isFirst ? wanted : 0);
@@ -40,16 +40,16 @@ export const checkQuota: AccountCheck = async ({ order, account, missing, isFirs
 };
 
 /** Whether the quota has room for the cluster's own network. */
-export const checkNetworkQuota: AccountCheck = async ({ order, account, isFirst }) => {
+export const checkNetworkQuota: AccountCheck = async ({ request, account, isFirst }) => {
   // `quorate doctor` reads no state and so never knows the subnets, but machines have a network.
-  if (!order.own_network || order.subnet_ids !== null || !isFirst) return [];
+  if (!request.own_network || request.subnet_ids !== null || !isFirst) return [];
   const [limit, there] = [await account.quota('vpc', NETWORKS), await account.networks()];
   if (there < limit) return [];
   return [
     {
       severity: 'error',
       code: 'QRT-QUOTA',
-      message: `the account has ${there} networks in ${order.region} and may have ${limit} (quota ${NETWORKS})`,
+      message: `the account has ${there} networks in ${request.region} and may have ${limit} (quota ${NETWORKS})`,
       fix: 'Ask Amazon for a higher quota of VPCs, delete one, or give the platform an existing `vpc`.',
     },
   ];

@@ -9,14 +9,14 @@ const DENIED = ['UnauthorizedOperation', 'AccessDenied', 'AccessDeniedException'
 /** EC2's errors when it has no capacity, when a limit is exceeded, or when the zone does not have this type. */
 const NO_ROOM = /^(Insufficient\w+|VcpuLimitExceeded|InstanceLimitExceeded|Unsupported|MaxSpotInstanceCountExceeded)$/;
 
-const architectureOf = ({ architecture }: Sight['order']) => architecture ?? USUAL_ARCHITECTURE;
+const architectureOf = ({ architecture }: Sight['request']) => architecture ?? USUAL_ARCHITECTURE;
 
 /** Whether every zone that gets a machine offers the instance type. */
-export const checkOffers: AccountCheck = async ({ order, account, missing }) => {
+export const checkOffers: AccountCheck = async ({ request, account, missing }) => {
   if (missing.length === 0) return [];
-  const { instance_type: instanceType, region } = order;
+  const { instance_type: instanceType, region } = request;
   const [offered, [type]] = [await account.zonesOffering(instanceType), await account.instanceTypes([instanceType])];
-  const architecture = architectureOf(order);
+  const architecture = architectureOf(request);
   if (type !== undefined && !type.architectures.includes(ON_EC2[architecture])) {
     const fix = "Specify a type of Intel or AMD in the stack, or `architecture: 'arm64'` with a type of Graviton.";
     return [
@@ -28,7 +28,7 @@ export const checkOffers: AccountCheck = async ({ order, account, missing }) => 
       },
     ];
   }
-  return wantedZones(order, missing)
+  return wantedZones(request, missing)
     .filter((zone) => !offered.includes(zone))
     .map((zone) => ({
       severity: 'error',
@@ -39,11 +39,11 @@ export const checkOffers: AccountCheck = async ({ order, account, missing }) => 
 };
 
 /** Whether a missing image can be baked from the AMI that the stack names. */
-export const checkBase: AccountCheck = async ({ order, ec2, missing }) => {
-  const { base_image_id: id, image } = order;
+export const checkBase: AccountCheck = async ({ request, ec2, missing }) => {
+  const { base_image_id: id, image } = request;
   if (id === null || missing.length === 0 || (await findOnEc2(ec2, image)) !== null) return [];
   try {
-    await baseAmi(ec2, { id }, architectureOf(order));
+    await baseAmi(ec2, { id }, architectureOf(request));
     return [];
   } catch (error) {
     if (!hasCode(error, 'QRT-BASE-IMAGE')) throw error;
@@ -52,27 +52,28 @@ export const checkBase: AccountCheck = async ({ order, ec2, missing }) => {
 };
 
 /** Asks EC2 for a machine in every zone, as a dry run: finds missing permissions, and some cases of no capacity. */
-export const checkLaunches: AccountCheck = async ({ order, account, ec2, missing }) => {
+export const checkLaunches: AccountCheck = async ({ request, account, ec2, missing }) => {
   if (missing.length === 0) return [];
-  const { name, owner } = debianAmi(architectureOf(order));
-  const imageId = (await findOnEc2(ec2, order.image)) ?? order.base_image_id ?? (await ec2.imageNamed(name, owner))?.id;
+  const { name, owner } = debianAmi(architectureOf(request));
+  const imageId =
+    (await findOnEc2(ec2, request.image)) ?? request.base_image_id ?? (await ec2.imageNamed(name, owner))?.id;
   if (imageId === undefined) return [];
   // EC2 refuses a volume that is smaller than its image.
   const rootSize = Math.max(20, (await ec2.image(imageId))?.rootSize ?? 0);
   const findings = await Promise.all(
-    wantedZones(order, missing).map(async (zone) => {
-      const subnetId = order.subnet_ids?.[order.zones.indexOf(zone)];
+    wantedZones(request, missing).map(async (zone) => {
+      const subnetId = request.subnet_ids?.[request.zones.indexOf(zone)];
       const code = await account.tryLaunch({
         clientToken: `preflight-${zone}-${Date.now()}`,
         imageId,
-        instanceType: order.instance_type,
+        instanceType: request.instance_type,
         rootDevice: '/dev/xvda',
         rootSize,
         subnetId,
         securityGroupIds: [],
         publicAddress: false,
         userData: '{}',
-        tags: { ...tagsOf(order), 'quorate:slot': 'preflight' },
+        tags: { ...tagsOf(request), 'quorate:slot': 'preflight' },
       });
       // Without a subnet, other errors may only mean that the account has no default network to try a machine in.
       if (code === null || (subnetId === undefined && !DENIED.includes(code) && !NO_ROOM.test(code))) return null;
@@ -85,13 +86,13 @@ export const checkLaunches: AccountCheck = async ({ order, account, ec2, missing
 };
 
 /** Checks further permissions with dry runs. */
-export const checkPermissions: AccountCheck = async ({ order, account, isFirst }) => {
+export const checkPermissions: AccountCheck = async ({ request, account, isFirst }) => {
   if (!isFirst) return [];
-  const calls = order.own_network
+  const calls = request.own_network
     ? (['CreateVpc', 'CreateLaunchTemplate'] as const)
     : (['CreateLaunchTemplate'] as const);
   const answers = await Promise.all(
-    calls.map(async (call) => ({ call, code: await account.tryCall(call, tagsOf(order)) })),
+    calls.map(async (call) => ({ call, code: await account.tryCall(call, tagsOf(request)) })),
   );
   return answers.flatMap(({ call, code }) =>
     code !== null && DENIED.includes(code) ? [refused(call, `ec2:${call}`, code)] : [],
@@ -99,11 +100,11 @@ export const checkPermissions: AccountCheck = async ({ order, account, isFirst }
 };
 
 /** The tags that a stack gives to all that it makes. */
-function tagsOf({ tags, environment }: Sight['order']): Tags {
+function tagsOf({ tags, environment }: Sight['request']): Tags {
   return { ...tags, 'quorate:environment': environment };
 }
 
-function wantedZones({ slots, zones }: Sight['order'], missing: readonly string[]): readonly string[] {
+function wantedZones({ slots, zones }: Sight['request'], missing: readonly string[]): readonly string[] {
   return zones.filter((_, index) => missing.some((slot) => slots.indexOf(slot) % zones.length === index));
 }
 

@@ -17,7 +17,7 @@ import { GATEWAY } from './network.js';
 import { NetworkBalancer } from './network-balancer.js';
 
 /** `services.json`: settings of what runs beside the emulator. */
-export const servicesOrder = z.object({
+export const servicesRequest = z.object({
   dir: z.string(),
   /** URL of the emulator. */
   url: z.string(),
@@ -34,18 +34,18 @@ export const servicesOrder = z.object({
 /** Amazon says seconds. Its provider for Terraform counts on ten for an instance profile. */
 const SPREADING_MS = 10_000;
 const METADATA = '169.254.169.254';
-const order = servicesOrder.parse(JSON.parse(readFileSync(process.argv[2] ?? '', 'utf8')));
-const { dir, url, region, certificate: cert, key } = order;
+const params = servicesRequest.parse(JSON.parse(readFileSync(process.argv[2] ?? '', 'utf8')));
+const { dir, url, region, certificate: cert, key } = params;
 const client = { endpoint: url, region };
 const ec2 = new EC2Client(client);
-const balancer = new NetworkBalancer(order.balancer, ec2, new ElasticLoadBalancingV2Client(client));
+const balancer = new NetworkBalancer(params.balancer, ec2, new ElasticLoadBalancingV2Client(client));
 
 metadataService(join(dir, 'metadata')).listen(80, METADATA);
 balancer.start(new Changes(dir));
 const account = new JudgedAccount(url, region, SPREADING_MS);
 const gate = new Gate(account, (judged) => appendFileSync(join(dir, JUDGED), `${JSON.stringify(judged)}\n`));
-await front(order, ec2, balancer, gate, account).listen({ port: order.frontPort, host: '0.0.0.0' });
-connectEndpoint({ gate, certificate: cert, key, outside: GATEWAY, inside: order.connect });
+await front(params, ec2, balancer, gate, account).listen({ port: params.frontPort, host: '0.0.0.0' });
+connectEndpoint({ gate, certificate: cert, key, outside: GATEWAY, inside: params.connect });
 const endpoints = new Trouble(url, (question, pass) => gate.admit(question, true, () => pass(question)));
 const behindTls = await endpoints.listen();
 // Names of AWS services lead here, as with the private DNS of endpoints in a VPC.
@@ -58,7 +58,7 @@ createServer({ cert, key }, (asked, response) => {
   });
   passed.once('error', () => response.destroy());
   asked.pipe(passed);
-}).listen(443, order.endpoint);
+}).listen(443, params.endpoint);
 process.stdout.write('services answer\n');
 
 /** Records whose key was used for which service. */

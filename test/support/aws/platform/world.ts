@@ -317,7 +317,7 @@ export class World {
     );
     const names = [...services, ...buckets, `${STATE_BUCKET}.s3.${region}.amazonaws.com`];
     const [certificate, key] = await this.#certificate([...names, CONNECT_NAME]);
-    const order = {
+    const request = {
       dir: this.dir,
       url,
       region,
@@ -329,7 +329,7 @@ export class World {
       key,
     };
     const file = join(this.dir, 'services.json');
-    await writeFile(file, JSON.stringify(order), { mode: 0o600 });
+    await writeFile(file, JSON.stringify(request), { mode: 0o600 });
     const program = join(import.meta.dirname, 'services.ts');
     const said = begin('services', [process.execPath, '--import', 'tsx', program, file], this.variables);
     await until(

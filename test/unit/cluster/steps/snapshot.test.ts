@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
 import { snapshot } from '../../../../src/cluster/steps/snapshot.js';
-import { QuorateError, type SnapshotOrder } from '../../../../src/schema/index.js';
+import { QuorateError, type TakeRequest } from '../../../../src/schema/index.js';
 import { type SnapshotCopies, SnapshotDir } from '../../../../src/snapshots/index.js';
 import { THREE } from '../../../support/cluster/spec/example.js';
 import { archiveOf } from '../../../support/snapshots/archive.js';
@@ -59,24 +59,24 @@ test('the third archive that is cut short ends the step', async () => {
 
 describe('where snapshots go through object storage', () => {
   /** An agent that takes a snapshot into the storage. */
-  async function exchange(): Promise<Required<Exchange> & { readonly orders: SnapshotOrder[] }> {
+  async function exchange(): Promise<Required<Exchange> & { readonly requests: TakeRequest[] }> {
     const storage = new MemoryCopies();
     const disk = new SnapshotDir(dir());
-    const orders: SnapshotOrder[] = [];
-    const takeSnapshot = async (order: SnapshotOrder) => {
-      orders.push(order);
-      const manifest = await disk.keep(Readable.from([await archiveOf(60)]), { ...ORIGIN, ...order });
+    const requests: TakeRequest[] = [];
+    const takeSnapshot = async (request: TakeRequest) => {
+      requests.push(request);
+      const manifest = await disk.keep(Readable.from([await archiveOf(60)]), { ...ORIGIN, ...request });
       await storage.put(manifest, disk.archiveOf(manifest.id));
       return manifest;
     };
-    return { storage, agent: { takeSnapshot }, orders };
+    return { storage, agent: { takeSnapshot }, requests };
   }
 
   test('the agent of the leader takes it, and it comes from there', async () => {
-    const { orders, ...way } = await exchange();
+    const { requests, ...way } = await exchange();
     const { steps, lines, snapshots } = leaderSending([], way);
     const taken = await snapshot(steps, 'upgrade', 'before a rollout');
-    expect(orders).toEqual([{ kind: 'upgrade', reason: 'before a rollout', taken_by: expect.stringContaining('@') }]);
+    expect(requests).toEqual([{ kind: 'upgrade', reason: 'before a rollout', taken_by: expect.stringContaining('@') }]);
     expect(taken).toMatchObject({ index: 60, kind: 'upgrade' });
     expect(await snapshots.list()).toEqual([taken]);
     expect(await snapshots.hasCopy(taken.id)).toBe(true);
@@ -102,7 +102,7 @@ describe('where snapshots go through object storage', () => {
     const { agent, ...way } = await exchange();
     const cut = new QuorateError('QRT-SNAPSHOT-BROKEN', 'the snapshot is damaged', 'Take another one.');
     const answers = [() => Promise.reject(cut), (agent as { takeSnapshot: () => Promise<unknown> }).takeSnapshot];
-    const takeSnapshot = (order: SnapshotOrder) => (answers.shift() as (one: SnapshotOrder) => Promise<unknown>)(order);
+    const takeSnapshot = (request: TakeRequest) => (answers.shift() as (one: TakeRequest) => Promise<unknown>)(request);
     const { steps, lines } = leaderSending([], { ...way, agent: { takeSnapshot } });
     expect(await snapshot(steps, 'manual', 'a test')).toMatchObject({ index: 60 });
     expect(lines).toEqual([expect.stringContaining('taking another one')]);

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { serviceOf, writeService } from '../../../../src/operations/heal/service.js';
 import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
-const ORDER = {
+const REQUEST = {
   environment: 'prod',
   dir: '/srv/100% ours',
   command: ['/bin/echo', 'it is $5 and 20%', 'a "word"'],
@@ -13,7 +13,7 @@ const ORDER = {
 };
 
 test('root gets a service of the computer, which runs as the person who asked for it', () => {
-  const { file, text, start } = serviceOf({ ...ORDER, isRoot: true });
+  const { file, text, start } = serviceOf({ ...REQUEST, isRoot: true });
   expect(file).toBe('/etc/systemd/system/quorate-heal-prod.service');
   expect(text).toContain('\nUser=ada\n');
   expect(text).toContain('\nWorkingDirectory=/srv/100%% ours\n');
@@ -23,7 +23,7 @@ test('root gets a service of the computer, which runs as the person who asked fo
 
 test('others get a service of their own, and keep what was there', async () => {
   const home = await temporaryDir();
-  const service = serviceOf({ ...ORDER, env: { HOME: home }, isRoot: false });
+  const service = serviceOf({ ...REQUEST, env: { HOME: home }, isRoot: false });
   expect(service.file).toBe(join(home, '.config/systemd/user/quorate-heal-prod.service'));
   expect(writeService(service)).toBeNull();
   expect(writeService(service)).toBeNull();
@@ -38,6 +38,6 @@ const ANALYZE = '/usr/bin/systemd-analyze';
 test.skipIf(!existsSync(ANALYZE))('systemd takes the unit', async () => {
   const dir = await temporaryDir();
   const unit = join(dir, 'quorate-heal-prod.service');
-  writeFileSync(unit, serviceOf({ ...ORDER, dir: '/', isRoot: true, env: { PATH: '/usr/bin' } }).text);
+  writeFileSync(unit, serviceOf({ ...REQUEST, dir: '/', isRoot: true, env: { PATH: '/usr/bin' } }).text);
   expect(execFileSync(ANALYZE, ['verify', unit], { stdio: 'pipe' }).toString()).toBe('');
 });

@@ -10,8 +10,8 @@ async function newestOf(snapshots: Record<string, { second: number; index: numbe
   for (const [name, { second, index }] of Object.entries(snapshots)) {
     writeFileSync(join(dir, name), await archiveOf(index, undefined, new Date(second * 1000)));
   }
-  const order = { env: {}, progress: () => {}, signal: new AbortController().signal };
-  return basename((await newestSnapshot(dir, dir, order)).file);
+  const request = { env: {}, progress: () => {}, signal: new AbortController().signal };
+  return basename((await newestSnapshot(dir, dir, request)).file);
 }
 
 test('the later snapshot is the newest, even with a lower Raft index', async () => {

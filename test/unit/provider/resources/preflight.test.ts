@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { AccountFinding } from '../../../../src/platforms/aws/preflight/finding.js';
 import { preflightBy } from '../../../../src/provider/resources/preflight.js';
 import { quoratePreflight } from '../../../../src/schema/resources/index.js';
-import { ORDER } from '../../../support/platforms/aws/preflight/told-account.js';
+import { REQUEST } from '../../../support/platforms/aws/preflight/told-account.js';
 import { called } from '../../../support/provider/resources/harness.js';
 
 const REFUSAL: AccountFinding = {
@@ -11,8 +11,8 @@ const REFUSAL: AccountFinding = {
   message: 'there is space for 4 of 5 machines',
   fix: 'Ask for more.',
 };
-const OTHER = { ...ORDER, image: `sha256:${'3'.repeat(64)}` };
-const MADE = { ...ORDER, id: 'prod', refused: [], disk_size: null };
+const OTHER = { ...REQUEST, image: `sha256:${'3'.repeat(64)}` };
+const MADE = { ...REQUEST, id: 'prod', refused: [], disk_size: null };
 
 /** The resource for an account in which every check has these findings. */
 const over = (...findings: readonly AccountFinding[]) =>
@@ -23,13 +23,13 @@ const over = (...findings: readonly AccountFinding[]) =>
   );
 
 test('a first deploy fails in its plan if the account has an error', async () => {
-  const { diagnostics } = await over(REFUSAL).plan(null, ORDER);
+  const { diagnostics } = await over(REFUSAL).plan(null, REQUEST);
   expect(diagnostics).toMatchObject([{ severity: 'ERROR', summary: expect.stringContaining('QRT-QUOTA') }]);
 });
 
 test('a later plan only warns, because a destroy needs that plan too, and the apply fails', async () => {
   const account = over(REFUSAL);
-  for (const config of [ORDER, OTHER]) {
+  for (const config of [REQUEST, OTHER]) {
     const { diagnostics, planned } = await account.plan(MADE, config);
     expect(diagnostics).toMatchObject([{ severity: 'WARNING', summary: expect.stringContaining('QRT-QUOTA') }]);
     const { diagnostics: refused, state } = await account.apply(MADE, planned as Record<string, unknown>);
@@ -39,13 +39,13 @@ test('a later plan only warns, because a destroy needs that plan too, and the ap
 });
 
 test('a later plan fails while a key is scheduled for deletion', async () => {
-  const { diagnostics } = await over({ ...REFUSAL, code: 'QRT-KEY-DELETION' }).plan(MADE, ORDER);
+  const { diagnostics } = await over({ ...REFUSAL, code: 'QRT-KEY-DELETION' }).plan(MADE, REQUEST);
   expect(diagnostics).toMatchObject([{ severity: 'ERROR', summary: expect.stringContaining('QRT-KEY-DELETION') }]);
 });
 
 test('without findings there is an update only if the stack changed', async () => {
   const account = over();
-  expect((await account.plan(MADE, ORDER)).planned).toEqual(MADE);
+  expect((await account.plan(MADE, REQUEST)).planned).toEqual(MADE);
   const { planned } = await account.plan(MADE, OTHER);
   const { state, diagnostics } = await account.apply(MADE, planned as Record<string, unknown>);
   expect(diagnostics ?? []).toEqual([]);
@@ -62,7 +62,7 @@ test('a review is not refused for permissions that only deploys need', async () 
         async () => plansOnly,
       ),
       '/nowhere',
-    ).plan(null, ORDER);
+    ).plan(null, REQUEST);
   const told = async (plansOnly: boolean) =>
     (await planned(plansOnly)).diagnostics?.map(({ summary }) => summary.split(':')[0]);
   expect(await told(false)).toEqual(['QRT-PERMISSION', 'QRT-QUOTA']);
@@ -70,11 +70,11 @@ test('a review is not refused for permissions that only deploys need', async () 
 });
 
 test('a default disk size is for new environments, and deployed ones keep theirs', async () => {
-  const byDefault = { ...ORDER, disk: { size: 40, former_default: 128 } };
+  const byDefault = { ...REQUEST, disk: { size: 40, former_default: 128 } };
   const sizeAfter = async (prior: typeof MADE | { disk_size: number } | null, config: object) =>
-    ((await over().plan(prior && { ...MADE, ...prior }, config as typeof ORDER)).planned as typeof MADE).disk_size;
+    ((await over().plan(prior && { ...MADE, ...prior }, config as typeof REQUEST)).planned as typeof MADE).disk_size;
   expect(await sizeAfter(null, byDefault)).toBe(40);
   expect(await sizeAfter({ disk_size: 40 }, byDefault)).toBe(40);
   expect(await sizeAfter(MADE, byDefault)).toBe(128);
-  expect(await sizeAfter({ disk_size: 128 }, { ...ORDER, disk: { size: 64, former_default: null } })).toBe(64);
+  expect(await sizeAfter({ disk_size: 128 }, { ...REQUEST, disk: { size: 64, former_default: null } })).toBe(64);
 });

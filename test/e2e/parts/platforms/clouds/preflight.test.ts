@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { accountOf, type PreflightOrder } from '../../../../../src/platforms/index.js';
+import { accountOf, type PreflightRequest } from '../../../../../src/platforms/index.js';
 import { imageLabel, LABELS } from '../../../../../src/platforms/machines/recipe.js';
 import { playAzure } from '../../../../support/clouds/azure/azure.js';
 import * as Azure from '../../../../support/clouds/azure/world.js';
@@ -21,7 +21,7 @@ const CLOUDS = [
     off: azure.world.unregistered,
     service: 'Microsoft.KeyVault',
     enabling: 'az provider register',
-    order: {
+    request: {
       ...{
         region: Azure.REGION,
         zones: ['1', '2', '3'],
@@ -41,7 +41,7 @@ const CLOUDS = [
     off: google.world.disabled,
     service: 'iamcredentials.googleapis.com',
     enabling: 'gcloud services enable',
-    order: {
+    request: {
       ...{
         region: Google.REGION,
         zones: Google.ZONES,
@@ -61,7 +61,7 @@ const CLOUDS = [
   },
 ];
 
-describe.each(CLOUDS)('the preflight on $order.site.type', ({ cloud, off, service, enabling, order, add }) => {
+describe.each(CLOUDS)('the preflight on $order.site.type', ({ cloud, off, service, enabling, request, add }) => {
   reachedHere(cloud);
   const { world } = cloud;
   const before = new Map(world.objects);
@@ -71,11 +71,11 @@ describe.each(CLOUDS)('the preflight on $order.site.type', ({ cloud, off, servic
     Object.assign(world, { quota: 40, role: null });
   });
   async function found(change: object = {}): Promise<string[]> {
-    const findings = await (await accountOf([], order.site)).preflight({
+    const findings = await (await accountOf([], request.site)).preflight({
       ...USUAL,
-      ...order,
+      ...request,
       ...change,
-    } as unknown as PreflightOrder);
+    } as unknown as PreflightRequest);
     return findings.map(({ severity, code, message, fix }) => `${severity} ${code}: ${message} | ${fix}`);
   }
   const one = (pattern: string) => [expect.stringMatching(pattern)];

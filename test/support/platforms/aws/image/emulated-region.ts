@@ -98,8 +98,8 @@ export class EmulatedRegion {
     const home = join(this.dir, `builder-${this.#launched.size}`);
     mkdirSync(home);
     const authorizedKey = /"ssh_authorized_keys":\["([^"]+)"\]/.exec(Buffer.from(data, 'base64').toString())?.[1] ?? '';
-    const order = { lower: this.base, home, hostKey: hostKey.privateKey, authorizedKey };
-    const builder = await nspawnBuilders.boot(order);
+    const request = { lower: this.base, home, hostKey: hostKey.privateKey, authorizedKey };
+    const builder = await nspawnBuilders.boot(request);
     await asAmazonHasIt(builder.root);
     asked.set('NetworkInterface.1.PrivateIpAddress', builder.host);
     const answer = await pass({ ...question, body: Buffer.from(asked.toString()) });

@@ -1,11 +1,11 @@
-import type { CopyOrder, LaunchOrder } from '../../../../../src/cloud-clients/aws/ec2.js';
+import type { CopyRequest, LaunchRequest } from '../../../../../src/cloud-clients/aws/ec2.js';
 import type { Ec2, Ec2Image, Ec2Instance, InstanceState, Tags } from '../../../../../src/cloud-clients/aws/index.js';
 import type { Time } from '../../../../../src/platforms/aws/image/time.js';
 import { QuorateError } from '../../../../../src/schema/index.js';
 
 interface Machine {
   readonly id: string;
-  readonly order: LaunchOrder;
+  readonly request: LaunchRequest;
   readonly bornAt: number;
   state: InstanceState;
   tags: Tags;
@@ -49,7 +49,7 @@ export class ModelEc2 implements Ec2 {
   imageTakes = 60_000;
   imagesFail = 0;
   /** What the console of a machine shows from 20 s after its start. */
-  console: (order: LaunchOrder) => string = () => '';
+  console: (request: LaunchRequest) => string = () => '';
   address = '127.0.0.1';
   calls = 0;
   /** Called before every call with its number and its name. */
@@ -99,8 +99,8 @@ export class ModelEc2 implements Ec2 {
 
   consoleOutput(id: string): Promise<string> {
     return this.#call('consoleOutput', () => {
-      const { order, bornAt } = this.#machine(id);
-      return this.time.now() < bornAt + 20_000 ? '' : this.console(order);
+      const { request, bornAt } = this.#machine(id);
+      return this.time.now() < bornAt + 20_000 ? '' : this.console(request);
     });
   }
 
@@ -108,20 +108,20 @@ export class ModelEc2 implements Ec2 {
     throw new Error('builders are not protected');
   }
 
-  launch(order: LaunchOrder): Promise<Ec2Instance> {
+  launch(request: LaunchRequest): Promise<Ec2Instance> {
     return this.#call('launch', () => {
-      const known = this.machines.find((one) => one.order.clientToken === order.clientToken);
+      const known = this.machines.find((one) => one.request.clientToken === request.clientToken);
       if (known) {
         // The tags of the first request count: a library that repeats a request sends the same ones.
-        if (known.order.userData !== order.userData) throw amazon('IdempotentParameterMismatch');
+        if (known.request.userData !== request.userData) throw amazon('IdempotentParameterMismatch');
         return this.#instance(known);
       }
       const machine = {
         id: this.#id('i'),
-        order,
+        request,
         bornAt: this.time.now(),
         state: 'running',
-        tags: order.tags,
+        tags: request.tags,
       } as const;
       this.machines.push({ ...machine });
       return this.#instance(this.#machine(machine.id));
@@ -184,7 +184,7 @@ export class ModelEc2 implements Ec2 {
     });
   }
 
-  copyImage({ clientToken, name, tags }: CopyOrder): Promise<string> {
+  copyImage({ clientToken, name, tags }: CopyRequest): Promise<string> {
     return this.#call('copyImage', () => {
       const id = this.#copies.get(clientToken) ?? this.#picture(name, tags);
       this.#copies.set(clientToken, id);
@@ -239,9 +239,9 @@ export class ModelEc2 implements Ec2 {
     return effect();
   }
 
-  #instance({ id, state, order, tags }: Machine): Ec2Instance {
+  #instance({ id, state, request, tags }: Machine): Ec2Instance {
     const address = state === 'running' ? this.address : null;
-    return { id, state, privateAddress: address, publicAddress: null, zone: 'a', imageId: order.imageId, tags };
+    return { id, state, privateAddress: address, publicAddress: null, zone: 'a', imageId: request.imageId, tags };
   }
 
   #image({ id, name, madeAt, finishedAt, fails, tags, ...disk }: Picture): Ec2Image {

@@ -1,10 +1,10 @@
 import type { Account, Ec2, Ec2Image } from '../../../../../src/cloud-clients/aws/index.js';
-import type { PreflightOrder } from '../../../../../src/platforms/aws/preflight/finding.js';
+import type { PreflightRequest } from '../../../../../src/platforms/aws/preflight/finding.js';
 import { IMAGE, ToldEc2 } from '../site/told-ec2.js';
 
 export const OTHER_IMAGE = `sha256:${'2'.repeat(64)}`;
 
-export const ORDER: PreflightOrder = {
+export const REQUEST: PreflightRequest = {
   environment: 'prod',
   region: 'eu-west-1',
   instance_type: 'm6i.large',
@@ -29,7 +29,7 @@ export class ToldAccount {
   readonly asked: string[] = [];
   running: string[] = [];
   quotas: Record<string, number> = { 'L-1216C47A': 64, 'L-F678F1CE': 5 };
-  offered = [...ORDER.zones];
+  offered = [...REQUEST.zones];
   free: Record<string, number> = { 'subnet-1': 100, 'subnet-2': 100, 'subnet-3': 100 };
   networks = 1;
   /** In GiB. */

@@ -119,13 +119,15 @@ describe('a bake on EC2', () => {
 
   it('tags what it creates in the same call, and makes the builder shut itself down', async () => {
     await bake();
-    const [{ order } = { order: undefined }] = ec2.machines;
-    expect(order?.tags).toMatchObject({ 'quorate:builder': digest(), owner: 'platform' });
+    const [{ request } = { request: undefined }] = ec2.machines;
+    expect(request?.tags).toMatchObject({ 'quorate:builder': digest(), owner: 'platform' });
     expect(ec2.ours()[0]?.tags).toMatchObject({ owner: 'platform' });
-    expect(Date.parse(order?.tags['quorate:expires'] ?? '')).toBeGreaterThan(Date.parse('2026-11-21T12:00:00Z'));
-    expect(order?.userData).toContain('--on-active=60min');
+    expect(Date.parse(request?.tags['quorate:expires'] ?? '')).toBeGreaterThan(Date.parse('2026-11-21T12:00:00Z'));
+    expect(request?.userData).toContain('--on-active=60min');
     // Without these cloud-init waits for ever: the timer waits for a part of the boot that waits for cloud-init.
-    expect(order?.userData).toContain('"--timer-property=DefaultDependencies=no","--property=DefaultDependencies=no"');
+    expect(request?.userData).toContain(
+      '"--timer-property=DefaultDependencies=no","--property=DefaultDependencies=no"',
+    );
   });
 
   it('trusts only the host key on the console', async () => {
@@ -208,7 +210,7 @@ describe('a bake from an AMI of the user’s own', () => {
     const { answer } = machine;
     machine.answer = (script) => isDebian(script) ?? answer(script);
     await own({ rootSize: 20 });
-    expect(ec2.machines[0]?.order).toMatchObject({ imageId: OWN, rootSize: 20 });
+    expect(ec2.machines[0]?.request).toMatchObject({ imageId: OWN, rootSize: 20 });
     expectOnlyTheImage();
   });
 

@@ -38,7 +38,7 @@ it('keeps the newest image and the one before, deprecates the older of them, and
 });
 
 it('keeps the images that a machine runs, and those that the caller needs', async () => {
-  const order = {
+  const request = {
     clientToken: 'a',
     imageId: 'ami-1',
     instanceType: '',
@@ -47,7 +47,7 @@ it('keeps the images that a machine runs, and those that the caller needs', asyn
     subnetId: undefined,
   };
   const tags = { [IMAGE_TAG]: 'sha256:1' };
-  await ec2.launch({ ...order, securityGroupIds: [], publicAddress: false, userData: '', tags });
+  await ec2.launch({ ...request, securityGroupIds: [], publicAddress: false, userData: '', tags });
   await retireImages(ec2, new Set(['sha256:2']), time.now());
   expect(left()).toEqual(['ami-1', 'ami-2', 'ami-4', 'ami-5']);
 });

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { preflight } from '../../../../../src/platforms/aws/preflight/preflight.js';
-import { ORDER, OTHER_IMAGE, ToldAccount } from '../../../../support/platforms/aws/preflight/told-account.js';
+import { OTHER_IMAGE, REQUEST, ToldAccount } from '../../../../support/platforms/aws/preflight/told-account.js';
 
-const SLOTS = ORDER.slots;
-const observe = (account: ToldAccount, change: Partial<typeof ORDER> = {}) =>
-  preflight({ ...ORDER, ...change }, account.open);
+const SLOTS = REQUEST.slots;
+const observe = (account: ToldAccount, change: Partial<typeof REQUEST> = {}) =>
+  preflight({ ...REQUEST, ...change }, account.open);
 
 describe('the check of the AWS account before a deploy', () => {
   test('finds nothing where there is room for everything', async () => {

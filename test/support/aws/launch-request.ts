@@ -1,7 +1,7 @@
-import type { LaunchOrder } from '../../../src/cloud-clients/aws/ec2.js';
+import type { LaunchRequest } from '../../../src/cloud-clients/aws/ec2.js';
 
 /** One small machine of the emulator's own base image. */
-export const LAUNCH: LaunchOrder = {
+export const LAUNCH: LaunchRequest = {
   clientToken: 'one',
   imageId: 'ami-03cf127a',
   instanceType: 'm6i.large',
