@@ -10,28 +10,28 @@ import { copiesOf } from './snapshot-copies.js';
 export function clusterPlatform(environment: Environment, slowness?: number): ClusterPlatform {
   return {
     machines: async () => {
-      const site = await environment.site();
-      const members = (await site.machines()).filter(({ role }) => role === 'member');
+      const client = await environment.platformClient();
+      const members = (await client.machines()).filter(({ role }) => role === 'member');
       return await Promise.all(
         members.map(async (machine): Promise<MachineView> => {
-          const [state, refusal] = [await site.state(machine.id), site.refusal?.(machine.id)];
+          const [state, refusal] = [await client.state(machine.id), client.refusal?.(machine.id)];
           return { ...machine, state, ...(refusal && { refusal }) };
         }),
       );
     },
     agent: (id) => environment.agent(id, slowness),
-    targets: async () => (await environment.site()).targets(),
+    targets: async () => (await environment.platformClient()).targets(),
     sealToken: (id) => sealTokenFor(environment, id),
     snapshotStorage: async (clusterId) => {
       // Amazon slows large transfers through an Instance Connect endpoint down. The SSH session to a host is as fast as any.
-      const { dialEngine, hosting } = await environment.site();
+      const { dialEngine, hosting } = await environment.platformClient();
       if (dialEngine === null || hosting) return null;
       const storage = (await readSpec(environment.store))?.snapshots?.storage ?? null;
       return storage && copiesOf(environment, storage, clusterId);
     },
     sweep: async (id) => {
       await drain(environment, id);
-      await (await environment.site()).sweep(id);
+      await (await environment.platformClient()).sweep(id);
     },
   };
 }
@@ -55,7 +55,7 @@ export async function drain(environment: Environment, machineId: string, options
   const spec = await readSpec(environment.store);
   if (!spec) return;
   const [ships, copies] = [spec.audit !== null, spec.snapshots?.storage != null];
-  const listed = (await (await environment.site()).machines()).find(({ id }) => id === machineId);
+  const listed = (await (await environment.platformClient()).machines()).find(({ id }) => id === machineId);
   if (!(ships || copies || listed?.ownDisk)) return;
   if (!(await isRunning(environment, machineId, listed?.claimed === true, options))) return;
   const agent = await metAgent(environment, machineId);
@@ -79,10 +79,10 @@ async function isRunning(
   isEnrolled: boolean,
   { signal }: DrainOptions,
 ): Promise<boolean> {
-  const site = await environment.site();
+  const client = await environment.platformClient();
   const isExpected = isEnrolled && !(await new OpStateStore(environment.store).read()).declaredLost.includes(id);
   const probe = async () => {
-    const state = await site.state(id);
+    const state = await client.state(id);
     return state === 'unknown' && isExpected ? undefined : state === 'running';
   };
   return (await waitUntil(probe, { ...PATIENCE, signal })) === true;

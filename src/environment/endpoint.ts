@@ -6,7 +6,7 @@ import { type ClusterAccess, type ClusterSpec, type Observation, virtualIpOf } f
 import { namesCertificate } from '../custody/index.js';
 import type { Dial } from '../engine/index.js';
 import { waitUntil } from '../lib/index.js';
-import type { Site } from '../platforms/index.js';
+import type { PlatformClient } from '../platforms/index.js';
 import { hasPortBlock, ipOf, PORTS, QuorateError, reasonOf, slownessOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
 
@@ -38,7 +38,7 @@ export async function entryOf(environment: Reached, spec: EntrySpec): Promise<En
   return { ...entry, servername: spec.names?.[0] ?? entry.host, ...(pinned && { pinned }) };
 }
 
-type Reached = Pick<Environment, 'site' | 'working'>;
+type Reached = Pick<Environment, 'platformClient' | 'working'>;
 type EntrySpec = Pick<ClusterSpec, 'balancer_address' | 'port' | 'members' | 'names' | 'names_certificate'>;
 
 async function doorOf(
@@ -47,20 +47,20 @@ async function doorOf(
 ): Promise<Entry> {
   const [node] = Object.values(members);
   if (node === undefined) throw new Error('the cluster was deployed without members');
-  const site = await environment.site();
+  const client = await environment.platformClient();
   const port = wanted ?? PORTS.api;
-  if (hasPortBlock(node.address) && site.dialEngine !== null)
-    return { host: ipOf((await servingAddress(site, members)) ?? node.address), port, by: 'server' };
+  if (hasPortBlock(node.address) && client.dialEngine !== null)
+    return { host: ipOf((await servingAddress(client, members)) ?? node.address), port, by: 'server' };
   const direct = { host: node.address, port: PORTS.api, by: 'node' } as const;
-  if (name === null || site.dialEngine !== null) return direct;
+  if (name === null || client.dialEngine !== null) return direct;
   if (isIP(name) !== 0 || (await addressesOf(name)).length > 0) return { host: name, port, by: 'balancer' };
-  const address = (await site.balancer())?.address;
+  const address = (await client.balancer())?.address;
   return address && address !== name ? { host: address, port, servername: name, by: 'balancer' } : direct;
 }
 
 /** The address of a node that takes traffic, on a server that stays in the cluster. */
-async function servingAddress(site: Site, members: EntrySpec['members']): Promise<string | undefined> {
-  const [machines, targets] = await Promise.all([site.machines(), site.targets()]);
+async function servingAddress(client: PlatformClient, members: EntrySpec['members']): Promise<string | undefined> {
+  const [machines, targets] = await Promise.all([client.machines(), client.targets()]);
   const staying = Object.values(members).map(({ address }) => ipOf(address));
   return machines.find(({ id, address }) => targets?.get(id) === 'healthy' && staying.includes(ipOf(address)))?.address;
 }
@@ -122,8 +122,11 @@ export async function untilVirtualIpIsHeld(
 }
 
 /** How to connect to the engine on this address without a direct network route; undefined: only directly. */
-export async function dialOf(environment: Pick<Environment, 'site'>, address: string): Promise<Dial | undefined> {
-  const { dialEngine } = await environment.site();
+export async function dialOf(
+  environment: Pick<Environment, 'platformClient'>,
+  address: string,
+): Promise<Dial | undefined> {
+  const { dialEngine } = await environment.platformClient();
   return dialEngine ? () => dialEngine(address) : undefined;
 }
 
@@ -133,14 +136,14 @@ export async function dialOf(environment: Pick<Environment, 'site'>, address: st
  * @throws QuorateError `QRT-UNREACHABLE` when nothing accepts the connection
  */
 export async function connectToCluster(environment: Environment, { host, port, by }: Entry): Promise<Duplex> {
-  const site = await environment.site();
-  const members = by === 'balancer' ? [] : (await site.machines()).filter(({ role }) => role === 'member');
+  const client = await environment.platformClient();
+  const members = by === 'balancer' ? [] : (await client.machines()).filter(({ role }) => role === 'member');
   const ways =
     by === 'balancer' ? [host] : members.map(({ address }) => (by === 'server' ? `${ipOf(address)}:${port}` : address));
   let reason = 'it has no machines';
   for (const address of ways) {
     try {
-      return await (site.dialEngine?.(address) ?? connectDirectly(address, port));
+      return await (client.dialEngine?.(address) ?? connectDirectly(address, port));
     } catch (error) {
       reason = reasonOf(error);
     }

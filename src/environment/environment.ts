@@ -4,7 +4,7 @@ import { type Signer, WorkingStore } from '../custody/index.js';
 import { LocalDriver, type MachineDriver } from '../drivers/index.js';
 import { ignoreDotQuorate } from '../lib/index.js';
 import type { Discovery } from '../monitoring/index.js';
-import { PLATFORMS, type Place, readPlatform, type Site, writePlace } from '../platforms/index.js';
+import { PLATFORMS, type Place, type PlatformClient, readPlatform, writePlace } from '../platforms/index.js';
 import { SnapshotDir } from '../snapshots/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 import { signerOf, storeOf } from './open-store.js';
@@ -18,14 +18,14 @@ export interface Environment {
   readonly store: EnvironmentStore;
   readonly working: WorkingStore;
   readonly signer: Signer;
-  /** Creates machines on this host. For everything else about machines use the {@link site}. */
+  /** Creates machines on this host. For everything else about machines use the {@link platformClient}. */
   readonly driver: MachineDriver;
   /** Where the machines are. */
-  site(): Promise<Site>;
+  platformClient(): Promise<PlatformClient>;
   /** How Prometheus finds the machines by itself; null when it needs a list of them. */
   discovery(): Promise<Discovery | null>;
-  /** The site that the environment would have at this place. */
-  siteAt(place: Place): Promise<Site>;
+  /** The client that the environment would have at this place. */
+  clientAt(place: Place): Promise<PlatformClient>;
   /** Records where the machines are; null for the local host. */
   moveSite<P extends Place>(place: P | null): Promise<void>;
   readonly snapshots: SnapshotDir;
@@ -49,9 +49,9 @@ export function openEnvironment(projectDir: string, name: string, platforms = PL
   const sshKey = async () => (await operatorKey(working)).privateKey;
   const platform = () => readPlatform(store, platforms);
   const owner = { name, store, paths, driver, sshKey };
-  let opened: Promise<Site> | undefined;
-  const site = () => {
-    opened ??= platform().then((found) => found.platform.site(owner, found.place));
+  let opened: Promise<PlatformClient> | undefined;
+  const platformClient = () => {
+    opened ??= platform().then((found) => found.platform.client(owner, found.place));
     opened.catch(() => {
       opened = undefined;
     });
@@ -64,19 +64,19 @@ export function openEnvironment(projectDir: string, name: string, platforms = PL
     working,
     signer: signerOf(projectDir, name, working),
     driver,
-    site,
+    platformClient,
     discovery: () => platform().then((found) => found.platform.discovery(name, found.place)),
-    siteAt: async (place) => {
+    clientAt: async (place) => {
       const found = platforms.find(({ type }) => type === place.type);
       if (!found) throw new Error(`there is no platform ${place.type}`);
-      return await found.site(owner, found.place.parse(place));
+      return await found.client(owner, found.place.parse(place));
     },
     moveSite: async (place) => {
       await writePlace(store, place);
       opened = undefined;
     },
     snapshots: new SnapshotDir(join(paths.home, 'snapshots')),
-    agent: async (machineId, slowness) => new AgentClient(await (await site()).channel(machineId), slowness),
+    agent: async (machineId, slowness) => new AgentClient(await (await platformClient()).channel(machineId), slowness),
     operatorKey: async () => (await operatorKey(working)).publicKey,
   };
 }

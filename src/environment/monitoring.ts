@@ -74,9 +74,9 @@ export async function updateMonitoring(environment: Environment): Promise<void> 
 }
 
 /** Machines that exist, and machines that the stack has and that are lost. */
-async function targetsOf({ store, site }: Environment): Promise<readonly Target[]> {
+async function targetsOf({ store, platformClient }: Environment): Promise<readonly Target[]> {
   const wanted = Object.values((await readSpec(store))?.members ?? {});
-  const present = (await (await site()).machines()).filter(({ role }) => role === 'member');
+  const present = (await (await platformClient()).machines()).filter(({ role }) => role === 'member');
   const all = [...wanted.map(({ machine_id: id, ...member }) => ({ id, ...member })), ...present];
   const byId = new Map(all.map(({ id, address, slot, zone }) => [id, { node: id, address, slot, zone }]));
   return [...byId.values()].toSorted((a, b) => (a.node < b.node ? -1 : 1));

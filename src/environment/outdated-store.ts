@@ -34,10 +34,13 @@ async function unrecordedNodes(
   spec: ClusterSpec,
   observation?: Observation,
 ): Promise<readonly string[]> {
-  const [opState, site] = await Promise.all([new OpStateStore(environment.store).read(), environment.site()]);
+  const [opState, client] = await Promise.all([
+    new OpStateStore(environment.store).read(),
+    environment.platformClient(),
+  ]);
   // The members of a cluster that is being adopted, or that has moved, are not ours.
   if (opState.joining !== null || opState.movedTo !== null) return [];
-  const machines = (await site.machines()).filter(({ role }) => role === 'member');
+  const machines = (await client.machines()).filter(({ role }) => role === 'member');
   const remembered = [
     ...membersOf(spec).map(({ machine_id, address }) => ({ id: machine_id, address })),
     ...opState.lastServers.map(({ id, address }) => ({ id, address: nodeAt(address) })),
@@ -49,7 +52,7 @@ async function unrecordedNodes(
 
   const found = observation?.observed.cluster?.membership ?? (await askNodes(environment, spec, addresses));
   if (typeof found === 'string') return [found];
-  if (!found) return ((await site.unrecorded?.()) ?? []).filter(isUnrecorded);
+  if (!found) return ((await client.unrecorded?.()) ?? []).filter(isUnrecorded);
   const running = found.servers.filter(({ healthy }) => healthy).map(({ id }) => id);
   // Machines of the local host keep their own records, which are current even if the store knows none of them.
   const knowsAny = found.servers.some(({ id }) => remembered.some((one) => one.id === id));
@@ -80,7 +83,7 @@ async function askNodes(
     return nodeAt(new URL((await engine.leader({ ...WITHIN, signal: enough.signal })).leader_cluster_address).host);
   };
   try {
-    const reachesEndpoint = endpoint !== null && (await environment.site()).dialEngine === null;
+    const reachesEndpoint = endpoint !== null && (await environment.platformClient()).dialEngine === null;
     const leader = await Promise.any([
       ...addresses.map((address) => leaderAt(address)),
       ...(reachesEndpoint ? [leaderAt(endpoint, { port: port ?? undefined })] : []),

@@ -43,7 +43,7 @@ export async function prepareSealServer(
 /** Gives the seal server, if one runs, a new certificate and the CAs to trust. Can be repeated. */
 export async function enrolSealServer(environment: Environment): Promise<void> {
   const server = await findSealServer(environment);
-  if (!server || (await (await environment.site()).state(server.id)) !== 'running') return;
+  if (!server || (await (await environment.platformClient()).state(server.id)) !== 'running') return;
   const { id, address } = server;
   const cluster_name = sealClusterName(environment.name);
   await enrol(environment, { machine_id: id, address, cluster_name, balancer_address: null, kind: 'seal' });
@@ -56,7 +56,7 @@ export function sealClusterName(environment: string): string {
 
 /** The environment's transit server, if it has one. */
 export async function findSealServer(environment: Environment): Promise<Machine | undefined> {
-  return (await (await environment.site()).machines()).find(({ role }) => role === 'seal');
+  return (await (await environment.platformClient()).machines()).find(({ role }) => role === 'seal');
 }
 
 /** A token from the seal server's agent for one member's agent; undefined without a seal server. */

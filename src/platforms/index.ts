@@ -8,7 +8,7 @@ export {
   stockMachines,
   writePlace,
 } from './choose.js';
+export type { Faults, Hosting, ListedMachine, Machine, PlatformClient } from './client.js';
 export { hasRecordOf } from './pins.js';
 export type * from './platform.js';
-export type { Faults, Hosting, ListedMachine, Machine, Site } from './site.js';
 export { ALLOW_OLDER, DELETED_SERVERS, DEPLOYING, REBUILD_STATE } from './variables.js';

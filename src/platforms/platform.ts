@@ -5,8 +5,8 @@ import type { Discovery } from '../monitoring/index.js';
 import type { Architecture, ImageForm, StorePlace } from '../schema/index.js';
 import type { ConfigOf, quorateImage, quoratePreflight } from '../schema/resources/index.js';
 import type { EnvironmentStore } from '../state/index.js';
+import type { PlatformClient } from './client.js';
 import type { PlatformResources } from './resources/index.js';
-import type { Site } from './site.js';
 
 /**
  * What commands and the provider need of a place where machines run.
@@ -29,7 +29,7 @@ export interface Platform<P extends Place = Place> {
   /** Forms of the images that it bakes. No other platform bakes the same. */
   readonly imageForms: readonly ImageForm[];
   /** Where the environment's machines are, and in which state. */
-  site(environment: SiteOwner, place: P): Promise<Site>;
+  client(environment: ClientOwner, place: P): Promise<PlatformClient>;
   images(): Promise<Images>;
   /** How Prometheus finds the machines by itself; null: operations keep a list of them in a file. */
   discovery(environment: string, place: P): Discovery | null;
@@ -42,8 +42,8 @@ export interface Place {
   readonly type: string;
 }
 
-/** What a site may use of its environment. */
-export interface SiteOwner {
+/** What a platform client may use of its environment. */
+export interface ClientOwner {
   readonly name: string;
   readonly store: EnvironmentStore;
   /** `.quorate` of the project, and the directory of its images. */
@@ -70,7 +70,7 @@ export interface Images {
   /** @throws QuorateError `QRT-IMAGE-UNSIGNED` when the image lacks a signature that the stack requires */
   assertSigned(image: DeclaredImage, dir: string): Promise<void>;
   /** @throws QuorateError when the environment's machines cannot boot an image of this form */
-  assertBootable(form: ImageForm, environment: Pick<SiteOwner, 'name' | 'driver'> | null): Promise<void>;
+  assertBootable(form: ImageForm, environment: Pick<ClientOwner, 'name' | 'driver'> | null): Promise<void>;
 }
 
 /** What a bake works with. */

@@ -63,8 +63,8 @@ async function establishedBesides(environment: Environment, known: readonly unkn
     (id) => wanted.includes(id) && !known.includes(id) && !declaredLost.includes(id),
   );
   if (others.length === 0) return [];
-  const site = await environment.site();
-  const states = await Promise.all(others.map((id) => site.state(id)));
+  const client = await environment.platformClient();
+  const states = await Promise.all(others.map((id) => client.state(id)));
   return others.filter((_, index) => states[index] !== 'gone');
 }
 
@@ -75,11 +75,11 @@ export async function disownLost(environment: Environment, config: Members, prio
   // The state also has the machines of a failed deploy, as objects that Terraform has yet to destroy.
   const { established } = await new OpStateStore(environment.store).read();
   const failed = prior ? idsOf(await readSpec(environment.store)).filter((id) => !established?.includes(id)) : [];
-  const site = await environment.site();
-  const lost = (await site.machines()).filter(
+  const client = await environment.platformClient();
+  const lost = (await client.machines()).filter(
     ({ id, role }) => role === 'member' && ![...inState, ...failed].includes(id),
   );
-  await Promise.all(lost.map(({ id }) => site.disown(id)));
+  await Promise.all(lost.map(({ id }) => client.disown(id)));
 }
 
 /**
@@ -99,9 +99,9 @@ export async function claimMembers({ driver }: Environment, config: Members): Pr
 export async function identify(environment: Environment, config: Members, mark: string | undefined): Promise<void> {
   const identity = await ensureIdentity(environment, mark);
   if (!identity) return;
-  const site = await environment.site();
+  const client = await environment.platformClient();
   // A host that does not answer is marked by a later deploy.
-  await Promise.allSettled(idsOf(config).map((id) => site.mark?.(id, identity.id)));
+  await Promise.allSettled(idsOf(config).map((id) => client.mark?.(id, identity.id)));
 }
 
 function idsOf(spec: Members | null | undefined): readonly string[] {

@@ -17,8 +17,8 @@ export interface Voters {
 export async function readVoters(environment: Environment): Promise<Voters> {
   const { lastServers, declaredLost, stale } = await new OpStateStore(environment.store).read();
   const all = lastServers.filter(({ id, voter }) => voter && !declaredLost.includes(id)).map(({ id }) => id);
-  const site = await environment.site();
-  const states = await Promise.all(all.map((id) => site.state(id)));
+  const client = await environment.platformClient();
+  const states = await Promise.all(all.map((id) => client.state(id)));
   return { all, left: all.filter((_, index) => states[index] !== 'gone'), givenUp: [...declaredLost, ...stale] };
 }
 

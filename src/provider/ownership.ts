@@ -77,8 +77,8 @@ async function checkStored(environment: Environment, object: Guarded<Deployment>
 async function unrecorded(environment: Environment, id: string): Promise<QuorateError> {
   const spec = await readSpec(environment.store);
   if (!spec) return missingStore(environment, `Terraform's state has its machine ${id}`);
-  const site = await environment.site();
-  const states = await Promise.all(membersOf(spec).map(({ machine_id }) => site.state(machine_id)));
+  const client = await environment.platformClient();
+  const states = await Promise.all(membersOf(spec).map(({ machine_id }) => client.state(machine_id)));
   return states.every((state) => state === 'running')
     ? outdatedState(environment.name, `it has the machine ${id}, which was destroyed`)
     : outdatedStore(environment, `Terraform's state has the machine ${id}`);

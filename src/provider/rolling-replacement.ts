@@ -19,9 +19,9 @@ interface Context {
  */
 export async function replaceInTurn(environment: Environment, wanted: ClusterSpec, ctx: Context): Promise<void> {
   if (wanted.hosts === null) return;
-  const site = await environment.site();
+  const client = await environment.platformClient();
   const waiting = async () => {
-    const ids = (await site.machines()).filter(({ waits }) => waits).map(({ id }) => id);
+    const ids = (await client.machines()).filter(({ waits }) => waits).map(({ id }) => id);
     return membersOf(wanted).filter(({ machine_id }) => ids.includes(machine_id));
   };
   for (let left = await waiting(); left.length > 0; left = await waiting()) {
@@ -48,9 +48,9 @@ export async function replaceInTurn(environment: Environment, wanted: ClusterSpe
 /** The members of the last convergence, without new machines that a broken-off turn has named and not started. */
 async function presentMembers(environment: Environment, wanted: ClusterSpec): Promise<ClusterSpec['members']> {
   const before = (await readSpec(environment.store))?.members ?? {};
-  const site = await environment.site();
-  const holders = ((await site.hosting?.holders()) ?? []).map(({ id }) => id);
-  const started = (await site.machines()).filter(({ id, waits }) => !waits && holders.includes(id));
+  const client = await environment.platformClient();
+  const holders = ((await client.hosting?.holders()) ?? []).map(({ id }) => id);
+  const started = (await client.machines()).filter(({ id, waits }) => !waits && holders.includes(id));
   const present = (member: Member): Member => {
     const machine = started.find(({ address }) => address === member.address);
     return machine ? { ...member, machine_id: machine.id, image: machine.image } : member;
@@ -61,8 +61,8 @@ async function presentMembers(environment: Environment, wanted: ClusterSpec): Pr
 /** Has the old node leave, wipes it, and starts the new one on its address. */
 async function takeAddress(environment: Environment, spec: ClusterSpec, next: Member, ctx: Context): Promise<void> {
   const { machine_id: id, address } = next;
-  const site = await environment.site();
-  const holder = (await site.hosting?.holders())?.find((one) => one.address === address && one.id !== id);
+  const client = await environment.platformClient();
+  const holder = (await client.hosting?.holders())?.find((one) => one.address === address && one.id !== id);
   if (holder) {
     // Up to there a rollout checks the versions, takes its snapshot, and tries a version that is unknown.
     const needsIt = (_: Observation, step: Step) => step.type === 'wait' && step.nodes.includes(id);
@@ -70,11 +70,11 @@ async function takeAddress(environment: Environment, spec: ClusterSpec, next: Me
     await runOperation(environment, spec, 'deploy', vacateJob(holder.id, address), ctx);
     await assertMayStop(environment, holder.id);
     await drain(environment, holder.id, ctx);
-    await site.sweep(holder.id);
+    await client.sweep(holder.id);
   }
-  await site.hosting?.start(id, ctx.signal);
+  await client.hosting?.start(id, ctx.signal);
   await enrol(environment, { ...spec, machine_id: id, address, cluster_name: spec.name });
-  await site.claim(id);
+  await client.claim(id);
   ctx.progress(`machine ${id} answers on ${address}`);
 }
 

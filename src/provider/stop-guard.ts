@@ -38,7 +38,7 @@ export async function assertMayStop(environment: Environment, machineId: string)
       if (verdict.may) return;
       // The convergence has swept it, and kept no record of its removal.
       const isUnconfirmed = verdict.problem.code === 'QRT-REMOVAL-UNCONFIRMED';
-      if (isUnconfirmed && (await (await environment.site()).state(machineId)) === 'gone') return;
+      if (isUnconfirmed && (await (await environment.platformClient()).state(machineId)) === 'gone') return;
       const isPassing = PASSING.includes(verdict.problem.code) && observed.nodes.some(mayRun);
       if (!isPassing || Date.now() > until) throw problemError(verdict.problem);
       await delay(INTERVAL_MS);
@@ -48,7 +48,7 @@ export async function assertMayStop(environment: Environment, machineId: string)
 
 /** A store records its cluster before any node gets data. If a node has some, this store is older than that cluster. */
 async function assertEmpty(environment: Environment, machineId: string): Promise<void> {
-  if ((await (await environment.site()).state(machineId)) !== 'running') return;
+  if ((await (await environment.platformClient()).state(machineId)) !== 'running') return;
   const status = await environment
     .agent(machineId)
     .then((agent) => agent.status())

@@ -93,7 +93,7 @@ export class ClusterCopy {
     const verified = environment.snapshots.verify(manifest);
     verified.catch(() => undefined);
     const engine = request.engine ?? (await engineBinary(environment, spec));
-    const members = (await (await environment.site()).machines()).filter(({ role }) => role === 'member');
+    const members = (await (await environment.platformClient()).machines()).filter(({ role }) => role === 'member');
     const {
       enclosure: isolation,
       settings,

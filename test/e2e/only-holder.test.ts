@@ -94,7 +94,7 @@ describe('the only holder of a cluster with the peer seal', () => {
   });
 
   test('unseals it with the share of the seal after a power cut of all nodes', async () => {
-    const { faults } = await openEnvironment(lab.dir, lab.environment).site();
+    const { faults } = await openEnvironment(lab.dir, lab.environment).platformClient();
     const ids = (await lab.status()).nodes.map(({ id }) => id);
     for (const id of ids) await faults.cutPower(id);
     for (const id of ids) await faults.start(id);

@@ -27,7 +27,7 @@ export async function assertNothingToDestroy(io: CommandIO, name: string, config
     await assertNotRunning(environment, null);
     return await checkPlatform(io, environment, configurationFile);
   }
-  const machines = await (await environment.site()).machines();
+  const machines = await (await environment.platformClient()).machines();
   if (machines.length === 0) return;
   throw new QuorateError(
     'QRT-STATE-OUTDATED',
@@ -61,7 +61,7 @@ async function checkPlatform({ note }: CommandIO, environment: Environment, conf
   const endpoint = endpointOf(configuration);
   const checks = await Promise.allSettled([
     ...hosts.map(async (host) => {
-      const { hosting } = await environment.siteAt(place);
+      const { hosting } = await environment.clientAt(place);
       await hosting?.assertFree(host, { nodes: [], virtual: undefined });
     }),
     assertNoMachinesAt(environment, place),

@@ -27,10 +27,10 @@ export async function releaseUnfinished(
     await dissolveCluster(environment, new AbortController().signal);
   }
   if (!(await isRemote(environment))) return;
-  const site = await environment.site();
-  const unenrolled = (await site.machines())
+  const client = await environment.platformClient();
+  const unenrolled = (await client.machines())
     .filter(({ id, claimed }) => !claimed && machineAddress(plan, id) !== undefined)
     .map(({ id }) => id);
   if (unenrolled.length > 0) note(`releasing machines that were never enrolled: ${unenrolled.join(', ')}`);
-  await Promise.all(unenrolled.map((id) => site.release(id)));
+  await Promise.all(unenrolled.map((id) => client.release(id)));
 }

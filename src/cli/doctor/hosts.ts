@@ -59,7 +59,7 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
   const stack = synthesised.safeParse(configuration).data;
   if (stack === undefined) return [];
   const { machines } = stack.resource.quorate_hosted_machine;
-  const { hosting } = await openEnvironment(project, machines.environment).siteAt({ type: 'hosts' });
+  const { hosting } = await openEnvironment(project, machines.environment).clientAt({ type: 'hosts' });
   const { virtual_ip, services, access } = seed.parse(JSON.parse(machines.seed));
   const wrapping = wrappingIn(configuration);
   const logIn: LogIn = ({ login, address }, work) =>

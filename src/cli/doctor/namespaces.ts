@@ -52,14 +52,14 @@ export async function checkMachines(
 
 /** Why the next deploy to containers on these hosts bakes their image; null if it does not. */
 async function whyBaked(environment: Environment, digest: string, hosts: readonly string[]): Promise<string | null> {
-  const site = await environment.siteAt({ type: 'hosts' });
-  const machines = await site.machines();
+  const client = await environment.clientAt({ type: 'hosts' });
+  const machines = await client.machines();
   if (machines.length === 0) return `${environment.name} has no machines yet`;
   const current = machines.filter(({ image }) => image === digest);
   if (current.length === 0) return 'the image has changed';
   if (existsSync(imageDir(environment.paths.images, digest))) return null;
   const { declaredLost } = await new OpStateStore(environment.store).read();
-  const states = await Promise.all(current.map(({ id, waits }) => (waits ? 'running' : site.state(id))));
+  const states = await Promise.all(current.map(({ id, waits }) => (waits ? 'running' : client.state(id))));
   const staying = current.filter(({ id }, at) => states[at] !== 'gone' && !declaredLost.includes(id));
   const empty = hosts.find((address) => staying.every(({ host }) => host !== address));
   return empty === undefined ? null : `${empty} needs a new machine`;

@@ -41,11 +41,11 @@ export async function isBetweenSeals(environment: Environment, { seal }: Cluster
 
 async function sharingNodes(environment: Environment, seal: string, only?: string) {
   if (only !== undefined) await environment.agent(only);
-  const machines = await (await environment.site()).machines();
+  const machines = await (await environment.platformClient()).machines();
   const ids = machines.filter(({ id, role }) => role === 'member' && (only ?? id) === id).map(({ id }) => id);
   const engines = await Promise.all(
     ids.map(async (id) => {
-      if ((await (await environment.site()).state(id)) === 'stopped') return [];
+      if ((await (await environment.platformClient()).state(id)) === 'stopped') return [];
       const status = await (await environment.agent(id)).status().catch(() => null);
       return [{ id, engine: status?.engine }];
     }),

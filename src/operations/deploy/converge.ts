@@ -96,14 +96,14 @@ export async function startAfterOutage(environment: Environment, progress: (line
   // The cluster continues in another environment, and must not run twice.
   if (movedTo !== null) return;
   const voters = lastServers.filter(({ voter }) => voter).map(({ id }) => id);
-  const site = await environment.site();
-  const states = await Promise.all(voters.map((id) => site.state(id)));
+  const client = await environment.platformClient();
+  const states = await Promise.all(voters.map((id) => client.state(id)));
   const stopped = voters.filter((_, index) => states[index] === 'stopped');
   if (stopped.length <= voters.length / 2) return;
   const data = stopped.filter((id) => !declaredLost.includes(id) && !stale.includes(id));
   await Promise.all(
     data.map(async (id) => {
-      await site.faults.start(id);
+      await client.faults.start(id);
       progress(`machine ${id} had stopped, and runs again with the cluster's data`);
     }),
   );

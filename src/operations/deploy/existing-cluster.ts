@@ -28,7 +28,10 @@ export interface Endpoint {
 export async function assertNotRunning(environment: Environment, endpoint: Endpoint | null): Promise<void> {
   if (await readSpec(environment.store)) return;
   const deployed = (await environment.driver.list(environment.name)).filter(({ identity }) => identity !== undefined);
-  const running = [...deployed.map(({ id }) => id), ...((await (await environment.site()).unrecorded?.()) ?? [])];
+  const running = [
+    ...deployed.map(({ id }) => id),
+    ...((await (await environment.platformClient()).unrecorded?.()) ?? []),
+  ];
   if (running.length > 0) {
     const ifLost = (await isRemote(environment))
       ? undefined
@@ -58,8 +61,8 @@ export async function assertNotRunning(environment: Environment, endpoint: Endpo
 export async function assertNoMachinesAt(environment: Environment, place: Place): Promise<void> {
   if ((await isRemote(environment)) || (await readSpec(environment.store))) return;
   const machines = await environment
-    .siteAt(place)
-    .then((site) => site.machines())
+    .clientAt(place)
+    .then((client) => client.machines())
     .catch(() => []);
   if (machines.length > 0)
     throw missingStore(environment, `it has the machines ${machines.map(({ id }) => id).join(', ')}`);

@@ -20,7 +20,7 @@ export type FirstDeploy = Pick<ClusterSpec, 'name' | 'engine' | 'custody'> & {
  */
 export async function assertMayBegin(environment: Environment, stack: FirstDeploy): Promise<void> {
   await environment.working.check({ erases: true });
-  const machines = await (await environment.site()).machines();
+  const machines = await (await environment.platformClient()).machines();
   // Machines that a failed deploy left are asked later for what they know of the keys.
   if (!machines.some(({ role }) => role === 'member')) await assertNoKeys(environment, stack.name);
   if (stack.custody.type === 'pgp') await namedRecipients(stack);

@@ -121,15 +121,15 @@ export async function namespaceRiskToPlan(environment: Environment): Promise<Ris
   }
 }
 
-/** How a plan observes the cluster. Close its logins after use. @param site `elsewhere`: no agents are asked */
+/** How a plan observes the cluster. Close its logins after use. @param client `elsewhere`: no agents are asked */
 export async function viewToPlan(
   environment: Environment,
   spec: ClusterSpec,
   access: PlanningAccess,
-  site: { readonly elsewhere: boolean },
+  client: { readonly elsewhere: boolean },
 ): Promise<ClusterView> {
   const logins = observerLogins(environment, access);
-  const platform = site.elsewhere
+  const platform = client.elsewhere
     ? await platformFromOutside(environment, spec, logins)
     : // Agents on this host can be asked directly.
       clusterPlatform(environment);

@@ -40,7 +40,7 @@ export async function assertSamePlatform(environment: Environment, wanted: Locat
     : !(await isRemote(environment));
   if (isSame) return;
   // A region that was mistyped in the first deploy cannot be asked for machines.
-  const machines = async () => await (await environment.site()).machines().catch(() => []);
+  const machines = async () => await (await environment.platformClient()).machines().catch(() => []);
   if (!(await readSpec(store)) && (await machines()).length === 0) return;
   throw new QuorateError(
     'QRT-SITE-CHANGED',

@@ -38,7 +38,7 @@ const TOGETHER_MS = 60_000;
  */
 export async function concludeDissolution(environment: Environment, signal: AbortSignal): Promise<void> {
   const { store } = environment;
-  const members = (await (await environment.site()).machines()).filter(({ role }) => role === 'member');
+  const members = (await (await environment.platformClient()).machines()).filter(({ role }) => role === 'member');
   const spec = await readSpec(store);
   if (members.length > 0 || !spec) return;
   const sealed = new SealedStore(store, spec.name);

@@ -49,9 +49,9 @@ export async function isSelfContained(environment: Environment): Promise<boolean
   return environment.store instanceof DiskStore && !(await isRemote(environment));
 }
 
-async function machinesOf({ name, site }: Environment): Promise<readonly string[]> {
+async function machinesOf({ name, platformClient }: Environment): Promise<readonly string[]> {
   try {
-    return (await (await site()).machines()).map(({ id }) => id);
+    return (await (await platformClient()).machines()).map(({ id }) => id);
   } catch (cause) {
     throw new QuorateError(
       'QRT-ELSEWHERE',

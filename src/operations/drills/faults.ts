@@ -12,7 +12,7 @@ export function drillTools(environment: Environment, spec: ClusterSpec, signal: 
 }
 
 function faultsOf(environment: Environment): Faults {
-  const here = async () => (await environment.site()).faults;
+  const here = async () => (await environment.platformClient()).faults;
   return {
     cutPower: async (id) => (await here()).cutPower(id),
     reboot: async (id) => (await here()).reboot(id),

@@ -87,7 +87,7 @@ async function giveTo(
   state: PeerSealState,
 ): Promise<KeyOutcome> {
   try {
-    const machine = await (await environment.site()).state(node);
+    const machine = await (await environment.platformClient()).state(node);
     if (machine === 'stopped' || machine === 'gone') return { node, state: 'off', reason: `its machine is ${machine}` };
     const agent = await environment.agent(node);
     await agent.givePeerKeys(await keysFromStore(environment.working, master, state));

@@ -18,7 +18,7 @@ export function operatorKeyJob(
 ): Preparation<{ readonly public_key: string; readonly machines: readonly string[] }> {
   return async () => {
     const { working } = environment;
-    const machines = (await (await environment.site()).machines()).map(({ id }) => id);
+    const machines = (await (await environment.platformClient()).machines()).map(({ id }) => id);
     const next = () => working.ensure(NEXT, sshKeyPair, () => newSshKeyPair('quorate'));
     return {
       steps: [

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { readSpec } from '../../cluster/index.js';
 import { assertOwnStore, type Environment, notDeployed } from '../../environment/index.js';
-import type { Site } from '../../platforms/index.js';
+import type { PlatformClient } from '../../platforms/index.js';
 import { machineId, QuorateError } from '../../schema/index.js';
 import type { LogLine } from './lines.js';
 import { type LogOptions, NodeLog, type Reading } from './node-log.js';
@@ -27,8 +27,8 @@ export interface ShowLogsRequest extends LogOptions {
  * @throws QuorateError `QRT-NOT-DEPLOYED`, `QRT-NO-MACHINE`, `QRT-FOREIGN-STORE`
  */
 export async function showLogs(environment: Environment, request: ShowLogsRequest): Promise<boolean> {
-  const { site, ids } = await selected(environment, request.node);
-  const readings = await Promise.all(ids.map((id) => showOnce(new NodeLog(site, id, request), id, request)));
+  const { client, ids } = await selected(environment, request.node);
+  const readings = await Promise.all(ids.map((id) => showOnce(new NodeLog(client, id, request), id, request)));
   return readings.every(({ from }) => from !== null);
 }
 
@@ -39,11 +39,11 @@ export async function followLogs(
 ) {
   const { signal, node } = request;
   const pause = (ms: number) => delay(ms, undefined, { signal }).catch(() => undefined);
-  const { site, ids } = await selected(environment, node);
+  const { client, ids } = await selected(environment, node);
   let listed = ids;
   const followers = new Map<string, Promise<void>>();
   const follow = async (id: string) => {
-    const log = new NodeLog(site, id, request);
+    const log = new NodeLog(client, id, request);
     let last: Reading | undefined;
     while (!signal.aborted && (id === node || listed.includes(id))) {
       last = await showOnce(log, id, request, last);
@@ -55,7 +55,7 @@ export async function followLogs(
   while (!signal.aborted) {
     for (const id of listed) if (!followers.has(id)) followers.set(id, follow(id));
     await pause(PLATFORM_POLL_MS);
-    if (!signal.aborted) listed = await matching(site, node).catch(() => listed);
+    if (!signal.aborted) listed = await matching(client, node).catch(() => listed);
   }
   await Promise.all(followers.values());
 }
@@ -72,20 +72,20 @@ async function showOnce(log: NodeLog, id: string, request: ShowLogsRequest, last
   return reading;
 }
 
-async function matching(site: Site, node: string | undefined): Promise<readonly string[]> {
-  const machines = (await site.machines()).filter(({ id, slot }) => node === undefined || [id, slot].includes(node));
+async function matching(client: PlatformClient, node: string | undefined): Promise<readonly string[]> {
+  const machines = (await client.machines()).filter(({ id, slot }) => node === undefined || [id, slot].includes(node));
   return machines.map(({ id }) => id).sort();
 }
 
 async function selected(environment: Environment, node: string | undefined) {
   await assertOwnStore(environment);
-  const site = await environment.site();
-  const ids = await matching(site, node);
-  if (ids.length > 0) return { site, ids };
+  const client = await environment.platformClient();
+  const ids = await matching(client, node);
+  if (ids.length > 0) return { client, ids };
   // A server whose setup failed is not listed, but it has a console.
-  if (node !== undefined && machineId.safeParse(node).success && (await site.logs?.(node, 1))?.length)
-    return { site, ids: [node] };
-  const all = await matching(site, undefined);
+  if (node !== undefined && machineId.safeParse(node).success && (await client.logs?.(node, 1))?.length)
+    return { client, ids: [node] };
+  const all = await matching(client, undefined);
   if (all.length === 0 && (await readSpec(environment.store)) === undefined) throw notDeployed(environment);
   const { name } = environment;
   throw new QuorateError(

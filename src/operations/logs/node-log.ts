@@ -1,6 +1,6 @@
 import { AgentClient } from '../../channel/index.js';
 import { promptly } from '../../lib/index.js';
-import type { Site } from '../../platforms/index.js';
+import type { PlatformClient } from '../../platforms/index.js';
 import { logLines, reasonOf } from '../../schema/index.js';
 import { type LogLine, type LogSource, merged, type RawLog } from './lines.js';
 
@@ -34,7 +34,7 @@ export class NodeLog {
   readonly #window: number;
 
   constructor(
-    private readonly site: Pick<Site, 'channel' | 'logs'>,
+    private readonly client: Pick<PlatformClient, 'channel' | 'logs'>,
     private readonly id: string,
     private readonly options: LogOptions,
   ) {
@@ -54,7 +54,7 @@ export class NodeLog {
 
   async #fromAgent(): Promise<Reading | null> {
     const { agent, engine } = this.#cursors;
-    const client = new AgentClient(await this.site.channel(this.id));
+    const client = new AgentClient(await this.client.channel(this.id));
     const reply = await client.logs({ lines: this.#window, agent, engine }, this.options.signal);
     if (reply === null) return null;
     const logs = (['agent', 'engine'] as const).flatMap((source) => {
@@ -74,7 +74,10 @@ export class NodeLog {
     const { signal } = this.options;
     const bounded = AbortSignal.any([AbortSignal.timeout(PLATFORM_MS), ...(signal ? [signal] : [])]);
     try {
-      const found = await promptly(bounded, async () => (await this.site.logs?.(this.id, this.#window, bounded)) ?? []);
+      const found = await promptly(
+        bounded,
+        async () => (await this.client.logs?.(this.id, this.#window, bounded)) ?? [],
+      );
       if (found.length === 0) return { lines: [], from: null, notice: notice('the platform has no logs of it') };
       const logs = found.map(({ source, text }) => {
         this.#cursors[source] = undefined;

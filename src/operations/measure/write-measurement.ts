@@ -63,7 +63,7 @@ export class WriteMeasurement {
     const ca = bundle((await signer.authorities()).server);
     const { host, port, servername, pinned = '', by } = await entryOf(this.environment, this.spec);
     if (by === 'node') throw new Error('the load balancer cannot be reached from here');
-    const dial = by === 'server' ? (await this.environment.site()).dialEngine : null;
+    const dial = by === 'server' ? (await this.environment.platformClient()).dialEngine : null;
     const probe = loginProbe(CERTIFICATE_MOUNT, 'gate');
     const throttle = new Throttle();
     const write: typeof probe.write = (...args) => throttle.time(() => probe.write(...args));

@@ -38,7 +38,7 @@ export async function readStatus(
   const [observed, balancer, sealServer, drill, snapshots, last_refusal] = await Promise.all([
     // Drift is a problem. Settings that only a newer Quorate wants are not.
     observeWithSettings(environment, isOlder ? 'stack' : 'all', progress),
-    environment.site().then((site) => site.balancer()),
+    environment.platformClient().then((client) => client.balancer()),
     sealServerOf(environment),
     lastDrill(environment.store),
     environment.snapshots.list(),
@@ -102,7 +102,7 @@ async function sealServerOf(environment: Environment): Promise<SealServerView | 
   const server = await findSealServer(environment);
   if (!server) return null;
   const { id } = server;
-  if ((await (await environment.site()).state(id)) === 'stopped') return { id, state: 'down' };
+  if ((await (await environment.platformClient()).state(id)) === 'stopped') return { id, state: 'down' };
   const status = await environment
     .agent(id)
     .then((agent) => agent.status())

@@ -40,7 +40,7 @@ export async function collectSupport(environment: Environment, versions: object)
     files.set(name, `${JSON.stringify(value, (_, each) => (typeof each === 'string' ? redacted(each) : each), 2)}\n`);
   };
   const addLog = async (name: string, id: string, platform: boolean) => {
-    const log = new NodeLog(await environment.site(), id, { lines: LOG_LINES, platform });
+    const log = new NodeLog(await environment.platformClient(), id, { lines: LOG_LINES, platform });
     const { lines, notice, from } = await log.read();
     if (notice !== null) missing.push(redacted(`${name}: ${notice}`));
     if (lines.length > 0) files.set(name, lines.map((line) => `${lineText(line)}\n`).join(''));
@@ -69,7 +69,7 @@ export async function collectSupport(environment: Environment, versions: object)
 }
 
 async function machinesOf(environment: Environment) {
-  const machines = await (await environment.site()).machines();
+  const machines = await (await environment.platformClient()).machines();
   return machines.map(({ id, role, slot, zone, image, address, host, claimed }) => {
     return { id, role, slot, zone, image, address, host, claimed };
   });

@@ -9,7 +9,7 @@ export const aws = {
   place: machineSite,
   resources: awsResources,
   imageForms: ['ami'],
-  site: async (environment, place) => (await import('./site/site.js')).openEc2Site(environment, place),
+  client: async (environment, place) => (await import('./client/client.js')).openEc2Client(environment, place),
   images: async () => (await import('./images.js')).awsImages,
   discovery,
   account: async () => (await import('./account.js')).awsAccount,

@@ -9,12 +9,12 @@ export const azure = {
   place: azureSite,
   resources: azureResources,
   imageForms: [],
-  site: async (environment, place) => {
-    const [{ StockSite }, { virtualMachines }] = await Promise.all([
-      import('../machines/site.js'),
+  client: async (environment, place) => {
+    const [{ StockClient }, { virtualMachines }] = await Promise.all([
+      import('../machines/client.js'),
       import('./virtual-machines.js'),
     ]);
-    return new StockSite(environment, virtualMachines(place));
+    return new StockClient(environment, virtualMachines(place));
   },
   images: async () => (await import('../machines/images.js')).stockImages,
   discovery: (environment, { subscription: subscription_id, resource_group }) => ({

@@ -9,9 +9,12 @@ export const google = {
   place: googleSite,
   resources: googleResources,
   imageForms: [],
-  site: async (environment, place) => {
-    const [{ StockSite }, { instances }] = await Promise.all([import('../machines/site.js'), import('./instances.js')]);
-    return new StockSite(environment, instances(place));
+  client: async (environment, place) => {
+    const [{ StockClient }, { instances }] = await Promise.all([
+      import('../machines/client.js'),
+      import('./instances.js'),
+    ]);
+    return new StockClient(environment, instances(place));
   },
   images: async () => (await import('../machines/images.js')).stockImages,
   discovery: (environment, { project, zones }) => ({

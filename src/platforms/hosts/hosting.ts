@@ -2,15 +2,15 @@ import { OpStateStore } from '../../cluster/index.js';
 import { assertHostFit, type HostShell, type NodeOnHost, newMachineId, nodesOnHost } from '../../drivers/index.js';
 import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError } from '../../schema/index.js';
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
+import type { HostAddresses, HostedRequest, Hosting } from '../client.js';
 import { hasRecordOf, type Pin } from '../pins.js';
-import type { SiteOwner } from '../platform.js';
-import type { HostAddresses, HostedRequest, Hosting } from '../site.js';
+import type { ClientOwner } from '../platform.js';
 import { prepareContainer, prepareServices } from './install.js';
 import { admitServers, assertConnected, lacksMembers } from './members.js';
 import { isAbsent, type Servers } from './servers.js';
 
 /** Makes machines in hosts and removes them. The store has a machine before its host has more than a directory of it. */
-export function hostingOf(owner: SiteOwner, servers: Servers, boot: Hosting['start']): Hosting {
+export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['start']): Hosting {
   const { environment, pins } = servers;
   const lost = async () => (await new OpStateStore(owner.store).read()).declaredLost;
 
@@ -123,7 +123,7 @@ export function hostingOf(owner: SiteOwner, servers: Servers, boot: Hosting['sta
  */
 async function assertNoOtherNodes(
   shell: HostShell,
-  owner: Pick<SiteOwner, 'name' | 'store'>,
+  owner: Pick<ClientOwner, 'name' | 'store'>,
   addresses: HostAddresses,
 ): Promise<void> {
   const { name, store } = owner;

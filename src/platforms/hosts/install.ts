@@ -8,7 +8,7 @@ import { HostedMachine, type HostShell, ServicesNode } from '../../drivers/index
 import { inspectImage, programsIn, ROOT_FILE, readManifest, serviceFiles } from '../../image/index.js';
 import { inTurn } from '../../lib/index.js';
 import { type IdentityDocument, QuorateError } from '../../schema/index.js';
-import type { HostedRequest } from '../site.js';
+import type { HostedRequest } from '../client.js';
 
 /** A node whose directory exists. */
 export interface Prepared {

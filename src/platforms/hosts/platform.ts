@@ -8,7 +8,7 @@ export const hosts: Platform<HostsSite> = {
   place: hostsSite,
   resources: hostsResources,
   imageForms: [],
-  site: async (environment, place) => await (await import('./site.js')).ServersSite.open(environment, place),
+  client: async (environment, place) => await (await import('./client.js')).HostsClient.open(environment, place),
   images: () => Promise.reject(new Error('hosts use the images of other platforms')),
   discovery: () => null,
   account: null,

@@ -1,9 +1,9 @@
 import { dirname } from 'node:path';
 import { HostedMachine, type HostedNode, HostShell, ServicesNode } from '../../drivers/index.js';
 import { type Host, hasPortBlock, QuorateError } from '../../schema/index.js';
+import { noMachine } from '../client.js';
 import { type Pin, Pins } from '../pins.js';
-import type { SiteOwner } from '../platform.js';
-import { noMachine } from '../site.js';
+import type { ClientOwner } from '../platform.js';
 
 /** How long a login may take. */
 interface Way {
@@ -18,7 +18,7 @@ export class Servers {
   readonly pins: Pins;
   readonly #project: string;
 
-  constructor({ name, store, paths }: SiteOwner) {
+  constructor({ name, store, paths }: ClientOwner) {
     this.environment = name;
     this.pins = new Pins(store);
     this.#project = dirname(paths.root);

@@ -11,7 +11,7 @@ import {
 } from '../../image/index.js';
 import { cacheDirectory } from '../../lib/index.js';
 import { type ImageForm, QuorateError } from '../../schema/index.js';
-import type { Images, SiteOwner } from '../platform.js';
+import type { ClientOwner, Images } from '../platform.js';
 
 /** Images in the project's own directory, named by their digests. */
 export const localImages: Images = {
@@ -61,7 +61,7 @@ const KINDS = {
  *
  * @throws QuorateError `QRT-MACHINE-KIND`
  */
-async function assertSameKind({ driver, name }: Pick<SiteOwner, 'driver' | 'name'>, form: ImageForm): Promise<void> {
+async function assertSameKind({ driver, name }: Pick<ClientOwner, 'driver' | 'name'>, form: ImageForm): Promise<void> {
   const asked = form === 'machine' ? 'nspawn' : 'process';
   const others = (await driver.list(name)).filter((machine) => machine.driver !== asked);
   const [other] = others;

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { Platform } from '../platform.js';
+import { localClient } from './client.js';
 import { localResources } from './resources.js';
-import { localSite } from './site.js';
 
 /** This host: machines are processes, or systemd-nspawn machines. */
 export const local: Platform = {
@@ -9,7 +9,7 @@ export const local: Platform = {
   place: z.object({ type: z.literal('local') }),
   resources: localResources,
   imageForms: ['process', 'machine'],
-  site: async (environment) => localSite(environment),
+  client: async (environment) => localClient(environment),
   images: async () => (await import('./images.js')).localImages,
   discovery: () => null,
   account: null,

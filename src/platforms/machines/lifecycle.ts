@@ -11,18 +11,18 @@ import {
   reasonOf,
 } from '../../schema/index.js';
 import type { ConfigOf, quorateGeneration, quorateStockMachine } from '../../schema/resources/index.js';
-import type { SiteOwner } from '../platform.js';
-import type { Site } from '../site.js';
+import type { PlatformClient } from '../client.js';
+import type { ClientOwner } from '../platform.js';
+import { StockClient } from './client.js';
 import { AFTER_CLOUD_INIT, type Meeting, onceBooted, userData, verifiedHostKey } from './host-key-verification.js';
 import { SET_UP_USER } from './recipe.js';
 import { type Generation, Generations } from './records.js';
 import { assertAddress, assertFit, inspectServer } from './requirements.js';
 import { asRoot, installMissing, setUp } from './set-up.js';
-import { StockSite } from './site.js';
 
 /** What the life of a machine needs of its environment. */
-interface Owner extends Pick<SiteOwner, 'name' | 'store' | 'paths'> {
-  site(): Promise<Site>;
+interface Owner extends Pick<ClientOwner, 'name' | 'store' | 'paths'> {
+  platformClient(): Promise<PlatformClient>;
   /** The public key. */
   operatorKey(): Promise<string>;
 }
@@ -32,7 +32,7 @@ type DeclaredMachine = ConfigOf<(typeof quorateStockMachine)['attributes']>;
 
 /** Records a new generation of a slot, and returns what its server is made with. */
 export async function issue(owner: Owner, { slot, zone, image }: DeclaredGeneration) {
-  const { provider } = await siteOf(owner);
+  const { provider } = await clientOf(owner);
   const id = nodeIdOf(slot, Array.from({ length: OWN_DIGITS }, () => randomInt(36).toString(36)).join(''));
   const name = `${owner.name}-${id}`;
   const word = provider.console === undefined ? randomBytes(32).toString('hex') : null;
@@ -52,7 +52,7 @@ export async function isNewlyDeleted(owner: Owner, id: string): Promise<boolean>
   const record = await new Generations(owner.store).get(id);
   // Terraform may mean a second server of this generation.
   if (record === undefined || record.deleted || record.twinned) return false;
-  return (await (await siteOf(owner)).state(id)) !== 'running';
+  return (await (await clientOf(owner)).state(id)) !== 'running';
 }
 
 /** Records that the server's own provider did not find it. */
@@ -70,10 +70,10 @@ export async function conditionOf(owner: Owner, id: string) {
   const record = await new Generations(owner.store).get(id);
   if (record === undefined) throw noRecord(owner, id);
   // Its provider may have been asked with the wrong credentials.
-  if (record.deleted && (await (await siteOf(owner)).state(id)) !== 'running') return { state: 'gone' } as const;
+  if (record.deleted && (await (await clientOf(owner)).state(id)) !== 'running') return { state: 'gone' } as const;
   if (record.server === null) return { state: 'unused' } as const;
   if (record.twinned || record.released || record.set_up === 'begun') return { state: 'spoiled' } as const;
-  return record.set_up === 'no' ? ({ state: 'running' } as const) : await (await siteOf(owner)).explainedState(id);
+  return record.set_up === 'no' ? ({ state: 'running' } as const) : await (await clientOf(owner)).explainedState(id);
 }
 
 /** What setting a server up works with. */
@@ -107,7 +107,7 @@ export async function takeOn(owner: Owner, declared: DeclaredMachine, ctx: Setup
   if (image.condition !== 'intact') throw new Error(`the image ${generation.image} is ${image.condition}`);
 
   progress(`wait for it on ${address}`);
-  const { console, isClosed } = (await siteOf(owner)).provider;
+  const { console, isClosed } = (await clientOf(owner)).provider;
   const meeting: Meeting = { generation, address, privateKey, console, signal, progress };
   const hostKey = generation.host_key ?? (await verifiedHostKey(meeting));
   await records.change(id, { host_key: hostKey, word: null });
@@ -165,9 +165,9 @@ function identityOf(declared: DeclaredMachine, operatorKey: string): IdentityDoc
   }
 }
 
-async function siteOf(owner: Owner): Promise<StockSite> {
-  const site = await owner.site();
-  if (site instanceof StockSite) return site;
+async function clientOf(owner: Owner): Promise<StockClient> {
+  const client = await owner.platformClient();
+  if (client instanceof StockClient) return client;
   throw new QuorateError(
     'QRT-MACHINE-KIND',
     `${owner.name} is not recorded as an environment on machines of another provider`,

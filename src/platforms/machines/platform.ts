@@ -9,9 +9,9 @@ export const machines = {
   place: providerSite,
   resources: machinesResources,
   imageForms: ['stock'],
-  site: async (environment, place) => {
-    const [{ StockSite }, { askedBy }] = await Promise.all([import('./site.js'), import('./state-command.js')]);
-    return new StockSite(environment, askedBy(place, dirname(environment.paths.root)));
+  client: async (environment, place) => {
+    const [{ StockClient }, { askedBy }] = await Promise.all([import('./client.js'), import('./state-command.js')]);
+    return new StockClient(environment, askedBy(place, dirname(environment.paths.root)));
   },
   images: async () => (await import('./images.js')).stockImages,
   discovery: () => null,

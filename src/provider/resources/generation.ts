@@ -53,7 +53,7 @@ async function isOutage(environment: Environment): Promise<boolean> {
   const voters = (await new OpStateStore(environment.store).read()).lastServers.filter(({ voter }) => voter);
   // Before the first reading of the membership, the disk of a member may have the only copy of the keys.
   if (voters.length === 0) return (await readSpec(environment.store)) !== null;
-  const site = await environment.site();
-  const states = await Promise.all(voters.map(({ id }) => site.state(id)));
+  const client = await environment.platformClient();
+  const states = await Promise.all(voters.map(({ id }) => client.state(id)));
   return states.filter((state) => state === 'running').length < quorumOf(voters.length);
 }

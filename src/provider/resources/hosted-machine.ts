@@ -62,7 +62,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       );
     }
     if (prior.status === 'unknown') {
-      const cause = (await provider.environment(prior.environment).site()).refusal?.(prior.id);
+      const cause = (await provider.environment(prior.environment).platformClient()).refusal?.(prior.id);
       if (cause) return warn(`${cause.code}: ${cause.message}`, cause.fix);
       return warn(
         `neither ${prior.id} nor its host ${prior.host} answers`,
@@ -83,7 +83,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     const told = seed.parse(JSON.parse(config.seed));
     const host = { ...config.login, address: config.host };
     // Terraform does not tell the machine that is replaced of a new name, login or host key.
-    for (const old of await (await environment.site()).machines()) {
+    for (const old of await (await environment.platformClient()).machines()) {
       const isHere =
         old.host === config.host ||
         (config.node_addresses.includes(old.address) && (await hosting.isOn(old.id, host, signal)));
@@ -112,25 +112,25 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
   },
   read: async ({ provider, prior }) => {
     const environment = provider.environment(prior.environment);
-    const site = await environment.site();
+    const client = await environment.platformClient();
     // The convergence starts it when it is its turn.
-    if ((await site.machine(prior.id))?.waits) return { status: 'running' };
-    const state = await site.state(prior.id);
+    if ((await client.machine(prior.id))?.waits) return { status: 'running' };
+    const state = await client.state(prior.id);
     if (state === 'gone') return null;
     // The cluster has gone on without it: also when its host is back, it must never count again with its old data.
     if ((await new OpStateStore(environment.store).read()).declaredLost.includes(prior.id))
       return { status: 'stopped' };
-    const needsStart = state === 'stopped' || (state === 'running' && (await site.hosting?.lacksMembers(prior.id)));
+    const needsStart = state === 'stopped' || (state === 'running' && (await client.hosting?.lacksMembers(prior.id)));
     return { status: needsStart ? 'halted' : state };
   },
   delete: async ({ provider, prior, signal, progress, warn }) => {
     const environment = provider.environment(prior.environment);
-    const [site, hosting] = [await environment.site(), await hostingOf(environment)];
+    const [client, hosting] = [await environment.platformClient(), await hostingOf(environment)];
     // `quorate_member` has released it, unless it was never enrolled.
-    if ((await site.machine(prior.id)) !== null) {
+    if ((await client.machine(prior.id)) !== null) {
       await assertMayStop(environment, prior.id);
       await drain(environment, prior.id);
-      await site.release(prior.id);
+      await client.release(prior.id);
       await concludeDissolution(environment, signal);
     }
     const left = (await hosting.tidy(signal)).find(({ id }) => id === prior.id);
@@ -152,7 +152,7 @@ const OTHER_NODE = ['QRT-STORE-MISSING', 'QRT-STORE-OUTDATED', 'QRT-ADDRESS-IN-U
 /** Looks for other nodes on the host of a first deploy. If a plan cannot log in to it, the create does that. */
 async function checkHost(environment: Environment, config: Config, signal: AbortSignal): Promise<void> {
   if (await readSpec(environment.store)) return;
-  const { hosting } = await environment.siteAt({ type: 'hosts' });
+  const { hosting } = await environment.clientAt({ type: 'hosts' });
   await hosting
     ?.assertFree({ ...config.login, address: config.host }, addressesOf(config), signal)
     .catch((error: unknown) => {
@@ -160,8 +160,8 @@ async function checkHost(environment: Environment, config: Config, signal: Abort
     });
 }
 
-async function hostingOf({ name, site }: Environment): Promise<Hosting> {
-  const { hosting } = await site();
+async function hostingOf({ name, platformClient }: Environment): Promise<Hosting> {
+  const { hosting } = await platformClient();
   if (hosting) return hosting;
   throw new Error(`${name} is not on hosts: expected a quorate_operator with the site { type = "hosts" } before it`);
 }
@@ -178,7 +178,7 @@ async function addressFor(
   progress: (line: string) => void,
 ): Promise<{ readonly address: string; readonly waits: boolean }> {
   const { slot, node_addresses: addresses } = position;
-  const [site, hosting] = [await environment.site(), await hostingOf(environment)];
+  const [client, hosting] = [await environment.platformClient(), await hostingOf(environment)];
   const { lastServers } = await new OpStateStore(environment.store).read();
   let holders = (await hosting.holders()).filter(({ address }) => addresses.includes(address));
   const free = () => addresses.find((one) => holders.every(({ address }) => address !== one));
@@ -187,7 +187,7 @@ async function addressFor(
     if (free() !== undefined) break;
     await assertMayStop(environment, id);
     await drain(environment, id);
-    await site.sweep(id);
+    await client.sweep(id);
     progress(`machine ${id} is no member, and is wiped to free its address`);
     holders = holders.filter((one) => one.id !== id);
   }
@@ -199,11 +199,11 @@ async function addressFor(
 }
 
 /** Refuses the plan of a machine whose addresses all belong to members. @throws QuorateError `QRT-NO-ADDRESS` */
-async function assertAddressLeft({ store, site }: Environment, position: Position): Promise<void> {
+async function assertAddressLeft({ store, platformClient }: Environment, position: Position): Promise<void> {
   const { lastServers } = await new OpStateStore(store).read();
   const { node_addresses: addresses } = position;
   if (addresses.length < 2 || lastServers.length === 0) return;
-  const members = ((await (await site()).hosting?.holders()) ?? []).filter(
+  const members = ((await (await platformClient()).hosting?.holders()) ?? []).filter(
     ({ id, address }) => addresses.includes(address) && lastServers.some((server) => server.id === id),
   );
   if (addresses.every((one) => members.some(({ address }) => address === one))) throw noAddress(position, members);

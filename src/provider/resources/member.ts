@@ -13,35 +13,35 @@ export const member = defineResource(quorateMember).handledBy({
   },
   create: async ({ provider, config, signal }) => {
     const environment = provider.environment(config.environment);
-    const site = await environment.site();
+    const client = await environment.platformClient();
     // The cluster starts and enrols it when it is its turn.
-    if ((await site.machine(config.machine_id))?.waits) return { id: config.machine_id };
+    if ((await client.machine(config.machine_id))?.waits) return { id: config.machine_id };
     try {
-      await site.meet(config.machine_id, signal);
+      await client.meet(config.machine_id, signal);
       await enrol(environment, config);
     } catch (error) {
       // Terraform keeps nothing of a failed enrollment, so nobody would release the machine before its end.
-      await site.abandon(config.machine_id).catch(() => undefined);
+      await client.abandon(config.machine_id).catch(() => undefined);
       throw error;
     }
-    await site.claim(config.machine_id);
+    await client.claim(config.machine_id);
     return { id: config.machine_id };
   },
   update: async ({ provider, config, signal }) => {
     const environment = provider.environment(config.environment);
-    const site = await environment.site();
-    if ((await site.machine(config.machine_id))?.waits) return {};
-    if (site.start !== null && (await mayStart(environment, config.machine_id))) {
-      await site.start(config.machine_id, signal);
+    const client = await environment.platformClient();
+    if ((await client.machine(config.machine_id))?.waits) return {};
+    if (client.start !== null && (await mayStart(environment, config.machine_id))) {
+      await client.start(config.machine_id, signal);
     }
     await enrol(environment, config);
     return {};
   },
   read: async ({ provider, prior, warn }) => {
     const environment = provider.environment(prior.environment);
-    const site = await environment.site();
-    const state = await site.state(prior.machine_id);
-    if (state === 'stopped' && site.start !== null && (await mayStart(environment, prior.machine_id))) {
+    const client = await environment.platformClient();
+    const state = await client.state(prior.machine_id);
+    if (state === 'stopped' && client.start !== null && (await mayStart(environment, prior.machine_id))) {
       warn(`${prior.machine_id} has stopped`, 'The next deploy starts it again.');
       return { enrolled: false };
     }
@@ -60,7 +60,7 @@ export const member = defineResource(quorateMember).handledBy({
     if (await isStillWanted(environment, prior.machine_id)) return;
     await assertMayStop(environment, prior.machine_id);
     await drain(environment, prior.machine_id, { signal, progress });
-    await (await environment.site()).release(prior.machine_id);
+    await (await environment.platformClient()).release(prior.machine_id);
     await concludeDissolution(environment, signal);
   },
 });

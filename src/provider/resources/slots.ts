@@ -48,8 +48,8 @@ function recordedIn(prior: State | null): readonly SlotHolder[] {
   return prior?.hosts.map((host) => ({ ...host, slot: prior.by_address[host.address] ?? '' })) ?? [];
 }
 
-async function runningIn({ site }: Environment): Promise<readonly SlotHolder[]> {
-  const machines = await (await site()).machines();
+async function runningIn({ platformClient }: Environment): Promise<readonly SlotHolder[]> {
+  const machines = await (await platformClient()).machines();
   return machines.flatMap(({ host, slot, address }) =>
     host ? [{ address: host, slot, node_addresses: [address] }] : [],
   );

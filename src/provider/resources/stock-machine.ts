@@ -13,7 +13,7 @@ export const stockMachine = defineResource(quorateStockMachine).handledBy({
     noteEndpoint(provider, config.environment, config.identity);
     if (prior === null || config.generation !== prior.generation || config.server_id === prior.server_id) return;
     const environment = provider.environment(prior.environment);
-    const isRunning = async () => (await (await environment.site()).state(prior.id)) === 'running';
+    const isRunning = async () => (await (await environment.platformClient()).state(prior.id)) === 'running';
     if ((await isStillWanted(environment, prior.id)) && (await isRunning())) throw stillRunning(prior);
     // Only a warning: Terraform plans a destroy like a deploy first, so an error here would refuse that as well.
     warn(
@@ -35,14 +35,14 @@ export const stockMachine = defineResource(quorateStockMachine).handledBy({
     // Only this resource is replaced, and its server stays.
     if (provider.run.created.has(prior.id)) return;
     const environment = provider.environment(prior.environment);
-    const site = await environment.site();
+    const client = await environment.platformClient();
     // The end of its enrollment has released it, unless it had none, or `-target` has left that out.
-    const isListed = (await site.machine(prior.id)) !== null;
+    const isListed = (await client.machine(prior.id)) !== null;
     if (isListed) {
       await assertMayStop(environment, prior.id);
       await drain(environment, prior.id);
     }
-    await site.release(prior.id);
+    await client.release(prior.id);
     if (isListed) await concludeDissolution(environment, signal);
     await updateMonitoring(environment).catch(() => undefined);
   },

@@ -122,7 +122,7 @@ describe('copies in object storage', () => {
 
     beforeAll(async () => {
       access = new LabAccess(lab);
-      const site = await access.environment.site();
+      const client = await access.environment.platformClient();
       const dialEngine = async (address: string) => {
         const tunnel = connect({ host: address, port: PORTS.api });
         tunnels.push(tunnel);
@@ -130,7 +130,7 @@ describe('copies in object storage', () => {
         return tunnel;
       };
       const snapshots = new SnapshotDir(path.join(lab.dir, 'afar'));
-      afar = { ...access.environment, snapshots, site: async () => ({ ...site, dialEngine }) };
+      afar = { ...access.environment, snapshots, platformClient: async () => ({ ...client, dialEngine }) };
       await access.prepareMount(await access.balancer());
       for (let part = 0; part < PARTS; part += 1) {
         await (await kv()).put(`part-${part}`, { value: randomBytes(PART_BYTES).toString('base64') });

@@ -55,8 +55,8 @@ describe('a first place that is cut off and goes on running', () => {
     const { access } = places;
     const { first, second } = await places.nodes();
     const [ids, survivor] = [idsOf(first), second[0]?.address ?? ''];
-    const site = await access.environment.site();
-    const seal = (await site.machines()).find(({ role }) => role === 'seal')?.id ?? '';
+    const client = await access.environment.platformClient();
+    const seal = (await client.machines()).find(({ role }) => role === 'seal')?.id ?? '';
     await frozen(ids, 'agent.pid', async () => {
       await frozen(ids, 'engine.pid', async () => {
         expect(await places.failover('--to-followers', '--yes')).toMatchObject(refusedWith(`--lost ${ids.join(' ')}`));
@@ -64,7 +64,7 @@ describe('a first place that is cut off and goes on running', () => {
         const sealed = await places.failover('--to-followers', '--yes', '--lost', ...ids);
         expect(sealed).toMatchObject(refusedWith('QRT-SEAL-DOWN'));
         expect(await access.health(survivor)).toBe(429);
-        await site.faults.start(seal);
+        await client.faults.start(seal);
         await until('the seal serves', async () => {
           const { engine } = await (await access.environment.agent(seal)).status();
           return engine.health_code === 200 || { not: engine };

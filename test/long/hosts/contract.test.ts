@@ -40,7 +40,7 @@ describe.runIf(HAS_RIG)('on a stock server', () => {
 
   async function create(environment: Environment, slot: string): Promise<string> {
     const { address, hostKey: host_key, identityFile: identity_file = null } = server;
-    const { hosting } = await environment.site();
+    const { hosting } = await environment.platformClient();
     if (hosting === undefined) throw new Error('the site of hosts makes machines');
     const networks = { operators: [`${rig.operator}/32`], members: [rig.network], balancers: [] };
     const id = await hosting.create({

@@ -172,8 +172,8 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
     test('a peer seal', () =>
       reader.page('guides/peer-seal', async () => {
         await reader.next(/seal-share-5-/);
-        const { site, working } = openEnvironment(reader.dir, 'prod');
-        for (const id of await reader.lose('prod', 3, 'power')) await (await site()).faults.start(id);
+        const { platformClient, working } = openEnvironment(reader.dir, 'prod');
+        for (const id of await reader.lose('prod', 3, 'power')) await (await platformClient()).faults.start(id);
         await reader.next(/(\S+ unsealed ?){3}/);
         const { seal } = await sharesBelow(path.join(reader.dir, 'shares'), working);
         await reader.next(/the shares reconstruct the key/, { shares: seal });

@@ -48,7 +48,7 @@ describe.each(ENGINES)('a peer seal of %s', (engine) => {
   const secrets = async () => (await access.admin(await access.balancer())).kv2(MOUNT);
   const ids = async () => (await lab.status()).nodes.map(({ id }) => id);
   const statusOf = async (id: string) => await (await access.environment.agent(id)).status();
-  const switchOn = async (id: string) => await (await access.environment.site()).faults.start(id);
+  const switchOn = async (id: string) => await (await access.environment.platformClient()).faults.start(id);
   const record = () => readPeerSeal(access.environment.store);
   const whole = async () => {
     const isWhole = async () => {
@@ -85,7 +85,7 @@ describe.each(ENGINES)('a peer seal of %s', (engine) => {
   test('is split for its holders before the cluster is founded, and needs no other machine', async () => {
     expect(printed[0]).toMatch(/the key of the seal is split into 5 shares[\s\S]*initialize a-/);
     expect(await lab.status()).toMatchObject({ healthy: true, voters: 3, seal: { type: 'peers' } });
-    expect(await (await access.environment.site()).machines()).toHaveLength(3);
+    expect(await (await access.environment.platformClient()).machines()).toHaveLength(3);
     const { type } = await (await access.plain(await access.balancer())).sealStatus();
     expect(type).toBe(engine === 'vault' ? 'transit' : 'static');
     expect(await deploy()).toContain('nothing to do');

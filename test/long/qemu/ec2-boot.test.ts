@@ -9,9 +9,9 @@ import { bundle, decryptMessage, ensureKeyPair, FileSigner, WorkingStore } from 
 import { acquireEngine, EngineClient } from '../../../src/engine/index.js';
 import { readImageInputs } from '../../../src/image/index.js';
 import { cacheDirectory } from '../../../src/lib/cache-directory.js';
+import { Ec2Client } from '../../../src/platforms/aws/client/client.js';
 import { bakeOnEc2 } from '../../../src/platforms/aws/image/bake.js';
 import { REAL_TIME, type Time } from '../../../src/platforms/aws/image/time.js';
-import { Ec2Site } from '../../../src/platforms/aws/site/site.js';
 import { Pins } from '../../../src/platforms/pins.js';
 import { CONFIGURATION } from '../../support/agent/machine.js';
 import { PINNED } from '../../support/platforms/aws/image/model-ec2.js';
@@ -44,7 +44,7 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
   const askedOfLogin: string[] = [];
   let dir: string;
   let ec2: VirtualEc2;
-  let site: Ec2Site;
+  let platformClient: Ec2Client;
   let builder: Guest;
   let node: Guest;
   let id: string;
@@ -125,7 +125,7 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
   it('comes back after a stop with its host key and its data', async () => {
     await ec2.stop(node.id);
     await ec2.start(node.id);
-    await repeated('a deploy meets it', () => site.meet(id, signal));
+    await repeated('a deploy meets it', () => platformClient.meet(id, signal));
     expect(await repeated('the engine answers', () => engine.health())).toMatchObject({ code: 503 });
     await expectCleanBoot();
   });
@@ -183,9 +183,16 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
     node = ec2.guest(instance.id);
     id = `a-${instance.id.slice(-8)}`;
     const [groups, pins] = [{ targetsOf: async () => null }, new Pins(new MemoryStore())];
-    site = new Ec2Site({ environment: 'prod', ec2, groups, pins, operatorKey: async () => operator.privateKey, dial });
-    await repeated('a deploy meets it', () => site.meet(id, signal));
-    agent = new AgentClient(await site.channel(id));
+    platformClient = new Ec2Client({
+      environment: 'prod',
+      ec2,
+      groups,
+      pins,
+      operatorKey: async () => operator.privateKey,
+      dial,
+    });
+    await repeated('a deploy meets it', () => platformClient.meet(id, signal));
+    agent = new AgentClient(await platformClient.channel(id));
     progress('its agent answers');
   }
 
@@ -203,7 +210,7 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
     await repeated('it is enrolled', () => agent.enrol(enrolment));
     const configuration = { ...CONFIGURATION, engine: ENGINE, peers: [], autopilot_interval_ms: 10_000 };
     await repeated('it is configured', () => agent.configure({ configuration }));
-    const { dialEngine } = site;
+    const { dialEngine } = platformClient;
     const way = { tls: { ca: bundle(server) }, dial: dialEngine ? () => dialEngine(address) : undefined };
     engine = new EngineClient({ address: `https://${address}:8200`, deadlineMs: 120_000, ...way });
     const holder = await ensureKeyPair(working, 'lab');

@@ -13,20 +13,20 @@ for (const kind of ['local', 'hosts'] as const) {
   describe.runIf(isThere && (kind === 'local' || HAS_RIG))(
     `a cluster that ${COMMIT} created on the platform ${kind}`,
     () => {
-      let site: Site;
+      let client: Site;
       let voters: readonly string[];
 
       beforeAll(async () => {
-        site = await Site.prepare(kind);
-        site.lab.takeSources(await releasedCheckout(COMMIT));
-        await site.bootstrap();
-        voters = await site.serving();
-        site.lab.takeSources();
+        client = await Site.prepare(kind);
+        client.lab.takeSources(await releasedCheckout(COMMIT));
+        await client.bootstrap();
+        voters = await client.serving();
+        client.lab.takeSources();
       }, 1_200_000);
-      afterAll(() => site?.end());
+      afterAll(() => client?.end());
 
       test('is healthy with its own agents, and shows their logs', async () => {
-        const { exitCode, stdout } = await site.lab.quorate(['status', site.name, '--json']);
+        const { exitCode, stdout } = await client.lab.quorate(['status', client.name, '--json']);
         const seal = { type: kind === 'local' ? 'static' : 'peers' };
         expect({ exitCode, ...JSON.parse(stdout) }).toMatchObject({
           exitCode: 0,
@@ -35,28 +35,28 @@ for (const kind of ['local', 'hosts'] as const) {
           notes: [expect.stringContaining('An earlier version of Quorate deployed this cluster.')],
           seal,
         });
-        const { text } = await site.quorate('logs');
+        const { text } = await client.quorate('logs');
         for (const id of voters) expect(text).toContain(`${id} engine`);
       });
 
       test('gets new machines and its identity from the next deploy, and keeps its data', async () => {
-        await site.deployed();
-        expect((await site.healthy()).filter((id) => voters.includes(id))).toEqual([]);
-        const read = (file: string) => readFileSync(path.join(site.lab.store, file), 'utf8');
+        await client.deployed();
+        expect((await client.healthy()).filter((id) => voters.includes(id))).toEqual([]);
+        const read = (file: string) => readFileSync(path.join(client.lab.store, file), 'utf8');
         const { id } = JSON.parse(read('identity'));
-        const { rig } = site;
+        const { rig } = client;
         const marks = rig
           ? await Promise.all(
               (await rig.list()).map(({ name }) => rig.run(name, 'cat /var/lib/quorate-nodes/*/environment-id')),
             )
-          : (await site.access.environment.driver.list(site.name)).map(({ identity }) => identity);
+          : (await client.access.environment.driver.list(client.name)).map(({ identity }) => identity);
         expect(marks).toEqual([id, id, id]);
         expect(read('terraform.tfstate')).toContain(Buffer.from(id).toString('base64'));
       }, 1_200_000);
 
       test('has nothing to do afterwards', async () => {
-        expect(await site.deployed()).toContain('nothing to do');
-        expect(JSON.parse((await site.lab.quorate(['status', site.name, '--json'])).stdout).notes).toEqual([]);
+        expect(await client.deployed()).toContain('nothing to do');
+        expect(JSON.parse((await client.lab.quorate(['status', client.name, '--json'])).stdout).notes).toEqual([]);
       });
     },
   );

@@ -108,7 +108,7 @@ describe.each([
     const { store, working } = access.environment;
     const { fingerprint, replaces = [], members } = await readPeerSeal(store);
     for (const one of [fingerprint, ...replaces]) await working.delete(`keys/peers-${one}`);
-    const { faults } = await access.environment.site();
+    const { faults } = await access.environment.platformClient();
     await Promise.all(members.map(({ id }) => killMachine(access, id)));
     await Promise.all(members.map(({ id }) => faults.start(id)));
     const key = await ensureKeyPair(working, 'lab');

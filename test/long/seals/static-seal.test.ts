@@ -46,7 +46,7 @@ describe('a static seal', () => {
   });
 
   test('needs no other machine, and all nodes come back by themselves when every engine dies', async () => {
-    const machines = await (await access.environment.site()).machines();
+    const machines = await (await access.environment.platformClient()).machines();
     expect(machines.map(({ role }) => role)).toEqual(['member', 'member', 'member']);
     await whileCounting(access, restarted);
     expect(await lab.status()).toMatchObject({ voters: 3, seal: { type: 'static' } });

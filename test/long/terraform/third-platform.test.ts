@@ -38,17 +38,17 @@ test('a platform that no source file knows founds a cluster and upgrades it', as
   const { platform, project, place, create, destroy } = await inMemory();
   const environment = openEnvironment(project, 'test', [platform]);
   await environment.moveSite(place);
-  const site = await environment.site();
+  const client = await environment.platformClient();
 
   /** In Terraform's order: image, machines, members, cluster, and then the old machines. */
   async function deploy(version: string) {
-    const [old, image] = [await site.machines(), await bake(project, version)];
+    const [old, image] = [await client.machines(), await bake(project, version)];
     const members: Record<string, ClusterSpec['members'][string]> = {};
     for (const slot of ['a', 'b', 'c']) {
       const { id: machine_id, address, zone } = await create('test', slot, image);
-      await site.meet(machine_id, never);
+      await client.meet(machine_id, never);
       await enrol(environment, { machine_id, address, cluster_name: 'vault', balancer_address: null });
-      await site.claim(machine_id);
+      await client.claim(machine_id);
       members[slot] = { machine_id, address, slot, zone, image: image.digest, version };
     }
     const seal = { ...spec([]).seal, type: 'shamir', address: null, key_name: null, mount_path: null } as const;

@@ -55,7 +55,7 @@ export class Places {
 
   /** Starts machines with the data that they had. */
   async powerOn(nodes: Nodes): Promise<void> {
-    const { faults } = await this.access.environment.site();
+    const { faults } = await this.access.environment.platformClient();
     await Promise.all(nodes.map(({ id }) => faults.start(id)));
   }
 

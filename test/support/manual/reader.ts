@@ -128,10 +128,10 @@ export class Reader {
 
   /** An accident: all voters of an environment with followers lose their power. */
   async losePlace(environment: string) {
-    const site = await openEnvironment(this.dir, environment).site();
-    const voters = (await site.machines()).filter(({ slot }) => /^[a-g]$/.test(slot)).map(({ id }) => id);
-    for (const id of voters) await site.faults.cutPower(id);
-    return { faults: site.faults, voters };
+    const client = await openEnvironment(this.dir, environment).platformClient();
+    const voters = (await client.machines()).filter(({ slot }) => /^[a-g]$/.test(slot)).map(({ id }) => id);
+    for (const id of voters) await client.faults.cutPower(id);
+    return { faults: client.faults, voters };
   }
 
   async remove(): Promise<void> {

@@ -29,61 +29,61 @@ export function platformContract(name: string, begin: () => Promise<Trial>): voi
     if (trial.place) await environment.moveSite(trial.place);
     const id = await trial.create(environment, 'a');
     // Another process would open it like this, with nothing but the store.
-    const site = await open().site();
-    const ids = async () => (await site.machines()).map((machine) => machine.id);
-    return { ...trial, open, environment, id, site, ids };
+    const client = await open().platformClient();
+    const ids = async () => (await client.machines()).map((machine) => machine.id);
+    return { ...trial, open, environment, id, client, ids };
   }
 
   describe(`the platform ${name}`, () => {
     test('lists a machine with its slot, zone, image and address, in its own environment only', async () => {
-      const { site, id, open, place, environment } = await withMachine();
+      const { client, id, open, place, environment } = await withMachine();
       expect(machineId.parse(id)).toMatch(/^a-/);
       const [zone, image, address] = [/./, /^sha256:/, /^[\d.]+$/].map((text) => expect.stringMatching(text));
       const machine = { id, role: 'member', slot: 'a', zone, image, address };
-      expect(await site.machines()).toMatchObject([machine]);
-      expect(await site.machine(id)).toMatchObject(machine);
-      await expect.poll(() => site.state(id)).toBe('running');
+      expect(await client.machines()).toMatchObject([machine]);
+      expect(await client.machine(id)).toMatchObject(machine);
+      await expect.poll(() => client.state(id)).toBe('running');
       expect(await isRemote(environment)).toBe(place !== undefined);
       const other = open('other');
       if (place) await other.moveSite(place);
-      expect(await (await other.site()).machines()).toEqual([]);
+      expect(await (await other.platformClient()).machines()).toEqual([]);
     });
 
     test('has no record of a machine that never existed, and no channel to it', async () => {
-      const { site } = await withMachine();
-      expect(await site.machine('b-00000000')).toBeNull();
-      expect(['gone', 'unknown']).toContain(await site.state('b-00000000'));
-      await expect(site.channel('b-00000000')).rejects.toMatchObject({ code: 'QRT-NO-MACHINE' });
+      const { client } = await withMachine();
+      expect(await client.machine('b-00000000')).toBeNull();
+      expect(['gone', 'unknown']).toContain(await client.state('b-00000000'));
+      await expect(client.channel('b-00000000')).rejects.toMatchObject({ code: 'QRT-NO-MACHINE' });
     });
 
     test('tells a stopped machine, which still has its data, from a deleted one (law 9)', async () => {
-      const { site, id, ids, stop, lose } = await withMachine();
+      const { client, id, ids, stop, lose } = await withMachine();
       await stop(id);
-      await expect.poll(() => site.state(id)).toBe('stopped');
+      await expect.poll(() => client.state(id)).toBe('stopped');
       expect(await ids()).toEqual([id]);
       await lose(id);
-      await expect.poll(() => site.state(id)).toBe('gone');
+      await expect.poll(() => client.state(id)).toBe('gone');
     });
 
     test('keeps a machine running that the state has lost, and records that for other processes', async () => {
-      const { site, id, open } = await withMachine();
-      await site.claim(id);
-      expect(await (await open().site()).machine(id)).toMatchObject({ claimed: true });
-      await site.disown(id);
-      expect(await (await open().site()).machine(id)).toMatchObject({ claimed: false });
-      await expect.poll(() => site.state(id)).toBe('running');
+      const { client, id, open } = await withMachine();
+      await client.claim(id);
+      expect(await (await open().platformClient()).machine(id)).toMatchObject({ claimed: true });
+      await client.disown(id);
+      expect(await (await open().platformClient()).machine(id)).toMatchObject({ claimed: false });
+      await expect.poll(() => client.state(id)).toBe('running');
     });
 
     test('has two generations of a slot side by side, and sweeps only the one that is named', async () => {
-      const { site, id, ids, create, environment } = await withMachine();
-      await site.claim(id);
+      const { client, id, ids, create, environment } = await withMachine();
+      await client.claim(id);
       const next = await create(environment, 'a');
-      await expect.poll(async () => new Set((await site.machines()).map(({ address }) => address)).size).toBe(2);
-      await site.sweep(id);
+      await expect.poll(async () => new Set((await client.machines()).map(({ address }) => address)).size).toBe(2);
+      await client.sweep(id);
       // Terraform releases it afterwards.
-      await site.release(id);
+      await client.release(id);
       expect(await ids()).toEqual([next]);
-      await expect.poll(() => site.state(next)).toBe('running');
+      await expect.poll(() => client.state(next)).toBe('running');
     });
 
     test('names its machines to reviews and its nodes to Prometheus, and shares no name with another platform', async () => {

@@ -9,9 +9,9 @@ import { onTestFinished } from 'vitest';
 import * as z from 'zod';
 import { AgentClient, unixChannel } from '../../../src/channel/index.js';
 import { randomMachineAddress } from '../../../src/drivers/loopback.js';
-import { imagesOf, type ListedMachine, type Site } from '../../../src/platforms/index.js';
+import { noMachine } from '../../../src/platforms/client.js';
+import { imagesOf, type ListedMachine, type PlatformClient } from '../../../src/platforms/index.js';
 import type { Platform } from '../../../src/platforms/platform.js';
-import { noMachine } from '../../../src/platforms/site.js';
 import { AGENT_PROGRAM, nodeIdOf } from '../../../src/schema/index.js';
 import { temporaryDir } from '../lib/helpers.js';
 import { until } from '../until.js';
@@ -60,7 +60,7 @@ export async function inMemory() {
     all.delete(id);
   }
 
-  function siteOf(name: string): Site {
+  function clientOf(name: string): PlatformClient {
     const claimAs = (claimed: boolean) => async (id: string) => {
       const machine = all.get(id);
       if (machine) machine.listed = { ...machine.listed, claimed };
@@ -101,7 +101,7 @@ export async function inMemory() {
     place: z.object({ type: z.literal('memory') }),
     resources: { provider: 'memory', created: { memory_machine: 'machine' }, alike: {} },
     imageForms: [],
-    site: async ({ name }) => siteOf(name),
+    client: async ({ name }) => clientOf(name),
     images: () => imagesOf('process'),
     discovery: () => null,
     account: null,

@@ -28,7 +28,7 @@ async function draining(ships: boolean, copies: boolean, machine: 'running' | 's
   const missed = machine === 'busy' ? ['unknown', 'unknown'] : [];
   const environment = {
     store,
-    site: async () => ({
+    platformClient: async () => ({
       machines: async () => [{ id: 'a-1a2b3c4d', claimed: true, ownDisk: false }],
       state: async () => missed.pop() ?? (machine === 'stopped' ? 'stopped' : 'running'),
     }),

@@ -4,9 +4,9 @@ import { entryOf, namedEntryOf } from '../../../src/environment/index.js';
 import { spec, THREE } from '../../support/cluster/spec/example.js';
 import { MemoryStore } from '../../support/state/memory-store.js';
 
-type Site = Awaited<ReturnType<Parameters<typeof entryOf>[0]['site']>>;
+type PlatformClient = Awaited<ReturnType<Parameters<typeof entryOf>[0]['platformClient']>>;
 const here = {
-  site: async () => ({ dialEngine: null, balancer: async () => null }) as unknown as Site,
+  platformClient: async () => ({ dialEngine: null, balancer: async () => null }) as unknown as PlatformClient,
   working: new WorkingStore(new MemoryStore()),
 };
 /** No resolver knows names below `.invalid`. */

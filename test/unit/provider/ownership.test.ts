@@ -76,8 +76,8 @@ describe("another repository that specifies an environment's bucket and prefix",
     await ensureIdentity({ name: 'prod', store });
     const provider = new Deployment(await emptyProject());
     const own = provider.environment(name);
-    const site = async () => ({ ...(await own.site()), state: async () => 'running' as const });
-    const environment = { ...own, store, site };
+    const platformClient = async () => ({ ...(await own.platformClient()), state: async () => 'running' as const });
+    const environment = { ...own, store, platformClient };
     vi.spyOn(provider, 'environment').mockReturnValue(environment);
     return { provider, environment, store };
   }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { AgentClient } from '../../../../src/channel/index.js';
 import { openEc2, openTargetGroups } from '../../../../src/cloud-clients/aws/index.js';
 import { waitUntil } from '../../../../src/lib/index.js';
-import { Ec2Site } from '../../../../src/platforms/aws/site/site.js';
+import { Ec2Client } from '../../../../src/platforms/aws/client/client.js';
 import { Pins } from '../../../../src/platforms/pins.js';
 import { reasonOf } from '../../../../src/schema/index.js';
 import { MemoryStore } from '../../state/memory-store.js';
@@ -16,18 +16,18 @@ const FOUND_MS = 60_000;
 const ec2 = await openEc2({ region });
 const pins = new Pins(new MemoryStore());
 const operatorKey = async () => readFileSync(key, 'utf8');
-const site = new Ec2Site({ environment, ec2, groups: openTargetGroups({ region }), pins, operatorKey });
+const client = new Ec2Client({ environment, ec2, groups: openTargetGroups({ region }), pins, operatorKey });
 
-const machine = await waitUntil(async () => (await site.machines())[0], { deadlineMs: FOUND_MS, intervalMs: 500 });
+const machine = await waitUntil(async () => (await client.machines())[0], { deadlineMs: FOUND_MS, intervalMs: 500 });
 if (machine === undefined) throw new Error(`EC2 tells of no machine of ${environment}`);
 const { id } = machine;
-const before = await site.channel(id).then(() => 'reached', reasonOf);
-await site.meet(id, AbortSignal.timeout(FOUND_MS));
-const { identity } = await new AgentClient(await site.channel(id)).status();
+const before = await client.channel(id).then(() => 'reached', reasonOf);
+await client.meet(id, AbortSignal.timeout(FOUND_MS));
+const { identity } = await new AgentClient(await client.channel(id)).status();
 const instance = (await pins.get(id))?.instance ?? '';
 const shielded = await ec2.terminate(instance).then(() => 'ended', reasonOf);
-await site.release(id);
+await client.release(id);
 await ec2.terminate(instance);
-process.stdout.write(`${JSON.stringify({ before, identity, id, shielded, left: await site.machines() })}\n`, () =>
+process.stdout.write(`${JSON.stringify({ before, identity, id, shielded, left: await client.machines() })}\n`, () =>
   process.exit(0),
 );

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { releaseUnfinished } from '../../../../src/cli/deploy/unenrolled.js';
 import { environmentOf } from '../../../../src/environment/project.js';
+import { Ec2Client } from '../../../../src/platforms/aws/client/client.js';
 import { aws } from '../../../../src/platforms/aws/platform.js';
-import { Ec2Site } from '../../../../src/platforms/aws/site/site.js';
 import { Pins } from '../../../../src/platforms/pins.js';
-import { ID, PIN, ToldEc2 } from '../../../support/platforms/aws/site/told-ec2.js';
+import { ID, PIN, ToldEc2 } from '../../../support/platforms/aws/client/told-ec2.js';
 
 test('a destroy lifts the protection of its machines without a member, and of no others', async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'unenrolled-'));
@@ -20,8 +20,8 @@ test('a destroy lifts the protection of its machines without a member, and of no
   const pins = new Pins(environment.store);
   await pins.add(PIN);
   const unused = { groups: { targetsOf: async () => null }, operatorKey: async () => '' };
-  const site = new Ec2Site({ environment: 'prod', ec2: ec2.client, pins, liftingMs: 0, ...unused });
-  const chosen = vi.spyOn(aws, 'site').mockResolvedValue(site);
+  const client = new Ec2Client({ environment: 'prod', ec2: ec2.client, pins, liftingMs: 0, ...unused });
+  const chosen = vi.spyOn(aws, 'client').mockResolvedValue(client);
   onTestFinished(() => chosen.mockRestore());
   const resource_changes = [ID, unenrolled].map((id) => ({
     address: `aws_instance.machines["${id}"]`,

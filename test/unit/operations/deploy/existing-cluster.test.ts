@@ -34,8 +34,8 @@ test.each([
 
 test('an empty store is not deployed to a cloud that has machines with the tag of its environment', async () => {
   const environment = openEnvironment(await emptyProject(), 'prod');
-  const siteAt = async () => ({ machines: async () => [{ id: 'a-9abcdef0' }] }) as never;
-  await expect(assertNoMachinesAt({ ...environment, siteAt }, { type: 'ec2' })).rejects.toMatchObject({
+  const clientAt = async () => ({ machines: async () => [{ id: 'a-9abcdef0' }] }) as never;
+  await expect(assertNoMachinesAt({ ...environment, clientAt }, { type: 'ec2' })).rejects.toMatchObject({
     code: 'QRT-STORE-MISSING',
     message: expect.stringContaining('a-9abcdef0'),
   });

@@ -16,8 +16,8 @@ const PLACE = machineSite.parse({ type: 'ec2', region: 'eu-west-1' });
 async function inCloud(machines: () => Promise<readonly { id: string }[]>): Promise<Environment> {
   const { environment } = await deployedProject({ deletion_protection: false });
   await writePlace(environment.store, PLACE);
-  const site = await openEnvironment(await emptyProject(), 'test').site();
-  return { ...environment, site: async () => ({ ...site, machines: machines as typeof site.machines }) };
+  const client = await openEnvironment(await emptyProject(), 'test').platformClient();
+  return { ...environment, platformClient: async () => ({ ...client, machines: machines as typeof client.machines }) };
 }
 
 describe('an environment whose machines are in a cloud', () => {

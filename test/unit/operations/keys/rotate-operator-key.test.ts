@@ -25,8 +25,10 @@ beforeEach(async () => {
   const real = openEnvironment(dir, 'lab');
   environment = {
     ...real,
-    site: async () =>
-      ({ machines: async () => IDS.map((id) => ({ id })) }) as unknown as Awaited<ReturnType<Environment['site']>>,
+    platformClient: async () =>
+      ({ machines: async () => IDS.map((id) => ({ id })) }) as unknown as Awaited<
+        ReturnType<Environment['platformClient']>
+      >,
     agent: async (id) =>
       ({
         admitOperators: async (keys: readonly string[]) => {

@@ -44,11 +44,11 @@ describe.each([
 });
 
 it('says why a node has no logs at all', async () => {
-  const site = {
+  const client = {
     channel: () => Promise.reject(new Error('no route')),
     logs: () => Promise.reject(new Error('denied')),
   };
-  expect(await new NodeLog(site, ID, { lines: 1 }).read()).toEqual({
+  expect(await new NodeLog(client, ID, { lines: 1 }).read()).toEqual({
     lines: [],
     from: null,
     notice: expect.stringMatching(/no route.*denied/),

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { writePause, writeSpec } from '../../../../src/cluster/index.js';
 import { SealedStore } from '../../../../src/custody/index.js';
-import type { Site } from '../../../../src/platforms/index.js';
+import type { PlatformClient } from '../../../../src/platforms/index.js';
 import { local } from '../../../../src/platforms/local/platform.js';
 import { member } from '../../../../src/provider/resources/member.js';
 import { quorateMember } from '../../../../src/schema/resources/index.js';
@@ -46,17 +46,17 @@ async function deployed() {
 }
 
 /** Has the machines be on a site that starts stopped ones, and notes what is asked of it. */
-function elsewhere(change: Partial<Site> = {}): readonly string[] {
+function elsewhere(change: Partial<PlatformClient> = {}): readonly string[] {
   const asked: string[] = [];
   const note = (what: string) => async () => void asked.push(what);
-  const site = {
+  const client = {
     machine: async () => null,
     state: async () => 'stopped' as const,
     start: note('start'),
     claim: note('claim'),
     abandon: note('abandon'),
   };
-  const found = vi.spyOn(local, 'site').mockResolvedValue({ ...site, ...change } as unknown as Site);
+  const found = vi.spyOn(local, 'client').mockResolvedValue({ ...client, ...change } as unknown as PlatformClient);
   onTestFinished(() => found.mockRestore());
   return asked;
 }

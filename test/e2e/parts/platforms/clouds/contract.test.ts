@@ -95,18 +95,18 @@ describe.each(CLOUDS)('$place.type', ({ cloud, platform, place, elsewhere, idOf 
     'locks a machine from its enrolment to its release, or says which role it takes',
     async () => {
       const { environment, id } = await withMachine();
-      const [site, locks] = [await environment.site(), () => onAzure.world.all('locks', idOf(`lab-${id}`))];
-      await site.claim(id);
+      const [client, locks] = [await environment.platformClient(), () => onAzure.world.all('locks', idOf(`lab-${id}`))];
+      await client.claim(id);
       expect(locks()).toMatchObject([{ properties: { level: 'CanNotDelete' } }]);
       onAzure.world.role = { Actions: [], DataActions: [] };
-      await expect(site.release(id)).rejects.toMatchObject({ code: 'QRT-AZURE-LOCK' });
-      expect(await site.machine(id)).not.toBeNull();
+      await expect(client.release(id)).rejects.toMatchObject({ code: 'QRT-AZURE-LOCK' });
+      expect(await client.machine(id)).not.toBeNull();
       onAzure.world.role = null;
       sleptMs = 0;
-      await site.release(id);
+      await client.release(id);
       // As long as Terraform's provider waits for a deleted lock to replicate.
       expect(sleptMs).toBeGreaterThanOrEqual(120_000);
-      expect([locks(), await site.machine(id)]).toEqual([[], null]);
+      expect([locks(), await client.machine(id)]).toEqual([[], null]);
     },
   );
 });

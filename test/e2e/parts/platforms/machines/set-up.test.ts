@@ -65,8 +65,8 @@ describe.runIf(HAS_RIG)('a stock server', { timeout }, () => {
     const { id, name, setUp } = await booted('a');
     await rig.run(name, OS_LOGIN);
     await setUp();
-    const site = await environment.site();
-    await site.meet(id, signal);
+    const client = await environment.platformClient();
+    await client.meet(id, signal);
 
     // Each of them fails more often than systemd's default limit allows.
     const failing = (unit: string) => `mkdir -p /etc/systemd/system/${unit}.service.d
@@ -81,7 +81,7 @@ printf '[Service]\\nRestartSec=100ms\\nExecStartPre=/bin/sh -c "echo >> /run/${u
     await sleep(DHCP_LATE_SECONDS * 1_000);
     expect(await rig.run(name, 'ip -4 -oneline address show eth0')).toBe('');
     await nft('delete table ip late');
-    await (await openEnvironment(join(rig.dir, 'project'), 'lab').site()).meet(id, signal);
+    await (await openEnvironment(join(rig.dir, 'project'), 'lab').platformClient()).meet(id, signal);
     expect(await rig.run(name, "systemctl list-units --failed --no-legend 'quorate-*' 'ssh*'")).toBe('');
     await rig.destroy(name);
   });

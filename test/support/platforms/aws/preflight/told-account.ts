@@ -1,6 +1,6 @@
 import type { Account, Ec2, Ec2Image } from '../../../../../src/cloud-clients/aws/index.js';
 import type { PreflightRequest } from '../../../../../src/platforms/aws/preflight/finding.js';
-import { IMAGE, ToldEc2 } from '../site/told-ec2.js';
+import { IMAGE, ToldEc2 } from '../client/told-ec2.js';
 
 export const OTHER_IMAGE = `sha256:${'2'.repeat(64)}`;
 

@@ -68,7 +68,7 @@ describe('the logs of a server', () => {
     const environment = await environmentWith({ console_command });
     const id = await setUp(environment, 'a');
     await new Generations(environment.store).change(id, { set_up: 'begun' });
-    return await (await environment.site()).logs?.(id, 2);
+    return await (await environment.platformClient()).logs?.(id, 2);
   }
 
   it('are the end of its console, also when its setup has failed', async () => {
@@ -103,10 +103,10 @@ describe('a machine that does not answer (law 9)', () => {
     const environment = await environmentWith();
     const id = await setUp(environment, 'a');
     expect(await isNewlyDeleted(environment, id)).toBe(true);
-    expect(await (await environment.site()).state(id)).toBe('unknown');
+    expect(await (await environment.platformClient()).state(id)).toBe('unknown');
     await noteDeleted(environment, id);
     expect(await isNewlyDeleted(environment, id)).toBe(false);
-    expect(await (await environment.site()).state(id)).toBe('gone');
+    expect(await (await environment.platformClient()).state(id)).toBe('gone');
   });
 });
 
@@ -144,17 +144,17 @@ describe('a generation', () => {
     const half = await setUp(environment, 'b');
     await new Generations(environment.store).change(half, { set_up: 'begun' });
     expect(await conditionOf(environment, half)).toEqual({ state: 'spoiled' });
-    expect(await (await environment.site()).machines()).toEqual([]);
+    expect(await (await environment.platformClient()).machines()).toEqual([]);
   });
 
   it('is good for one server: a second one is refused, and the first stays a machine', async () => {
     const environment = await environmentWith();
     const id = await setUp(environment, 'a');
-    const before = await (await environment.site()).machine(id);
+    const before = await (await environment.platformClient()).machine(id);
     const second = { generation: id, server_id: 'another', address: await silentAddress() };
     await expect(takeOn(environment, second as never, {} as never)).rejects.toMatchObject({ code: 'QRT-SERVER-TWIN' });
     expect(await conditionOf(environment, id)).toEqual({ state: 'spoiled' });
     expect(await isNewlyDeleted(environment, id)).toBe(false);
-    expect(await (await environment.site()).machine(id)).toEqual(before);
+    expect(await (await environment.platformClient()).machine(id)).toEqual(before);
   });
 });

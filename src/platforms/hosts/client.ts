@@ -18,9 +18,9 @@ import {
   servicesLayout,
 } from '../../schema/index.js';
 import { entryAsBalancer, type Health, healthAt, silenceOf } from '../ask-agent.js';
+import { type Faults, type Hosting, type ListedMachine, noMachine, type PlatformClient } from '../client.js';
 import type { Pin, Pins } from '../pins.js';
-import type { SiteOwner } from '../platform.js';
-import { type Faults, type Hosting, type ListedMachine, noMachine, type Site } from '../site.js';
+import type { ClientOwner } from '../platform.js';
 import { hostingOf } from './hosting.js';
 import { listens, Sightings } from './reachability.js';
 import { isAbsent, Servers } from './servers.js';
@@ -36,8 +36,8 @@ const LOG_LINES = 15;
 const FAILED_MS = 10_000;
 
 /** Machines in servers that exist. The store lists them, their hosts say whether they run, SSH reaches their agents. */
-export class ServersSite implements Site {
-  readonly dialEngine: Site['dialEngine'];
+export class HostsClient implements PlatformClient {
+  readonly dialEngine: PlatformClient['dialEngine'];
   /** `quorate_hosted_machine` starts a machine that is off. */
   readonly start = null;
   readonly hosting: Hosting;
@@ -50,7 +50,7 @@ export class ServersSite implements Site {
   readonly #sightings = new Sightings();
 
   constructor(
-    private readonly owner: SiteOwner,
+    private readonly owner: ClientOwner,
     { services }: HostsSite,
   ) {
     this.#servers = new Servers(owner);
@@ -71,11 +71,11 @@ export class ServersSite implements Site {
     };
   }
 
-  static async open(owner: SiteOwner, place: HostsSite): Promise<ServersSite> {
-    const site = new ServersSite(owner, place);
+  static async open(owner: ClientOwner, place: HostsSite): Promise<HostsClient> {
+    const client = new HostsClient(owner, place);
     // Containers are reached without a login to their hosts.
-    if (place.services) await site.#servers.logInFirst();
-    return site;
+    if (place.services) await client.#servers.logInFirst();
+    return client;
   }
 
   async machines(): Promise<readonly ListedMachine[]> {

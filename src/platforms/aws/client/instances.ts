@@ -1,8 +1,8 @@
 import type { Ec2, Ec2Instance, InstanceState } from '../../../cloud-clients/aws/index.js';
 import type { MachineState } from '../../../cluster/index.js';
 import { machineId, nodeIdOf } from '../../../schema/index.js';
+import type { Machine } from '../../client.js';
 import type { Pin, Pins } from '../../pins.js';
-import type { Machine } from '../../site.js';
 
 /** EC2 may not list a new instance everywhere at once: an unlisted one is gone only this long after its enrollment. */
 const KNOWN_EVERYWHERE_MS = 600_000;

@@ -8,11 +8,11 @@ import {
 } from '../../drivers/index.js';
 import { imageDir } from '../../image/index.js';
 import type { StatusReport } from '../../schema/index.js';
-import type { SiteOwner } from '../platform.js';
-import { noMachine, type Site } from '../site.js';
+import { noMachine, type PlatformClient } from '../client.js';
+import type { ClientOwner } from '../platform.js';
 
 /** The site of machines on this host, with their load balancer. */
-export function localSite({ name, driver, paths }: SiteOwner): Site {
+export function localClient({ name, driver, paths }: ClientOwner): PlatformClient {
   const start = async (id: string): Promise<void> => {
     const record = await driver.get(id);
     if (record) await driver.start(id, imageDir(paths.images, record.image));

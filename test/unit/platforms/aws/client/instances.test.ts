@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { Ec2Machines } from '../../../../../src/platforms/aws/site/instances.js';
+import { Ec2Machines } from '../../../../../src/platforms/aws/client/instances.js';
 import { Pins } from '../../../../../src/platforms/pins.js';
-import { ID, IMAGE, MACHINE, PIN, ToldEc2 } from '../../../../support/platforms/aws/site/told-ec2.js';
+import { ID, IMAGE, MACHINE, PIN, ToldEc2 } from '../../../../support/platforms/aws/client/told-ec2.js';
 import { MemoryStore } from '../../../../support/state/memory-store.js';
 
 describe('the list of machines on EC2', () => {

@@ -24,11 +24,11 @@ import {
 } from '../../../schema/index.js';
 import { isDenied } from '../../../state/index.js';
 import { silenceOf } from '../../ask-agent.js';
+import type { Faults } from '../../client.js';
+import { type ListedMachine, type Machine, noMachine, type PlatformClient } from '../../client.js';
 import { consoleTail } from '../../console-tail.js';
 import { Pins } from '../../pins.js';
-import type { SiteOwner } from '../../platform.js';
-import type { Faults } from '../../site.js';
-import { type ListedMachine, type Machine, noMachine, type Site } from '../../site.js';
+import type { ClientOwner } from '../../platform.js';
 import { type Ec2Machine, Ec2Machines } from './instances.js';
 
 const refuse = async (): Promise<never> => {
@@ -73,9 +73,9 @@ interface Props {
 }
 
 /** The environment's machines in this region. */
-export async function openEc2Site({ name, store, sshKey }: SiteOwner, place: MachineSite): Promise<Site> {
+export async function openEc2Client({ name, store, sshKey }: ClientOwner, place: MachineSite): Promise<PlatformClient> {
   const { region, instance_connect: way } = place;
-  return new Ec2Site({
+  return new Ec2Client({
     environment: name,
     ec2: await openEc2({ region }),
     groups: openTargetGroups({ region }),
@@ -86,9 +86,9 @@ export async function openEc2Site({ name, store, sshKey }: SiteOwner, place: Mac
 }
 
 /** Machines on EC2: Terraform creates and destroys them, EC2 lists them, and their agents are reached by SSH. */
-export class Ec2Site implements Site {
+export class Ec2Client implements PlatformClient {
   readonly faults = noFaults;
-  readonly dialEngine: Site['dialEngine'];
+  readonly dialEngine: PlatformClient['dialEngine'];
   readonly #machines: Ec2Machines;
   readonly #pool = new SshPool();
 

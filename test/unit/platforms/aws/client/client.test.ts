@@ -1,17 +1,17 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { TargetGroup } from '../../../../../src/cloud-clients/aws/target-groups.js';
-import { Ec2Site } from '../../../../../src/platforms/aws/site/site.js';
+import { Ec2Client } from '../../../../../src/platforms/aws/client/client.js';
 import { consoleTail } from '../../../../../src/platforms/console-tail.js';
 import { Pins } from '../../../../../src/platforms/pins.js';
 import { HOST_KEY_ON_CONSOLE } from '../../../../../src/schema/index.js';
-import { HOST_KEY, ID, MACHINE, PIN, ToldEc2 } from '../../../../support/platforms/aws/site/told-ec2.js';
+import { HOST_KEY, ID, MACHINE, PIN, ToldEc2 } from '../../../../support/platforms/aws/client/told-ec2.js';
 import { MemoryStore } from '../../../../support/state/memory-store.js';
 
 describe('machines on EC2', () => {
   let ec2: ToldEc2;
   let pins: Pins;
   let group: TargetGroup | null;
-  let site: Ec2Site;
+  let client: Ec2Client;
   const met = async () => await pins.add({ ...PIN, pinned_at: new Date().toISOString() });
 
   beforeEach(() => {
@@ -21,86 +21,86 @@ describe('machines on EC2', () => {
     group = null;
     const groups = { targetsOf: async () => group };
     const operatorKey = async () => 'of no use';
-    site = new Ec2Site({ environment: 'prod', ec2: ec2.client, groups, pins, operatorKey, liftingMs: 100 });
+    client = new Ec2Client({ environment: 'prod', ec2: ec2.client, groups, pins, operatorKey, liftingMs: 100 });
   });
 
   test('are sent nothing before their host key is recorded', async () => {
-    await expect(site.channel(MACHINE)).rejects.toMatchObject({ code: 'QRT-NOT-MET' });
-    await expect(site.channel('a-00000000')).rejects.toMatchObject({ code: 'QRT-NO-MACHINE' });
+    await expect(client.channel(MACHINE)).rejects.toMatchObject({ code: 'QRT-NOT-MET' });
+    await expect(client.channel('a-00000000')).rejects.toMatchObject({ code: 'QRT-NO-MACHINE' });
   });
 
   test('are identified by the first host key on their console', async () => {
     ec2.consoles.set(ID, `booting\r\n[ 1.2] ${HOST_KEY_ON_CONSOLE}${HOST_KEY}\r\nlogin: ${HOST_KEY_ON_CONSOLE}another`);
     // Nothing answers at that address, but the recorded host key stays.
     const given = AbortSignal.timeout(500);
-    await expect(site.meet(MACHINE, given)).rejects.toThrow();
+    await expect(client.meet(MACHINE, given)).rejects.toThrow();
     expect(await pins.get(MACHINE)).toMatchObject({ host_key: HOST_KEY, instance: ID, claimed: false });
   });
 
   test('show the end of their console, also before their host key is recorded', async () => {
-    expect(await site.logs(MACHINE, 2)).toEqual([]);
+    expect(await client.logs(MACHINE, 2)).toEqual([]);
     ec2.consoles.set(ID, 'one\r\ntwo\r\nthree\r\n');
-    expect(await site.logs(MACHINE, 2)).toEqual([{ source: 'console', text: 'two\nthree' }]);
-    expect(await site.logs('a-00000000', 2)).toEqual([]);
-    expect(await consoleTail(site, MACHINE)).toBe('. End of its console:\none\ntwo\nthree');
+    expect(await client.logs(MACHINE, 2)).toEqual([{ source: 'console', text: 'two\nthree' }]);
+    expect(await client.logs('a-00000000', 2)).toEqual([]);
+    expect(await consoleTail(client, MACHINE)).toBe('. End of its console:\none\ntwo\nthree');
   });
 
   test('count as enrolled only once they are, and are protected from then on', async () => {
     await pins.add({ ...PIN, claimed: false, pinned_at: new Date().toISOString() });
-    await site.abandon(MACHINE);
-    expect(await site.machine(MACHINE)).toMatchObject({ claimed: false, state: 'running' });
-    await site.claim(MACHINE);
-    expect(await site.machine(MACHINE)).toMatchObject({ claimed: true });
+    await client.abandon(MACHINE);
+    expect(await client.machine(MACHINE)).toMatchObject({ claimed: false, state: 'running' });
+    await client.claim(MACHINE);
+    expect(await client.machine(MACHINE)).toMatchObject({ claimed: true });
     expect(ec2.asked.filter((asked) => asked !== 'tags')).toEqual([`protect ${ID} false`, `protect ${ID} true`]);
   });
 
   test('are started when they have stopped, and left alone while they run', async () => {
     await met();
     const starts = () => ec2.asked.filter((asked) => asked.startsWith('start'));
-    await site.start(MACHINE, AbortSignal.timeout(500));
+    await client.start(MACHINE, AbortSignal.timeout(500));
     expect(starts()).toEqual([]);
     ec2.tagged.splice(0, 1, ToldEc2.instance(ID, { state: 'stopped' }));
     // No agent answers here.
-    await expect(site.start(MACHINE, AbortSignal.timeout(500))).rejects.toThrow();
+    await expect(client.start(MACHINE, AbortSignal.timeout(500))).rejects.toThrow();
     expect(starts()).toEqual([`start ${ID}`]);
   });
 
   test('lose their termination protection when they are released, and are not listed any more', async () => {
     await met();
     const began = performance.now();
-    await site.release(MACHINE);
+    await client.release(MACHINE);
     expect(ec2.asked).toContain(`protect ${ID} false`);
     // Terraform terminates the instance next, which EC2 refuses for a while.
     expect(performance.now() - began).toBeGreaterThanOrEqual(99);
-    expect(await site.machines()).toEqual([]);
-    await site.release(MACHINE);
+    expect(await client.machines()).toEqual([]);
+    await client.release(MACHINE);
   });
 
   test('are terminated by a sweep, which switches off the protection first', async () => {
-    await site.sweep(MACHINE);
+    await client.sweep(MACHINE);
     expect(ec2.asked.filter((asked) => asked !== 'tags')).toEqual([`protect ${ID} false`, `terminate ${ID}`]);
   });
 
   test('are terminated by a sweep as soon as the protection no longer applies', async () => {
     ec2.protectedFor = 2;
-    await site.sweep(MACHINE);
+    await client.sweep(MACHINE);
     expect(ec2.asked.filter((asked) => asked === `terminate ${ID}`)).toHaveLength(3);
   });
 
   test('are unknown, not gone, when nothing lists them', async () => {
-    expect(await site.state('b-00000000')).toBe('unknown');
+    expect(await client.state('b-00000000')).toBe('unknown');
   });
 
   test('have the health that the load balancer’s target group reports', async () => {
     await met();
-    expect(await site.targets()).toBeNull();
+    expect(await client.targets()).toBeNull();
     const targets = [
       { instance: ID, state: 'healthy' as const },
       { instance: 'i-of-somebody-else', state: 'healthy' as const },
     ];
     group = { address: 'lb.example', targets };
-    expect([...((await site.targets()) ?? [])]).toEqual([[MACHINE, 'healthy']]);
-    expect(await site.balancer()).toEqual({
+    expect([...((await client.targets()) ?? [])]).toEqual([[MACHINE, 'healthy']]);
+    expect(await client.balancer()).toEqual({
       address: 'lb.example',
       failing_open: false,
       targets: [{ id: MACHINE, state: 'healthy' }],

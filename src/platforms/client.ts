@@ -19,8 +19,8 @@ export interface ListedMachine extends Machine {
   readonly ownDisk: boolean;
 }
 
-/** The place where an environment's machines run, this host or a cloud, behind one interface. */
-export interface Site {
+/** Lists and reaches an environment's machines, on this host or in a cloud. */
+export interface PlatformClient {
   /** All existing machines, and known ones that are gone although something may still count on them. */
   machines(): Promise<readonly ListedMachine[]>;
   /** Null when the site has no machine with this id. */

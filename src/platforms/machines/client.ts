@@ -2,10 +2,10 @@ import { type AgentChannel, AgentClient, SshPool } from '../../channel/index.js'
 import type { MachineState } from '../../cluster/index.js';
 import { AGENT_SOCKET, endOfLog, MACHINE_USERS, QuorateError, type StatusReport } from '../../schema/index.js';
 import { entryAsBalancer, type Health, healthAt, silenceOf } from '../ask-agent.js';
+import type { Faults } from '../client.js';
+import { type ListedMachine, type Machine, noMachine, type PlatformClient } from '../client.js';
 import { consoleTail } from '../console-tail.js';
-import type { SiteOwner } from '../platform.js';
-import type { Faults } from '../site.js';
-import { type ListedMachine, type Machine, noMachine, type Site } from '../site.js';
+import type { ClientOwner } from '../platform.js';
 import { Generations, type SetUp } from './records.js';
 import type { ServerProvider, Told } from './state-command.js';
 
@@ -26,7 +26,7 @@ const refuse = async (): Promise<never> => {
 };
 
 /** Machines of any provider: the store lists them, and their agents are reached by SSH. */
-export class StockSite implements Site {
+export class StockClient implements PlatformClient {
   readonly faults: Faults = { cutPower: refuse, reboot: refuse, start: refuse, cutOff: refuse, reconnect: refuse };
   readonly dialEngine = null;
   readonly start = null;
@@ -36,7 +36,7 @@ export class StockSite implements Site {
   readonly #told = new Recent<Told>(PROVIDER_FRESH_MS);
 
   constructor(
-    private readonly owner: SiteOwner,
+    private readonly owner: ClientOwner,
     readonly provider: ServerProvider,
   ) {
     this.#records = new Generations(owner.store);
