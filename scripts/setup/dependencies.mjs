@@ -11,9 +11,9 @@ export function isInstalled(dir = root) {
   const installed = join(dir, 'node_modules', '.package-lock.json');
   if (!existsSync(installed)) return false;
   const there = packagesOf(installed);
-  return Object.entries(packagesOf(join(dir, 'package-lock.json'))).every(([place, { version, optional }]) => {
-    if (place === '') return true;
-    return there[place] === undefined ? optional === true : there[place].version === version;
+  return Object.entries(packagesOf(join(dir, 'package-lock.json'))).every(([location, { version, optional }]) => {
+    if (location === '') return true;
+    return there[location] === undefined ? optional === true : there[location].version === version;
   });
 }
 

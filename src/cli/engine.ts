@@ -47,20 +47,20 @@ export function engineCommand(context: EngineCommandContext = {}): Command {
     .addCommand(importCommand(context));
 }
 
-function listCommand({ print = processIO.print, note = processIO.note, ...places }: EngineCommandContext): Command {
+function listCommand({ print = processIO.print, note = processIO.note, ...options }: EngineCommandContext): Command {
   const command = new Command('list')
     .description('list the releases that the package or the project has locked, and whether each is in the cache')
     .option('--json', 'print a JSON array', false)
     .action(({ json }: { json: boolean }) =>
       runOrFail({ note }, async () => {
-        const engines = await listEngines(places);
+        const engines = await listEngines(options);
         print(json ? JSON.stringify(engines, null, 2) : renderListed(engines));
       }),
     );
   return withExitCodes(command, { 0: 'done', 1: 'failed' });
 }
 
-function addCommand({ print = processIO.print, note = processIO.note, ...places }: EngineCommandContext): Command {
+function addCommand({ print = processIO.print, note = processIO.note, ...options }: EngineCommandContext): Command {
   const command = new Command('add')
     .description(
       `download signed releases of engines or of OpenBao's plugins, and record their checksums in ${PROJECT_LOCK}`,
@@ -72,7 +72,7 @@ function addCommand({ print = processIO.print, note = processIO.note, ...places 
       runOrFail({ note }, async () => {
         for (const name of names) if (!parsePlugin(name)) parseRelease(name);
         for (const name of names) {
-          const { lock, ...added } = await add(name, { ...places, architecture }, json ? undefined : note);
+          const { lock, ...added } = await add(name, { ...options, architecture }, json ? undefined : note);
           const what = added.changed ? `is now in ${lock}: commit it` : 'is already locked';
           print(json ? JSON.stringify(added, null, 2) : `${name} ${what}\n${added.path}`);
         }
@@ -95,7 +95,7 @@ async function add(name: string, options: Omit<AcquireOptions, 'policy'>, note: 
   return { ...added, lock: 'engines/lock.json' };
 }
 
-function fetchCommand({ note = processIO.note, ...places }: EngineCommandContext): Command {
+function fetchCommand({ note = processIO.note, ...options }: EngineCommandContext): Command {
   const command = new Command('fetch')
     .description('download or build locked releases into the cache, so that a deploy does not wait for them')
     .argument('[releases...]', 'for example vault@1.21.4; default: all in the lock file')
@@ -103,11 +103,11 @@ function fetchCommand({ note = processIO.note, ...places }: EngineCommandContext
     .action((texts: readonly string[], { architecture }: ForMachines) =>
       runOrFail({ note }, async () => {
         const names =
-          texts.length > 0 ? texts : (await lockedFor(platformFor(architecture), places)).map(releaseNameOf);
+          texts.length > 0 ? texts : (await lockedFor(platformFor(architecture), options)).map(releaseNameOf);
         for (const release of names.map(parseRelease)) {
           const onProgress = (event: AcquireEvent) => note(`${releaseName(release)}: ${describeProgress(event)}`);
           await interruptible((signal) =>
-            acquireEngine(release, { ...places, policy: 'lab', architecture, signal, onProgress }),
+            acquireEngine(release, { ...options, policy: 'lab', architecture, signal, onProgress }),
           );
         }
       }),
@@ -116,21 +116,21 @@ function fetchCommand({ note = processIO.note, ...places }: EngineCommandContext
 }
 
 /** Releases of the lock that run on this platform. */
-async function lockedFor(wanted: string, places: EngineCommandContext): Promise<readonly ListedEngine[]> {
-  return (await listEngines(places)).filter(({ platform }) => platform === wanted);
+async function lockedFor(wanted: string, options: EngineCommandContext): Promise<readonly ListedEngine[]> {
+  return (await listEngines(options)).filter(({ platform }) => platform === wanted);
 }
 
 function releaseNameOf({ name, version }: ListedEngine): string {
   return `${name}@${version}`;
 }
 
-function verifyCommand({ print = processIO.print, note = processIO.note, ...places }: EngineCommandContext): Command {
+function verifyCommand({ print = processIO.print, note = processIO.note, ...options }: EngineCommandContext): Command {
   const command = new Command('verify')
     .description('verify the checksum of every cached engine; damaged ones are removed, and fetched again when needed')
     .option('--json', 'print a JSON array', false)
     .action(({ json }: { json: boolean }) =>
       ending({ note }, EXIT.cannotTell, async () => {
-        const engines = await verifyEngines(places);
+        const engines = await verifyEngines(options);
         print(json ? JSON.stringify(engines, null, 2) : renderVerified(engines));
         return engines.every(({ intact }) => intact) ? EXIT.done : EXIT.failed;
       }),
@@ -141,9 +141,9 @@ function verifyCommand({ print = processIO.print, note = processIO.note, ...plac
 /** One line per release: name, platform, and its path in the cache or the sources to get it from. */
 function renderListed(engines: readonly ListedEngine[]): string {
   const lines = engines.map(({ name, version, platform, sources, cached }) => {
-    const place =
+    const location =
       cached === null ? `not cached yet; from ${sources.join(' or ')}` : `${cached.path} (${cached.source})`;
-    return `${`${name}@${version}`.padEnd(18)} ${platform.padEnd(12)} ${place}`;
+    return `${`${name}@${version}`.padEnd(18)} ${platform.padEnd(12)} ${location}`;
   });
   return lines.join('\n') || 'the lock file lists no engine';
 }

@@ -33,7 +33,7 @@ export function toFollowers(io: CommandIO, name: string, { lost, yes, ...options
   });
 }
 
-/** `quorate failover ENV --back`: the first place of ENV leads again. */
+/** `quorate failover ENV --back`: the primary site of ENV leads again. */
 export function back(io: CommandIO, name: string, { yes, ...options }: Options): Promise<void> {
   return runDayTwo(io, name, options, {
     kind: 'failover back',

@@ -43,8 +43,8 @@ export function tokenOf({ env }: CommandIO): string | undefined {
 }
 
 /** The URL of a bucket as it is, and a path from the working directory. */
-export function snapshotPlace({ cwd }: CommandIO, place: string): string {
-  return isBucket(place) ? place : resolve(cwd, place);
+export function snapshotPath({ cwd }: CommandIO, source: string): string {
+  return isBucket(source) ? source : resolve(cwd, source);
 }
 
 /** Returns a function that opens a client with the user's token. Every address is held to the same rule for TLS. */

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import * as z from 'zod';
-import { findProjectDir, originalName, placesOf } from '../environment/index.js';
+import { findProjectDir, locationsOf, originalName } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { accountOf } from '../platforms/index.js';
 import { deployCommand } from '../schema/index.js';
@@ -24,13 +24,13 @@ export function permissionsCommand(io: CommandIO = processIO): Command {
       ending(io, EXIT.failed, async () => {
         const configuration = await configurationOf(io.cwd, given, io);
         const name = originalName(io.cwd, given);
-        const place = bucketOf(placesOf(findProjectDir(io.cwd)).stores[name]);
+        const location = bucketOf(locationsOf(findProjectDir(io.cwd)).stores[name]);
         const { resource } = synthesised.parse(configuration);
         const account = await accountOf(Object.keys(resource), Object.values(resource.quorate_operator ?? {})[0]?.site);
-        const { permissions, unknown, notes } = account.permissions(name, configuration, place);
+        const { permissions, unknown, notes } = account.permissions(name, configuration, location);
         io.print(JSON.stringify(permissions, null, 2));
         for (const note of notes) io.note(note);
-        if (!place) {
+        if (!location) {
           io.note(
             `The store of ${name} is a directory. Print the policies again after \`quorate store move ${name}\`, and before \`${deployCommand(name)}\`.`,
           );

@@ -12,7 +12,7 @@ import { type RehearsalRequest, rehearse } from '../operations/rehearse/rehearse
 import { rehearsalDocument } from '../operations/rehearse/render.js';
 import { engineName, paintFor, reasonOf } from '../schema/index.js';
 import { EXIT, ending, withExitCodes } from './exit.js';
-import { connector, type OpeningOptions, opening, openingOptions, snapshotPlace, tokenOf } from './foreign-snapshot.js';
+import { connector, type OpeningOptions, opening, openingOptions, snapshotPath, tokenOf } from './foreign-snapshot.js';
 import { table } from './render/table.js';
 import { foreignAddress } from './server-address.js';
 import { ownInput, type ShareInput } from './unseal/read-share.js';
@@ -135,7 +135,7 @@ async function upgrade(io: CommandIO, input: ShareInput, options: Options, to: s
     via: (options.via ?? []).map(parseRelease),
     source:
       options.from === undefined
-        ? { file: snapshotPlace(io, options.snapshot ?? '') }
+        ? { file: snapshotPath(io, options.snapshot ?? '') }
         : await liveSource(io, options.from, options),
     logins: options.logins === undefined ? [] : await readLogins(path(options.logins)),
     changelog:
@@ -151,11 +151,11 @@ async function upgrade(io: CommandIO, input: ShareInput, options: Options, to: s
 
 async function backup(io: CommandIO, input: ShareInput, options: Options): Promise<number> {
   const { snapshot = '', maxAge: maxAgeMs = ageOf(DEFAULT_AGE), metrics } = options;
-  const place = snapshotPlace(io, snapshot);
+  const source = snapshotPath(io, snapshot);
   let report: BackupReport | null = null;
   try {
     report = await opening({ io, input, options, needsShares: false }, (request) =>
-      checkBackup({ ...request, place, maxAgeMs }),
+      checkBackup({ ...request, source, maxAgeMs }),
     );
   } finally {
     // Also after an error, or yesterday's success would stand. The collector runs as another user.

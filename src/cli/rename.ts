@@ -4,9 +4,9 @@ import {
   assertOwnStore,
   environmentOf,
   findProjectDir,
+  locationsOf,
   notDeployed,
   openEnvironment,
-  placesOf,
   validName,
   writeRenamed,
 } from '../environment/index.js';
@@ -41,7 +41,7 @@ async function rename({ cwd, note }: CommandIO, name: string, next: string): Pro
   await assertOwnStore(environment);
   if (!(await readSpec(environment.store))) throw notDeployed(environment);
   const original = environment.name;
-  const { renamed } = placesOf(project);
+  const { renamed } = locationsOf(project);
   const holder = renamed[next] ?? next;
   if (holder !== original && (next in renamed || (await isDeployed(project, next)))) {
     throw new QuorateError(

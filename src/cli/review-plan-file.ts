@@ -23,8 +23,8 @@ interface ShownPlan {
 
 /** `terraform -chdir=infra apply plan.bin`, from the current directory. */
 export function applyCommand(program: string, dir: string, file: string): string {
-  const place = relative(process.cwd(), dir);
-  const change = place === '' ? '' : ` -chdir=${shellWord(place)}`;
+  const location = relative(process.cwd(), dir);
+  const change = location === '' ? '' : ` -chdir=${shellWord(location)}`;
   return `${shellWord(program)}${change} apply ${shellWord(relative(dir, file))}`;
 }
 

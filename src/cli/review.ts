@@ -232,7 +232,7 @@ function projectNames(plans: readonly NamedPlan[]): string[] {
     [...(files.size > 1 ? [file] : []), ...(project === null ? [] : [project])].join('/').split('/'),
   );
   const shortest = Math.min(...paths.map((path) => path.length)) - 1;
-  const isCommon = (place: number) => paths.every((path) => path.at(place) === paths[0]?.at(place));
+  const isCommon = (index: number) => paths.every((path) => path.at(index) === paths[0]?.at(index));
   let [start, end] = [0, 0];
   while (start < shortest && isCommon(start)) start += 1;
   while (start + end < shortest && isCommon(-1 - end)) end += 1;

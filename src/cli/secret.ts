@@ -13,7 +13,7 @@ import { secretRescueJob } from '../operations/secrets/rescue.js';
 import { secretDiffJob, secretRestoreJob } from '../operations/secrets/restore.js';
 import { type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
 import { environmentCommand, runOrFail } from './exit.js';
-import { connector, type OpeningOptions, opening, openingOptions, snapshotPlace, tokenOf } from './foreign-snapshot.js';
+import { connector, type OpeningOptions, opening, openingOptions, snapshotPath, tokenOf } from './foreign-snapshot.js';
 import { ownInput, type ShareInput } from './unseal/read-share.js';
 
 interface Options extends OpeningOptions, DayTwoOptions {
@@ -31,9 +31,9 @@ export function secretCommand(io: CommandIO = processIO, input: ShareInput = own
     runOrFail(io, async () => {
       const cluster = (await connector(io, options, 'QRT-SECRET-ACCESS'))(url);
       if (!tokenOf(io)) throw noAccess('VAULT_TOKEN is empty');
-      const place = snapshotPlace(io, options.snapshot);
+      const source = snapshotPath(io, options.snapshot);
       const result = await opening({ io, input, options, needsShares: true }, (given) =>
-        withForeignSnapshot({ ...given, place, cluster }, use),
+        withForeignSnapshot({ ...given, source, cluster }, use),
       ).finally(() => cluster.close());
       io.print(options.json ? JSON.stringify(result, null, 2) : render(result));
     });

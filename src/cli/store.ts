@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { findProjectDir, originalName, placesOf, validName } from '../environment/index.js';
+import { findProjectDir, locationsOf, originalName, validName } from '../environment/index.js';
 import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { type Shared, shareEnvironment } from '../operations/store/share.js';
 import { readStack } from '../operations/store/stack.js';
@@ -66,7 +66,7 @@ async function move(io: CommandIO, given: string, options: MoveOptions): Promise
   const projectDir = findProjectDir(io.cwd);
   const name = originalName(projectDir, validName(given));
   const progress = options.json ? () => undefined : io.note;
-  const present = placesOf(projectDir).stores[name];
+  const present = locationsOf(projectDir).stores[name];
   const stack = await stackOf(io, projectDir, name, options);
   const { store, state } = destinationsOf(name, options, present, stack?.configuration);
   const shared = await interruptible((signal) =>
@@ -84,7 +84,7 @@ async function stackOf({ note }: CommandIO, projectDir: string, name: string, op
   try {
     return readStack(await synthesise(projectDir, name, { note }));
   } catch (error) {
-    const isKnown = options.bucket !== undefined || name in placesOf(projectDir).stores;
+    const isKnown = options.bucket !== undefined || name in locationsOf(projectDir).stores;
     const needsStack = !isKnown || options.ssh !== undefined || options.stateBucket !== undefined;
     if (needsStack || !hasCode(error, 'QRT-SYNTH', 'QRT-REVIEW-PLAN')) throw error;
     return undefined;

@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { type AcquireOptions, isLockedRelease, PROJECT_LOCK, releaseName } from '../engine/index.js';
 import { environmentOf, findProjectDir, notDeployed, originalName } from '../environment/index.js';
-import { type CommandIO, placeName, processIO, wrap } from '../lib/index.js';
+import { type CommandIO, locationName, processIO, wrap } from '../lib/index.js';
 import { readStatus } from '../operations/status/status.js';
 import { type Review, render } from '../review/index.js';
 import { deployCommand, type EngineRelease, QuorateError } from '../schema/index.js';
@@ -89,11 +89,11 @@ async function upgradeStack(io: CommandIO, environment: string, asked: string | 
   if (current.from === current.to) return current;
   await lock(io, target, { architecture: stack.architecture, system: stack.system });
   const edit = await editStack({ root, stack, stacks, target, synthesize });
-  const place = edit.place && placeName(edit.place, root);
-  if (edit.obstacle === null) return { ...current, result: 'changed', place };
-  const change = `Specify Engine.${target.name}('${target.version}') in ${place ?? 'the stack'}`;
+  const location = edit.location && locationName(edit.location, root);
+  if (edit.obstacle === null) return { ...current, result: 'changed', place: location };
+  const change = `Specify Engine.${target.name}('${target.version}') in ${location ?? 'the stack'}`;
   const manual = `The stack was not changed: ${edit.obstacle}.\n${change}, then run \`${deployCommand(environment)}\`.`;
-  return { ...current, result: 'manual', place, manual };
+  return { ...current, result: 'manual', place: location, manual };
 }
 
 /** A configuration in HCL has no program to ask, so the cluster tells the current release. */

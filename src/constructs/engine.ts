@@ -1,4 +1,4 @@
-import { ownPlace, type SourcePlace } from '../lib/index.js';
+import { ownLocation, type SourceLocation } from '../lib/index.js';
 import type { EngineOptionsProps } from './engine-options.js';
 
 /** An engine binary that you provide. */
@@ -29,7 +29,7 @@ function traced(engine: Engine, factory: (...args: never[]) => Engine): Engine {
  * The line of the project that created an engine.
  * @internal
  */
-export const placeOf = (engine: Engine): SourcePlace | null => ownPlace(TRACES.get(engine)?.stack ?? '');
+export const locationOf = (engine: Engine): SourceLocation | null => ownLocation(TRACES.get(engine)?.stack ?? '');
 
 /**
  * The engine that a cluster runs: Vault or OpenBao, its version, and its options. The version may be any that the

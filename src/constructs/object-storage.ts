@@ -92,9 +92,9 @@ export function storageOf(props: ObjectStorageProps | RemoteFolderProps): Snapsh
  * deletes.
  */
 export function platformStorage(
-  place: Required<Pick<SnapshotStorage, 'service' | 'endpoint' | 'bucket'>>,
+  location: Required<Pick<SnapshotStorage, 'service' | 'endpoint' | 'bucket'>>,
 ): SnapshotStorage {
-  return { ...place, prefix: '', kmsKeyId: null, credentialsFile: null, thinnedBy: 'storage' };
+  return { ...location, prefix: '', kmsKeyId: null, credentialsFile: null, thinnedBy: 'storage' };
 }
 
 function bucketOf(props: ObjectStorageProps): SnapshotStorage {

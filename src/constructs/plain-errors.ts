@@ -1,5 +1,5 @@
 import { writeSync } from 'node:fs';
-import { ownPlace, placeName } from '../lib/index.js';
+import { locationName, ownLocation } from '../lib/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
 
 /**
@@ -15,9 +15,9 @@ export function printErrorsPlainly(): void {
   Error.stackTraceLimit = Math.max(Error.stackTraceLimit, 50);
   process.on('uncaughtExceptionMonitor', (error: unknown) => {
     if (process.listenerCount('uncaughtException') > 0) return;
-    const place = error instanceof Error ? ownPlace(error.stack ?? '') : null;
+    const location = error instanceof Error ? ownLocation(error.stack ?? '') : null;
     const text = error instanceof QuorateError ? error.toString() : `Error: ${reasonOf(error)}`;
-    writeSync(2, `${text}\n${place === null ? '' : `  in ${placeName(place, process.cwd())}\n`}`);
+    writeSync(2, `${text}\n${location === null ? '' : `  in ${locationName(location, process.cwd())}\n`}`);
     process.exit(1);
   });
 }

@@ -11,7 +11,7 @@ import {
 } from '../engine/index.js';
 import { lockedArtefacts } from '../image/index.js';
 import type { Architecture } from '../schema/index.js';
-import { type Engine, placeOf } from './engine.js';
+import { type Engine, locationOf } from './engine.js';
 import { type AnyPluginProps, type PluginFileProps, releaseOf } from './plugins.js';
 
 /** What decides which releases a cluster needs. */
@@ -45,7 +45,7 @@ export function resolveReleases(assets: string, needs: Needs): readonly PluginFi
     return sha256 === undefined ? [] : [withFile(props, release, sha256)];
   });
   const found = { stack, engine: engine.release, isFile: engine.file !== undefined, architecture, system };
-  reportReleases({ ...found, place: placeOf(engine), unlocked: [...unlocked] });
+  reportReleases({ ...found, place: locationOf(engine), unlocked: [...unlocked] });
   if (unlocked.size > 0) throw notLocked([...unlocked], platformFor(architecture, system));
   return plugins;
 }

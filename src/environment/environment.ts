@@ -4,7 +4,7 @@ import { type Signer, WorkingStore } from '../custody/index.js';
 import { LocalDriver, type MachineDriver } from '../drivers/index.js';
 import { ignoreDotQuorate } from '../lib/index.js';
 import type { Discovery } from '../monitoring/index.js';
-import { PLATFORMS, type Place, type PlatformClient, readPlatform, writePlace } from '../platforms/index.js';
+import { PLATFORMS, type PlatformClient, readPlatform, type Site, writeSite } from '../platforms/index.js';
 import { SnapshotDir } from '../snapshots/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 import { signerOf, storeOf } from './open-store.js';
@@ -24,10 +24,10 @@ export interface Environment {
   platformClient(): Promise<PlatformClient>;
   /** How Prometheus finds the machines by itself; null when it needs a list of them. */
   discovery(): Promise<Discovery | null>;
-  /** The client that the environment would have at this place. */
-  clientAt(place: Place): Promise<PlatformClient>;
+  /** The client that the environment would have at this site. */
+  clientAt(site: Site): Promise<PlatformClient>;
   /** Records where the machines are; null for the local host. */
-  moveSite<P extends Place>(place: P | null): Promise<void>;
+  moveSite<P extends Site>(site: P | null): Promise<void>;
   readonly snapshots: SnapshotDir;
   /**
    * @param slowness how many times as long as usual its requests may take. @default 1
@@ -51,7 +51,7 @@ export function openEnvironment(projectDir: string, name: string, platforms = PL
   const owner = { name, store, paths, driver, sshKey };
   let opened: Promise<PlatformClient> | undefined;
   const platformClient = () => {
-    opened ??= platform().then((found) => found.platform.client(owner, found.place));
+    opened ??= platform().then((found) => found.platform.client(owner, found.site));
     opened.catch(() => {
       opened = undefined;
     });
@@ -65,14 +65,14 @@ export function openEnvironment(projectDir: string, name: string, platforms = PL
     signer: signerOf(projectDir, name, working),
     driver,
     platformClient,
-    discovery: () => platform().then((found) => found.platform.discovery(name, found.place)),
-    clientAt: async (place) => {
-      const found = platforms.find(({ type }) => type === place.type);
-      if (!found) throw new Error(`there is no platform ${place.type}`);
-      return await found.client(owner, found.place.parse(place));
+    discovery: () => platform().then((found) => found.platform.discovery(name, found.site)),
+    clientAt: async (site) => {
+      const found = platforms.find(({ type }) => type === site.type);
+      if (!found) throw new Error(`there is no platform ${site.type}`);
+      return await found.client(owner, found.siteSchema.parse(site));
     },
-    moveSite: async (place) => {
-      await writePlace(store, place);
+    moveSite: async (site) => {
+      await writeSite(store, site);
       opened = undefined;
     },
     snapshots: new SnapshotDir(join(paths.home, 'snapshots')),

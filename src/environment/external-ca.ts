@@ -10,7 +10,7 @@ import {
   type WorkingStore,
 } from '../custody/index.js';
 import { howItFailed, inTime, writeFileAtomically } from '../lib/index.js';
-import { type AuthorityPlace, QuorateError, reasonOf } from '../schema/index.js';
+import { type CaLocation, QuorateError, reasonOf } from '../schema/index.js';
 import type { EnvironmentPaths } from './paths.js';
 
 /** Limit for the signing command: a deploy does not wait for a person who has to approve a certificate. */
@@ -20,7 +20,7 @@ const ANSWER_MS = 120_000;
  * Has a customer's own CA sign, with the command that the project names: it reads a request and prints the
  * certificate with its issuers. It runs as the user who deploys, with that user's environment variables.
  */
-export function vouchBy(projectDir: string, environment: string, { roots, sign }: AuthorityPlace): Vouch {
+export function vouchBy(projectDir: string, environment: string, { roots, sign }: CaLocation): Vouch {
   return async (request) => {
     try {
       const trusted = certificatesOf(await readFile(resolve(projectDir, roots)));

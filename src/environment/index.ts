@@ -28,11 +28,11 @@ export { enrolSealServer, findSealServer, prepareSealServer, sealTokenFor } from
 export { openSharedState, sharedStateOf } from './shared-state.js';
 export { fetchSnapshot, withCopies } from './snapshot-copies.js';
 export {
-  assertOwnPlace,
+  assertOwnLocation,
+  locationsOf,
   ownPrefix,
-  placesOf,
   writeRenamed,
-  writeStatePlace,
-  writeStorePlace,
+  writeStateLocation,
+  writeStoreLocation,
 } from './store-locations.js';
 export { terraformLockHolder } from './terraform-lock.js';

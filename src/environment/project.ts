@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { deployCommand, environmentName, QuorateError } from '../schema/index.js';
 import { type Environment, openEnvironment } from './environment.js';
 import { environmentPaths } from './paths.js';
-import { placesOf } from './store-locations.js';
+import { locationsOf } from './store-locations.js';
 
 /**
  * Opens an environment of the project that `cwd` is in. The environment need not be deployed.
@@ -26,7 +26,7 @@ export function stackName(cwd: string, name: string): string {
 }
 
 function renamesOf(cwd: string): readonly (readonly [stack: string, original: string])[] {
-  return Object.entries(placesOf(findProjectDir(cwd)).renamed);
+  return Object.entries(locationsOf(findProjectDir(cwd)).renamed);
 }
 
 /** Whether this directory is a configuration in HCL that has the environment. It may lie inside a CDKTF project. */

@@ -45,7 +45,7 @@ export async function fetchSnapshot(
     const [newest] = await copies.list();
     throw new QuorateError(
       'QRT-SNAPSHOT-UNKNOWN',
-      `there is no snapshot ${id} in ${copies.place}: ${newest === undefined ? 'it is empty' : `newest is ${newest.id}`}`,
+      `there is no snapshot ${id} in ${copies.location}: ${newest === undefined ? 'it is empty' : `newest is ${newest.id}`}`,
       '`quorate snapshot copies` shows them all.',
     );
   }

@@ -3,7 +3,7 @@ import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { writeFileAtomically } from '../lib/index.js';
-import { authorityPlace, environmentName, QuorateError, reasonOf } from '../schema/index.js';
+import { caLocation, environmentName, QuorateError, reasonOf } from '../schema/index.js';
 import { isOnServer, objectsAt, type StoreLocation, storeLocation } from '../state/index.js';
 
 const PROJECT_FILE = 'cdktf.json';
@@ -25,7 +25,7 @@ const project = z.looseObject({
           stores: z.record(z.string(), storeLocation).default({}),
           /** Terraform states that Quorate serves in place of a local backend. */
           states: z.record(z.string(), storeLocation).default({}),
-          authorities: z.record(z.string(), authorityPlace).default({}),
+          authorities: z.record(z.string(), caLocation).default({}),
           /** By the id of a stack: the name that its environment was created with. */
           renamed: z.record(environmentName, environmentName).default({}),
         })
@@ -34,17 +34,17 @@ const project = z.looseObject({
     .optional(),
 });
 
-type Places = NonNullable<NonNullable<z.infer<typeof project>['context']>['quorate']>;
+type ProjectLocations = NonNullable<NonNullable<z.infer<typeof project>['context']>['quorate']>;
 
-const NOTHING: Places = { stores: {}, states: {}, authorities: {}, renamed: {} };
+const NOTHING: ProjectLocations = { stores: {}, states: {}, authorities: {}, renamed: {} };
 
 /**
- * The places of the stores and CAs of a project's environments, from `context.quorate` of its `cdktf.json`.
- * That file is committed, so that every checkout uses the same places.
+ * The locations of the stores and CAs of a project's environments, from `context.quorate` of its `cdktf.json`.
+ * That file is committed, so that every checkout uses the same locations.
  *
  * @throws QuorateError `QRT-STORE-PLACE` when this part of the file is invalid.
  */
-export function placesOf(projectDir: string): Places {
+export function locationsOf(projectDir: string): ProjectLocations {
   const file = join(projectDir, PROJECT_FILE);
   if (!existsSync(file)) return NOTHING;
   const found = understood(file, () => project.parse(JSON.parse(textOf(file).body))).context?.quorate;
@@ -52,15 +52,20 @@ export function placesOf(projectDir: string): Places {
 }
 
 /**
- * Refuses two environments whose entries name the same place: they would share lock and keys, and the end of one would
+ * Refuses two environments whose entries name the same location: they would share lock and keys, and the end of one would
  * delete those of the other.
  *
  * @throws QuorateError `QRT-STORE-PLACE` naming both
  */
-export function assertOwnPlace(stores: Places['stores'], name: string, what: 'store' | 'state' = 'store'): void {
+export function assertOwnLocation(
+  stores: ProjectLocations['stores'],
+  name: string,
+  what: 'store' | 'state' = 'store',
+): void {
   const own = stores[name];
   if (own === undefined) return;
-  const [other] = Object.entries(stores).find(([each, place]) => each !== name && isSamePlace(place, own)) ?? [];
+  const [other] =
+    Object.entries(stores).find(([each, location]) => each !== name && isSameLocation(location, own)) ?? [];
   if (other === undefined) return;
   throw new QuorateError(
     'QRT-STORE-PLACE',
@@ -71,35 +76,35 @@ export function assertOwnPlace(stores: Places['stores'], name: string, what: 'st
   );
 }
 
-/** Where the store of an environment is in a place that others use as well. */
+/** Where the store of an environment is in a location that others use as well. */
 export function ownPrefix(name: string): string {
   return `quorate/${name}/`;
 }
 
-function isSamePlace(one: StoreLocation, other: StoreLocation): boolean {
+function isSameLocation(one: StoreLocation, other: StoreLocation): boolean {
   if (objectsAt(one) === objectsAt(other)) return true;
   if (isOnServer(one) || isOnServer(other) || one.secrets_prefix === null) return false;
   return one.region === other.region && one.secrets_prefix === other.secrets_prefix;
 }
 
-/** Writes the place of an environment's store to `cdktf.json`. */
-export async function writeStorePlace(projectDir: string, name: string, place: StoreLocation): Promise<void> {
-  await change(projectDir, ({ stores }) => ({ stores: { ...(stores as Members), [name]: withoutDefaults(place) } }));
+/** Writes the location of an environment's store to `cdktf.json`. */
+export async function writeStoreLocation(projectDir: string, name: string, location: StoreLocation): Promise<void> {
+  await change(projectDir, ({ stores }) => ({ stores: { ...(stores as Members), [name]: withoutDefaults(location) } }));
 }
 
 /** Writes the location of an environment's Terraform state to `cdktf.json`. */
-export async function writeStatePlace(projectDir: string, name: string, place: StoreLocation): Promise<void> {
-  await change(projectDir, ({ states }) => ({ states: { ...(states as Members), [name]: withoutDefaults(place) } }));
+export async function writeStateLocation(projectDir: string, name: string, location: StoreLocation): Promise<void> {
+  await change(projectDir, ({ states }) => ({ states: { ...(states as Members), [name]: withoutDefaults(location) } }));
 }
 
 /** Writes to `cdktf.json` which stacks operate an environment that was created under another name. */
-export async function writeRenamed(projectDir: string, renamed: Places['renamed']): Promise<void> {
+export async function writeRenamed(projectDir: string, renamed: ProjectLocations['renamed']): Promise<void> {
   await change(projectDir, () => ({ renamed: Object.keys(renamed).length > 0 ? renamed : undefined }));
 }
 
 /** Changes members of `context.quorate`, and keeps the file's indentation and line ends. */
 async function change(projectDir: string, changed: (quorate: Members) => Members): Promise<void> {
-  placesOf(projectDir);
+  locationsOf(projectDir);
   const named = join(projectDir, PROJECT_FILE);
   const file = existsSync(named) ? await realpath(named) : named;
   const { mark, body } = existsSync(file) ? textOf(file) : { mark: '', body: '{}\n' };
@@ -116,8 +121,8 @@ async function change(projectDir: string, changed: (quorate: Members) => Members
 
 type Members = Readonly<Record<string, unknown>>;
 
-function withoutDefaults(place: StoreLocation): Members {
-  return Object.fromEntries(Object.entries(place).filter(([, value]) => value !== null && value !== ''));
+function withoutDefaults(location: StoreLocation): Members {
+  return Object.fromEntries(Object.entries(location).filter(([, value]) => value !== null && value !== ''));
 }
 
 function textOf(file: string): { readonly mark: string; readonly body: string } {

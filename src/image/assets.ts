@@ -3,7 +3,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /**
- * Directory of the built assets that are shipped with the provider. It is found from the place of this module: in that
+ * Directory of the built assets that are shipped with the provider. It is found from the location of this module: in that
  * directory itself, in the sources, in a bundle below `dist`, or in an installed package.
  *
  * @throws Error when they were not built.

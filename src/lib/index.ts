@@ -28,7 +28,7 @@ export { runtimeDirectory, socketPath } from './runtime-directory.js';
 export { inTurn, Serializer } from './serialize.js';
 export { quotedWord, shellWord } from './shell-word.js';
 export { minimalEnvironment, spawnDetached } from './spawn-detached.js';
-export { ownFrames, ownPlace, placeName, type SourcePlace } from './stack-frames.js';
+export { locationName, ownFrames, ownLocation, type SourceLocation } from './stack-frames.js';
 export { type CommandIO, drawsLists, forJobLog, processIO, REDRAW } from './terminal.js';
 export { terminate, terminateEngine, terminateProcess } from './terminate.js';
 export { type Clock, MONOTONIC, promptly, type WaitOptions, waitUntil } from './wait-until.js';

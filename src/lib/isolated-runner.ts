@@ -23,7 +23,7 @@ export class IsolatedRunner {
 
   /** @param fail is called when a program cannot be started */
   constructor(
-    private readonly places: Pick<NetworkRequest, 'home' | 'log'>,
+    private readonly paths: Pick<NetworkRequest, 'home' | 'log'>,
     private readonly fail: (error: unknown) => void,
   ) {}
 
@@ -52,7 +52,7 @@ export class IsolatedRunner {
 
   /** The program cannot outlive this process, which is the first of its process namespace, or the main one of its unit. */
   #run([program = '', ...args]: readonly string[], variables: Readonly<Record<string, string>>): void {
-    const { home, log } = this.places;
+    const { home, log } = this.paths;
     const output = openSync(log, 'a', 0o600);
     this.#child = spawn(program, args, {
       cwd: home,

@@ -11,7 +11,7 @@ export function dashboard(environment: string): string {
   const present = PRESENT.map((panel, index) => ({
     ...common(panel),
     type: 'stat',
-    gridPos: placeOf(index, PRESENT.length, 0, PRESENT_HEIGHT),
+    gridPos: locationOf(index, PRESENT.length, 0, PRESENT_HEIGHT),
     options: {
       colorMode: 'none',
       textMode: panel.byName ? 'name' : 'auto',
@@ -21,7 +21,7 @@ export function dashboard(environment: string): string {
   const history = HISTORY.map((panel, index) => ({
     ...common(panel),
     type: panel.states ? 'state-timeline' : 'timeseries',
-    gridPos: placeOf(index, 2, PRESENT_HEIGHT, HISTORY_HEIGHT),
+    gridPos: locationOf(index, 2, PRESENT_HEIGHT, HISTORY_HEIGHT),
     options: panel.states ? { showValue: 'auto', mergeValues: true } : { tooltip: { mode: 'multi', sort: 'desc' } },
   }));
   const model = {
@@ -81,7 +81,7 @@ function common({ title, description, series, unit, states, fromZero = true }: P
 }
 
 /** Fills rows from the left. */
-function placeOf(index: number, columns: number, top: number, h: number) {
+function locationOf(index: number, columns: number, top: number, h: number) {
   const w = WIDTH / columns;
   return { x: (index % columns) * w, y: top + Math.floor(index / columns) * h, w, h };
 }

@@ -2,19 +2,19 @@ import type { Readable } from 'node:stream';
 import type { ObjectStorage, SnapshotStorage } from '../protocol/index.js';
 
 /** Where a bucket is. Without `kms_key_id`, the bucket's own settings decide how objects are encrypted. */
-export type BucketPlace = Pick<ObjectStorage, 'endpoint' | 'credentials_file'> &
+export type BucketConfig = Pick<ObjectStorage, 'endpoint' | 'credentials_file'> &
   Partial<Omit<SnapshotStorage, 'prefix' | 'thinned_by'>>;
 
-/** A place on S3, or on a server with the same API. */
-export type S3Place = BucketPlace & Pick<ObjectStorage, 'bucket' | 'region'>;
+/** A bucket on S3, or on a server with the same API. */
+export type S3Config = BucketConfig & Pick<ObjectStorage, 'bucket' | 'region'>;
 
-/** A place on Azure or Google Cloud. */
-export interface CloudPlace {
+/** A bucket on Azure or Google Cloud. */
+export interface CloudConfig {
   readonly endpoint: string;
   readonly bucket: string;
 }
 
-/** Reads the secret that a place names by its `credentials_id`; for a place with a `service`, an access token. */
+/** Reads the secret that a config names by its `credentials_id`; for a config with a `service`, an access token. */
 export type Credentials = () => Promise<string>;
 
 /** Write only if there is no such object, or if it still has this tag. */

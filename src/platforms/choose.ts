@@ -8,7 +8,7 @@ import { hosts } from './hosts/platform.js';
 import { local } from './local/platform.js';
 import { machines } from './machines/platform.js';
 import { eraseRecords } from './pins.js';
-import type { Account, Images, Place, Platform } from './platform.js';
+import type { Account, Images, Platform, Site } from './platform.js';
 import type { PlatformType } from './resources/index.js';
 
 const BY_TYPE: Record<PlatformType, Platform> = { local, ec2: aws, machines, hosts, azure, google };
@@ -22,29 +22,29 @@ export const stockMachines = () => import('./machines/lifecycle.js');
 const KEY = 'site';
 
 /**
- * The platform of an environment, and its place there: this host, unless a deploy has recorded another place.
+ * The platform of an environment, and its site there: this host, unless a deploy has recorded another site.
  *
  * @throws QuorateError `QRT-STORE-CORRUPT` when none of these platforms understands the record
  */
 export async function readPlatform(
   store: EnvironmentStore,
   platforms: readonly Platform[],
-): Promise<{ readonly platform: Platform; readonly place: Place }> {
+): Promise<{ readonly platform: Platform; readonly site: Site }> {
   const value = await store.get(KEY);
-  if (value === undefined) return { platform: local, place: { type: local.type } };
-  const known = platforms.map((platform) => platform.place.transform((place) => ({ platform, place })));
+  if (value === undefined) return { platform: local, site: { type: local.type } };
+  const known = platforms.map((platform) => platform.siteSchema.transform((site) => ({ platform, site })));
   return decodeJson(z.union(known), value.body, KEY);
 }
 
 /**
- * Records the place, for commands that run outside of Terraform; null for the local host. On another platform than
+ * Records the site, for commands that run outside of Terraform; null for the local host. On another platform than
  * before, the records of machines are deleted, because each platform has its own form: none of them may still exist.
  */
-export async function writePlace<P extends Place>(store: EnvironmentStore, place: P | null): Promise<void> {
-  const [known, record] = [await store.get(KEY), encodeJson(place)];
+export async function writeSite<P extends Site>(store: EnvironmentStore, site: P | null): Promise<void> {
+  const [known, record] = [await store.get(KEY), encodeJson(site)];
   const before = known && decodeJson(z.looseObject({ type: z.string() }), known.body, KEY);
-  if (before && before.type !== place?.type) await eraseRecords(store);
-  if (place === null) return known && (await store.delete(KEY));
+  if (before && before.type !== site?.type) await eraseRecords(store);
+  if (site === null) return known && (await store.delete(KEY));
   if (known === undefined || Buffer.compare(known.body, record) !== 0) await store.put(KEY, record);
 }
 
@@ -61,10 +61,10 @@ export async function imagesOf(form: ImageForm): Promise<Images> {
 }
 
 /**
- * The account of the platform whose place has this type, else of the one that creates Terraform resources of these types.
+ * The account of the platform whose site has this type, else of the one that creates Terraform resources of these types.
  * Without a match it is that of AWS: `quorate_preflight` without a site was released with this meaning.
  */
-export async function accountOf(types: readonly string[] = [], site?: Place | null): Promise<Account> {
+export async function accountOf(types: readonly string[] = [], site?: Site | null): Promise<Account> {
   const owner = PLATFORMS.filter(({ account }) => account !== null).find(({ type, resources }) =>
     site ? type === site.type : types.some((one) => one.startsWith(`${resources.provider}_`)),
   );

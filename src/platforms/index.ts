@@ -6,7 +6,7 @@ export {
   PLATFORMS,
   readPlatform,
   stockMachines,
-  writePlace,
+  writeSite,
 } from './choose.js';
 export type { Faults, Hosting, ListedMachine, Machine, PlatformClient } from './client.js';
 export { hasRecordOf } from './pins.js';

@@ -2,43 +2,43 @@ import type * as z from 'zod';
 import type { MachineDriver } from '../drivers/index.js';
 import type { BakeSources } from '../image/index.js';
 import type { Discovery } from '../monitoring/index.js';
-import type { Architecture, ImageForm, StorePlace } from '../schema/index.js';
+import type { Architecture, ImageForm, StoreBucket } from '../schema/index.js';
 import type { ConfigOf, quorateImage, quoratePreflight } from '../schema/resources/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 import type { PlatformClient } from './client.js';
 import type { PlatformResources } from './resources/index.js';
 
 /**
- * What commands and the provider need of a place where machines run.
+ * What commands and the provider need of a site where machines run.
  *
  * Three parts of a platform run in other programs, and have their seams there:
  * - Its constructs (`constructs/placement.ts`) declare machines, load balancer, seal key, buckets, and the identity
- *   with which engines use the key. They record the {@link Place} through `quorate_operator`.
+ *   with which engines use the key. They record the {@link Site} through `quorate_operator`.
  * - Its storage for snapshots and keys is a `Bucket` (`object-storage/bucket.ts`).
  * - On a machine, `agent/NAME/` gives the engine the credentials of that identity.
  *
  * Parts that are returned as promises are loaded on demand, because most commands need none of them.
  */
-export interface Platform<P extends Place = Place> {
-  /** Names the platform in stored places. It never changes. */
+export interface Platform<P extends Site = Site> {
+  /** Names the platform in stored sites. It never changes. */
   readonly type: P['type'];
-  /** Schema of its places. */
-  readonly place: z.ZodType<P>;
+  /** Schema of its sites. */
+  readonly siteSchema: z.ZodType<P>;
   /** What reviews and healing know about its Terraform resources. */
   readonly resources: PlatformResources;
   /** Forms of the images that it bakes. No other platform bakes the same. */
   readonly imageForms: readonly ImageForm[];
   /** Where the environment's machines are, and in which state. */
-  client(environment: ClientOwner, place: P): Promise<PlatformClient>;
+  client(environment: ClientOwner, site: P): Promise<PlatformClient>;
   images(): Promise<Images>;
   /** How Prometheus finds the machines by itself; null: operations keep a list of them in a file. */
-  discovery(environment: string, place: P): Discovery | null;
+  discovery(environment: string, site: P): Discovery | null;
   /** Null for a platform without quotas and permissions. */
   readonly account: (() => Promise<Account>) | null;
 }
 
 /** Where an environment's machines are, as its store records it. Not secret. */
-export interface Place {
+export interface Site {
   readonly type: string;
 }
 
@@ -76,8 +76,8 @@ export interface Images {
 /** What a bake works with. */
 export interface Bake extends BakeSources {
   readonly projectDir: string;
-  /** Place of the environment's store; undefined when it is a directory. */
-  readonly store: StorePlace | undefined;
+  /** Site of the environment's store; undefined when it is a directory. */
+  readonly store: StoreBucket | undefined;
   readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
 }
@@ -101,7 +101,7 @@ export interface Account {
   /** Finds what the account would not let a deploy do, and changes nothing. */
   preflight(request: PreflightRequest): Promise<readonly AccountFinding[]>;
   /** The permissions that a stack needs. Sends no request. @param configuration content of its `cdk.tf.json` */
-  permissions(stack: string, configuration: unknown, store: StorePlace | undefined): NeededPermissions;
+  permissions(stack: string, configuration: unknown, store: StoreBucket | undefined): NeededPermissions;
   /**
    * Whether an object can be used although Terraform says that its creation failed. The next deploy adds missing
    * settings. False for types that the platform cannot check.

@@ -19,13 +19,13 @@ export const machineId = z.string().regex(/^[a-z]+-[0-9a-z]{8}$/, 'a machine id 
 export const FOLLOWER_SLOTS: readonly string[] = [...'abcdefg'].map((letter) => `f${letter}`);
 
 /** Whether this slot, or the node with this id, is in the secondary site. */
-export function isInSecondPlace(slotOrId: string): boolean {
+export function isSecondary(slotOrId: string): boolean {
   return FOLLOWER_SLOTS.includes(slotOrId.split('-')[0] ?? '');
 }
 
 /** Whether any of these slots, or of the nodes with these ids, is in the secondary site. */
-export function hasSecondPlace(slotsOrIds: readonly string[]): boolean {
-  return slotsOrIds.some(isInSecondPlace);
+export function hasSecondary(slotsOrIds: readonly string[]): boolean {
+  return slotsOrIds.some(isSecondary);
 }
 
 /** A node's id is its slot and this many of the last characters of the id that the platform gave its machine. */

@@ -56,7 +56,7 @@ export function planMembership(
   ctx.set('converged', true);
   ctx.set('down', []);
   ctx.set('drift', []);
-  // Machines that waited for the cluster of another place get one of their own.
+  // Machines that waited for the cluster of another site get one of their own.
   if (prior?.cluster_id === '' && config.standby_of === null) ctx.unknown('cluster_id');
   if (prior && voters && isQuorumLost(voters)) {
     planNoQuorum(ctx, prior, voters);

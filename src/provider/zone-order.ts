@@ -2,7 +2,7 @@
 // cannot follow the state as a host does: another order is refused instead.
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { isInSecondPlace, QuorateError } from '../schema/index.js';
+import { isSecondary, QuorateError } from '../schema/index.js';
 import { isUnknown } from './protocol/index.js';
 
 const zoned = z.record(z.string(), z.object({ zone: z.string(), machine_id: z.unknown() }));
@@ -30,7 +30,7 @@ export function assertSameZoneOrder(before: Zoned, planned: unknown): void {
   for (const isSecond of [false, true]) {
     const zonesOf = (members: Zoned) =>
       Object.entries(members)
-        .filter(([slot]) => isInSecondPlace(slot) === isSecond)
+        .filter(([slot]) => isSecondary(slot) === isSecond)
         .toSorted(([one], [other]) => one.localeCompare(other))
         .map(([, { zone }]) => zone);
     assertSameOrder(isSecond ? 'followers.zones' : 'zones', zonesOf(before), zonesOf(after));

@@ -50,11 +50,11 @@ export interface CopyRequest {
   /** @default that of the stack's image */
   readonly engine?: EngineBinary;
   /** Where it runs; the copy closes its enclosure. @default on the local host */
-  readonly place?: CopyPlace;
+  readonly host?: CopyHost;
 }
 
 /** An open enclosure, and how an engine in it uses the cluster's seal. */
-export interface CopyPlace {
+export interface CopyHost {
   readonly enclosure: Enclosure;
   readonly settings: (engine: EngineBinary, state?: CopySeal) => SandboxSettings;
   /** The error for an empty engine that does not serve, if its access to the seal key is the likely cause. */
@@ -67,7 +67,7 @@ export class ClusterCopy {
     private readonly environment: Environment,
     private readonly sandbox: Sandbox<Enclosure>,
     private engine: EngineBinary,
-    private readonly settings: CopyPlace['settings'],
+    private readonly settings: CopyHost['settings'],
   ) {}
 
   /**
@@ -84,7 +84,7 @@ export class ClusterCopy {
   ): Promise<ClusterCopy> {
     const { access, spec, signal, progress } = ctx;
     const { seal } = runtimeConfigurationOf(spec);
-    if (!request.place) {
+    if (!request.host) {
       assertLinux();
       assertUsable(seal);
     }
@@ -98,7 +98,7 @@ export class ClusterCopy {
       enclosure: isolation,
       settings,
       denied,
-    } = request.place ?? (await openLocally(environment, seal, manifest, engine));
+    } = request.host ?? (await openLocally(environment, seal, manifest, engine));
     try {
       await isolation.forbid(
         members
@@ -196,11 +196,11 @@ async function openLocally(
   seal: SealConfiguration,
   manifest: SnapshotManifest,
   engine: EngineBinary,
-): Promise<CopyPlace> {
+): Promise<CopyHost> {
   const paths = await emptyPaths(environment);
   try {
     const given = await sealAccess(environment, seal, manifest, paths.keys);
-    const settings: CopyPlace['settings'] = ({ plugins }, state) => settingsOf(seal, given, plugins, state);
+    const settings: CopyHost['settings'] = ({ plugins }, state) => settingsOf(seal, given, plugins, state);
     for (const path of [paths.dir, paths.sockets]) await mkdir(path, { recursive: true, mode: 0o700 });
     const enclosure = await Isolation.open(paths, [...sealEndpoints(seal), ...(given.servers ?? [])], settings(engine));
     return { enclosure, settings, denied: (cause) => deniedToOperator(seal, cause) };

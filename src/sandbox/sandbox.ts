@@ -60,7 +60,7 @@ export class NotServing extends QuorateError {
 }
 
 /** A single isolated engine, whose binary can be exchanged. Drills, rehearsals and upgrade trials all run in it. */
-export class Sandbox<Place extends Enclosure = Isolation> {
+export class Sandbox<Host extends Enclosure = Isolation> {
   /** Errors that the current engine has logged. */
   private readonly errors: string[] = [];
   #auditFailed = false;
@@ -68,14 +68,14 @@ export class Sandbox<Place extends Enclosure = Isolation> {
   #engine: EngineClient;
 
   private constructor(
-    readonly isolation: Place,
+    readonly isolation: Host,
     private readonly tls: { readonly certificate: string; readonly key: string },
     private readonly signal: AbortSignal,
   ) {
     this.#engine = this.client();
   }
 
-  static async in<Place extends Enclosure>(isolation: Place, signal: AbortSignal): Promise<Sandbox<Place>> {
+  static async in<Host extends Enclosure>(isolation: Host, signal: AbortSignal): Promise<Sandbox<Host>> {
     return new Sandbox(isolation, await selfSigned('Quorate sandbox', ENGINE.address, CERTIFICATE_MS), signal);
   }
 

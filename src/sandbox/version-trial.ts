@@ -21,10 +21,10 @@ import {
 } from '../schema/index.js';
 import { Baseline } from './baseline.js';
 import type { Check, CheckKind } from './checks.js';
-import { ClusterCopy, type CopyPlace, sharesForCopy } from './cluster-copy.js';
+import { ClusterCopy, type CopyHost, sharesForCopy } from './cluster-copy.js';
 import { assertUsable, sealEndpoints } from './cluster-seal.js';
 import { probeSandbox } from './isolation.js';
-import { type CurrentImage, newMachines, nullIfUnavailable, openOnMachine } from './machine/place.js';
+import { type CurrentImage, newMachines, nullIfUnavailable, openOnMachine } from './machine/host.js';
 import { NotServing } from './sandbox.js';
 
 /** Checks that have to pass with any release, so that they need no baseline. */
@@ -36,7 +36,7 @@ type Context = Parameters<VersionTrial>[1];
 interface Setting {
   readonly next: EngineBinary;
   readonly current: EngineBinary | null;
-  readonly place?: CopyPlace;
+  readonly host?: CopyHost;
 }
 
 /** Restores the copy in a setting and checks it. @param onInitialized called once an empty engine has used the seal */
@@ -54,8 +54,8 @@ export function versionTrial(environment: Environment): VersionTrial {
     try {
       const shares = await sharesForCopy(ctx, manifest);
       const attempt: Attempt = async (setting, onInitialized) => {
-        const { next, current, place } = setting;
-        const request = { manifest, shares, engine: current ?? next, ...(place && { place }) };
+        const { next, current, host } = setting;
+        const request = { manifest, shares, engine: current ?? next, ...(host && { host }) };
         const copy = await ClusterCopy.restore(ctx, environment, request, onInitialized);
         wasRestored = true;
         await check(copy, setting, shares, ctx).finally(() => copy.close());
@@ -109,19 +109,19 @@ async function tryOnMachine(
   for (const machine of await newMachines(ctx)) {
     const announce = () =>
       ctx.progress(`the trial runs on ${machine}, because it cannot run here (${obstacle.message})`);
-    const place = await openOnMachine(ctx, environment, { machine, ...copy }, announce).catch((error: unknown) => {
+    const host = await openOnMachine(ctx, environment, { machine, ...copy }, announce).catch((error: unknown) => {
       ctx.signal.throwIfAborted();
       if (!hasCode(error, 'QRT-FENCE')) ctx.progress(reasonOf(error));
       failures.push(error);
     });
-    if (!place && hasCode(failures[0], 'QRT-FENCE')) break;
-    if (!place) continue;
+    if (!host && hasCode(failures[0], 'QRT-FENCE')) break;
+    if (!host) continue;
     try {
-      return await attempt({ ...place, place });
+      return await attempt({ ...host, host });
     } catch (error) {
-      throw place.enclosure.failure ?? error;
+      throw host.enclosure.failure ?? error;
     } finally {
-      await place.enclosure.close();
+      await host.enclosure.close();
     }
   }
   const [first = obstacle] = failures;

@@ -3,7 +3,7 @@ import * as z from 'zod';
 /**
  * A customer's own CA, which signs the CA of an environment's servers when that is created.
  */
-export const authorityPlace = z.strictObject({
+export const caLocation = z.strictObject({
   /** PEM file with the root certificates that clients already trust; relative to the project. */
   roots: z.string().min(1),
   /**
@@ -12,4 +12,4 @@ export const authorityPlace = z.strictObject({
    */
   sign: z.array(z.string()).min(1),
 });
-export type AuthorityPlace = z.infer<typeof authorityPlace>;
+export type CaLocation = z.infer<typeof caLocation>;

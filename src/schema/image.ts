@@ -23,7 +23,7 @@ export const provisioningStep = z.object({
 export type ProvisioningStep = z.infer<typeof provisioningStep>;
 
 /** Where on EC2 an image is baked. */
-export const bakePlace = z.object({
+export const bakeLocation = z.object({
   /** For example `eu-west-1`. */
   region: z.string().min(1),
   /** Regions that get a copy of the image. */
@@ -40,7 +40,7 @@ export const bakePlace = z.object({
   /** Tags of builders and images, in addition to ours. */
   tags: z.record(z.string(), z.string()).default({}),
 });
-export type BakePlace = z.infer<typeof bakePlace>;
+export type BakeLocation = z.infer<typeof bakeLocation>;
 
 /**
  * Everything that decides what is in an image. Its digest is the image's name: known at plan time, and the same on

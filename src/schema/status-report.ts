@@ -57,7 +57,7 @@ export const statusReport = z.object({
       image: z.string().nullable(),
       state: nodeState,
       voter: z.boolean(),
-      /** Set for a node in the place that does not lead: it is meant to have no vote. */
+      /** Set for a node in the site that does not lead: it is meant to have no vote. */
       follower: z.literal(true).optional(),
       applied_index: z.number().nullable(),
       /** Number of log entries that the node is behind the leader. */

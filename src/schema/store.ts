@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { objectStorage } from '../protocol/index.js';
 
 /** The object storage that holds an environment's store, when the store is not a directory. */
-export const storePlace = objectStorage
+export const storeBucket = objectStorage
   .omit({ thinned_by: true })
   .extend({
     /** Empty with a `service`. */
@@ -34,4 +34,4 @@ export const storePlace = objectStorage
       (endpoint !== null && (kms_key_id ?? credentials_file ?? secrets_prefix ?? signing_keys) === null),
     'a location with a service has an endpoint, and none of the settings for AWS',
   );
-export type StorePlace = z.infer<typeof storePlace>;
+export type StoreBucket = z.infer<typeof storeBucket>;

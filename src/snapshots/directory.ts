@@ -161,9 +161,9 @@ export class SnapshotDir {
     return (await stat(this.replicaMarkOf(id)).catch(() => null)) !== null;
   }
 
-  /** Whether a copy is known to be in this place. */
-  async isCopied(id: string, place: string): Promise<boolean> {
-    return (await readFile(this.markOf(id), 'utf8').catch(() => '')) === place;
+  /** Whether a copy is known to be in this location. */
+  async isCopied(id: string, location: string): Promise<boolean> {
+    return (await readFile(this.markOf(id), 'utf8').catch(() => '')) === location;
   }
 
   /** Whether a copy is known to be anywhere. */
@@ -171,9 +171,9 @@ export class SnapshotDir {
     return (await stat(this.markOf(id)).catch(() => null)) !== null;
   }
 
-  /** Notes that a copy is in this place. */
-  async markCopied(id: string, place: string): Promise<void> {
-    await writeFileAtomically(this.markOf(id), place);
+  /** Notes that a copy is in this location. */
+  async markCopied(id: string, location: string): Promise<void> {
+    await writeFileAtomically(this.markOf(id), location);
   }
 
   /**

@@ -33,10 +33,10 @@ export class BucketStore implements EnvironmentStore {
   private readonly bucket: Omit<Bucket, 'upload'>;
   private readonly root: string;
 
-  /** @param token needed where the place has a `service` */
-  constructor(place: StoreLocation, token?: Credentials) {
-    this.bucket = isOnServer(place) ? directoryAt(place) : openBucket(place, ATTEMPTS, token);
-    this.root = isOnServer(place) ? '' : place.prefix;
+  /** @param token needed where the config has a `service` */
+  constructor(location: StoreLocation, token?: Credentials) {
+    this.bucket = isOnServer(location) ? directoryAt(location) : openBucket(location, ATTEMPTS, token);
+    this.root = isOnServer(location) ? '' : location.prefix;
     this.location = `${this.bucket.url}${this.root}`;
   }
 

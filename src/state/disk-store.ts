@@ -38,7 +38,7 @@ export class DiskStore implements EnvironmentStore {
   }
 
   async get(key: string): Promise<StoredValue | undefined> {
-    const { path } = this.place(key);
+    const { path } = this.pathsOf(key);
     try {
       const body = await readFile(path);
       return { body, etag: hexSha256(body) };
@@ -49,7 +49,7 @@ export class DiskStore implements EnvironmentStore {
   }
 
   async put(key: string, body: Uint8Array, condition?: PutCondition): Promise<string> {
-    const { path, dir, guard, temporary } = this.place(key);
+    const { path, dir, guard, temporary } = this.pathsOf(key);
     try {
       await ensurePrivateDir(this.location);
       ignoreDotQuorate(this.location);
@@ -70,7 +70,7 @@ export class DiskStore implements EnvironmentStore {
   }
 
   async delete(key: string): Promise<void> {
-    const { path, dir, guard, temporary } = this.place(key);
+    const { path, dir, guard, temporary } = this.pathsOf(key);
     try {
       await stat(dir);
       await withGuard(guard, async () => {
@@ -123,7 +123,7 @@ export class DiskStore implements EnvironmentStore {
     }
   }
 
-  private place(key: string) {
+  private pathsOf(key: string) {
     assertStoreKey(key);
     const path = join(this.location, key);
     const dir = dirname(path);

@@ -122,7 +122,7 @@ export function isStorePrefix(keyOrPrefix: string): boolean {
   return isPrefix;
 }
 
-/** The keys of all documents that Quorate keeps in the store. Whatever else is in the same place is left out. */
+/** The keys of all documents that Quorate keeps in the store. Whatever else is in the same location is left out. */
 export async function listDocuments(store: EnvironmentStore): Promise<readonly string[]> {
   const found = STORE_ROOTS.map(async (root) => {
     if (root.endsWith('/')) return await store.list(root);

@@ -23,7 +23,7 @@ export async function interruptedSteps(
     if (entries.some(({ step, state }) => step === WHOLE && state === 'done')) break;
     steps.push(...[begun, ...entries].flatMap((entry) => stepOf(entry) ?? []));
   }
-  return steps.filter((step, place) => steps.findIndex((other) => isDeepStrictEqual(other, step)) === place);
+  return steps.filter((step, index) => steps.findIndex((other) => isDeepStrictEqual(other, step)) === index);
 }
 
 /**

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import * as z from 'zod';
 import { SshDirectory } from '../object-storage/index.js';
-import { host, storePlace } from '../schema/index.js';
+import { host, storeBucket } from '../schema/index.js';
 
 const { shape } = host;
 
@@ -19,7 +19,7 @@ const sshLocation = z.strictObject({
 });
 export type SshLocation = z.infer<typeof sshLocation>;
 
-const bucketLocation = storePlace.safeExtend({
+const bucketLocation = storeBucket.safeExtend({
   /** False: the storage is not asked to encrypt the objects. */
   server_side_encryption: z.boolean().optional(),
 });

@@ -1,4 +1,4 @@
-import { openSecrets, type Secrets, type SecretsPlace } from '../cloud-clients/aws/index.js';
+import { openSecrets, type Secrets, type SecretsLocation } from '../cloud-clients/aws/index.js';
 import {
   assertStoreKey,
   assertStorePrefix,
@@ -24,10 +24,10 @@ export class SecretsStore implements EnvironmentStore {
 
   /** @param prefix of the names of all secrets, with a slash at its end */
   constructor(
-    private readonly place: SecretsPlace,
+    private readonly config: SecretsLocation,
     private readonly prefix: string,
   ) {
-    this.location = `secretsmanager://${place.region}/${prefix}`;
+    this.location = `secretsmanager://${config.region}/${prefix}`;
   }
 
   async get(key: string): Promise<StoredValue | undefined> {
@@ -85,7 +85,7 @@ export class SecretsStore implements EnvironmentStore {
   }
 
   private secrets(): Promise<Secrets> {
-    this.opened ??= openSecrets(this.place);
+    this.opened ??= openSecrets(this.config);
     return this.opened;
   }
 }

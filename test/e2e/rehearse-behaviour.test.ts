@@ -77,12 +77,12 @@ describe('an OpenBao 2.7.1 with many features, which Quorate does not manage', (
   test('fails a backup that was cut off, and a directory without one', async () => {
     laptop.write('half.snap', readFileSync(laptop.path('backups/z-older.snap')).subarray(0, 9_000));
     mkdirSync(laptop.path('empty'));
-    for (const [place, words] of [
+    for (const [location, words] of [
       ['half.snap', 'damaged'],
       ['empty', 'there is no snapshot'],
     ] as const) {
       const problems = [{ reason: expect.stringContaining(words) }];
-      expect(await backup(['--snapshot', place])).toMatchObject({ exitCode: 1, verified: [], problems });
+      expect(await backup(['--snapshot', location])).toMatchObject({ exitCode: 1, verified: [], problems });
     }
     expect(laptop.leftovers()).toEqual([]);
   });

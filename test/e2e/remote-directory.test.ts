@@ -8,7 +8,7 @@ import { LabAccess, MOUNT } from '../support/labs/lab-access.js';
 import { killMachine } from '../support/labs/machines.js';
 import { mainOf } from '../support/labs/main-of.js';
 import { engineOf } from '../support/labs/openbao.js';
-import { leaks, placesBelow } from '../support/labs/secrets.js';
+import { leaks, textsBelow } from '../support/labs/secrets.js';
 import { temporaryDir } from '../support/state/temporary-dir.js';
 import { until as untilSoon } from '../support/until.js';
 
@@ -20,13 +20,13 @@ describe.runIf(HAS_SSHD)('copies of snapshots in a directory on another host', (
   test('are made, thinned out, restored, and taken over by a standby', { timeout: 900_000 }, async () => {
     const [sshd, dir] = await Promise.all([Sshd.start('restrict,command="internal-sftp"'), temporaryDir()]);
     const { host, port, user, hostKey, privateKey } = sshd.target;
-    const place = JSON.stringify({ host, port, user, folder: dir, hostKey, credentialsId: 'backup' });
+    const location = JSON.stringify({ host, port, user, folder: dir, hostKey, credentialsId: 'backup' });
     const main = (name: string) =>
       mainOf([{ environment: name }, { environment: `${name}-b`, standbyOf: `'${name}'` }], {
         engine: engineOf('openbao'),
         nodes: '1',
         seal: 'Seal.shamir()',
-        snapshots: `Snapshots.every('3s').keep({ hourly: 1 }).copyTo(${place})`,
+        snapshots: `Snapshots.every('3s').keep({ hourly: 1 }).copyTo(${location})`,
       });
     const lab = Lab.create({ label: 'sftp', main });
     const [name, other] = [lab.environment, `${lab.environment}-b`];
@@ -97,8 +97,8 @@ describe.runIf(HAS_SSHD)('copies of snapshots in a directory on another host', (
     });
 
     const secrets = privateKey.split('\n').slice(3, 5);
-    const places = [...said, ...(await placesBelow(lab.dir))];
+    const locations = [...said, ...(await textsBelow(lab.dir))];
     const named = secrets.map((text) => ({ name: 'the private key', text }));
-    expect(leaks(named, places)).toEqual([]);
+    expect(leaks(named, locations)).toEqual([]);
   });
 });

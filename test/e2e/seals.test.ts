@@ -89,7 +89,7 @@ describe('a Vault that moves from the Shamir seal to a key of KMS', () => {
 
   test('is operated as before when its store has moved to a bucket', async () => {
     const { bucket = '', region = '', endpoint = '', credentialsFile = '' } = await aws.bucket('environments');
-    const place = [
+    const location = [
       '--bucket',
       bucket,
       '--region',
@@ -99,7 +99,7 @@ describe('a Vault that moves from the Shamir seal to a key of KMS', () => {
       '--credentials-file',
       credentialsFile,
     ];
-    await json('store move', ...place);
+    await json('store move', ...location);
     expect(existsSync(path.join(lab.store, 'cluster/spec'))).toBe(false);
     expect(await lab.status()).toMatchObject({ healthy: true, cluster_id: clusterId });
   });

@@ -7,7 +7,7 @@ import { ENGINE } from '../support/labs/engine.js';
 import { Lab, type Outcome } from '../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../support/labs/lab-access.js';
 import { processesBelow, type RunningProcess } from '../support/labs/processes.js';
-import { leaks, placesBelow, rootTokenOf, type Secret, secretsAtHome, sharesOf } from '../support/labs/secrets.js';
+import { leaks, rootTokenOf, type Secret, secretsAtHome, sharesOf, textsBelow } from '../support/labs/secrets.js';
 
 const lab = Lab.create({ variables: { QUORATE_LAB_SEAL: 'transit' }, label: 'secrets' });
 const access = new LabAccess(lab);
@@ -90,8 +90,8 @@ test('the root token is revoked, and the key that could decrypt it is deleted', 
 });
 
 test('no secret is in state, plan, synthesised files, logs, journal, reports or the environment store', async () => {
-  const places = await placesBelow(path.dirname(lab.dir));
-  const files = places.map(([file]) => file).join('\n');
+  const locations = await textsBelow(path.dirname(lab.dir));
+  const files = locations.map(([file]) => file).join('\n');
   for (const expected of [
     /terraform\.tfstate$/m,
     /cdk\.tf\.json$/m,
@@ -105,7 +105,7 @@ test('no secret is in state, plan, synthesised files, logs, journal, reports or 
   ]) {
     expect(files).toMatch(expected);
   }
-  expect(leaks(secrets, places)).toEqual([]);
+  expect(leaks(secrets, locations)).toEqual([]);
 });
 
 test('no secret is in the output of any command', () => {
@@ -155,8 +155,8 @@ test('no secret is in the arguments or the environment of any process, at any ti
       String(program),
     ).toBe(true);
   }
-  const places = [...seen.values()].map(
+  const locations = [...seen.values()].map(
     ({ commandLine, environment }) => [commandLine, commandLine + environment] as const,
   );
-  expect(leaks(secrets, places)).toEqual([]);
+  expect(leaks(secrets, locations)).toEqual([]);
 });

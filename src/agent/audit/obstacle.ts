@@ -21,14 +21,14 @@ export function obstacleAt(path: string): string | null {
   const file = auditFile(path);
   if (file?.isFile() === false) return `${path} is not a regular file`;
   if (file && file.uid !== 0 && (file.mode & OWNER_WRITES) === 0) return `the owner of ${path} may not write to it`;
-  const place = file ? path : dirname(path);
+  const location = file ? path : dirname(path);
   try {
-    const { blocks, bavail } = statfsSync(place);
+    const { blocks, bavail } = statfsSync(location);
     if (blocks > 0 && bavail === 0) return `the file system of ${path} is full`;
-    accessSync(place, constants.W_OK);
+    accessSync(location, constants.W_OK);
   } catch (error) {
     if (hasCode(error, 'EROFS')) return `the file system of ${path} is read-only`;
-    if (hasCode(error, 'EPERM')) return `${place} is immutable`;
+    if (hasCode(error, 'EPERM')) return `${location} is immutable`;
   }
   return null;
 }

@@ -47,20 +47,20 @@ export async function rotateAudit(
   path: string,
   { reopen, mayDelete = () => true, room = ROOM }: AuditKeeping,
 ): Promise<void> {
-  const places = laidAside(path, room);
-  const tooMany = () => places.slice(0, SPARE).filter((place) => existsSync(place));
+  const paths = laidAside(path, room);
+  const tooMany = () => paths.slice(0, SPARE).filter((path) => existsSync(path));
   const freeSpace = () => {
-    for (const place of tooMany()) if (mayDelete(place)) rmSync(place, { force: true });
+    for (const path of tooMany()) if (mayDelete(path)) rmSync(path, { force: true });
   };
   freeSpace();
   const found = lstatSync(path, { throwIfNoEntry: false });
   const isFull = found?.isFile() === true && found.size >= room.largest && tooMany().length < SPARE;
   if (isFull) {
-    for (const [index, place] of places.entries()) {
-      const older = places[index - 1];
-      if (older !== undefined && existsSync(place)) renameSync(place, older);
+    for (const [index, path] of paths.entries()) {
+      const older = paths[index - 1];
+      if (older !== undefined && existsSync(path)) renameSync(path, older);
     }
-    renameSync(path, places.at(-1) ?? path);
+    renameSync(path, paths.at(-1) ?? path);
     freeSpace();
   }
   const shallClose = tooMany().length > 0;

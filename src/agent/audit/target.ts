@@ -39,7 +39,7 @@ const DIGITS = 12;
  */
 function bucketTarget(address: URL, machineId: string): AuditTarget {
   const { hostname, pathname, searchParams } = address;
-  const place = {
+  const location = {
     bucket: hostname,
     region: searchParams.get('region') ?? '',
     endpoint: searchParams.get('endpoint'),
@@ -49,7 +49,7 @@ function bucketTarget(address: URL, machineId: string): AuditTarget {
     deliver: async (lines) => {
       const digest = hexSha256(lines).slice(0, DIGITS);
       const key = `${pathname.slice(1)}${machineId}/${new Date().toISOString()}-${digest}.log`;
-      const bucket = openBucket(place, ATTEMPTS);
+      const bucket = openBucket(location, ATTEMPTS);
       await bucket.put(key, lines).finally(() => bucket.close());
     },
   };
@@ -107,7 +107,7 @@ function streamTarget(address: string, caFile: string | null): AuditTarget {
 function opened(address: string, caFile: string | null): Socket {
   if (address.startsWith('unix:')) return connect({ path: fileURLToPath(address.replace(/^unix:/, 'file:')) });
   const { protocol, hostname, port } = new URL(address);
-  const place = { host: hostname, port: Number(port) };
-  if (protocol === 'tcp:') return connect(place);
-  return connectTls({ ...place, servername: hostname, ...(caFile && { ca: readFileSync(caFile) }) });
+  const location = { host: hostname, port: Number(port) };
+  if (protocol === 'tcp:') return connect(location);
+  return connectTls({ ...location, servername: hostname, ...(caFile && { ca: readFileSync(caFile) }) });
 }

@@ -1,5 +1,5 @@
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
-import { hasSecondPlace, isInSecondPlace } from '../../protocol/index.js';
+import { hasSecondary, isSecondary } from '../../protocol/index.js';
 import { leaderCounts } from '../leader-counts.js';
 import { isFitForTraffic, type Node } from '../node.js';
 import { status } from '../verbs/status.js';
@@ -89,11 +89,9 @@ export async function metrics(node: Node): Promise<string> {
   ready.set(isFitForTraffic(node, engine.health_code) ? 1 : 0);
   fault.reset();
   for (const { kind } of rest.faults) fault.set({ kind }, 1);
-  // Only the place that leads takes traffic.
-  const beside = configuration?.peers.filter(
-    ({ id }) => isInSecondPlace(id) === isInSecondPlace(rest.identity.machine_id),
-  );
-  const isCounted = !hasSecondPlace(configuration?.peers.map(({ id }) => id) ?? []) || (rest.admitted && !rest.follows);
+  // Only the site that leads takes traffic.
+  const beside = configuration?.peers.filter(({ id }) => isSecondary(id) === isSecondary(rest.identity.machine_id));
+  const isCounted = !hasSecondary(configuration?.peers.map(({ id }) => id) ?? []) || (rest.admitted && !rest.follows);
   setKnown(wanted, isCounted ? beside?.length : null);
   const counted = engine.is_leader ? await leaderCounts(node) : null;
   setKnown(leases, counted?.leases);

@@ -37,10 +37,10 @@ export function redirectedServer(node: Node, patienceMs = PATIENCE_MS): Server {
     // Nobody redirects to a node that is not a member.
     if (node.memory.get().listener === 'closed') return void client.resetAndDestroy();
     const introduction = introduce(client);
-    const place = await opened();
-    if (place === undefined) return void client.resetAndDestroy();
+    const location = await opened();
+    if (location === undefined) return void client.resetAndDestroy();
     if (client.destroyed) return;
-    if (place !== address) return handOn(client, node, place);
+    if (location !== address) return handOn(client, node, location);
     // Without a loopback network this is a lab on 127.0.0.1, which is also the address of all its clients.
     const from = os.hasLoopbackNetwork && { localAddress: REDIRECTED_FROM };
     const engine = connect({ ...listenerOf(address, 'api'), ...from, noDelay: true });

@@ -29,7 +29,7 @@ export function exchangedSnapshots(node: Node) {
           .run(() => copyAll(dir, copies, manifest.cluster_id))
           .catch(async (error: unknown) => {
             // It may be another snapshot that cannot be copied.
-            if (!(await dir.isCopied(manifest.id, copies.place))) throw error;
+            if (!(await dir.isCopied(manifest.id, copies.location))) throw error;
           });
       } finally {
         await copies.close();

@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { httpText } from '../../lib/http.js';
-import { type Followed, followed, hasSecondPlace, listenerOf, nodeAt, reasonOf } from '../../protocol/index.js';
+import { type Followed, followed, hasSecondary, listenerOf, nodeAt, reasonOf } from '../../protocol/index.js';
 import { DurableDocument } from '../durable-document.js';
 import { followAdmission } from '../entry/virtual-ip.js';
 import { briefly, isEnrolled, type Node } from '../node.js';
 import { OtherMembers } from './members.js';
 
 const POLL_MS = 1_000;
-/** A node starts without the answer of a place that is silent for so long: no place may depend on the other. */
+/** A node starts without the answer of a site that is silent for so long: no site may depend on the other. */
 const ANSWER_MS = 2_000;
 
 const answer = z.object({ takeovers: z.number() });
@@ -21,7 +21,7 @@ function isConcerned(node: Node): boolean {
     !left &&
     recovery !== 'halted' &&
     isEnrolled(node) &&
-    hasSecondPlace(configuration?.peers.map(({ id }) => id) ?? [])
+    hasSecondary(configuration?.peers.map(({ id }) => id) ?? [])
   );
 }
 

@@ -1,5 +1,5 @@
 import type { Leader } from '../../engine/client/leader.js';
-import { CERTIFICATE_MOUNT, isInSecondPlace, nodeAt } from '../../protocol/index.js';
+import { CERTIFICATE_MOUNT, isSecondary, nodeAt } from '../../protocol/index.js';
 import { briefly, type Node } from '../node.js';
 import type { OtherMembers } from './members.js';
 
@@ -83,7 +83,7 @@ export class Succession {
   get #deployed(): readonly string[] {
     const { identity, memory } = this.node;
     const peers = memory.get().configuration?.peers ?? [];
-    const isHere = (id: string) => isInSecondPlace(id) === isInSecondPlace(identity.machine_id);
+    const isHere = (id: string) => isSecondary(id) === isSecondary(identity.machine_id);
     return peers.filter(({ id }) => isHere(id)).map(({ address }) => address);
   }
 

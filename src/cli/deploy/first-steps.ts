@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { type ClusterSpec, membersOf } from '../../cluster/index.js';
 import { sharedStateOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
-import { hasPortBlock, ipOf, isInSecondPlace, isRehearsal, PORTS } from '../../schema/index.js';
+import { hasPortBlock, ipOf, isRehearsal, isSecondary, PORTS } from '../../schema/index.js';
 import { DiskStore } from '../../state/index.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
 import { deployed } from '../day-two.js';
@@ -23,7 +23,7 @@ export async function firstSteps(
 ): Promise<readonly string[]> {
   const { environment, spec } = await deployed(cwd, name);
   const holding = spec.custody.type === 'lab' ? undefined : await holdingOf(env, environment, spec);
-  const shown = (place: string) => (place.startsWith(`${cwd}/`) ? relative(cwd, place) : place);
+  const shown = (location: string) => (location.startsWith(`${cwd}/`) ? relative(cwd, location) : location);
   const token = holding
     ? [...rootTokenRecipe(name, holding), 'It is a root token: set up your own logins with it, then revoke it.']
     : [`\`export VAULT_TOKEN=$(npx quorate login ${name})\``];
@@ -51,7 +51,7 @@ export async function firstSteps(
 
 /** Without an endpoint, the output `address` is that of a single server. */
 function clientAddresses(spec: ClusterSpec): readonly string[] {
-  const servers = membersOf(spec).filter(({ slot, address }) => hasPortBlock(address) && !isInSecondPlace(slot));
+  const servers = membersOf(spec).filter(({ slot, address }) => hasPortBlock(address) && !isSecondary(slot));
   if (spec.balancer_address !== null || servers.length < 2) return [];
   return [
     '\nEvery server takes clients:',

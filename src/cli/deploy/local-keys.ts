@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { readSpec } from '../../cluster/index.js';
-import { environmentPaths, openStore, placesOf } from '../../environment/index.js';
+import { environmentPaths, locationsOf, openStore } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { asClusterHost, isLocal, type LocalHost } from '../../operations/store/local-host.js';
 import type { DataLocations } from '../../operations/store/stack.js';
@@ -28,7 +28,7 @@ export async function checkLocalKeys(
   const hasCopies = sftp && (await isLocal(local, { address: sftp.host, hostKey: sftp.host_key }, projectDir));
   if (!asHost && !hasCopies) return;
   const evidence = asHost ?? 'receives the copies of its snapshots';
-  if (placesOf(projectDir).stores[name] !== undefined) {
+  if (locationsOf(projectDir).stores[name] !== undefined) {
     return note(
       `Warning: ${name} is deployed from a server that ${evidence}. Keep credentials for the store and share holders' private keys off its disk.`,
     );

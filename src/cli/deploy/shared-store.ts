@@ -1,4 +1,4 @@
-import { findProjectDir, originalName, placesOf } from '../../environment/index.js';
+import { findProjectDir, locationsOf, originalName } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { localHost } from '../../operations/store/local-host.js';
 import { separationProblem } from '../../operations/store/separation.js';
@@ -16,7 +16,7 @@ import { checkLocalKeys } from './local-keys.js';
 export async function checkSharedStore({ cwd, note }: CommandIO, stack: SynthesisedStack): Promise<void> {
   const projectDir = findProjectDir(cwd);
   const name = originalName(projectDir, stack.name);
-  const { stores, states } = placesOf(projectDir);
+  const { stores, states } = locationsOf(projectDir);
   const [store, state] = [stores[name], states[name]];
   const { uses } = readStack(stack);
   await checkLocalKeys({ projectDir, name, uses }, await localHost(), note);

@@ -55,16 +55,16 @@ export async function assertNotDeployedElsewhere(io: CommandIO, environment: Env
 /** Asks the hosts, the cloud and the endpoint of a stack, as the plan of a first deploy does. */
 async function checkPlatform({ note }: CommandIO, environment: Environment, configurationFile: string): Promise<void> {
   const configuration: unknown = JSON.parse(await readFile(configurationFile, 'utf8'));
-  const place = remoteStack.safeParse(configuration).data?.resource.quorate_operator.operator.site;
-  if (place === undefined) return;
+  const site = remoteStack.safeParse(configuration).data?.resource.quorate_operator.operator.site;
+  if (site === undefined) return;
   const hosts = hostsIn(configuration);
   const endpoint = endpointOf(configuration);
   const checks = await Promise.allSettled([
     ...hosts.map(async (host) => {
-      const { hosting } = await environment.clientAt(place);
+      const { hosting } = await environment.clientAt(site);
       await hosting?.assertFree(host, { nodes: [], virtual: undefined });
     }),
-    assertNoMachinesAt(environment, place),
+    assertNoMachinesAt(environment, site),
     assertNotRunning(environment, endpoint && { ...endpoint, isVirtual: false }),
   ]);
   const errors = checks.flatMap((check): unknown[] => (check.status === 'rejected' ? [check.reason] : []));

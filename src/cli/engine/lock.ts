@@ -10,7 +10,7 @@ import {
   parseRelease,
 } from '../../engine/index.js';
 import { findProjectDir } from '../../environment/index.js';
-import { type CommandIO, interruptible, placeName } from '../../lib/index.js';
+import { type CommandIO, interruptible, locationName } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { SynthesisFailure } from '../../terraform/synthesis.js';
 
@@ -52,7 +52,7 @@ export async function lockingReleases<T>(
       if (!stack) throw error;
       for (const name of stack.unlocked) {
         const where =
-          parsePlugin(name) || !stack.place ? `the stack ${stack.stack}` : placeName(stack.place, projectDir);
+          parsePlugin(name) || !stack.place ? `the stack ${stack.stack}` : locationName(stack.place, projectDir);
         const options = { projectDir, env, architecture: stack.architecture, system: stack.system };
         const { changed } = await lockRelease(name, options, note).catch((cause: unknown) => {
           if (!(cause instanceof QuorateError)) throw cause;

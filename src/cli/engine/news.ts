@@ -16,7 +16,7 @@ import type { EngineCommandContext } from './transfer.js';
 
 /** `quorate engine news [ENGINE]`: refreshes the release data, and prints what is known, also when a vendor does not answer. */
 export function newsCommand(
-  { print = processIO.print, note = processIO.note, ...places }: EngineCommandContext,
+  { print = processIO.print, note = processIO.note, ...options }: EngineCommandContext,
   clock: () => number = Date.now,
 ): Command {
   const command = new Command('news')
@@ -29,7 +29,7 @@ export function newsCommand(
         const now = clock();
         if (!json) note(`reading the releases of ${names.join(' and ')}`);
         const { data, failures } = await interruptible(async (signal) => {
-          const refreshed = await refreshReleaseData(names, now, { ...places, signal });
+          const refreshed = await refreshReleaseData(names, now, { ...options, signal });
           signal.throwIfAborted();
           return refreshed;
         });
@@ -39,7 +39,7 @@ export function newsCommand(
           const error = failure ? { code: failure.code, message: failure.message, fix: failure.fix } : null;
           return { ...summaryOf(name, data, now), error };
         });
-        const file = releaseDataFile(places.env ?? process.env);
+        const file = releaseDataFile(options.env ?? process.env);
         print(json ? JSON.stringify({ file, engines }, null, 2) : render(engines));
         return failures.size === 0 ? EXIT.done : EXIT.failed;
       }),

@@ -43,7 +43,7 @@ interface ExportOptions extends ForMachines {
 export function exportCommand({
   print = processIO.print,
   note = processIO.note,
-  ...places
+  ...options
 }: EngineCommandContext): Command {
   const command = new Command('export')
     .description(
@@ -57,12 +57,12 @@ export function exportCommand({
     .action((texts: readonly string[], { out, machines, hosts = false, architecture }: ExportOptions) =>
       runOrFail({ note }, async () => {
         const releases =
-          texts.length > 0 ? texts.map(parseRelease) : await cachedHere(places, platformFor(architecture));
+          texts.length > 0 ? texts.map(parseRelease) : await cachedHere(options, platformFor(architecture));
         const onProgress = (event: AcquireEvent) => note(describeProgress(event));
         const { names, sha256 } = await interruptible((signal) =>
           exportCaches(resolve(out), releases, {
-            ...places,
-            cache: cacheDirectory(places.env),
+            ...options,
+            cache: cacheDirectory(options.env),
             machines,
             hosts,
             architecture,
@@ -81,7 +81,7 @@ export function exportCommand({
 }
 
 /** `quorate engine import`: takes such a file into the caches of this host. */
-export function importCommand({ note = processIO.note, ...places }: EngineCommandContext): Command {
+export function importCommand({ note = processIO.note, ...dirs }: EngineCommandContext): Command {
   const command = new Command('import')
     .description('import what `quorate engine export` wrote on another host')
     .argument('<file>', 'the file')
@@ -90,8 +90,8 @@ export function importCommand({ note = processIO.note, ...places }: EngineComman
       runOrFail({ note }, async () => {
         const names = await interruptible((signal) =>
           importCaches(resolve(file), options.checksum ?? null, {
-            ...places,
-            cache: cacheDirectory(places.env),
+            ...dirs,
+            cache: cacheDirectory(dirs.env),
             signal,
           }),
         );
@@ -101,8 +101,10 @@ export function importCommand({ note = processIO.note, ...places }: EngineComman
   return withExitCodes(command, { 0: 'all of it is in the cache', 1: 'it was refused; the message names the part' });
 }
 
-async function cachedHere(places: EngineCommandContext, platform: string): Promise<readonly EngineRelease[]> {
-  const cached = (await listEngines(places)).filter((engine) => engine.cached !== null && engine.platform === platform);
+async function cachedHere(options: EngineCommandContext, platform: string): Promise<readonly EngineRelease[]> {
+  const cached = (await listEngines(options)).filter(
+    (engine) => engine.cached !== null && engine.platform === platform,
+  );
   if (cached.length > 0) return cached.map(({ name, version }) => parseRelease(`${name}@${version}`));
   throw new QuorateError(
     'QRT-ENGINE-UNKNOWN',

@@ -46,9 +46,9 @@ export function renderSnapshots(all: readonly SnapshotManifest[], paint: Paint =
   return table(['SNAPSHOT', 'KIND', 'INDEX', 'SIZE', 'ENGINE', 'BY', 'REASON'], rows, paint).join('\n');
 }
 
-function rowOf(manifest: SnapshotManifest, ...place: readonly string[]): string[] {
+function rowOf(manifest: SnapshotManifest, ...location: readonly string[]): string[] {
   const { id, kind, index, size, engine, taken_by, reason } = manifest;
-  return [id, kind, String(index), bytes(size), `${engine.name} ${engine.version}`, ...place, taken_by, reason];
+  return [id, kind, String(index), bytes(size), `${engine.name} ${engine.version}`, ...location, taken_by, reason];
 }
 
 /**

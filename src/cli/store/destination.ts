@@ -73,7 +73,7 @@ function onServer(name: string, given: string, { port, hostKey }: DestinationOpt
 }
 
 /**
- * The place to move the store to: from the options, else from `cdktf.json`, else beside the Terraform state. Keys that
+ * The location to move the store to: from the options, else from `cdktf.json`, else beside the Terraform state. Keys that
  * are in a bucket always move to Secrets Manager, unless the bucket is not at Amazon. Undefined when no bucket is
  * known: an interrupted move can still be continued.
  */
@@ -123,8 +123,8 @@ function bucketFor(
   });
 }
 
-function checked(name: string, place: object): StoreLocation {
-  const asked = storeLocation.safeParse(place);
+function checked(name: string, location: object): StoreLocation {
+  const asked = storeLocation.safeParse(location);
   if (asked.success) return asked.data;
   throw new QuorateError(
     'QRT-STORE-PLACE',

@@ -2,12 +2,12 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { releaseName, type StackReleases } from '../../engine/index.js';
-import type { SourcePlace } from '../../lib/index.js';
+import type { SourceLocation } from '../../lib/index.js';
 import type { EngineRelease } from '../../schema/index.js';
 
 /** Where the version is, and why it was not changed there; `obstacle` is null if it was. */
 export interface StackEdit {
-  readonly place: SourcePlace | null;
+  readonly location: SourceLocation | null;
   readonly obstacle: string | null;
 }
 
@@ -26,20 +26,21 @@ interface EditRequest {
 /** Every other byte of the file stays. When synthesis fails, the file is restored and the error is thrown. */
 export async function editStack({ root, stack, stacks, target, synthesize }: EditRequest): Promise<StackEdit> {
   const { engine, place: call } = stack;
-  if (stack.isFile) return { place: call, obstacle: 'the stack specifies a binary with Engine.file' };
-  if (engine.name !== target.name) return { place: call, obstacle: 'another engine may need another seal or plugins' };
+  if (stack.isFile) return { location: call, obstacle: 'the stack specifies a binary with Engine.file' };
+  if (engine.name !== target.name)
+    return { location: call, obstacle: 'another engine may need another seal or plugins' };
   if (call === null || !isSource(call.file, root))
-    return { place: null, obstacle: 'the version is not in a source file of this project' };
+    return { location: null, obstacle: 'the version is not in a source file of this project' };
   // Latin-1 maps bytes to characters one to one, whatever the encoding is.
   const before = readFileSync(call.file, 'latin1');
   const changed = withVersion(before, call.line, engine, target.version);
-  if (changed === null) return { place: call, obstacle: 'the version is not written there, or more than once' };
-  const place = { file: call.file, line: changed.line };
+  if (changed === null) return { location: call, obstacle: 'the version is not written there, or more than once' };
+  const location = { file: call.file, line: changed.line };
   let obstacle: string | null = 'synthesis failed';
   writeFileSync(call.file, changed.text, 'latin1');
   try {
     obstacle = obstacleOf(stack.stack, target, stacks, await synthesize());
-    return { place, obstacle };
+    return { location, obstacle };
   } finally {
     if (obstacle !== null) writeFileSync(call.file, before, 'latin1');
   }

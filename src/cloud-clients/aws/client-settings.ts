@@ -1,7 +1,7 @@
 import { proxyAgent } from '../../lib/proxy-agent.js';
 
 /** The region and the address that an AWS client connects to. */
-export interface AwsPlace {
+export interface AwsLocation {
   /** For example `eu-west-1`. */
   readonly region: string;
   /**
@@ -19,7 +19,7 @@ const ATTEMPTS = 8;
 function silent(): void {}
 
 /** Settings that all AWS clients share. Credentials are found in the same places as by the AWS CLI. */
-export function clientSettings({ region, endpoint }: AwsPlace) {
+export function clientSettings({ region, endpoint }: AwsLocation) {
   // Otherwise the SDK warns every user of `quorate` about the version of Node that it will need one day.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
   const httpsAgent = proxyAgent();

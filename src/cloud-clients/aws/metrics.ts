@@ -1,5 +1,5 @@
 import { awsFailure } from './aws-error.js';
-import { type AwsPlace, clientSettings } from './client-settings.js';
+import { type AwsLocation, clientSettings } from './client-settings.js';
 
 /** Metrics by their names. */
 export type Figures = Readonly<Record<string, number>>;
@@ -11,15 +11,15 @@ export interface FigureStore {
 }
 
 /** CloudWatch. */
-export async function openFigures(place: AwsPlace): Promise<FigureStore> {
+export async function openFigures(location: AwsLocation): Promise<FigureStore> {
   const { CloudWatchClient, PutMetricDataCommand } = await import('@aws-sdk/client-cloudwatch');
-  const client = new CloudWatchClient(clientSettings(place));
+  const client = new CloudWatchClient(clientSettings(location));
   return {
     async put(Namespace, dimensions, figures) {
       const Dimensions = Object.entries(dimensions).map(([Name, Value]) => ({ Name, Value }));
       const MetricData = Object.entries(figures).map(([MetricName, Value]) => ({ MetricName, Value, Dimensions }));
       await client.send(new PutMetricDataCommand({ Namespace, MetricData })).catch((error) => {
-        throw awsFailure(`publish metrics of ${Namespace}`, place.region, error);
+        throw awsFailure(`publish metrics of ${Namespace}`, location.region, error);
       });
     },
   };

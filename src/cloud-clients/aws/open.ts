@@ -1,28 +1,31 @@
 import type { Duplex } from 'node:stream';
 import type { Account } from './account.js';
-import type { AwsPlace } from './client-settings.js';
+import type { AwsLocation } from './client-settings.js';
 import type { Ec2 } from './ec2.js';
-import type { Secrets, SecretsPlace } from './secrets.js';
+import type { Secrets, SecretsLocation } from './secrets.js';
 import type { SigningKeys } from './signing-keys.js';
 import type { ConnectEndpoint } from './tunnel.js';
 
 // The clients of the AWS SDK are large: each is loaded only when its service is first used.
 
-export async function openAccount(place: AwsPlace): Promise<Account> {
+export async function openAccount(location: AwsLocation): Promise<Account> {
   const { SdkAccount } = await import('./sdk-account.js');
-  return new SdkAccount(place);
+  return new SdkAccount(location);
 }
 
 /** Secrets Manager. */
-export async function openSecrets(place: SecretsPlace): Promise<Secrets> {
+export async function openSecrets(location: SecretsLocation): Promise<Secrets> {
   const { SdkSecrets } = await import('./sdk-secrets.js');
-  return new SdkSecrets(place);
+  return new SdkSecrets(location);
 }
 
 /** KMS keys, named by alias, id or ARN. */
-export async function openSigningKeys(place: { region: string; endpoint?: string | undefined }): Promise<SigningKeys> {
+export async function openSigningKeys(location: {
+  region: string;
+  endpoint?: string | undefined;
+}): Promise<SigningKeys> {
   const { SdkSigningKeys } = await import('./sdk-signing-keys.js');
-  return new SdkSigningKeys(place);
+  return new SdkSigningKeys(location);
 }
 
 /**
@@ -31,13 +34,13 @@ export async function openSigningKeys(place: { region: string; endpoint?: string
  * @param address private address of the machine
  * @throws QuorateError `QRT-AWS`
  */
-export async function openTunnel(place: AwsPlace, endpoint: ConnectEndpoint, address: string): Promise<Duplex> {
+export async function openTunnel(location: AwsLocation, endpoint: ConnectEndpoint, address: string): Promise<Duplex> {
   const { tunnelThrough } = await import('./sdk-tunnel.js');
-  return await tunnelThrough(place, endpoint, address);
+  return await tunnelThrough(location, endpoint, address);
 }
 
 /** EC2 of one region. */
-export async function openEc2(place: AwsPlace): Promise<Ec2> {
+export async function openEc2(location: AwsLocation): Promise<Ec2> {
   const { SdkEc2 } = await import('./sdk-ec2.js');
-  return new SdkEc2(place);
+  return new SdkEc2(location);
 }

@@ -1,5 +1,5 @@
 import { awsFailure } from './aws-error.js';
-import { type AwsPlace, clientSettings } from './client-settings.js';
+import { type AwsLocation, clientSettings } from './client-settings.js';
 
 /** Temporary credentials of a role. */
 export interface RoleCredentials {
@@ -15,9 +15,9 @@ export interface Roles {
   assume(role: string, session: string): Promise<RoleCredentials>;
 }
 
-export async function openRoles(place: AwsPlace): Promise<Roles> {
+export async function openRoles(location: AwsLocation): Promise<Roles> {
   const { AssumeRoleCommand, STSClient } = await import('@aws-sdk/client-sts');
-  const client = new STSClient(clientSettings(place));
+  const client = new STSClient(clientSettings(location));
   return {
     async assume(role, session) {
       try {
@@ -32,7 +32,7 @@ export async function openRoles(place: AwsPlace): Promise<Roles> {
           throw new Error('expected credentials, received none');
         return { accessKeyId, secretAccessKey, sessionToken: SessionToken, expiration: Expiration };
       } catch (error) {
-        throw awsFailure(`take on ${role}`, place.region, error);
+        throw awsFailure(`take on ${role}`, location.region, error);
       }
     },
   };

@@ -13,7 +13,7 @@ import { DescribeKeyCommand, KMSClient } from '@aws-sdk/client-kms';
 import { GetServiceQuotaCommand, ServiceQuotasClient } from '@aws-sdk/client-service-quotas';
 import type { Account, InstanceType, SubnetRoom, TriedCall } from './account.js';
 import { awsCodeOf, awsFailure } from './aws-error.js';
-import { type AwsPlace, clientSettings } from './client-settings.js';
+import { type AwsLocation, clientSettings } from './client-settings.js';
 import type { LaunchRequest, Tags } from './ec2.js';
 import { tagList, told } from './ec2-answers.js';
 import { runInstances } from './run-instances.js';
@@ -28,8 +28,8 @@ export class SdkAccount implements Account {
   readonly #kms: KMSClient;
   readonly #quotas: ServiceQuotasClient;
 
-  constructor(private readonly place: AwsPlace) {
-    const settings = { ...clientSettings(place), maxAttempts: ATTEMPTS };
+  constructor(private readonly location: AwsLocation) {
+    const settings = { ...clientSettings(location), maxAttempts: ATTEMPTS };
     this.#ec2 = new EC2Client(settings);
     this.#kms = new KMSClient(settings);
     this.#quotas = new ServiceQuotasClient(settings);
@@ -109,7 +109,7 @@ export class SdkAccount implements Account {
       return told('the state of a key', KeyMetadata?.KeyState);
     } catch (error) {
       if (awsCodeOf(error) === 'NotFoundException') return null;
-      throw awsFailure(`look at the key ${KeyId}`, this.place.region, error);
+      throw awsFailure(`look at the key ${KeyId}`, this.location.region, error);
     }
   }
 
@@ -134,7 +134,7 @@ export class SdkAccount implements Account {
 
   async #call<T>(action: string, call: () => Promise<T>): Promise<T> {
     return await call().catch((error: unknown) => {
-      throw awsFailure(action, this.place.region, error);
+      throw awsFailure(action, this.location.region, error);
     });
   }
 }

@@ -17,7 +17,7 @@ import {
   TerminateInstancesCommand,
 } from '@aws-sdk/client-ec2';
 import { awsCodeOf, awsFailure } from './aws-error.js';
-import { type AwsPlace, clientSettings } from './client-settings.js';
+import { type AwsLocation, clientSettings } from './client-settings.js';
 import type { CopyRequest, Ec2, Ec2Image, Ec2Instance, LaunchRequest, Tags } from './ec2.js';
 import { imageOf, instanceOf, tagFilters, tagList, told } from './ec2-answers.js';
 import { runInstances } from './run-instances.js';
@@ -27,9 +27,9 @@ export class SdkEc2 implements Ec2 {
   readonly region: string;
   readonly #client: EC2Client;
 
-  constructor(place: AwsPlace) {
-    this.region = place.region;
-    this.#client = new EC2Client(clientSettings(place));
+  constructor(location: AwsLocation) {
+    this.region = location.region;
+    this.#client = new EC2Client(clientSettings(location));
   }
 
   async instancesTagged(tags: Tags): Promise<Ec2Instance[]> {

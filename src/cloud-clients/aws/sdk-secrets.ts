@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-secrets-manager';
 import { awsCodeOf, awsFailure } from './aws-error.js';
 import { clientSettings } from './client-settings.js';
-import type { Secrets, SecretsPlace, SecretValue } from './secrets.js';
+import type { Secrets, SecretsLocation, SecretValue } from './secrets.js';
 
 const CURRENT = 'AWSCURRENT';
 /** How long the name of a deleted secret may stay taken. */
@@ -21,8 +21,8 @@ const PAUSE_MS = 1_000;
 export class SdkSecrets implements Secrets {
   readonly #client: SecretsManagerClient;
 
-  constructor(private readonly place: SecretsPlace) {
-    this.#client = new SecretsManagerClient(clientSettings(place));
+  constructor(private readonly location: SecretsLocation) {
+    this.#client = new SecretsManagerClient(clientSettings(location));
   }
 
   async read(name: string): Promise<SecretValue | undefined> {
@@ -36,7 +36,7 @@ export class SdkSecrets implements Secrets {
   }
 
   async create(name: string, body: Uint8Array): Promise<string | undefined> {
-    const { kmsKeyId } = this.place;
+    const { kmsKeyId } = this.location;
     const request = { Name: name, SecretBinary: body, ...(kmsKeyId === null ? {} : { KmsKeyId: kmsKeyId }) };
     const end = performance.now() + FREE_AGAIN_MS;
     for (;;) {
@@ -107,6 +107,6 @@ export class SdkSecrets implements Secrets {
   }
 
   #failed(action: string, error: unknown): Error {
-    return awsFailure(action, this.place.region, error);
+    return awsFailure(action, this.location.region, error);
   }
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { GetPublicKeyCommand, KMSClient, SignCommand } from '@aws-sdk/client-kms';
 import { awsFailure } from './aws-error.js';
-import { type AwsPlace, clientSettings } from './client-settings.js';
+import { type AwsLocation, clientSettings } from './client-settings.js';
 import type { SigningKeys } from './signing-keys.js';
 
 /** KMS hashes messages of up to this many bytes itself. A certificate with many names is longer. */
@@ -10,8 +10,8 @@ const LONGEST_MESSAGE = 4096;
 export class SdkSigningKeys implements SigningKeys {
   readonly #client: KMSClient;
 
-  constructor(private readonly place: AwsPlace) {
-    this.#client = new KMSClient(clientSettings(place));
+  constructor(private readonly location: AwsLocation) {
+    this.#client = new KMSClient(clientSettings(location));
   }
 
   async publicKey(name: string): Promise<Uint8Array> {
@@ -37,7 +37,7 @@ export class SdkSigningKeys implements SigningKeys {
 
   async #call<T>(action: string, work: () => Promise<T>): Promise<T> {
     return await work().catch((error: unknown) => {
-      throw awsFailure(action, this.place.region, error);
+      throw awsFailure(action, this.location.region, error);
     });
   }
 }

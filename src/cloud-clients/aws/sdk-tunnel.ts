@@ -4,7 +4,7 @@ import { SignatureV4 } from '@smithy/signature-v4';
 import { EnvHttpProxyAgent, WebSocket } from 'undici';
 import { proxyAgent } from '../../lib/index.js';
 import { awsFailure } from './aws-error.js';
-import { type AwsPlace, clientSettings } from './client-settings.js';
+import { type AwsLocation, clientSettings } from './client-settings.js';
 import type { ConnectEndpoint } from './tunnel.js';
 
 const OPEN_MS = 15_000;
@@ -14,19 +14,27 @@ const SSH_PORT = '22';
 /** Each connection gets an address of its own, which is used at once. */
 const EXPIRES_SECONDS = 60;
 
-export async function tunnelThrough(place: AwsPlace, endpoint: ConnectEndpoint, address: string): Promise<Duplex> {
+export async function tunnelThrough(
+  location: AwsLocation,
+  endpoint: ConnectEndpoint,
+  address: string,
+): Promise<Duplex> {
   try {
-    return await webSocketStream(await tunnelAddress(place, endpoint, address));
+    return await webSocketStream(await tunnelAddress(location, endpoint, address));
   } catch (error) {
-    throw awsFailure(`reach ${address} through ${endpoint.id}`, place.region, error);
+    throw awsFailure(`reach ${address} through ${endpoint.id}`, location.region, error);
   }
 }
 
 /** Address of a tunnel to port 22 of a machine, signed with the caller's credentials. */
-export async function tunnelAddress(place: AwsPlace, { id, dnsName }: ConnectEndpoint, address: string): Promise<URL> {
+export async function tunnelAddress(
+  location: AwsLocation,
+  { id, dnsName }: ConnectEndpoint,
+  address: string,
+): Promise<URL> {
   // The client sends nothing: it only knows where to find the credentials and which hash function to use.
-  const { credentials, sha256 } = new EC2Client(clientSettings(place)).config;
-  const signer = new SignatureV4({ service: SERVICE, region: place.region, credentials, sha256 });
+  const { credentials, sha256 } = new EC2Client(clientSettings(location)).config;
+  const signer = new SignatureV4({ service: SERVICE, region: location.region, credentials, sha256 });
   const query = { instanceConnectEndpointId: id, privateIpAddress: address, remotePort: SSH_PORT };
   const request = {
     method: 'GET',

@@ -25,7 +25,7 @@ export interface Secrets {
 }
 
 /** Where secrets are kept, and the KMS key that encrypts them (null: the account's default key for secrets). */
-export interface SecretsPlace {
+export interface SecretsLocation {
   readonly region: string;
   readonly endpoint?: string | undefined;
   readonly kmsKeyId: string | null;

@@ -1,6 +1,6 @@
 import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { awsFailure } from './aws-error.js';
-import { type AwsPlace, clientSettings } from './client-settings.js';
+import { type AwsLocation, clientSettings } from './client-settings.js';
 
 type Library = typeof import('./target-groups-library.js');
 
@@ -27,12 +27,12 @@ const AT_ONCE = 20;
 const TAG = 'quorate:environment';
 
 /** Target groups through the AWS SDK, which is loaded with the first call. */
-export function openTargetGroups(place: AwsPlace): TargetGroups {
+export function openTargetGroups(location: AwsLocation): TargetGroups {
   let opened: Promise<{ client: ElasticLoadBalancingV2Client; library: Library }> | undefined;
   const known = new Map<string, { readonly arn: string; readonly address: string | null }>();
   const open = async () => {
     const library = await import('./target-groups-library.js');
-    return { client: new library.ElasticLoadBalancingV2Client(clientSettings(place)), library };
+    return { client: new library.ElasticLoadBalancingV2Client(clientSettings(location)), library };
   };
   const groupOf = async (environment: string, client: ElasticLoadBalancingV2Client, library: Library) => {
     const found = known.get(environment) ?? (await find(environment, client, library));
@@ -53,7 +53,7 @@ export function openTargetGroups(place: AwsPlace): TargetGroups {
         );
         return { address: group.address, targets };
       } catch (error) {
-        throw awsFailure(`read the targets of ${environment}`, place.region, error);
+        throw awsFailure(`read the targets of ${environment}`, location.region, error);
       }
     },
   };

@@ -63,10 +63,10 @@ export async function namedRecipients({
 }: Pick<ClusterSpec, 'engine' | 'custody'>): Promise<Recipient[]> {
   const names = custody.recipients.map((key) => nameOfKey(key)?.name);
   const named = custody.recipients.map((key, index) => {
-    const [name, place] = [names[index], `recipient ${index + 1}`];
+    const [name, location] = [names[index], `recipient ${index + 1}`];
     // A person's old and new key have the same name: only the position in the list tells them apart.
     const isShared = names.indexOf(name) !== names.lastIndexOf(name);
-    return { name: name === undefined ? place : isShared ? `${name} (${place})` : name, key };
+    return { name: name === undefined ? location : isShared ? `${name} (${location})` : name, key };
   });
   return await parseRecipients(engineCapabilities(engine), named);
 }

@@ -1,9 +1,9 @@
-import { isInSecondPlace } from '../../schema/index.js';
+import { isSecondary } from '../../schema/index.js';
 import { NO_NODE_RECORD, NO_OP_STATE, type OperationState } from './operation-state.js';
 
-/** Whether the node with this id, or in this slot, must not vote: it is in the place that does not lead. */
+/** Whether the node with this id, or in this slot, must not vote: it is in the site that does not lead. */
 export function isFollower(slotOrId: string, { secondLeads }: Pick<OperationState, 'secondLeads'>): boolean {
-  return isInSecondPlace(slotOrId) !== secondLeads;
+  return isSecondary(slotOrId) !== secondLeads;
 }
 
 /** Those of these nodes that are to vote. */

@@ -12,7 +12,7 @@ import { convergeConfiguration } from './stages/configuration.js';
 import { confirmRemovals } from './stages/confirm.js';
 import { checkConsistency } from './stages/consistency.js';
 import { checkKeys, confirmKeys } from './stages/custody.js';
-import { checkPlaces, wipeStale } from './stages/followers.js';
+import { checkSites, wipeStale } from './stages/followers.js';
 import { holdJoiners, renewHold } from './stages/hold.js';
 import { runHook } from './stages/hook.js';
 import { recordIntent } from './stages/intent.js';
@@ -42,7 +42,7 @@ import { checkVersions, tryVersion } from './stages/versions.js';
 
 /** Asked in this order: the first stage that returns a decision decides. */
 export const STAGES: readonly Stage[] = [
-  checkPlaces,
+  checkSites,
   checkRequest,
   checkChange,
   wipeStale,

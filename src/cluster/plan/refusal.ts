@@ -4,7 +4,7 @@ import type { PlanContext } from './context.js';
 import type { Decision, Stage } from './decision.js';
 import { initialize } from './stages/bootstrap.js';
 import { checkConsistency } from './stages/consistency.js';
-import { checkPlaces } from './stages/followers.js';
+import { checkSites } from './stages/followers.js';
 import { migrateSeal, migrationObstacle } from './stages/migrate-seal.js';
 import { checkPlugins } from './stages/plugins.js';
 import { checkRequest } from './stages/request.js';
@@ -16,7 +16,7 @@ export const checkChange: Stage = (ctx) =>
 
 /** Why the convergence would reject this stack; null if it would not. The desired machines need not exist yet. */
 export function stackRefusal(ctx: PlanContext): PlanProblem | null {
-  return problemOf(firstRefusal(ctx, [checkPlaces, checkRequest, checkChange]) ?? migrationObstacle(ctx));
+  return problemOf(firstRefusal(ctx, [checkSites, checkRequest, checkChange]) ?? migrationObstacle(ctx));
 }
 
 /** Why the nodes' data and the keys in custody do not belong together. Needs the agents' own reports. */

@@ -9,7 +9,7 @@ import {
   engineCapabilities,
   mendAudit,
 } from '../../engine/index.js';
-import { hasSecondPlace, QuorateError } from '../../schema/index.js';
+import { hasSecondary, QuorateError } from '../../schema/index.js';
 import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 import type { ClusterAccess } from '../access.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
@@ -105,7 +105,7 @@ export async function settingsOf(spec: ClusterSpec, signer: Signer, reach: Decla
   const authorities = await signer.authorities();
   const selection = { admin: spec.custody.type === 'lab' };
   const plugins = spec.image_plugins ?? [];
-  const own = policyDocuments(selection, { ...reach, plugins, followers: hasSecondPlace(Object.keys(spec.members)) });
+  const own = policyDocuments(selection, { ...reach, plugins, followers: hasSecondary(Object.keys(spec.members)) });
   const nodes = membersOf(spec).map(({ machine_id }) => machine_id);
   const ours = ({ name }: { readonly name: string }) => name === 'quorate-configure';
   return [

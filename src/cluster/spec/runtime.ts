@@ -1,5 +1,5 @@
 import { additionsOf, engineCapabilities } from '../../engine/index.js';
-import { isInSecondPlace, type RuntimeConfiguration, sealConfiguration } from '../../schema/index.js';
+import { isSecondary, type RuntimeConfiguration, sealConfiguration } from '../../schema/index.js';
 import type { OperationState } from '../model/index.js';
 import { type ClusterSpec, membersOf } from './cluster-spec.js';
 
@@ -35,14 +35,14 @@ export function runtimeConfigurationOf(spec: ClusterSpec): RuntimeConfiguration 
 
 /**
  * The runtime configuration of one node. Only followers in the secondary site may answer reads in the leader's stead: those
- * in the first place are about to take traffic again, and would have to restart for it.
+ * in the primary site are about to take traffic again, and would have to restart for it.
  */
 export function nodeConfigurationOf(
   spec: ClusterSpec,
   id: string,
   { secondLeads }: Pick<OperationState, 'secondLeads'>,
 ): RuntimeConfiguration {
-  const reads = spec.follower_reads === true && isInSecondPlace(id) && !secondLeads;
+  const reads = spec.follower_reads === true && isSecondary(id) && !secondLeads;
   return runtimeConfigurationOf(reads ? { ...spec, standby_reads: true } : spec);
 }
 

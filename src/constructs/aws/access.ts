@@ -89,8 +89,8 @@ export class Access {
   }
 
   /** Lets engines reach the databases, directories and identity providers that the stack names. */
-  reach(places: readonly ReachProps[]): void {
-    places.forEach(({ network: cidr, port }, index) => {
+  reach(sources: readonly ReachProps[]): void {
+    sources.forEach(({ network: cidr, port }, index) => {
       this.#egress(`reach_${index + 1}`, this.members, { cidr }, port);
       if (port === DNS) this.#egress(`reach_${index + 1}_udp`, this.members, { cidr }, port, port, 'udp');
     });

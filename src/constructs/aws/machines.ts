@@ -18,7 +18,7 @@ interface MachinesProps {
   readonly environment: string;
   readonly clusterName: string;
   /** For each slot, the index of its subnet in `subnetIds`. */
-  readonly places: Readonly<Record<string, number>>;
+  readonly indexes: Readonly<Record<string, number>>;
   readonly subnetIds: readonly string[];
   readonly image: string;
   /** AMI to boot; if undefined, the AMI is looked up by its tag `quorate:image`, which holds the image's digest. */
@@ -83,7 +83,7 @@ export class AwsMachines {
       },
     });
     this.instances = pinned(instances, 'machines');
-    const subnets = Object.entries(props.places).map(([slot, index]) => [slot, props.subnetIds[index] ?? '']);
+    const subnets = Object.entries(props.indexes).map(([slot, index]) => [slot, props.subnetIds[index] ?? '']);
     instances.addOverride('for_each', Object.fromEntries(subnets));
 
     const members = new QuorateMember(scope, 'members', {

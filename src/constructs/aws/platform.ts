@@ -165,7 +165,7 @@ export class AwsPlatform implements Platform {
     return new AwsMachines(scope, {
       environment,
       clusterName,
-      places: Object.fromEntries(slots.map((slot, index) => [slot, index % this.zones.length])),
+      indexes: Object.fromEntries(slots.map((slot, index) => [slot, index % this.zones.length])),
       subnetIds,
       image: image.digest,
       ami: this.props.builder && bakedImage(scope, image, this.props.builder, builderHome),

@@ -13,7 +13,7 @@ export interface Group {
   readonly blocks: Blocks;
   /** Beginning of the names of its objects. */
   readonly prefix: string;
-  /** Arguments of an object that has no place of its own. */
+  /** Arguments of an object that has no location of its own. */
   readonly within: { readonly resource_group_name: string };
   /** Arguments of an object in the region. */
   readonly located: Group['within'] & { readonly location: string; readonly tags: Readonly<Record<string, string>> };

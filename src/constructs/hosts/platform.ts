@@ -3,9 +3,9 @@ import type { Construct } from 'constructs';
 import { STOCK_RECIPE } from '../../platforms/machines/recipe.js';
 import {
   hasPortBlock,
-  hasSecondPlace,
+  hasSecondary,
   ipOf,
-  isInSecondPlace,
+  isSecondary,
   NSPAWN_PACKAGE,
   USUAL_ARCHITECTURE,
 } from '../../schema/index.js';
@@ -64,9 +64,9 @@ export class HostsPlatform implements Platform {
   /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
     const { environment, slots } = request;
-    const followerZones = slots.filter(isInSecondPlace).map((slot) => request.zones[slot]);
+    const followerZones = slots.filter(isSecondary).map((slot) => request.zones[slot]);
     const hosts = this.#hosts.map((host) => ({ ...host, follower: followerZones.includes(host.zone) }));
-    if (hasSecondPlace(slots)) assertBothPlacesFit(hosts, slots);
+    if (hasSecondary(slots)) assertBothSitesFit(hosts, slots);
     else assertFit(hosts, slots);
     if (this.#isServices) assertServicesFit(request);
     const bySlot = slotted(scope, environment, hosts);
@@ -172,11 +172,11 @@ function assertFit(hosts: readonly PlacedHost[], slots: readonly string[]): void
 }
 
 /** @throws Error unless the zones of the followers have one host per follower, and all others one per voter */
-function assertBothPlacesFit(hosts: readonly PlacedHost[], slots: readonly string[]): void {
+function assertBothSitesFit(hosts: readonly PlacedHost[], slots: readonly string[]): void {
   const single = hosts.find(({ nodeAddresses }) => nodeAddresses.length === 1);
   if (single) throw new Error(`With followers every host needs two nodeAddresses, and ${single.address} has one`);
   for (const isSecond of [false, true]) {
-    const nodes = slots.filter((slot) => isInSecondPlace(slot) === isSecond).length;
+    const nodes = slots.filter((slot) => isSecondary(slot) === isSecond).length;
     const { length } = hosts.filter(({ follower }) => follower === isSecond);
     if (length === nodes) continue;
     throw new Error(

@@ -53,20 +53,20 @@ interface TemplatePart {
 function templateParts(text: string): readonly TemplatePart[] {
   const parts: TemplatePart[] = [];
   let literal = '';
-  let place = 0;
-  while (place < text.length) {
-    if (text.startsWith('$${', place) || text.startsWith('%%{', place)) {
-      literal += text.slice(place + 1, place + 3);
-      place += 3;
-    } else if (text.startsWith('${', place)) {
+  let index = 0;
+  while (index < text.length) {
+    if (text.startsWith('$${', index) || text.startsWith('%%{', index)) {
+      literal += text.slice(index + 1, index + 3);
+      index += 3;
+    } else if (text.startsWith('${', index)) {
       if (literal !== '') parts.push({ expression: false, text: literal });
       literal = '';
-      const end = endOfExpression(text, place + 2);
-      parts.push({ expression: true, text: text.slice(place + 2, end) });
-      place = end + 1;
+      const end = endOfExpression(text, index + 2);
+      parts.push({ expression: true, text: text.slice(index + 2, end) });
+      index = end + 1;
     } else {
-      literal += text[place];
-      place += 1;
+      literal += text[index];
+      index += 1;
     }
   }
   if (literal !== '') parts.push({ expression: false, text: literal });
@@ -77,15 +77,15 @@ function templateParts(text: string): readonly TemplatePart[] {
 function endOfExpression(text: string, start: number): number {
   let depth = 0;
   let inString = false;
-  for (let place = start; place < text.length; place += 1) {
-    const letter = text[place];
+  for (let index = start; index < text.length; index += 1) {
+    const letter = text[index];
     if (inString) {
-      if (letter === '\\') place += 1;
+      if (letter === '\\') index += 1;
       else if (letter === '"') inString = false;
     } else if (letter === '"') inString = true;
     else if (letter === '{') depth += 1;
     else if (letter === '}') {
-      if (depth === 0) return place;
+      if (depth === 0) return index;
       depth -= 1;
     }
   }

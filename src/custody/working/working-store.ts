@@ -96,7 +96,7 @@ export class WorkingStore {
 }
 
 /**
- * Replaces the CAs in a store that was moved. Checkouts that still use the old place, with any release, then stop and
+ * Replaces the CAs in a store that was moved. Checkouts that still use the old location, with any release, then stop and
  * create no new CAs there.
  */
 export const TOMBSTONE = Buffer.from('{ "moved": true }\n');

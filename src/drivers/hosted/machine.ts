@@ -4,24 +4,24 @@ import { quotedWord } from '../../lib/index.js';
 import { type IdentityDocument, MACHINE_HOME, MACHINE_IDENTITY } from '../../schema/index.js';
 import { HostedNode, LOCK } from './node.js';
 import type { HostShell } from './shell.js';
-import { bootScriptOf, HOSTED, type HostedName, placesOf, unitOf } from './unit.js';
+import { bootScriptOf, HOSTED, type HostedName, pathsOf, unitOf } from './unit.js';
 
 const HOST_KEY = 'upper/etc/ssh/ssh_host_ed25519_key';
 
 /** A node in a systemd-nspawn container of its host, with an address of its own. */
 export class HostedMachine extends HostedNode {
-  readonly #places: ReturnType<typeof placesOf>;
+  readonly #paths: ReturnType<typeof pathsOf>;
 
   constructor(shell: HostShell, name: HostedName) {
-    const places = placesOf(name);
-    const engineLog = `${places.home}/upper${MACHINE_HOME}/logs/engine.log`;
-    super(shell, name, { ...places, watched: places.unit, engineLog });
-    this.#places = places;
+    const paths = pathsOf(name);
+    const engineLog = `${paths.home}/upper${MACHINE_HOME}/logs/engine.log`;
+    super(shell, name, { ...paths, watched: paths.unit, engineLog });
+    this.#paths = paths;
   }
 
   /** Makes its directory, with its identity and its SSH host key. Returns the public half; the other stays on the host. */
   async prepare(identity: IdentityDocument, gateway: string | null): Promise<string> {
-    const { home } = this.#places;
+    const { home } = this.#paths;
     const script = `${LOCK}
 mkdir -p -m 0700 ${HOSTED}
 mkdir -p ${home} && cd ${home}
@@ -35,7 +35,7 @@ cat ${HOST_KEY}.pub`;
 
   /** Gives it its root file system: that of another machine of the host if it is the same, else this file. */
   async receive(file: string, sha256: string): Promise<void> {
-    const { home } = this.#places;
+    const { home } = this.#paths;
     const shared = `${LOCK}
 for sum in ${HOSTED}/*/root.sha256; do
   if grep -qs ${sha256} "$sum" && (cd "\${sum%/*}" && sha256sum --check --status root.sha256); then
@@ -52,7 +52,7 @@ chmod 0444 root.squashfs`;
   }
 
   async start(): Promise<void> {
-    const { home, unit, unitFile } = this.#places;
+    const { home, unit, unitFile } = this.#paths;
     const script = `${LOCK}
 test -e ${home}/root.sha256 || { echo 'its image is missing' >&2; exit 1; }
 printf %s ${quotedWord(unitOf(this.name))} > ${unitFile}

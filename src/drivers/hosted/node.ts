@@ -51,7 +51,7 @@ const STATES: Readonly<Record<string, MachineState>> = {
 };
 
 /** Where a node is on its host. */
-interface Places {
+interface Paths {
   /** Its one directory. */
   readonly home: string;
   /** What the names of all its units begin with. Stopping `NAME.service` stops them all. */
@@ -69,7 +69,7 @@ export abstract class HostedNode {
   protected constructor(
     protected readonly shell: HostShell,
     protected readonly name: HostedName,
-    private readonly places: Places,
+    private readonly paths: Paths,
   ) {}
 
   /** Starts it, now and whenever the host starts. */
@@ -77,19 +77,19 @@ export abstract class HostedNode {
 
   /** Records the ID of its environment beside it. */
   async mark(identity: string): Promise<void> {
-    await this.shell.run(`mark ${this.name.id}`, `echo ${quotedWord(identity)} > ${this.places.home}/${IDENTITY}`);
+    await this.shell.run(`mark ${this.name.id}`, `echo ${quotedWord(identity)} > ${this.paths.home}/${IDENTITY}`);
   }
 
   /** Stops it until it is started, or its host is. @param power whether its processes get no warning */
   async stop({ power }: { readonly power: boolean }): Promise<void> {
-    const { name } = this.places;
+    const { name } = this.paths;
     const kill = power ? `systemctl kill --signal=KILL '${name}*.service' || true\n` : '';
     await this.shell.run(`stop ${this.name.id}`, `${kill}systemctl stop ${name}.service`);
   }
 
   /** @throws QuorateError `QRT-HOST-DISK` when its unit exists without its files: {@link wipe} removes the unit first */
   async state(): Promise<MachineState> {
-    const { home, name, watched } = this.places;
+    const { home, name, watched } = this.paths;
     const unit = `/etc/systemd/system/${name}.service`;
     const script = `if [ -z "$(ls -A ${home} 2>/dev/null)" ] && [ -e ${unit} ]; then echo unmounted
 elif [ -d ${home} ]; then systemctl is-active ${watched} || true
@@ -106,19 +106,19 @@ else echo gone; fi`;
 
   /** The end of the journal of its units. */
   async journal(lines: number): Promise<string> {
-    const script = `journalctl --quiet -o cat -n ${lines} -u '${this.places.name}*' || true`;
+    const script = `journalctl --quiet -o cat -n ${lines} -u '${this.paths.name}*' || true`;
     return await this.shell.run('read its journal', script);
   }
 
   /** The end of its engine's log. The engine may write to that directory, so a link in it is not followed. */
   async engineLog(lines: number): Promise<string> {
-    const script = `dd if=${this.places.engineLog} iflag=nofollow,nonblock bs=1M 2>/dev/null | tail -n ${lines} | tail -c 1000000`;
+    const script = `dd if=${this.paths.engineLog} iflag=nofollow,nonblock bs=1M 2>/dev/null | tail -n ${lines} | tail -c 1000000`;
     return await this.shell.run("read its engine's log", script);
   }
 
   /** Stops it and deletes all of it, with its data. The caller has to know that this is safe. */
   async wipe(): Promise<void> {
-    const { home, name } = this.places;
+    const { home, name } = this.paths;
     const script = `${LOCK}
 cd /etc/systemd/system
 if [ -e ${name}.service ]; then

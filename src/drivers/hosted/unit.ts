@@ -10,7 +10,7 @@ export interface HostedName {
 }
 
 /** Where a machine's unit and files are on its host. */
-export function placesOf({ environment, id }: HostedName) {
+export function pathsOf({ environment, id }: HostedName) {
   const name = `quorate-${environment}-${id}`;
   const unit = `${name}.service`;
   const home = `${HOSTED}/${environment}-${id}`;
@@ -31,7 +31,7 @@ link=$(echo "$found" | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p')`;
  * nspawn exits with 133 when the machine reboots.
  */
 export function unitOf(machine: HostedName): string {
-  const { name, home, net } = placesOf(machine);
+  const { name, home, net } = pathsOf(machine);
   return `[Unit]
 Description=Node ${machine.id} of the Quorate environment ${machine.environment}
 Wants=network-online.target
@@ -62,7 +62,7 @@ WantedBy=multi-user.target
 
 /** The script with which the host boots a machine: root file system, network, and the nspawn of the read-only image. */
 export function bootScriptOf(machine: HostedName, address: string, gateway: string | null): string {
-  const { name, home, net } = placesOf(machine);
+  const { name, home, net } = pathsOf(machine);
   return `export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 cd ${home}
 address=${address} gateway=${gateway ?? ''} net=${net}

@@ -158,7 +158,7 @@ export class NspawnDriver implements MachineDriver {
         const network = this.#network(environment);
         address = await network.plug(id, zone);
         const created = { created_at: new Date().toISOString(), created_by: await identityOf(), claimed: false };
-        const place = { address, socket: AGENT_SOCKET, home };
+        const paths = { address, socket: AGENT_SOCKET, home };
         const record = machineRecord.parse({
           id,
           driver: 'nspawn',
@@ -167,7 +167,7 @@ export class NspawnDriver implements MachineDriver {
           slot,
           zone,
           image,
-          ...place,
+          ...paths,
           ...created,
           limits: spec.limits,
         });

@@ -14,7 +14,7 @@ export interface RootFiles {
   readonly home: string;
 }
 
-const places = (home: string) => ({
+const paths = (home: string) => ({
   image: join(home, 'image'),
   upper: join(home, 'upper'),
   work: join(home, 'work'),
@@ -23,12 +23,12 @@ const places = (home: string) => ({
 
 /** Directory with the machine's own changes to its image. */
 export function changesOf(home: string): string {
-  return places(home).upper;
+  return paths(home).upper;
 }
 
 /** Mounts the image read-only, with the machine's own changes above it. What is mounted already stays mounted. */
 export async function mountRoot({ lower, home }: RootFiles): Promise<string> {
-  const { image, upper, work, root } = places(home);
+  const { image, upper, work, root } = paths(home);
   const mounted = await mountsBelow(home);
   for (const dir of [upper, work, root]) await mkdir(dir, { recursive: true, mode: 0o755 });
   const isFile = (await stat(lower)).isFile();

@@ -1,5 +1,5 @@
 import { rm } from 'node:fs/promises';
-import { cachePlace, engineCacheDir } from './cache/cache-dir.js';
+import { cachePaths, engineCacheDir } from './cache/cache-dir.js';
 import { isIntact, readStamp } from './cache/stamp.js';
 import type { CacheOptions } from './list.js';
 import { knownEnginesDir } from './lock/engines-dir.js';
@@ -23,13 +23,13 @@ export async function verifyEngines(options: CacheOptions = {}): Promise<readonl
   const found: VerifiedEngine[] = [];
   for (const entry of acceptedEntries(options.enginesDir ?? knownEnginesDir(), options.projectDir)) {
     for (const artefact of entry.artefacts) {
-      const place = cachePlace(cacheDir, entry, artefact.source);
-      const stamp = await readStamp(place, artefact);
+      const paths = cachePaths(cacheDir, entry, artefact.source);
+      const stamp = await readStamp(paths, artefact);
       if (stamp === null) continue;
-      const intact = await isIntact(place, stamp, true);
-      if (!intact) await rm(place.dir, { recursive: true, force: true });
+      const intact = await isIntact(paths, stamp, true);
+      if (!intact) await rm(paths.dir, { recursive: true, force: true });
       const { name, version } = entry;
-      found.push({ name, version, source: artefact.source, path: place.program, sha256: stamp.sha256, intact });
+      found.push({ name, version, source: artefact.source, path: paths.program, sha256: stamp.sha256, intact });
     }
   }
   return found;

@@ -1,7 +1,7 @@
 import { isStanza, readStanza, type Stanza } from './stanza.js';
 
 /** A user's own configuration, by the places to which it is added. */
-export interface Places {
+export interface Sections {
   readonly server: Stanza;
   readonly storage: Stanza;
   readonly listener: Stanza;
@@ -14,7 +14,7 @@ const option = (name: string, attribute: string) => `use the option ${name} (eng
 const property = (name: string, attribute: string) => `use ${name} of HaCluster (${attribute} in Terraform)`;
 
 /** Keys that users may not set, each with what to do instead. `*` is any end of a name. */
-const REFUSED: readonly (readonly [place: string, names: string, fix: string])[] = [
+const REFUSED: readonly (readonly [section: string, names: string, fix: string])[] = [
   ['', 'api_addr cluster_addr cluster_name disable_mlock enable_unauthenticated_access', OURS],
   ['', 'backend ha_backend ha_storage disable_clustering initialize', NEEDED],
   ['', 'seal kms hsm', property('seal', 'seal')],
@@ -64,7 +64,7 @@ export const IN_STATE = "Terraform's plan and state would hold it; leave it out"
  *
  * @throws Error that names every key which the user may not set, and quotes no value
  */
-export function ownConfiguration(text: string): Places {
+export function ownConfiguration(text: string): Sections {
   const all = readStanza(text);
   const refused = refusals(all, '');
   if (refused.length > 0) throw new Error(refused.join('. '));
@@ -73,18 +73,18 @@ export function ownConfiguration(text: string): Places {
   return { server, storage: only('storage', 'raft', storage), listener: only('listener', 'tcp', listener), telemetry };
 }
 
-function refusals(content: Stanza, place: string): readonly string[] {
+function refusals(content: Stanza, section: string): readonly string[] {
   return Object.entries(content).flatMap(([name, value]) => {
-    const path = `${place}${name}`;
-    const fix = fixFor(place, name);
+    const path = `${section}${name}`;
+    const fix = fixFor(section, name);
     if (fix !== undefined) return [`${path}: ${fix}`];
     if (isStanza(value)) return refusals(value, `${path}.`);
     return typeof value === 'string' && SECRET.test(name) ? [`${path} is a secret: ${IN_STATE}`] : [];
   });
 }
 
-function fixFor(place: string, name: string): string | undefined {
-  const rules = REFUSED.filter(([where]) => where === place);
+function fixFor(section: string, name: string): string | undefined {
+  const rules = REFUSED.filter(([where]) => where === section);
   // Engines ignore the case of names, so `API_ADDR` would pass the rules and still count.
   if (rules.length > 0 && !/^[a-z][a-z0-9_]*$/.test(name)) return 'expected a name in lower case, as in the manual';
   const fits = (rule: string) => (rule.endsWith('*') ? name.startsWith(rule.slice(0, -1)) : name === rule);

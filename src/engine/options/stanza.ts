@@ -18,7 +18,7 @@ export function isStanza(value: Stanza[string]): value is Stanza {
 const plain = z.union([z.string(), z.number(), z.boolean()]);
 const stanza: z.ZodType<Stanza> = z.lazy(() => z.record(z.string(), z.union([plain, z.array(plain), stanza])));
 
-/** @throws Error with the place of the mistake. It quotes no value, because that might be a secret. */
+/** @throws Error with the location of the mistake. It quotes no value, because that might be a secret. */
 export function readStanza(text: string): Stanza {
   if (!text.trimStart().startsWith('{')) return stanzaOf(parseHcl(text, true), []);
   const { data } = stanza.safeParse(jsonOf(text));

@@ -144,8 +144,8 @@ start=${START.efi}MiB, size=${START.root - START.efi}MiB, type=uefi
 start=${START.root}MiB, size=${size}MiB, type=linux
 `;
   await program('sfdisk', ['--quiet', raw], { signal, input });
-  const place = ['-E', `offset=${START.root * MIB},nodiscard`, raw, `${size}M`];
-  await program('mkfs.ext4', ['-q', '-F', '-L', LABEL, '-d', root, ...place], { signal });
+  const location = ['-E', `offset=${START.root * MIB},nodiscard`, raw, `${size}M`];
+  await program('mkfs.ext4', ['-q', '-F', '-L', LABEL, '-d', root, ...location], { signal });
 }
 
 async function makeBootable(root: string, raw: string, signal: AbortSignal): Promise<void> {

@@ -88,8 +88,8 @@ const INSPECTED = ['etc', 'root', 'home', 'srv', 'opt', 'var', 'usr/local'];
 async function secretsBelow(root: string): Promise<string[]> {
   const found: string[] = [];
   for (const dir of INSPECTED) {
-    const place = await pathWithin(root, dir);
-    const entries = await readdir(place, { recursive: true, withFileTypes: true }).catch(() => []);
+    const location = await pathWithin(root, dir);
+    const entries = await readdir(location, { recursive: true, withFileTypes: true }).catch(() => []);
     for (const entry of entries.filter((each) => each.isFile())) {
       const path = join(entry.parentPath, entry.name);
       if ((await sizeOf(path)) > LARGEST_BYTES) continue;

@@ -37,9 +37,9 @@ const SSH_PORT = 22;
 const UNITS = '/etc/systemd/system';
 
 /** Path and mode of the file that each template becomes. */
-type Places = Readonly<Record<string, readonly [path: string, mode?: number]>>;
+type Paths = Readonly<Record<string, readonly [path: string, mode?: number]>>;
 
-const PLACES: Places = {
+const PATHS: Paths = {
   'quorate-prepare.service': [`${UNITS}/quorate-prepare.service`],
   'quorate-agent.service': [`${UNITS}/quorate-agent.service`],
   'quorate-engine.service': [`${UNITS}/quorate-engine.service`],
@@ -76,7 +76,7 @@ function trialOf(layout: MachineLayout, script: string, folder: string) {
 
 /** The units and settings of a machine, rendered from the templates among the assets. */
 export async function installedFiles(assets: string, engineFile: string): Promise<InstalledFile[]> {
-  return await rendered(assets, PLACES, {
+  return await rendered(assets, PATHS, {
     ...MACHINE_LAYOUT,
     services: false,
     units: unitsOf('quorate'),
@@ -107,7 +107,7 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
   const units = { ...unitsOf(name), prepare: `${name}.service`, filter: `${name}-filter.service` };
   const portOf = (port: PortName) => listenerOf(address, port).port;
   const ports = Object.fromEntries(Object.keys(PORTS).map((port) => [port, portOf(port as PortName)]));
-  const places: Places = {
+  const paths: Paths = {
     'services/node.service': [`${UNITS}/${units.prepare}`],
     'services/filter.service': [`${UNITS}/${units.filter}`],
     'services/filter': [`${layout.root}/filter`],
@@ -119,7 +119,7 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
     'quorate-trial.service': [`${UNITS}/${units.trial}`],
     trial: [`${layout.root}/trial`],
   };
-  return await rendered(image, places, {
+  return await rendered(image, paths, {
     ...layout,
     ...{ services: true, environment, id, name, units, users: request.users, engine: request.engineFile },
     agent: agentOf(`services ${environment}-${id}`),
@@ -148,11 +148,11 @@ function agentOf(words: string) {
   return { program: AGENT_PROGRAM, flags: AGENT_FLAGS.join(' '), environment: variables.join(' '), arguments: words };
 }
 
-async function rendered(assets: string, places: Places, context: object): Promise<InstalledFile[]> {
+async function rendered(assets: string, paths: Paths, context: object): Promise<InstalledFile[]> {
   // Loaded only here: synthesis imports this module too, but renders nothing.
   const { default: Handlebars } = await import('handlebars');
   return await Promise.all(
-    Object.entries(places).map(async ([name, [path, mode = 0o644]]) => {
+    Object.entries(paths).map(async ([name, [path, mode = 0o644]]) => {
       const template = await readFile(join(assets, 'templates', 'machine', `${name}.hbs`), 'utf8');
       const render = Handlebars.compile(template, { strict: true, noEscape: true });
       return { path, mode, content: render({ ...context, variables: ENGINE_VARIABLES }) };

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { isRefusal, type WebRequest, webRequest } from '../../lib/web-request.js';
 import {
   type Bucket,
-  type CloudPlace,
+  type CloudConfig,
   type Condition,
   type Credentials,
   inByteOrder,
@@ -28,7 +28,7 @@ export class BlobContainer implements Bucket {
 
   /** @param token returns an access token of Entra ID */
   constructor(
-    { endpoint, bucket }: CloudPlace,
+    { endpoint, bucket }: CloudConfig,
     private readonly attempts: number,
     private readonly token: Credentials,
   ) {

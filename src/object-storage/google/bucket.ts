@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { isRefusal, WebRefusal, type WebRequest, webRequest } from '../../lib/web-request.js';
 import {
   type Bucket,
-  type CloudPlace,
+  type CloudConfig,
   type Condition,
   type Credentials,
   inByteOrder,
@@ -42,11 +42,11 @@ export class GoogleBucket implements Bucket {
 
   /** @param token returns an access token */
   constructor(
-    private readonly place: CloudPlace,
+    private readonly config: CloudConfig,
     private readonly attempts: number,
     private readonly token: Credentials,
   ) {
-    this.url = `gs://${place.bucket}/`;
+    this.url = `gs://${config.bucket}/`;
   }
 
   async get(key: string): ReturnType<Bucket['get']> {
@@ -145,7 +145,7 @@ export class GoogleBucket implements Bucket {
   }
 
   get #objects(): string {
-    return `storage/v1/b/${this.place.bucket}/o`;
+    return `storage/v1/b/${this.config.bucket}/o`;
   }
 
   #at(key: string): string {
@@ -157,7 +157,7 @@ export class GoogleBucket implements Bucket {
     query: Query = {},
     { headers, ...asked }: Omit<WebRequest, 'url'> = {},
   ): Promise<IncomingMessage> {
-    const url = `${this.place.endpoint}/${path}?${new URLSearchParams(query)}`;
+    const url = `${this.config.endpoint}/${path}?${new URLSearchParams(query)}`;
     const authorization = `Bearer ${await this.token()}`;
     return await webRequest({ attempts: this.attempts, ...asked, url, headers: { authorization, ...headers } });
   }

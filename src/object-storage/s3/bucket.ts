@@ -1,14 +1,14 @@
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import type { ListObjectVersionsCommandOutput, PutObjectCommandInput, S3Client } from '@aws-sdk/client-s3';
-import type { Bucket, Condition, Credentials, Refusal, S3Place, UploadedFile } from '../bucket.js';
+import type { Bucket, Condition, Credentials, Refusal, S3Config, UploadedFile } from '../bucket.js';
 import { encryptionOf, openS3, statusOf } from './client.js';
 
 /** A part is kept in memory while it is sent. S3 takes 5 MiB at the least, and 10,000 parts at the most. */
 const SMALLEST_PART = 8 * 1024 ** 2;
 const MOST_PARTS = 10_000;
 
-type Place = Pick<PutObjectCommandInput, 'Bucket' | 'IfNoneMatch' | 'Key' | 'ServerSideEncryption' | 'SSEKMSKeyId'>;
+type Location = Pick<PutObjectCommandInput, 'Bucket' | 'IfNoneMatch' | 'Key' | 'ServerSideEncryption' | 'SSEKMSKeyId'>;
 
 /** Time limit for an upload in one request; a large snapshot takes long over a slow line. */
 const UPLOAD_MS = 60 * 60_000;
@@ -30,11 +30,11 @@ export class S3Bucket implements Bucket {
   #client: Promise<S3Client> | undefined;
 
   constructor(
-    private readonly place: S3Place,
+    private readonly config: S3Config,
     private readonly attempts: number,
     private readonly credentials?: Credentials,
   ) {
-    this.url = `s3://${place.bucket}/`;
+    this.url = `s3://${config.bucket}/`;
   }
 
   async get(key: string): ReturnType<Bucket['get']> {
@@ -76,7 +76,7 @@ export class S3Bucket implements Bucket {
   /** Needs `s3:ListBucketVersions` and `s3:DeleteObjectVersion`. */
   async deleteVersions(Prefix: string, isChosen: Parameters<Bucket['deleteVersions']>[1]): Promise<void> {
     const { DeleteObjectCommand, ListObjectVersionsCommand } = await import('@aws-sdk/client-s3');
-    const [client, Bucket] = [await this.#open(), this.place.bucket];
+    const [client, Bucket] = [await this.#open(), this.config.bucket];
     let from: { KeyMarker?: string | undefined; VersionIdMarker?: string | undefined } | undefined = {};
     while (from !== undefined) {
       const page: ListObjectVersionsCommandOutput = await client.send(
@@ -98,7 +98,7 @@ export class S3Bucket implements Bucket {
 
   async list(prefix: string, after?: string): Promise<string[]> {
     const { paginateListObjectsV2 } = await import('@aws-sdk/client-s3');
-    const query = { Bucket: this.place.bucket, Prefix: prefix, ...(after && { StartAfter: after }) };
+    const query = { Bucket: this.config.bucket, Prefix: prefix, ...(after && { StartAfter: after }) };
     const keys: string[] = [];
     for await (const { Contents = [] } of paginateListObjectsV2({ client: await this.#open() }, query)) {
       keys.push(...Contents.flatMap(({ Key }) => Key ?? []));
@@ -118,17 +118,17 @@ export class S3Bucket implements Bucket {
   }
 
   #open(): Promise<S3Client> {
-    this.#client ??= openS3(this.place, this.attempts, this.credentials);
+    this.#client ??= openS3(this.config, this.attempts, this.credentials);
     return this.#client;
   }
 
   #at(key: string) {
-    return { Bucket: this.place.bucket, Key: key };
+    return { Bucket: this.config.bucket, Key: key };
   }
 
   #written(key: string, condition: Condition | undefined) {
     const only = condition && ('absent' in condition ? { IfNoneMatch: '*' } : { IfMatch: condition.etag });
-    return { ...this.#at(key), ...encryptionOf(this.place), ...only };
+    return { ...this.#at(key), ...encryptionOf(this.config), ...only };
   }
 }
 
@@ -136,12 +136,12 @@ export class S3Bucket implements Bucket {
  * Uploads a file in parts, each with its checksum, and deletes them when that fails: S3 takes at most 5 GB in one
  * request. The file may not change meanwhile.
  */
-async function uploadInParts(client: S3Client, place: Place, file: string, size: number): Promise<void> {
+async function uploadInParts(client: S3Client, config: Location, file: string, size: number): Promise<void> {
   const { AbortMultipartUploadCommand } = await import('@aws-sdk/client-s3');
   const { Upload } = await import('@aws-sdk/lib-storage');
   const upload = new Upload({
     client,
-    params: { ...place, Body: createReadStream(file), ContentLength: size, ChecksumAlgorithm: 'SHA256' },
+    params: { ...config, Body: createReadStream(file), ContentLength: size, ChecksumAlgorithm: 'SHA256' },
     partSize: Math.max(SMALLEST_PART, Math.ceil(size / MOST_PARTS)),
     queueSize: 1,
     // The library would report its failure to delete them in place of the reason.
@@ -150,7 +150,7 @@ async function uploadInParts(client: S3Client, place: Place, file: string, size:
   try {
     await upload.done();
   } catch (error) {
-    const { Bucket, Key } = place;
+    const { Bucket, Key } = config;
     const { uploadId: UploadId } = upload;
     if (UploadId) await client.send(new AbortMultipartUploadCommand({ Bucket, Key, UploadId })).catch(() => undefined);
     throw error;

@@ -1,7 +1,7 @@
 import { Agent } from 'node:https';
 import type { S3Client } from '@aws-sdk/client-s3';
 import { proxyAgent } from '../../lib/proxy-agent.js';
-import type { Credentials, S3Place } from '../bucket.js';
+import type { Credentials, S3Config } from '../bucket.js';
 
 /** What the SDK signs requests with. */
 interface AccessKey {
@@ -19,10 +19,10 @@ function silent(): void {}
  * Opens an S3 client. The SDK is loaded only here, because most programs never need it.
  *
  * @param attempts how often one request is sent, the first time included
- * @param credentials the text of a credentials file. @default the place's file, or what the SDK finds by itself
+ * @param credentials the text of a credentials file. @default the config's file, or what the SDK finds by itself
  */
 export async function openS3(
-  { region, endpoint, credentials_file: file, ca_cert: ca }: Omit<S3Place, 'bucket'>,
+  { region, endpoint, credentials_file: file, ca_cert: ca }: Omit<S3Config, 'bucket'>,
   attempts: number,
   credentials?: Credentials,
 ): Promise<S3Client> {
@@ -57,8 +57,8 @@ export function statusOf(error: unknown): number | undefined {
 }
 
 /** Encryption of stored objects: with the KMS key that was named; null: with S3's own keys; left out: as the bucket says. */
-export function encryptionOf(place: Pick<S3Place, 'kms_key_id' | 'server_side_encryption'>) {
-  const { kms_key_id: kms, server_side_encryption: isAsked = true } = place;
+export function encryptionOf(config: Pick<S3Config, 'kms_key_id' | 'server_side_encryption'>) {
+  const { kms_key_id: kms, server_side_encryption: isAsked = true } = config;
   if (kms === undefined || !isAsked) return {};
   if (kms === null) return { ServerSideEncryption: 'AES256' } as const;
   return { ServerSideEncryption: 'aws:kms', SSEKMSKeyId: kms } as const;

@@ -8,23 +8,23 @@ const UPLOADS = 2;
 /** Seconds within which a download has to begin. */
 const VALID_SECONDS = 900;
 
-type Place = Pick<ObjectStorage, 'bucket' | 'region' | 'endpoint' | 'credentials_file' | 'kms_key_id'>;
+type Location = Pick<ObjectStorage, 'bucket' | 'region' | 'endpoint' | 'credentials_file' | 'kms_key_id'>;
 
 /** Uploads a file in one request, which S3 takes up to 5 GB, and has S3 check that it arrived whole. */
 export async function uploadFile(
-  place: Place,
+  config: Location,
   key: string,
   { from, sha256 }: { readonly from: string; readonly sha256: string },
   signal: AbortSignal,
 ): Promise<void> {
   const { PutObjectCommand } = await import('@aws-sdk/client-s3');
-  const client = await openS3(place, 1);
+  const client = await openS3(config, 1);
   const object = {
-    Bucket: place.bucket,
+    Bucket: config.bucket,
     Key: key,
     ContentLength: (await stat(from)).size,
     ChecksumSHA256: Buffer.from(sha256, 'hex').toString('base64'),
-    ...encryptionOf(place),
+    ...encryptionOf(config),
   };
   try {
     for (let left = UPLOADS - 1; ; left -= 1) {
@@ -46,11 +46,11 @@ export async function uploadFile(
  * minutes: a secret. It names the region's own S3, which the endpoints of networks lead to, even if this host is
  * told to use another address.
  */
-export async function downloadUrl(place: Place, key: string): Promise<string> {
+export async function downloadUrl(config: Location, key: string): Promise<string> {
   const { GetObjectCommand, S3Client } = await import('@aws-sdk/client-s3');
   const { getSignedUrl } = await import('@aws-sdk/s3-request-presigner');
-  const { region, bucket } = place;
-  const { credentials } = (await openS3(place, 1)).config;
+  const { region, bucket } = config;
+  const { credentials } = (await openS3(config, 1)).config;
   const signer = new S3Client({
     region,
     credentials,

@@ -35,11 +35,11 @@ export class SftpBucket implements Bucket {
    * @param silenceMs after which a server that says nothing is given up. @default a minute
    */
   constructor(
-    private readonly place: RemoteDir,
+    private readonly config: RemoteDir,
     private readonly privateKey: Credentials,
     private readonly silenceMs?: number,
   ) {
-    const { user, host, port, folder } = place;
+    const { user, host, port, folder } = config;
     this.url = `sftp://${user}@${host}:${port}${posix.join(folder, '/')}`;
   }
 
@@ -122,7 +122,7 @@ export class SftpBucket implements Bucket {
 
   #pathOf(key: string): string {
     if (key.split('/').includes('..')) throw new Error(`the key ${key} leads out of the directory`);
-    return posix.join(this.place.folder, key);
+    return posix.join(this.config.folder, key);
   }
 
   /** All calls share one connection; one that has ended is replaced. */
@@ -133,8 +133,8 @@ export class SftpBucket implements Bucket {
   }
 
   async #connect(): Promise<SftpConnection> {
-    const { folder, host } = this.place;
-    const connection = await SftpConnection.open(this.place, await this.privateKey(), this.silenceMs);
+    const { folder, host } = this.config;
+    const connection = await SftpConnection.open(this.config, await this.privateKey(), this.silenceMs);
     try {
       // A directory that is missing, for example because its disk is not mounted, must never look like an empty one.
       if ((await statOf(connection, folder))?.isDirectory()) return connection;

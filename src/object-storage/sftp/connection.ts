@@ -34,8 +34,8 @@ export class SftpConnection {
    *
    * @throws Error that says what to correct, or why the server cannot be reached
    */
-  static async open(place: RemoteDir, privateKey: string, silenceMs = SILENCE_MS): Promise<SftpConnection> {
-    const { host, port, user, host_key: hostKey } = place;
+  static async open(config: RemoteDir, privateKey: string, silenceMs = SILENCE_MS): Promise<SftpConnection> {
+    const { host, port, user, host_key: hostKey } = config;
     let connection: SftpConnection | undefined;
     const dial = async () => {
       const socket = connect({ host, port, noDelay: true, timeout: silenceMs });
@@ -45,7 +45,7 @@ export class SftpConnection {
       });
     };
     const session = await SshSession.connect({ host, port, user, hostKey, privateKey, dial }).catch((error) => {
-      throw explained(error, place);
+      throw explained(error, config);
     });
     try {
       connection = new SftpConnection(session, await session.sftp());

@@ -110,9 +110,9 @@ export async function assertFits({ access, spec }: JobContext, { engine, members
 /** Whether a new leader can open an audit device wherever it runs. Without any device it needs none. */
 export function opensAnywhere(devices: Readonly<Record<string, Pick<AuditDevice, 'type' | 'options'>>>): boolean {
   const all = Object.values(devices);
-  const places = ['stdout', 'discard', '/dev/null'];
+  const paths = ['stdout', 'discard', '/dev/null'];
   const isAnywhere = ({ type, options }: (typeof all)[number]) =>
-    type === 'file' && places.includes((options['file_path'] ?? '').toLowerCase());
+    type === 'file' && paths.includes((options['file_path'] ?? '').toLowerCase());
   return all.length === 0 || all.some(isAnywhere);
 }
 

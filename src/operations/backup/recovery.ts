@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterSpec } from '../../cluster/index.js';
 import { personalKeyFile } from '../../custody/index.js';
-import { type Environment, placesOf } from '../../environment/index.js';
+import { type Environment, locationsOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { isRemote } from '../../platforms/index.js';
 import type { StatusReport } from '../../schema/index.js';
@@ -40,7 +40,7 @@ export async function readRecovery(
     labHoldsShares(environment, spec, 'in force'),
     isRemote(environment),
   ]);
-  const { stores, states } = placesOf(join(paths.root, '..'));
+  const { stores, states } = locationsOf(join(paths.root, '..'));
   // Terraform leaves an empty file when it migrates a state to another backend.
   const hasStateFile = !!statSync(join(paths.home, 'terraform.tfstate'), { throwIfNoEntry: false })?.size;
   const shareSets = shareSetsOf(current);

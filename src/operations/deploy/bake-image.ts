@@ -8,7 +8,7 @@ import {
   releaseOfFile,
   systemFor,
 } from '../../engine/index.js';
-import { environmentPaths, placesOf } from '../../environment/index.js';
+import { environmentPaths, locationsOf } from '../../environment/index.js';
 import { type AcquiredEngine, architectureOf, assertBuiltFor, readImageInputs } from '../../image/index.js';
 import { type DeclaredImage, imagesOf, type ReadyImage } from '../../platforms/index.js';
 import {
@@ -59,7 +59,7 @@ export async function bakeImage(declared: DeclaredImage, ctx: BakeContext): Prom
     ...ctx,
     images: environmentPaths(ctx.projectDir, '').images,
     inputs,
-    store: environment === null ? undefined : bucketOf(placesOf(ctx.projectDir).stores[environment]),
+    store: environment === null ? undefined : bucketOf(locationsOf(ctx.projectDir).stores[environment]),
     acquire: () => acquire(declared, architectureOf(inputs), ctx),
     progress: (line) => ctx.progress(`image: ${line}`),
   });

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
 import { httpRequest } from '../../lib/index.js';
-import { isRemote, type Place } from '../../platforms/index.js';
+import { isRemote, type Site } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { missingStore } from '../../state/index.js';
 
@@ -58,10 +58,10 @@ export async function assertNotRunning(environment: Environment, endpoint: Endpo
  *
  * @throws QuorateError `QRT-STORE-MISSING`
  */
-export async function assertNoMachinesAt(environment: Environment, place: Place): Promise<void> {
+export async function assertNoMachinesAt(environment: Environment, location: Site): Promise<void> {
   if ((await isRemote(environment)) || (await readSpec(environment.store))) return;
   const machines = await environment
-    .clientAt(place)
+    .clientAt(location)
     .then((client) => client.machines())
     .catch(() => []);
   if (machines.length > 0)

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import { SealedStore } from '../../custody/index.js';
-import { type Environment, placesOf } from '../../environment/index.js';
+import { type Environment, locationsOf } from '../../environment/index.js';
 import { isRemote } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { bucketOf, DiskStore, isDenied } from '../../state/index.js';
@@ -56,12 +56,12 @@ export function storeProblem(
       `Run \`quorate store move ${name}\` on a permanent host to get a shared store, and commit cdktf.json.`,
     );
   }
-  const place = bucketOf(placesOf(join(paths.root, '..')).stores[name]);
-  if (!place || place.secrets_prefix !== null || place.bucket !== backend.bucket) return null;
+  const location = bucketOf(locationsOf(join(paths.root, '..')).stores[name]);
+  if (!location || location.secrets_prefix !== null || location.bucket !== backend.bucket) return null;
   return new QuorateError(
     'QRT-KEYS-BESIDE-STATE',
-    `the keys of ${name} are objects of ${place.bucket}, the bucket of its Terraform state: whoever reads the state could operate the cluster`,
-    `Run \`quorate store move ${name}${place.service ? ' --bucket URL` with a bucket of their own' : '`, which moves them to Secrets Manager'}, and commit cdktf.json.`,
+    `the keys of ${name} are objects of ${location.bucket}, the bucket of its Terraform state: whoever reads the state could operate the cluster`,
+    `Run \`quorate store move ${name}${location.service ? ' --bucket URL` with a bucket of their own' : '`, which moves them to Secrets Manager'}, and commit cdktf.json.`,
   );
 }
 

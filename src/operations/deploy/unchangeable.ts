@@ -2,7 +2,7 @@
 import { readSpec } from '../../cluster/index.js';
 import { SealedStore } from '../../custody/index.js';
 import { type Environment, readPlanningAccess } from '../../environment/index.js';
-import { isRemote, PLATFORMS, type Place, readPlatform } from '../../platforms/index.js';
+import { isRemote, PLATFORMS, readPlatform, type Site } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
 
 /**
@@ -32,7 +32,7 @@ export async function assertSameName({ store, name: environment }: Environment, 
  */
 export async function assertSamePlatform(environment: Environment, wanted: Located | null): Promise<void> {
   const { name, store } = environment;
-  const present: Located = (await readPlatform(store, PLATFORMS)).place;
+  const present: Located = (await readPlatform(store, PLATFORMS)).site;
   const isSame = wanted
     ? present.type === wanted.type &&
       Boolean(present.services) === Boolean(wanted.services) &&
@@ -59,7 +59,7 @@ export async function useLocalHost(environment: Environment): Promise<void> {
   await environment.moveSite(null);
 }
 
-interface Located extends Place {
+interface Located extends Site {
   readonly region?: string;
   /** On hosts: whether nodes use the servers' own addresses. The two kinds of nodes cannot reach each other. */
   readonly services?: boolean | undefined;

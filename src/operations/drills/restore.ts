@@ -17,7 +17,7 @@ import { assertLinux, ClusterCopy, type CopyRequest, sharesForCopy } from '../..
 import { CERTIFICATE_MOUNT, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
-import { placeOf } from '../secrets/stored.js';
+import { locationOf } from '../secrets/stored.js';
 import { keepDrill, type RestoreDrill } from './restore-record.js';
 
 type RunContext = Parameters<Job<RestoreDrill>['steps'][number]['run']>[0];
@@ -201,7 +201,7 @@ async function holdsCanary(engine: EngineClient, { value }: PlantedCanary): Prom
  */
 async function unreadableIn(engine: EngineClient): Promise<readonly string[]> {
   const mounts = await engine.mounts.list();
-  const versioned = Object.keys(mounts).filter((path) => placeOf(mounts, path).kind === 'kv2');
+  const versioned = Object.keys(mounts).filter((path) => locationOf(mounts, path).kind === 'kv2');
   const answers = await Promise.all(versioned.map((path) => isReadable(engine, path)));
   return versioned.filter((_, index) => answers[index] === false);
 }

@@ -9,10 +9,10 @@ import {
   readPlanContext,
   remember,
 } from '../../cluster/index.js';
-import { deployCommand, isInSecondPlace, QuorateError } from '../../schema/index.js';
+import { deployCommand, isSecondary, QuorateError } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 
-/** A cluster that its first place leads again. */
+/** A cluster that its primary site leads again. */
 export interface MovedBack {
   readonly leader: string;
   readonly voters: readonly string[];
@@ -20,9 +20,9 @@ export interface MovedBack {
 }
 
 /**
- * Gives votes and leadership back to the first place, by one planned move that loses nothing.
+ * Gives votes and leadership back to the primary site, by one planned move that loses nothing.
  *
- * @throws QuorateError `QRT-NOT-FAILED-OVER`, `QRT-NO-LEADER`, `QRT-NODE-UNREACHABLE` while a node of the first place
+ * @throws QuorateError `QRT-NOT-FAILED-OVER`, `QRT-NO-LEADER`, `QRT-NODE-UNREACHABLE` while a node of the primary site
  * does not answer, `QRT-NODE-COUNT` when the stack has fewer nodes there than vote now
  */
 export const backJob: Preparation<MovedBack> = async (context, interrupted): Promise<Job<MovedBack>> => {
@@ -75,7 +75,7 @@ function assertMayMove(planContext: PlanContext): void {
   }
   assertLed(planContext);
   assertOneVersion(planContext);
-  const first = firstPlace(planContext);
+  const first = primarySite(planContext);
   if (first.length < Math.min(voters.length, 3)) {
     throw new QuorateError(
       'QRT-NODE-COUNT',
@@ -89,12 +89,12 @@ function assertMayMove(planContext: PlanContext): void {
   );
 }
 
-function firstPlace({ desired }: PlanContext): readonly string[] {
-  return desired.nodes.map(({ id }) => id).filter((id) => !isInSecondPlace(id));
+function primarySite({ desired }: PlanContext): readonly string[] {
+  return desired.nodes.map(({ id }) => id).filter((id) => !isSecondary(id));
 }
 
 function assertAnswer(planContext: PlanContext, isThere: (id: string) => boolean): void {
-  const away = firstPlace(planContext).filter((id) => !isThere(id));
+  const away = primarySite(planContext).filter((id) => !isThere(id));
   if (away.length === 0) return;
   throw new QuorateError(
     'QRT-NODE-UNREACHABLE',

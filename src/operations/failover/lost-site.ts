@@ -19,7 +19,7 @@ export interface LostSite extends Pick<TakeoverRecord, 'node' | 'number' | 'loss
 export const HEARD_MS = 4_000;
 
 /**
- * Proves as far as possible that the leading place serves no more, and chooses the follower with the newest log. Pure.
+ * Proves as far as possible that the leading site serves no more, and chooses the follower with the newest log. Pure.
  *
  * @param statuses of the agents that answer, by id
  * @param declaredLost nodes that do not run any more, as the operator says (law 9)

@@ -54,7 +54,7 @@ export interface TakenOver {
 /** A failover that is about to begin, or one that an earlier run has begun. */
 type Course =
   | { readonly begun: TakeoverRecord; readonly planContext: PlanContext }
-  | { readonly begun: null; readonly place: LostSite };
+  | { readonly begun: null; readonly site: LostSite };
 
 async function courseOf(context: JobContext, lost: readonly string[], interrupted: readonly StepRecord[]) {
   const planContext = await readPlanContext(context);
@@ -62,7 +62,7 @@ async function courseOf(context: JobContext, lost: readonly string[], interrupte
   const isEnding = interrupted.some((step) => isStep(step, { type: 'lead-alone', node: opState.takeover?.node ?? '' }));
   if (opState.takeover && (isTakingOver(opState) || (isEnding && opState.takeover.state === 'done')))
     return { begun: opState.takeover, planContext } satisfies Course;
-  return { begun: null, place: lostSite(planContext, await statusesOf(context, planContext), lost) } satisfies Course;
+  return { begun: null, site: lostSite(planContext, await statusesOf(context, planContext), lost) } satisfies Course;
 }
 
 /** The followers' word on a leader counts only a few seconds after it fell silent. */
@@ -85,7 +85,7 @@ export async function followersLoss(
   interrupted: readonly StepRecord[],
 ): Promise<string | null> {
   const course = await courseOf(context, lost, interrupted);
-  return course.begun ? null : lossInWords(course.place);
+  return course.begun ? null : lossInWords(course.site);
 }
 
 /**
@@ -103,7 +103,7 @@ export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> 
       const steps = [abandon(course.planContext.opState, course.begun)];
       return { steps, conclude: (ctx) => runJob(ctx, toFollowersJob(lost)) };
     }
-    const takeover = course.begun ?? course.place;
+    const takeover = course.begun ?? course.site;
     const { node, number, loss } = takeover;
     const state = course.begun?.state ?? 'chosen';
     const began = performance.now();
@@ -118,7 +118,7 @@ export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> 
     };
     return {
       steps: [
-        ...(course.begun ? [] : [announce(course.place)]),
+        ...(course.begun ? [] : [announce(course.site)]),
         ...(state === 'chosen' ? [goApart(node, number)] : []),
         ...(state === 'done' ? [] : [serve]),
         joinRemaining,

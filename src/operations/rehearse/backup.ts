@@ -17,7 +17,7 @@ export type Stage = (typeof STAGES)[number];
 /** Which backup to check. */
 export interface BackupRequest extends OpenRequest {
   /** A file, a directory, or the URL of a bucket. */
-  readonly place: string;
+  readonly source: string;
   readonly maxAgeMs: number;
 }
 
@@ -58,12 +58,12 @@ const STORED: readonly string[] = ['secret', 'ciphertext', 'policy', 'identity',
  * @throws QuorateError when the check cannot be made. A missing, old or damaged snapshot is no error, but in the report.
  */
 export async function checkBackup(request: BackupRequest): Promise<BackupReport> {
-  const { settings, place, signal } = request;
+  const { settings, source, signal } = request;
   const report: Draft = {
     schema: 1,
     when: new Date().toISOString(),
     verdict: 'passes',
-    source: place,
+    source: source,
     snapshot: null,
     cluster: null,
     release: null,
@@ -81,7 +81,7 @@ export async function checkBackup(request: BackupRequest): Promise<BackupReport>
   );
   const dir = isolation instanceof Isolation ? isolation.paths.dir : await mkdtemp(join(tmpdir(), 'quorate-backup-'));
   try {
-    const { file, name } = await newestSnapshot(place, dir, request);
+    const { file, name } = await newestSnapshot(source, dir, request);
     report.source = name;
     request.progress(`reading ${name}`);
     const snapshot = await inspectSnapshot(file, signal);

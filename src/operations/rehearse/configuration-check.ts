@@ -57,12 +57,12 @@ export async function verifyConfiguration(
 }
 
 /** Replaces the servers' files and addresses by those of the sandbox. All other text stays, with its line numbers. */
-export function relocated(text: string, { places }: Pick<ServerSettings, 'places'>): string {
+export function relocated(text: string, { locations }: Pick<ServerSettings, 'locations'>): string {
   const replacement = (name: string, value: string): string | undefined => {
     if (/key_file$/.test(name)) return '/copy/tls.key';
     if (/(cert|ca)_file$/.test(name)) return '/copy/tls.crt';
-    if (name === 'path' && places.storage.includes(value)) return `${DIRECTORY}/data`;
-    const listener = /address$/.test(name) ? places.listeners.indexOf(value) : -1;
+    if (name === 'path' && locations.storage.includes(value)) return `${DIRECTORY}/data`;
+    const listener = /address$/.test(name) ? locations.listeners.indexOf(value) : -1;
     if (listener >= 0) return value.startsWith('/') ? `/tmp/${listener}.sock` : `127.255.0.2:${8300 + 2 * listener}`;
     if (/^(log|pid)_file$/.test(name)) return `/tmp/${name}`;
     return { plugin_directory: PLUGINS, license_path: '/copy/license_path' }[name];

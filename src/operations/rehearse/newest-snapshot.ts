@@ -25,7 +25,7 @@ export interface ChosenSnapshot {
 
 type FetchRequest = Pick<OpenRequest, 'env' | 'progress' | 'signal'>;
 
-export const isBucket = (place: string): boolean => /^[a-z0-9]+:\/\//.test(place);
+export const isBucket = (source: string): boolean => /^[a-z0-9]+:\/\//.test(source);
 
 /**
  * A file itself, or the newest snapshot below a directory or a prefix of a bucket. The time in each archive decides,
@@ -33,40 +33,46 @@ export const isBucket = (place: string): boolean => /^[a-z0-9]+:\/\//.test(place
  * decides.
  *
  * @param downloads directory for a snapshot from a bucket
- * @throws QuorateError `QRT-SNAPSHOT-UNKNOWN` when there is none, `QRT-REHEARSE` when the place cannot be read
+ * @throws QuorateError `QRT-SNAPSHOT-UNKNOWN` when there is none, `QRT-REHEARSE` when the location cannot be read
  */
-export async function newestSnapshot(place: string, downloads: string, request: FetchRequest): Promise<ChosenSnapshot> {
-  if (!isBucket(place)) {
-    if (!(await stat(place).catch(() => null))?.isDirectory()) return { file: place, name: place };
-    const paths = (await readdir(place, { recursive: true })).map((name) => join(place, name));
+export async function newestSnapshot(
+  source: string,
+  downloads: string,
+  request: FetchRequest,
+): Promise<ChosenSnapshot> {
+  if (!isBucket(source)) {
+    if (!(await stat(source).catch(() => null))?.isDirectory()) return { file: source, name: source };
+    const paths = (await readdir(source, { recursive: true })).map((name) => join(source, name));
     const areFiles = await Promise.all(paths.map(async (path) => (await stat(path).catch(() => null))?.isFile()));
     const files = paths.filter((_, at) => areFiles[at]);
-    const file = await newestOf(place, files, async (path) => createReadStream(path), request).catch(unreadable(place));
+    const file = await newestOf(source, files, async (path) => createReadStream(path), request).catch(
+      unreadable(source),
+    );
     return { file, name: file };
   }
-  const { bucket, prefix } = bucketAt(place, request.env);
+  const { bucket, prefix } = bucketAt(source, request.env);
   try {
     const read = async (key: string) => (await bucket.get(key)).body;
     const keys = (await bucket.list(prefix)).filter((key) => !key.endsWith('/'));
-    const key = keys.includes(prefix) ? prefix : await newestOf(place, keys, read, request);
+    const key = keys.includes(prefix) ? prefix : await newestOf(source, keys, read, request);
     const file = join(downloads, 'downloaded.snap');
     request.progress(`downloading ${bucket.url}${key}`);
     await pipeline(await read(key), createWriteStream(file, { mode: 0o600 }), { signal: request.signal });
     return { file, name: `${bucket.url}${key}` };
   } catch (error) {
     request.signal.throwIfAborted();
-    return unreadable(place)(error);
+    return unreadable(source)(error);
   } finally {
     await bucket.close();
   }
 }
 
-function unreadable(place: string) {
+function unreadable(source: string) {
   return (cause: unknown): never => {
     if (cause instanceof QuorateError) throw cause;
     const fix =
       'Check the location, and that this user may list and read it. For S3, set AWS_REGION, and AWS_ENDPOINT_URL for a server other than Amazon.';
-    throw refusal(`${place} cannot be read: ${reasonOf(cause)}`, fix, cause);
+    throw refusal(`${source} cannot be read: ${reasonOf(cause)}`, fix, cause);
   };
 }
 
@@ -93,14 +99,14 @@ function bucketAt(url: string, env: NodeJS.ProcessEnv): { bucket: Bucket; prefix
 }
 
 async function newestOf(
-  place: string,
+  source: string,
   names: readonly string[],
   read: (name: string) => Promise<Readable>,
   request: FetchRequest,
 ) {
   if (names.length > MOST_FILES) {
     throw refusal(
-      `${place} has ${names.length} files, and at most ${MOST_FILES} are searched`,
+      `${source} has ${names.length} files, and at most ${MOST_FILES} are searched`,
       'Specify a longer prefix or a subdirectory, such as that of this month.',
     );
   }
@@ -121,7 +127,7 @@ async function newestOf(
   if (newest) return newest.name;
   throw new QuorateError(
     'QRT-SNAPSHOT-UNKNOWN',
-    `there is no snapshot in ${place}: ${names.length === 0 ? 'it is empty' : `none of its ${names.length} files is one`}`,
+    `there is no snapshot in ${source}: ${names.length === 0 ? 'it is empty' : `none of its ${names.length} files is one`}`,
     'Check the location, and the job that writes the snapshots. Decrypt files that it has encrypted.',
   );
 }

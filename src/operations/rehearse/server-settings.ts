@@ -15,7 +15,7 @@ export interface ServerSettings extends SandboxSettings {
   /** The files as they are, for the releases' own parsers; none unless they configure a whole server. */
   readonly sources: readonly { readonly name: string; readonly text: string }[];
   /** The paths and addresses in them that exist only on the servers. */
-  readonly places: { readonly storage: readonly string[]; readonly listeners: readonly string[] };
+  readonly locations: { readonly storage: readonly string[]; readonly listeners: readonly string[] };
   /** What newer releases check in a configuration; null if none was given. */
   readonly traits: { readonly setTwice: string | null; readonly lacksMlock: boolean } | null;
 }
@@ -90,7 +90,7 @@ export async function serverSettings(
   return {
     listener: limits.map(([name, value]) => `${name} = ${hclString(value)}`).join('\n'),
     sources: storages.length > 0 ? sources.map(({ path, text }) => ({ name: basename(path), text })) : [],
-    places: {
+    locations: {
       storage: storages.flatMap(({ path }) => path ?? []),
       listeners: listeners.flatMap(({ address, cluster_address }) => [address ?? [], cluster_address ?? []].flat()),
     },

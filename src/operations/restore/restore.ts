@@ -14,7 +14,7 @@ import {
   snapshot,
   storedSnapshots,
 } from '../../cluster/index.js';
-import { hasSecondPlace, OUTSIDE, QuorateError, type SnapshotManifest, type StepRecord } from '../../schema/index.js';
+import { hasSecondary, OUTSIDE, QuorateError, type SnapshotManifest, type StepRecord } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { lostCluster } from './lost-cluster.js';
 import { type Restored, restoredReport } from './report.js';
@@ -82,7 +82,7 @@ function ofTheRunning(
         recovery = await restoreSnapshot(ctx, fitting);
       },
     },
-    ...(hasSecondPlace(planContext.wanted) ? [listFollowers(planContext)] : []),
+    ...(hasSecondary(planContext.wanted) ? [listFollowers(planContext)] : []),
   ];
   return {
     steps,

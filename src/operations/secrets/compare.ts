@@ -6,10 +6,10 @@ import {
   ChangedMeanwhile,
   differenceOf,
   isTree,
+  type Location,
+  locationOf,
   mayWrite,
-  type Place,
   pathsAt,
-  placeOf,
   type SecretDifference,
   type Stored,
   storedAt,
@@ -55,8 +55,8 @@ export async function diffSecrets(whole: Sides, asked: string): Promise<SecretDi
 export async function restoreSecrets(whole: Sides, asked: string, overwrite: boolean): Promise<SecretRestore> {
   const { sides, path, namespace, below } = await inNamespace(whole, asked);
   const diff = await diffOf(sides, path, 'restore');
-  const place = placeOf(await sides.restored.mounts.list(), path);
-  const done = await writeAll(sides, place, diff, { asked, overwrite }).catch(refused(asked));
+  const location = locationOf(await sides.restored.mounts.list(), path);
+  const done = await writeAll(sides, location, diff, { asked, overwrite }).catch(refused(asked));
   return {
     ...done,
     secrets: done.secrets.map(below),
@@ -87,22 +87,22 @@ async function diffOf(sides: Sides, path: string, verb: 'compare' | 'restore'): 
   if (isGone && verb === 'restore') await enableAgain(cluster, mounted).catch(refused(path));
   const now = isGone && verb === 'compare' ? null : cluster;
   const trees = mounted ? treesOf(mounted, path) : [path];
-  const places = await placesIn(restored, trees);
-  const secrets = await comparedAll(restored, now, places, isGone || trees[0] !== path).catch(refused(path));
+  const locations = await locationsIn(restored, trees);
+  const secrets = await comparedAll(restored, now, locations, isGone || trees[0] !== path).catch(refused(path));
   return { snapshot, taken, secrets, mounted, isGone };
 }
 
 async function writeAll(
   { restored: copy, cluster }: Sides,
-  place: Place,
+  location: Location,
   diff: ComparedDiff,
   { asked, overwrite }: { readonly asked: string; readonly overwrite: boolean },
 ): Promise<SecretRestore> {
   const changed = diff.secrets.filter(({ state }) => state === 'changed');
   if (changed.length > 0 && !overwrite) throw existing(changed);
   const wanted = diff.secrets.filter(({ state }) => state === 'missing' || state === 'changed');
-  const paths = wanted.map(({ path }) => path.slice(place.mount.length));
-  if (!(await mayWrite(cluster, place, paths))) throw noAccess(`the token may not write everything at ${asked}`);
+  const paths = wanted.map(({ path }) => path.slice(location.mount.length));
+  if (!(await mayWrite(cluster, location, paths))) throw noAccess(`the token may not write everything at ${asked}`);
   const { mounted, isGone } = diff;
   let isPartly = isGone;
   const refusals = await inTurns(wanted, async ({ path, state, now }) => {
@@ -111,7 +111,7 @@ async function writeAll(
         isPartly = true;
         return [];
       }
-      await writeBack(copy, cluster, place, path.slice(place.mount.length), now).catch(changedMeanwhile(path));
+      await writeBack(copy, cluster, location, path.slice(location.mount.length), now).catch(changedMeanwhile(path));
       return [];
     } catch (error) {
       if (isRefusal(error)) return [{ path, reason: error.message }];
@@ -148,24 +148,24 @@ interface Compared extends SecretDifference {
   readonly now: Stored;
 }
 
-async function placesIn(
+async function locationsIn(
   restored: EngineClient,
   paths: readonly string[],
-): Promise<readonly (readonly [string, Place])[]> {
+): Promise<readonly (readonly [string, Location])[]> {
   const mounts = await restored.mounts.list();
-  return paths.map((path) => [path, placeOf(mounts, path)]);
+  return paths.map((path) => [path, locationOf(mounts, path)]);
 }
 
 /** @param mayLack whether there may be nothing at these paths */
 async function comparedAll(
   restored: EngineClient,
   cluster: EngineClient | null,
-  places: readonly (readonly [string, Place])[],
+  locations: readonly (readonly [string, Location])[],
   mayLack: boolean,
 ): Promise<readonly Compared[]> {
-  const found = places.map(async ([asked, place]) => {
+  const found = locations.map(async ([asked, location]) => {
     try {
-      return await compared(restored, cluster, place, asked);
+      return await compared(restored, cluster, location, asked);
     } catch (error) {
       if (mayLack && hasCode(error, 'QRT-SECRET-UNKNOWN')) return [];
       throw error;
@@ -178,25 +178,25 @@ async function comparedAll(
 async function compared(
   restored: EngineClient,
   cluster: EngineClient | null,
-  place: Place,
+  location: Location,
   asked: string,
 ): Promise<readonly Compared[]> {
   // The name of a mount without a slash is not a secret, and must not restore the whole mount.
-  if (isTree(place) && !asked.endsWith('/')) throw unknown(asked, true);
-  const [before, now] = await Promise.all([pathsAt(restored, place), cluster ? pathsAt(cluster, place) : []]);
+  if (isTree(location) && !asked.endsWith('/')) throw unknown(asked, true);
+  const [before, now] = await Promise.all([pathsAt(restored, location), cluster ? pathsAt(cluster, location) : []]);
   const differences = await inTurns([...new Set([...before, ...now])].toSorted(), async (path) => {
     const [{ data: old }, now] = await Promise.all([
-      storedAt(restored, place, path),
-      cluster ? storedAt(cluster, place, path) : NOTHING,
+      storedAt(restored, location, path),
+      cluster ? storedAt(cluster, location, path) : NOTHING,
     ]);
     if (old === null && now.data === null) return [];
-    return [{ ...differenceOf(`${place.mount}${path}`, old, now.data), now }];
+    return [{ ...differenceOf(`${location.mount}${path}`, old, now.data), now }];
   });
   const found = differences.flat();
   if (found.length > 0) return found;
   throw unknown(
     asked,
-    !isTree(place) && (await pathsAt(restored, { ...place, inside: `${place.inside}/` })).length > 0,
+    !isTree(location) && (await pathsAt(restored, { ...location, inside: `${location.inside}/` })).length > 0,
   );
 }
 

@@ -11,7 +11,7 @@ import type { Mounted } from './mounted.js';
 /** A snapshot and a running cluster that Quorate does not manage. */
 export interface ForeignRequest extends OpenRequest {
   /** A file, a directory, or the URL of a bucket. */
-  readonly place: string;
+  readonly source: string;
   /** With the user's own token. */
   readonly cluster: EngineClient;
 }
@@ -22,12 +22,12 @@ export interface ForeignRequest extends OpenRequest {
  * @throws QuorateError `QRT-SECRET-ACCESS` before any share is asked for, if the cluster does not accept the token
  */
 export async function withForeignSnapshot<R>(request: ForeignRequest, use: (sides: Sides) => Promise<R>): Promise<R> {
-  const { settings, cluster, place, progress, signal } = request;
+  const { settings, cluster, source, progress, signal } = request;
   await assertAccepted(cluster);
   const isolation = await Isolation.open(await temporaryPaths(), settings.endpoints, settings);
   let copy: ForeignCopy | undefined;
   try {
-    const { file, name } = await newestSnapshot(place, isolation.paths.dir, request);
+    const { file, name } = await newestSnapshot(source, isolation.paths.dir, request);
     progress(`reading ${name}`);
     const snapshot = await inspectSnapshot(file, signal);
     assertSameSeal(snapshot, settings);

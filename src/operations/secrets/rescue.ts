@@ -8,7 +8,7 @@ import type { Preparation } from '../job/job.js';
 import { refused } from './compare.js';
 import { type Mounted, onceReady } from './mounted.js';
 import { clientOf } from './restore.js';
-import { copyVersions, pathsAt, placeOf } from './stored.js';
+import { copyVersions, locationOf, pathsAt } from './stored.js';
 
 /** What was brought to where every node can read it. */
 export interface SecretRescue {
@@ -18,11 +18,11 @@ export interface SecretRescue {
 }
 
 /** Where the engine is while it is replaced. A run that was interrupted left these behind, and the next one continues. */
-const placesOf = (path: string) => {
+const locationsOf = (path: string) => {
   const name = path.replace(/\/$/, '');
   return { path: `${name}/`, fresh: `${name}-rescued/`, former: `${name}-unsaved/` };
 };
-type Places = ReturnType<typeof placesOf>;
+type Locations = ReturnType<typeof locationsOf>;
 
 /**
  * Copies all secrets of a key-value engine, with their versions, into a new one that takes its place. Needed where only the
@@ -30,7 +30,7 @@ type Places = ReturnType<typeof placesOf>;
  */
 export function secretRescueJob(path: string, token: string | undefined): Preparation<SecretRescue> {
   return async () => {
-    const places = placesOf(path);
+    const locations = locationsOf(path);
     const copied = new Map<string, KvMetadata>();
     let secrets = 0;
     const withEngine = (use: (engine: EngineClient) => Promise<void>) => async (ctx: Convergence) =>
@@ -38,46 +38,46 @@ export function secretRescueJob(path: string, token: string | undefined): Prepar
     return {
       steps: [
         {
-          step: { type: 'copy-secrets', from: places.path, to: places.fresh },
+          step: { type: 'copy-secrets', from: locations.path, to: locations.fresh },
           reason: 'a new engine stores its salt correctly; clients keep using the current one',
           run: withEngine(async (engine) => {
-            const source = await sourceOf(engine, places);
+            const source = await sourceOf(engine, locations);
             if (source === null) return;
-            await makeLike(engine, source, places.fresh);
-            secrets = await copyAll(engine, source.path, places.fresh, copied);
+            await makeLike(engine, source, locations.fresh);
+            secrets = await copyAll(engine, source.path, locations.fresh, copied);
           }),
         },
         {
-          step: { type: 'replace-secrets', path: places.path },
+          step: { type: 'replace-secrets', path: locations.path },
           reason: 'what was written meanwhile is copied first; clients are refused for that moment',
           run: withEngine(async (engine) => {
-            const source = await sourceOf(engine, places);
+            const source = await sourceOf(engine, locations);
             if (source === null) return;
-            if (source.path === places.path) await move(engine, places.path, places.former);
-            secrets = await copyAll(engine, places.former, places.fresh, copied);
-            await move(engine, places.fresh, places.path);
+            if (source.path === locations.path) await move(engine, locations.path, locations.former);
+            secrets = await copyAll(engine, locations.former, locations.fresh, copied);
+            await move(engine, locations.fresh, locations.path);
           }),
         },
         {
-          step: { type: 'remove-former-secrets', path: places.path },
+          step: { type: 'remove-former-secrets', path: locations.path },
           reason: 'everything in it has been copied',
           run: withEngine(async (engine) => {
-            if (places.former in (await engine.mounts.list())) await engine.mounts.disable(places.former);
+            if (locations.former in (await engine.mounts.list())) await engine.mounts.disable(locations.former);
           }),
         },
       ],
-      conclude: async () => ({ engine: places.path, secrets }),
+      conclude: async () => ({ engine: locations.path, secrets }),
     };
   };
 }
 
 /** The engine with the secrets; null when an interrupted run has already replaced it. */
-async function sourceOf(engine: EngineClient, { path, former }: Places): Promise<Mounted | null> {
+async function sourceOf(engine: EngineClient, { path, former }: Locations): Promise<Mounted | null> {
   const mounts = await engine.mounts.list();
   const [present, moved] = [mounts[path], mounts[former]];
   if (present && moved) return null;
   const found = present ? { path, mount: present } : moved && { path: former, mount: moved };
-  if (found && placeOf(mounts, found.path).kind === 'kv2') return found;
+  if (found && locationOf(mounts, found.path).kind === 'kv2') return found;
   throw new QuorateError(
     'QRT-SECRET-UNKNOWN',
     `there is no key-value engine of version 2 at ${path}`,
@@ -107,9 +107,9 @@ async function copyAll(
   copied: Map<string, KvMetadata>,
 ): Promise<number> {
   const [old, fresh] = [engine.kv2(from), engine.kv2(to)];
-  const place = (mount: string) => ({ kind: 'kv2', mount, inside: '' }) as const;
-  const paths = await pathsAt(engine, place(from));
-  for (const path of await pathsAt(engine, place(to))) if (!paths.includes(path)) await fresh.remove(path);
+  const location = (mount: string) => ({ kind: 'kv2', mount, inside: '' }) as const;
+  const paths = await pathsAt(engine, location(from));
+  for (const path of await pathsAt(engine, location(to))) if (!paths.includes(path)) await fresh.remove(path);
   for (const path of paths) {
     const before = await old.metadata(path);
     if (before === null || isDeepStrictEqual(before, copied.get(path))) continue;

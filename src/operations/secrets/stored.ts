@@ -5,7 +5,7 @@ import { type EngineClient, EngineError, type Mount } from '../../engine/index.j
 type Data = Readonly<Record<string, unknown>>;
 
 /** What a path points to: a version 2 key-value mount, or anything else that can be read and written. */
-export interface Place {
+export interface Location {
   readonly kind: 'kv2' | 'plain';
   /** With a trailing slash; empty for a path that is in no secrets engine, such as a policy. */
   readonly mount: string;
@@ -13,8 +13,8 @@ export interface Place {
   readonly inside: string;
 }
 
-/** The place of a path as clients write it, for example `secret/app/db`. */
-export function placeOf(mounts: Readonly<Record<string, Mount>>, path: string): Place {
+/** The location of a path as clients write it, for example `secret/app/db`. */
+export function locationOf(mounts: Readonly<Record<string, Mount>>, path: string): Location {
   const clean = path.replace(/^\/+/, '');
   const mount = Object.keys(mounts)
     .filter((name) => `${clean}/`.startsWith(name))
@@ -24,14 +24,14 @@ export function placeOf(mounts: Readonly<Record<string, Mount>>, path: string): 
   return { kind, mount, inside: clean.slice(mount.length) };
 }
 
-export const isTree = ({ inside }: Place): boolean => inside === '' || inside.endsWith('/');
+export const isTree = ({ inside }: Location): boolean => inside === '' || inside.endsWith('/');
 
 /** The path itself, or all paths below it; relative to the mount, without a leading slash. */
-export async function pathsAt(engine: EngineClient, place: Place): Promise<readonly string[]> {
-  if (!isTree(place)) return [place.inside];
-  const { kind, mount } = place;
+export async function pathsAt(engine: EngineClient, location: Location): Promise<readonly string[]> {
+  if (!isTree(location)) return [location.inside];
+  const { kind, mount } = location;
   const found: string[] = [];
-  const dirs = [place.inside];
+  const dirs = [location.inside];
   for (let dir = dirs.pop(); dir !== undefined; dir = dirs.pop()) {
     const names = await (kind === 'kv2' ? engine.kv2(mount).list(dir) : engine.list(`${mount}${dir}`));
     for (const name of names) (name.endsWith('/') ? dirs : found).push(`${dir}${name}`);
@@ -47,7 +47,7 @@ export interface Stored {
   readonly version: number | null;
 }
 
-export async function storedAt(engine: EngineClient, { kind, mount }: Place, path: string): Promise<Stored> {
+export async function storedAt(engine: EngineClient, { kind, mount }: Location, path: string): Promise<Stored> {
   if (kind === 'kv2') return (await engine.kv2(mount).get(path)) ?? { data: null, version: null };
   return { data: await engine.read(`${mount}${path}`), version: null };
 }
@@ -78,7 +78,7 @@ const capabilities = z.record(z.string(), z.unknown());
 /** Whether the client's token may write all of these. */
 export async function mayWrite(
   engine: EngineClient,
-  { kind, mount }: Place,
+  { kind, mount }: Location,
   paths: readonly string[],
 ): Promise<boolean> {
   const full = paths.flatMap((path) =>
@@ -103,14 +103,14 @@ export async function mayWrite(
 export async function writeBack(
   copy: EngineClient,
   cluster: EngineClient,
-  place: Place,
+  location: Location,
   path: string,
   observed: Stored,
 ): Promise<void> {
-  const { kind, mount } = place;
+  const { kind, mount } = location;
   if (kind === 'plain' || observed.version === null) {
     // Only key-value secrets have versions: for anything else a moment remains between this read and the write.
-    if (!isDeepStrictEqual((await storedAt(cluster, place, path)).data, observed.data)) throw new ChangedMeanwhile();
+    if (!isDeepStrictEqual((await storedAt(cluster, location, path)).data, observed.data)) throw new ChangedMeanwhile();
   }
   if (kind === 'plain') {
     await cluster.write(`${mount}${path}`, (await copy.read(`${mount}${path}`)) ?? {});

@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { readFile, rename, rm } from 'node:fs/promises';
 import * as z from 'zod';
 import {
-  assertOwnPlace,
+  assertOwnLocation,
   environmentPaths,
+  locationsOf,
   openSharedState,
-  placesOf,
-  writeStatePlace,
+  writeStateLocation,
 } from '../../environment/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { assertStateSize, objectsAt, type SharedState, type StoreLocation, tryParseJson } from '../../state/index.js';
@@ -56,7 +56,7 @@ export async function moveState(move: StateMove): Promise<StoreMoved> {
     }
     await target.markMoved(false);
     await source?.markMoved(true);
-    await writeStatePlace(projectDir, name, to);
+    await writeStateLocation(projectDir, name, to);
     await source?.remove();
   } finally {
     await Promise.all([source?.unlock(), target.unlock()]);
@@ -70,8 +70,8 @@ export async function moveState(move: StateMove): Promise<StoreMoved> {
 
 function endsOf({ projectDir, name, to, progress }: StateMove) {
   const paths = environmentPaths(projectDir, name);
-  const { states } = placesOf(projectDir);
-  assertOwnPlace({ ...states, [name]: to }, name, 'state');
+  const { states } = locationsOf(projectDir);
+  assertOwnLocation({ ...states, [name]: to }, name, 'state');
   const here = states[name];
   return {
     source: here && openSharedState(here, paths, progress),

@@ -3,15 +3,15 @@ import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import { isProbe, movedError, TOMBSTONE, WorkingStore } from '../../custody/index.js';
 import {
-  assertOwnPlace,
+  assertOwnLocation,
   type EnvironmentPaths,
   environmentPaths,
   foreignStore,
+  locationsOf,
   MOVED,
   openStore,
-  placesOf,
   terraformLockHolder,
-  writeStorePlace,
+  writeStoreLocation,
 } from '../../environment/index.js';
 import { QuorateError } from '../../schema/index.js';
 import {
@@ -63,31 +63,31 @@ export interface StoreMoved {
 }
 
 /**
- * Moves an environment's store to a place that operators share, and names that place in `cdktf.json`. It can be killed
+ * Moves an environment's store to a location that operators share, and names that location in `cdktf.json`. It can be killed
  * at any time and run again. There are never two valid stores: everything is copied and read back under the lock, the
  * old store is marked so that nobody may use it any more, `cdktf.json` names the new one, and the old one is emptied.
  *
- * @throws QuorateError `QRT-STORE-TAKEN` when the new place has other content, `QRT-LOCKED` while an operation runs.
+ * @throws QuorateError `QRT-STORE-TAKEN` when the new location has other content, `QRT-LOCKED` while an operation runs.
  */
 export async function moveStore({ projectDir, name, to, signal, progress }: StoreMove): Promise<StoreMoved> {
   const paths = environmentPaths(projectDir, name);
-  const { stores } = placesOf(projectDir);
+  const { stores } = locationsOf(projectDir);
   // Else the store of the other environment would be moved as well.
-  assertOwnPlace(stores, name);
+  assertOwnLocation(stores, name);
   const here = stores[name];
   const from = openStore(here, paths);
   const owner = (await readIdentity(from))?.environment ?? (await readSpec(from))?.environment ?? name;
   if (owner !== name) throw foreignStore({ name, store: from, paths }, owner);
   const mark = await from.get(MOVED);
-  const place = mark ? decodeJson(moved, mark.body, MOVED).to : to ? keptSigner(name, here, to) : here;
-  if (place === undefined) throw nowhere(name);
-  assertOwnPlace({ ...stores, [name]: place }, name);
-  const target = openStore(place, paths);
-  const isElsewhere = !isDeepStrictEqual(here, place);
-  if (isElsewhere && !mark) await copyAll({ paths, name, from, here, target, place, signal, progress });
+  const location = mark ? decodeJson(moved, mark.body, MOVED).to : to ? keptSigner(name, here, to) : here;
+  if (location === undefined) throw nowhere(name);
+  assertOwnLocation({ ...stores, [name]: location }, name);
+  const target = openStore(location, paths);
+  const isElsewhere = !isDeepStrictEqual(here, location);
+  if (isElsewhere && !mark) await copyAll({ paths, name, from, here, target, location, signal, progress });
   const record = await commitMove(target);
   if (isElsewhere) {
-    await writeStorePlace(projectDir, name, place);
+    await writeStoreLocation(projectDir, name, location);
     progress(`cdktf.json names ${target.location}`);
   }
   if (!record) {
@@ -102,22 +102,22 @@ export async function moveStore({ projectDir, name, to, signal, progress }: Stor
     progress('the checkout that moved the store still has a copy of its keys: run this command there to delete it');
     return { from: from.location, to: target.location, changed: false };
   }
-  await empty(old, (key) => isSamePlace(before, place, key), progress);
+  await empty(old, (key) => isSameLocation(before, location, key), progress);
   await target.erase(MOVING);
   return { from: old.location, to: target.location, changed: true };
 }
 
 interface Copying extends MoveEnds, Pick<StoreMove, 'signal' | 'progress'> {
   readonly paths: EnvironmentPaths;
-  readonly place: StoreLocation;
+  readonly location: StoreLocation;
 }
 
-async function copyAll({ paths, name, from, here, target, place, signal, progress }: Copying): Promise<void> {
+async function copyAll({ paths, name, from, here, target, location, signal, progress }: Copying): Promise<void> {
   const terraform = await terraformLockHolder(paths);
   if (terraform !== null) throw atWork(name, terraform);
   await new WorkingStore(target).check({ erases: true });
   await assertConditionalWrites(target);
-  const stays = (key: string) => isSamePlace(here, place, key);
+  const stays = (key: string) => isSameLocation(here, location, key);
   const present = async () => (await target.list('')).filter((key) => !stays(key));
   const reserve = await checkDestination({ name, from, here, target }, present);
   const operation = newOperationId('store-move');
@@ -143,7 +143,7 @@ async function copyAll({ paths, name, from, here, target, place, signal, progres
     await told.record({ step: WHOLE, state: 'done', reason: `the store was moved from ${from.location}` });
     await lock.assertHeld();
     signal.throwIfAborted();
-    await from.put(MOVED, encodeJson({ schema: 1, to: place }));
+    await from.put(MOVED, encodeJson({ schema: 1, to: location }));
     await bury(from);
   } finally {
     await lock.release();
@@ -183,10 +183,10 @@ async function bury(store: EnvironmentStore): Promise<void> {
 /** Keeps the signing keys where they are: nodes trust the CAs that they were enrolled with. */
 function keptSigner(name: string, here: StoreLocation | undefined, to: StoreLocation): StoreLocation {
   const { signing_keys: keys = null, region } = bucketOf(here) ?? {};
-  const place = isOnServer(to) ? to : { ...to, signing_keys: keys ?? to.signing_keys };
-  if (here === undefined || isDeepStrictEqual(here, place)) return place;
+  const location = isOnServer(to) ? to : { ...to, signing_keys: keys ?? to.signing_keys };
+  if (here === undefined || isDeepStrictEqual(here, location)) return location;
   const isOtherRegion = keys !== null && region !== bucketOf(to)?.region;
-  if (!isOtherRegion && !isSamePlace(here, place, MOVED)) return place;
+  if (!isOtherRegion && !isSameLocation(here, location, MOVED)) return location;
   throw new QuorateError(
     'QRT-STORE-PLACE',
     isOtherRegion
@@ -199,13 +199,13 @@ function keptSigner(name: string, here: StoreLocation | undefined, to: StoreLoca
 }
 
 /** Whether a document stays where it is: a move may keep the bucket and only move the secrets. */
-function isSamePlace(before: StoreLocation | undefined, after: StoreLocation, key: string): boolean {
+function isSameLocation(before: StoreLocation | undefined, after: StoreLocation, key: string): boolean {
   return before !== undefined && isDeepStrictEqual(physical(before, key), physical(after, key));
 }
 
-function physical(place: StoreLocation, key: string) {
-  if (isOnServer(place)) return objectsAt(place);
-  const { bucket, prefix, region, endpoint, secrets_prefix: secrets } = place;
+function physical(location: StoreLocation, key: string) {
+  if (isOnServer(location)) return objectsAt(location);
+  const { bucket, prefix, region, endpoint, secrets_prefix: secrets } = location;
   return secrets !== null && isSecret(key) ? { region, secrets } : { region, endpoint, bucket, prefix };
 }
 

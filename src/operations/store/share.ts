@@ -4,10 +4,10 @@ import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import {
   environmentPaths,
+  locationsOf,
   MOVED,
   openEnvironment,
   openStore,
-  placesOf,
   terraformLockHolder,
 } from '../../environment/index.js';
 import { shellWord } from '../../lib/index.js';
@@ -41,7 +41,7 @@ export interface Shared extends StoreMoved {
 export async function shareEnvironment(sharing: Sharing): Promise<Shared> {
   const { projectDir, name, to, stack, progress } = sharing;
   const paths = environmentPaths(projectDir, name);
-  const { stores, states } = placesOf(projectDir);
+  const { stores, states } = locationsOf(projectDir);
   const here = openStore(stores[name], paths);
   const stateTo = stack === undefined || stack.state === 'remote' ? undefined : sharing.stateTo;
   const store = to ?? stores[name];

@@ -6,10 +6,10 @@ import { awsResources } from './resources.js';
 /** Amazon Web Services: machines are EC2 instances in one region. */
 export const aws = {
   type: 'ec2',
-  place: machineSite,
+  siteSchema: machineSite,
   resources: awsResources,
   imageForms: ['ami'],
-  client: async (environment, place) => (await import('./client/client.js')).openEc2Client(environment, place),
+  client: async (environment, site) => (await import('./client/client.js')).openEc2Client(environment, site),
   images: async () => (await import('./images.js')).awsImages,
   discovery,
   account: async () => (await import('./account.js')).awsAccount,

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { azureSite, type StorePlace } from '../../schema/index.js';
+import { azureSite, type StoreBucket } from '../../schema/index.js';
 import { declaredResources } from '../../schema/resources/index.js';
 import type { NeededPermissions } from '../platform.js';
 
@@ -103,7 +103,7 @@ const synthesised = z.object({
 });
 
 /** Custom roles, in the format of `az role definition create`. */
-export function permissions(stack: string, configuration: unknown, store: StorePlace | undefined): NeededPermissions {
+export function permissions(stack: string, configuration: unknown, store: StoreBucket | undefined): NeededPermissions {
   const { resource } = synthesised.parse(configuration);
   const { subscription } = resource.quorate_operator.operator.site;
   const types = Object.keys(declaredResources.parse(resource)).filter(

@@ -6,15 +6,15 @@ import { azureResources } from './resources.js';
 /** Microsoft Azure: machines are stock virtual machines in one resource group. */
 export const azure = {
   type: 'azure',
-  place: azureSite,
+  siteSchema: azureSite,
   resources: azureResources,
   imageForms: [],
-  client: async (environment, place) => {
+  client: async (environment, site) => {
     const [{ StockClient }, { virtualMachines }] = await Promise.all([
       import('../machines/client.js'),
       import('./virtual-machines.js'),
     ]);
-    return new StockClient(environment, virtualMachines(place));
+    return new StockClient(environment, virtualMachines(site));
   },
   images: async () => (await import('../machines/images.js')).stockImages,
   discovery: (environment, { subscription: subscription_id, resource_group }) => ({

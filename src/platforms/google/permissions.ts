@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { StorePlace } from '../../schema/index.js';
+import type { StoreBucket } from '../../schema/index.js';
 import { declaredResources } from '../../schema/resources/index.js';
 import type { NeededPermissions } from '../platform.js';
 
@@ -51,7 +51,7 @@ const PERMISSIONS: Readonly<Record<string, readonly string[]>> = {
 const synthesised = z.object({ resource: declaredResources });
 
 /** Custom roles, in the format of `gcloud iam roles create --file`. */
-export function permissions(stack: string, configuration: unknown, store: StorePlace | undefined): NeededPermissions {
+export function permissions(stack: string, configuration: unknown, store: StoreBucket | undefined): NeededPermissions {
   const types = Object.keys(synthesised.parse(configuration).resource).filter((type) => !type.startsWith('quorate_'));
   const all = [...new Set(types.flatMap((type) => PERMISSIONS[type] ?? []))].sort();
   const role = (who: string, includedPermissions: readonly string[]) => ({

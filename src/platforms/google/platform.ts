@@ -6,15 +6,15 @@ import { googleResources } from './resources.js';
 /** Google Cloud: machines are stock instances of Compute Engine in one region. */
 export const google = {
   type: 'google',
-  place: googleSite,
+  siteSchema: googleSite,
   resources: googleResources,
   imageForms: [],
-  client: async (environment, place) => {
+  client: async (environment, site) => {
     const [{ StockClient }, { instances }] = await Promise.all([
       import('../machines/client.js'),
       import('./instances.js'),
     ]);
-    return new StockClient(environment, instances(place));
+    return new StockClient(environment, instances(site));
   },
   images: async () => (await import('../machines/images.js')).stockImages,
   discovery: (environment, { project, zones }) => ({

@@ -71,10 +71,10 @@ export class HostsClient implements PlatformClient {
     };
   }
 
-  static async open(owner: ClientOwner, place: HostsSite): Promise<HostsClient> {
-    const client = new HostsClient(owner, place);
+  static async open(owner: ClientOwner, site: HostsSite): Promise<HostsClient> {
+    const client = new HostsClient(owner, site);
     // Containers are reached without a login to their hosts.
-    if (place.services) await client.#servers.logInFirst();
+    if (site.services) await client.#servers.logInFirst();
     return client;
   }
 

@@ -5,10 +5,10 @@ import { hostsResources } from './resources.js';
 /** Servers that exist already: each node runs as services of one of them, or in a container. */
 export const hosts: Platform<HostsSite> = {
   type: 'hosts',
-  place: hostsSite,
+  siteSchema: hostsSite,
   resources: hostsResources,
   imageForms: [],
-  client: async (environment, place) => await (await import('./client.js')).HostsClient.open(environment, place),
+  client: async (environment, site) => await (await import('./client.js')).HostsClient.open(environment, site),
   images: () => Promise.reject(new Error('hosts use the images of other platforms')),
   discovery: () => null,
   account: null,

@@ -6,7 +6,7 @@ import { localResources } from './resources.js';
 /** This host: machines are processes, or systemd-nspawn machines. */
 export const local: Platform = {
   type: 'local',
-  place: z.object({ type: z.literal('local') }),
+  siteSchema: z.object({ type: z.literal('local') }),
   resources: localResources,
   imageForms: ['process', 'machine'],
   client: async (environment) => localClient(environment),

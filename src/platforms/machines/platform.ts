@@ -6,12 +6,12 @@ import { machinesResources } from './resources.js';
 /** Servers that any Terraform provider creates from a stock system, and that Quorate sets up over SSH. */
 export const machines = {
   type: 'machines',
-  place: providerSite,
+  siteSchema: providerSite,
   resources: machinesResources,
   imageForms: ['stock'],
-  client: async (environment, place) => {
+  client: async (environment, site) => {
     const [{ StockClient }, { askedBy }] = await Promise.all([import('./client.js'), import('./state-command.js')]);
-    return new StockClient(environment, askedBy(place, dirname(environment.paths.root)));
+    return new StockClient(environment, askedBy(site, dirname(environment.paths.root)));
   },
   images: async () => (await import('./images.js')).stockImages,
   discovery: () => null,

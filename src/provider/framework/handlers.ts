@@ -23,7 +23,7 @@ export interface HandlerContext<TContext> {
   warn(summary: string, detail?: string): void;
 }
 
-/** A place in an object: attribute name, then members, keys and indexes. */
+/** A path in an object: attribute name, then members, keys and indexes. */
 export type AttributeAt<A extends Attributes> = readonly [keyof A & string, ...(string | number)[]];
 
 /** Input of a plan handler, and the functions with which it changes the plan. */

@@ -58,7 +58,7 @@ export type Leftovers = 'refuse' | 'drop';
 /**
  * Converts an untyped value to a type: missing members become null, numbers may be decimal strings.
  *
- * @throws Error with the place, what was expected and what was received.
+ * @throws Error with the path, what was expected and what was received.
  */
 export function conform(raw: unknown, type: CtyType, leftovers: Leftovers, where = 'value'): CtyValue {
   if (raw === null || raw === undefined) return null;

@@ -8,7 +8,7 @@ import { assertSameName } from '../../operations/deploy/unchangeable.js';
 import { dissolveCluster } from '../../operations/destroy/dissolve.js';
 import { keepLastDeploy } from '../../operations/heal/last-deploy.js';
 import { wantedReturn } from '../../operations/rollback/restore-cost.js';
-import { hasSecondPlace, QuorateError } from '../../schema/index.js';
+import { hasSecondary, QuorateError } from '../../schema/index.js';
 import { quorateCluster } from '../../schema/resources/index.js';
 import {
   driftOf,
@@ -228,7 +228,7 @@ function warnOfOtherHolders({ prior, config, warn }: Context, holders: string | 
 }
 
 async function secondLeads({ prior, provider }: Context): Promise<boolean> {
-  if (prior === null || !hasSecondPlace(Object.keys(prior.members))) return false;
+  if (prior === null || !hasSecondary(Object.keys(prior.members))) return false;
   return (await new OpStateStore(provider.environment(prior.environment).store).read()).secondLeads;
 }
 

@@ -26,9 +26,9 @@ export const operator = defineResource(quorateOperator).handledBy({
     const environment = provider.environment(config.environment);
     const { type, region, services } = next;
     if (typeof type === 'string') {
-      const place = { type, ...(typeof region === 'string' && { region }), ...(services === true && { services }) };
-      await assertSamePlatform(environment, place);
-      if (prior === null) await assertNoMachinesAt(environment, place);
+      const site = { type, ...(typeof region === 'string' && { region }), ...(services === true && { services }) };
+      await assertSamePlatform(environment, site);
+      if (prior === null) await assertNoMachinesAt(environment, site);
     }
     const problem = await checkStoreIsDurable(environment, { elsewhere: true, known: prior !== null });
     if (problem) warn(`${problem.code}: ${problem.message}`, problem.fix);

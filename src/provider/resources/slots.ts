@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Environment } from '../../environment/index.js';
-import { FOLLOWER_SLOTS, isInSecondPlace } from '../../schema/index.js';
+import { FOLLOWER_SLOTS, isSecondary } from '../../schema/index.js';
 import { quorateSlots, type StateOf } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 import { isKnownAs } from '../protocol/index.js';
@@ -69,7 +69,7 @@ export function assignSlots(
   running: readonly SlotHolder[],
 ): Record<string, string> {
   const assigned = [false, true].flatMap((follower) => {
-    const here = ({ slot }: SlotHolder) => isInSecondPlace(slot) === follower;
+    const here = ({ slot }: SlotHolder) => isSecondary(slot) === follower;
     const own = hosts.filter((host) => host.follower === follower);
     return assignInSite(own, follower ? FOLLOWER_SLOTS : VOTER_SLOTS, recorded.filter(here), running.filter(here));
   });

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isInSecondPlace, membershipStep, spareVoters } from '../../schema/index.js';
+import { isSecondary, membershipStep, spareVoters } from '../../schema/index.js';
 import { field, isRecord, type JsonRecord, listField, stringField } from '../value/json.js';
 import { anyMarked, markOf } from '../value/marks.js';
 import type { FleetItem } from './item.js';
@@ -49,9 +49,9 @@ export function fleetCluster(item: FleetItem): FleetCluster | undefined {
 function membersOf(values: unknown, unknown: unknown): Members | null {
   const members = field(values, 'members');
   if (markOf(unknown, 'members') === true || !isRecord(members)) return null;
-  // Only one place votes. Only a cluster that its followers have taken over can be without a first one.
+  // Only one site votes. Only a cluster that its followers have taken over can be without a first one.
   const secondLeads = field(values, 'second_leads') === true;
-  const voting = Object.keys(members).filter((slot) => isInSecondPlace(slot) === secondLeads);
+  const voting = Object.keys(members).filter((slot) => isSecondary(slot) === secondLeads);
   return new Map((voting.length > 0 ? voting : Object.keys(members)).map((slot) => [slot, memberOf(members, slot)]));
 }
 

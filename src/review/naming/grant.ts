@@ -21,13 +21,13 @@ export function grantText(
   if (roles.size === 0) return undefined;
   const referred = around.referredName(raw, Object.keys(grant.who));
   const who = new Set(pairs.flatMap(({ who: one = referred }) => (one === undefined ? [] : [named(one)])));
-  const place = placeOf(raw, values, grant, around);
+  const location = locationOf(raw, values, grant, around);
   return say`${listed([...roles], 3)}${who.size === 0 ? say`` : say` for ${listed([...who], 3)}`}${
-    place === undefined ? say`` : say` on ${masker.text(place)}`
+    location === undefined ? say`` : say` on ${masker.text(location)}`
   }`;
 }
 
-function placeOf(
+function locationOf(
   raw: ResourceChange,
   values: unknown,
   { where, within = {} }: Grant,

@@ -71,9 +71,10 @@ function subjectOf(raw: ResourceChange, around: () => Surroundings, masker: Mask
       rules.map((rule) => masker.text(describeRule(rule))),
       2,
     );
-  const places = placesIn(values, isRecord(after) ? after_sensitive : before_sensitive);
-  const text = (names: readonly string[]) => names.map((name) => textIn(places, name)).find((one) => one !== undefined);
-  const id = textIn(places, 'id');
+  const locations = locationsIn(values, isRecord(after) ? after_sensitive : before_sensitive);
+  const text = (names: readonly string[]) =>
+    names.map((name) => textIn(locations, name)).find((one) => one !== undefined);
+  const id = textIn(locations, 'id');
   const name = text(NAMES) ?? (id !== undefined && READABLE_ID.test(id) ? id : undefined);
   if (name === undefined) return undefined;
   const where = [text(GROUPS), text(REGIONS)].flatMap((one) =>
@@ -81,11 +82,11 @@ function subjectOf(raw: ResourceChange, around: () => Surroundings, masker: Mask
   );
   const isTold = raw.address.includes(name);
   if (where.length === 0) return isTold ? undefined : masker.text(name);
-  const place = joined(
+  const location = joined(
     where.map((one) => masker.text(one)),
     ', ',
   );
-  return isTold ? say`in ${place}` : say`${masker.text(name)} in ${place}`;
+  return isTold ? say`in ${location}` : say`${masker.text(name)} in ${location}`;
 }
 
 function isNameless({ kind, type }: Change): boolean {
@@ -93,8 +94,8 @@ function isNameless({ kind, type }: Change): boolean {
 }
 
 /** The zone in `projects/shop/zones/europe-west1-b`. */
-function lastOf(place: string): string {
-  return place.slice(place.lastIndexOf('/') + 1);
+function lastOf(location: string): string {
+  return location.slice(location.lastIndexOf('/') + 1);
 }
 
 /** A few settings of a destroyed object that has no name, so that readers know which one it was. */
@@ -109,7 +110,7 @@ function settingsOf({ attributes }: Change): SafeText | undefined {
 }
 
 /** Where an object can have its name: its attributes, the tags of AWS, the metadata of Kubernetes. */
-function placesIn(values: unknown, marks: Mark): { readonly values: unknown; readonly marks: Mark }[] {
+function locationsIn(values: unknown, marks: Mark): { readonly values: unknown; readonly marks: Mark }[] {
   const of = (value: unknown, key: string) => (isRecord(value) ? value[key] : undefined);
   const [metadata] = listField(values, 'metadata');
   return [
@@ -119,8 +120,8 @@ function placesIn(values: unknown, marks: Mark): { readonly values: unknown; rea
   ];
 }
 
-function textIn(places: ReturnType<typeof placesIn>, name: string): string | undefined {
-  for (const [index, { values, marks }] of places.entries()) {
+function textIn(locations: ReturnType<typeof locationsIn>, name: string): string | undefined {
+  for (const [index, { values, marks }] of locations.entries()) {
     // Other tags than the name are the user's own words.
     if (index === 1 && name !== 'Name') continue;
     const text = stringField(values, name);

@@ -14,14 +14,14 @@ export interface Group {
   /** Reason of the change; for an update, the changed attributes. */
   readonly why: SafeText;
   /** Indexes of the objects in the list of changes. */
-  readonly places: readonly number[];
+  readonly indexes: readonly number[];
 }
 
 /** A group of at least this many objects is one row, which opens to show the objects. */
 const FOLDED = 10;
 
 /** A group that is being filled. */
-type Draft = { -readonly [Key in keyof Group]: Group[Key] } & { keys: SafeText[]; places: number[] };
+type Draft = { -readonly [Key in keyof Group]: Group[Key] } & { keys: SafeText[]; indexes: number[] };
 
 /** At least this many blocks of one type become one group: a hundred new files in a bucket are one event. */
 const MANY_BLOCKS = 8;
@@ -30,35 +30,35 @@ const MANY_BLOCKS = 8;
 export const groupsOf = rememberedWith((changes: readonly Change[]): readonly Group[] => {
   const groups = new Map<string, Draft>();
   const brothers = new Map<string, Draft[]>();
-  changes.forEach((change, place) => {
+  changes.forEach((change, index) => {
     const { kind, deposed, type } = change;
     const { name, keys } = instanceOf(change.address);
     const why = summaryOfChange(change);
     const id = JSON.stringify([kind, name, why, deposed]);
     let group = groups.get(id);
     if (group === undefined) {
-      group = { kind, name, count: 0, keys: [], why, places: [] };
+      group = { kind, name, count: 0, keys: [], why, indexes: [] };
       groups.set(id, group);
       const all = JSON.stringify([kind, moduleOf(name), type, why, deposed]);
       brothers.set(all, [...(brothers.get(all) ?? []), group]);
     }
     group.count += 1;
-    group.places.push(place);
+    group.indexes.push(index);
     if (keys !== null) group.keys.push(keys);
   });
   const merged = [...brothers.values()].flatMap((list) => (list.length < MANY_BLOCKS ? list : [together(list)]));
-  return merged.sort((a, b) => (a.places[0] ?? 0) - (b.places[0] ?? 0));
+  return merged.sort((a, b) => (a.indexes[0] ?? 0) - (b.indexes[0] ?? 0));
 });
 
 /** Rows of the list: a large group at the position of its first object, and the index of every other change. */
 export const rowsOf = rememberedWith((changes: readonly Change[]): readonly (number | Group)[] => {
   const folded = new Map<number, Group>();
   for (const group of groupsOf(changes))
-    if (group.count >= FOLDED) for (const place of group.places) folded.set(place, group);
-  return changes.flatMap((_change, place): (number | Group)[] => {
-    const group = folded.get(place);
-    if (group === undefined) return [place];
-    return group.places[0] === place ? [group] : [];
+    if (group.count >= FOLDED) for (const index of group.indexes) folded.set(index, group);
+  return changes.flatMap((_change, index): (number | Group)[] => {
+    const group = folded.get(index);
+    if (group === undefined) return [index];
+    return group.indexes[0] === index ? [group] : [];
   });
 });
 
@@ -70,14 +70,14 @@ function together(list: readonly Draft[]): Group {
     const own = name.slice(start + 1) as SafeText;
     return instances.length === 0 ? [own] : instances.map((key) => joined([own, key], ' '));
   });
-  const places = list.flatMap((group) => group.places).sort((a, b) => a - b);
+  const indexes = list.flatMap((group) => group.indexes).sort((a, b) => a - b);
   return {
     kind: kind ?? 'no-op',
     name: first.slice(0, start) as SafeText,
-    count: places.length,
+    count: indexes.length,
     keys,
     why: why ?? first,
-    places,
+    indexes,
   };
 }
 

@@ -16,8 +16,8 @@ export function* renderJson(value: Review): Generator<string> {
       yield JSON.stringify([member], null, 2).slice('[\n  '.length, -'\n]'.length);
       continue;
     }
-    for (const [place, item] of member.entries()) {
-      yield `${place === 0 ? '[' : ','}\n    `;
+    for (const [index, item] of member.entries()) {
+      yield `${index === 0 ? '[' : ','}\n    `;
       yield JSON.stringify([[item]], null, 2).slice('[\n  [\n    '.length, -'\n  ]\n]'.length);
     }
     yield '\n  ]';

@@ -8,7 +8,7 @@ export interface ModuleChanges {
   /** Address of the module; null for the root, and where the changes of all modules stand together. */
   readonly module: SafeText | null;
   /** Indexes in the list of changes, in its order. */
-  readonly places: readonly number[];
+  readonly indexes: readonly number[];
 }
 
 /** With fewer changes for each module than this, headings of modules would only make the list longer. */
@@ -19,15 +19,15 @@ const FEWEST = 3;
  * usually the same, and can be told at once.
  */
 export const modulesOf = rememberedWith((changes: readonly Change[]): readonly ModuleChanges[] => {
-  const modules = new Map<string, { module: SafeText | null; places: number[] }>();
-  changes.forEach(({ module }, place) => {
+  const modules = new Map<string, { module: SafeText | null; indexes: number[] }>();
+  changes.forEach(({ module }, index) => {
     const name = module === null ? null : withoutKeys(module);
     const known = modules.get(name ?? '');
-    if (known === undefined) modules.set(name ?? '', { module: name, places: [place] });
-    else known.places.push(place);
+    if (known === undefined) modules.set(name ?? '', { module: name, indexes: [index] });
+    else known.indexes.push(index);
   });
   if (modules.size > 1 && changes.length >= FEWEST * modules.size) return [...modules.values()];
-  return [{ module: null, places: [...changes.keys()] }];
+  return [{ module: null, indexes: [...changes.keys()] }];
 });
 
 /** The address below the heading of a module. Of an instance of a module, the whole address is needed. */

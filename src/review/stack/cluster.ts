@@ -1,5 +1,5 @@
 // Rows for `quorate_cluster`.
-import { isInSecondPlace, PORTS } from '../../schema/index.js';
+import { isSecondary, PORTS } from '../../schema/index.js';
 import type { quorateCluster, StateOf } from '../../schema/resources/index.js';
 import { field, isRecord, stringField } from '../value/json.js';
 import { UNKNOWN } from '../value/show.js';
@@ -97,7 +97,7 @@ function distinct(map: unknown, attribute: string, keys = keysOf(map)): string[]
 const members: Judge = ({ before, after }) => {
   if (!isRecord(before) || !isRecord(after)) return null;
   const shapeOf = (map: unknown) => {
-    const followers = keysOf(map).filter(isInSecondPlace).length;
+    const followers = keysOf(map).filter(isSecondary).length;
     return { nodes: keysOf(map).length - followers, followers, zones: distinct(map, 'zone').join(', ') };
   };
   const [had, has] = [shapeOf(before), shapeOf(after)];

@@ -22,7 +22,7 @@ type Draft = Omit<TopologyNode, 'change'> & { readonly item: FleetItem };
  * A machine that is replaced is drawn twice: as the old machine that is destroyed, and as the new one that is created.
  */
 export function topologyOf(fleets: readonly Fleet[], items: readonly Reviewed[], masker: Masker): Topology {
-  const place = new Map(items.map(({ raw }, index) => [raw, index] as const));
+  const indexes = new Map(items.map(({ raw }, index) => [raw, index] as const));
   const drafts: Draft[] = [];
   const edges: Topology['edges'] = [];
   let omitted = 0;
@@ -31,7 +31,7 @@ export function topologyOf(fleets: readonly Fleet[], items: readonly Reviewed[],
     omitted += fleet.machines.length - machines.length;
     draw({ ...fleet, machines }, `f${number}`, drafts, edges, masker);
   });
-  const nodes = drafts.map(({ item, ...node }) => ({ ...node, change: place.get(item.raw) ?? null }));
+  const nodes = drafts.map(({ item, ...node }) => ({ ...node, change: indexes.get(item.raw) ?? null }));
   return { nodes, edges, omitted };
 }
 

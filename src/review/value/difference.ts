@@ -11,7 +11,7 @@ export interface Side {
   readonly sensitive: Mark;
 }
 
-/** A place where two values differ, or are the same as a whole. */
+/** A path where two values differ, or are the same as a whole. */
 export interface Difference {
   readonly path: Path;
   readonly action: 'add' | 'remove' | 'change' | 'reorder' | 'same';

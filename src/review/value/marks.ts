@@ -7,7 +7,7 @@ import { field } from './json.js';
  */
 export type Mark = unknown;
 
-/** True when the mark covers the whole value at this place. */
+/** True when the mark covers the whole value at this path. */
 export function covers(mark: Mark): boolean {
   return mark === true;
 }
@@ -19,7 +19,7 @@ export function markOf(mark: Mark, key: string | number): Mark {
   return field(mark, key);
 }
 
-/** True when anything at or below this place is marked. */
+/** True when anything at or below this path is marked. */
 export function anyMarked(mark: Mark): boolean {
   if (mark === true) return true;
   if (typeof mark !== 'object' || mark === null) return false;

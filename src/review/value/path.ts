@@ -2,7 +2,7 @@ import type { Masker } from '../mask/masker.js';
 import type { SafeText } from '../mask/safe-text.js';
 import { rememberedWith } from './remembered.js';
 
-/** A place inside a value. */
+/** A path inside a value. */
 export type Path = readonly (string | number)[];
 
 /** The path of a whole value. */

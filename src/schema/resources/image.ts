@@ -7,7 +7,7 @@ import {
   imageDigest,
   imageForm,
 } from '../../protocol/index.js';
-import { bakePlace, ownBase, provisioningStep } from '../image.js';
+import { bakeLocation, ownBase, provisioningStep } from '../image.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
 /** Placeholder for the digest of the provider's own inputs, which a configuration written manually cannot know. */
@@ -60,7 +60,7 @@ export const quorateImage = resourceSchema('quorate_image', 'A machine image, id
     description:
       'Environment whose machines boot it. On this host they are all processes, or all nspawn machines; on EC2 the bucket of its store passes large files on to the builder.',
   }),
-  ec2: optional(bakePlace, { description: 'Where an image of the form ami is baked, and what regions get a copy.' }),
+  ec2: optional(bakeLocation, { description: 'Where an image of the form ami is baked, and what regions get a copy.' }),
   on_demand: optional(z.boolean(), {
     description: 'Whether a workstation without the image leaves it to the first machine that needs it to bake it.',
   }),

@@ -16,7 +16,7 @@ export async function copyAll(dir: SnapshotDir, copies: SnapshotCopies, cluster:
     // The node that took it has usually copied it.
     if (await dir.isReplica(manifest.id)) stored ??= await copies.list().catch(() => []);
     if (stored?.some(({ id }) => id === manifest.id)) {
-      await dir.markCopied(manifest.id, copies.place);
+      await dir.markCopied(manifest.id, copies.location);
       continue;
     }
     try {
@@ -27,29 +27,29 @@ export async function copyAll(dir: SnapshotDir, copies: SnapshotCopies, cluster:
       continue;
     }
     await copies.put(manifest, dir.archiveOf(manifest.id));
-    await dir.markCopied(manifest.id, copies.place);
+    await dir.markCopied(manifest.id, copies.location);
   }
   if (broken !== undefined) throw broken;
 }
 
 /** Snapshots of this cluster without a copy; those in escrow are to have none. */
-export async function uncopied(dir: SnapshotDir, { place }: Pick<SnapshotCopies, 'place'>, cluster: string) {
+export async function uncopied(dir: SnapshotDir, { location }: Pick<SnapshotCopies, 'location'>, cluster: string) {
   const own = (await dir.list()).filter((one) => one.cluster_id === cluster && isOrdinary(one));
-  const marked = await Promise.all(own.map(({ id }) => dir.isCopied(id, place)));
+  const marked = await Promise.all(own.map(({ id }) => dir.isCopied(id, location)));
   return own.filter((_, index) => !marked[index]);
 }
 
 /** Deletes expired snapshots in the directory, except those that somebody reads and those whose copy is still missing. */
 export async function thinOut(
   dir: SnapshotDir,
-  copies: Pick<SnapshotCopies, 'place'> | null,
+  copies: Pick<SnapshotCopies, 'location'> | null,
   retention: Retention,
   now: number,
 ): Promise<void> {
   for (const one of superfluous(await dir.list(), retention, now)) {
     const { id } = one;
     if (await dir.isHeld(id, now)) continue;
-    if (copies === null || !isOrdinary(one) || (await dir.isCopied(id, copies.place))) await dir.remove(id);
+    if (copies === null || !isOrdinary(one) || (await dir.isCopied(id, copies.location))) await dir.remove(id);
   }
 }
 

@@ -33,14 +33,14 @@ export class ObjectCopies implements SnapshotCopies {
   private readonly bucket: Bucket;
   private readonly root: string;
   private readonly largest: number | undefined;
-  readonly place: string;
+  readonly location: string;
 
   /** @param cluster id of the cluster */
   constructor(storage: SnapshotStorage, cluster: string, { credentials, largest }: CopiesOptions = {}) {
     this.bucket = openBucket(storage, SMALL_REQUEST_ATTEMPTS, credentials);
     this.largest = largest;
     this.root = `${storage.prefix}${cluster}/`;
-    this.place = `${this.bucket.url}${this.root}`;
+    this.location = `${this.bucket.url}${this.root}`;
   }
 
   async put(manifest: SnapshotManifest, archive: string): Promise<void> {
@@ -112,7 +112,7 @@ export class ObjectCopies implements SnapshotCopies {
     } catch (error) {
       throw new QuorateError(
         'QRT-SNAPSHOT-STORAGE',
-        `${this.place}: could not ${what}: ${reasonOf(error)}`,
+        `${this.location}: could not ${what}: ${reasonOf(error)}`,
         'Check that the storage can be reached, has free space, and that the credentials may list, read, write and delete there. Snapshots stay on the machine meanwhile.',
         { cause: error },
       );

@@ -21,7 +21,7 @@ export async function newestCopy(copies: SnapshotCopies): Promise<SnapshotManife
   }
   throw new QuorateError(
     'QRT-SNAPSHOT-STORAGE',
-    `${copies.place}: the newest listed copy was missing, ${ATTEMPTS} times in a row`,
+    `${copies.location}: the newest listed copy was missing, ${ATTEMPTS} times in a row`,
     'Find out what else deletes objects there, then run the command again.',
   );
 }
@@ -34,7 +34,7 @@ export async function newestCopy(copies: SnapshotCopies): Promise<SnapshotManife
  */
 export async function fetchCopy(
   dir: SnapshotDir,
-  copies: Pick<SnapshotCopies, 'archive' | 'place'>,
+  copies: Pick<SnapshotCopies, 'archive' | 'location'>,
   manifest: SnapshotManifest,
 ): Promise<void> {
   if ((await dir.list()).some(({ id }) => id === manifest.id)) {
@@ -42,5 +42,5 @@ export async function fetchCopy(
     return await dir.verify(manifest);
   }
   await dir.adopt(manifest, await copies.archive(manifest), { hold: true });
-  await dir.markCopied(manifest.id, copies.place);
+  await dir.markCopied(manifest.id, copies.location);
 }

@@ -6,12 +6,12 @@ import type { Dated } from '../retention.js';
 export type StoredCopy = Dated;
 
 /**
- * A secondary site for snapshots. Every call throws `QRT-SNAPSHOT-STORAGE` while the place cannot be used, and may be
+ * A secondary site for snapshots. Every call throws `QRT-SNAPSHOT-STORAGE` while the location cannot be used, and may be
  * repeated.
  */
 export interface SnapshotCopies {
   /** Its location, as messages show it. */
-  readonly place: string;
+  readonly location: string;
   /** Writes a copy unless it exists. @param archive path of the archive */
   put(manifest: SnapshotManifest, archive: string): Promise<void>;
   /** Newest first. */

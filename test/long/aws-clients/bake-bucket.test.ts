@@ -8,16 +8,16 @@ import {
 } from '@aws-sdk/client-s3';
 import { describe, expect, it, vi } from 'vitest';
 import { BakeBucket, bakeBucketFor } from '../../../src/platforms/aws/image/bake-bucket.js';
-import { type BakePlace, storePlace } from '../../../src/schema/index.js';
+import { type BakeLocation, storeBucket } from '../../../src/schema/index.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { sha256 } from '../../support/image/assets.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';
 
-const STORE = storePlace.parse({ bucket: 'acme-quorate', prefix: 'prod/', region: 'eu-west-1' });
+const STORE = storeBucket.parse({ bucket: 'acme-quorate', prefix: 'prod/', region: 'eu-west-1' });
 const DAY_MS = 24 * 3_600_000;
 
 describe('the bucket by which a builder gets large files', () => {
-  const place: BakePlace = {
+  const config: BakeLocation = {
     region: 'eu-west-1',
     copies: [],
     subnet_id: null,
@@ -29,11 +29,11 @@ describe('the bucket by which a builder gets large files', () => {
   };
 
   it('is that of the environment’s store, if the builder is behind an Instance Connect endpoint of its region', () => {
-    expect(bakeBucketFor(place, STORE)?.location).toBe('s3://acme-quorate/prod/bakes/');
-    expect(bakeBucketFor({ ...place, instance_connect: null }, STORE)).toBeUndefined();
-    expect(bakeBucketFor({ ...place, region: 'eu-central-1' }, STORE)).toBeUndefined();
-    expect(bakeBucketFor(place, { ...STORE, endpoint: 'https://minio.example' })).toBeUndefined();
-    expect(bakeBucketFor(place, undefined)).toBeUndefined();
+    expect(bakeBucketFor(config, STORE)?.location).toBe('s3://acme-quorate/prod/bakes/');
+    expect(bakeBucketFor({ ...config, instance_connect: null }, STORE)).toBeUndefined();
+    expect(bakeBucketFor({ ...config, region: 'eu-central-1' }, STORE)).toBeUndefined();
+    expect(bakeBucketFor(config, { ...STORE, endpoint: 'https://minio.example' })).toBeUndefined();
+    expect(bakeBucketFor(config, undefined)).toBeUndefined();
   });
 });
 

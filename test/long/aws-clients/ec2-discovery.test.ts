@@ -25,8 +25,8 @@ describe.runIf(PROMTOOL !== undefined)('Prometheus on an emulated EC2', () => {
     await ec2.terminate(ended);
 
     const dir = await temporaryDir();
-    const place = { type: 'ec2', region: REGION } as const;
-    const configuration = scrapeConfiguration({ environment: 'prod', dir, discovery: aws.discovery('prod', place) });
+    const site = { type: 'ec2', region: REGION } as const;
+    const configuration = scrapeConfiguration({ environment: 'prod', dir, discovery: aws.discovery('prod', site) });
     const file = join(dir, 'prometheus.yml');
     const here = `region: ${REGION}\n        endpoint: ${server.url}`;
     await writeFile(file, configuration.replace(`region: ${REGION}`, here));

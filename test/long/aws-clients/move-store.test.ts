@@ -11,7 +11,7 @@ import { FileSigner, WorkingStore } from '../../../src/custody/index.js';
 import { openEnvironment } from '../../../src/environment/index.js';
 import { takeDown } from '../../../src/operations/destroy/take-down.js';
 import { moveStore } from '../../../src/operations/store/move-store.js';
-import { storePlace } from '../../../src/schema/index.js';
+import { storeBucket } from '../../../src/schema/index.js';
 import { DiskStore, type EnvironmentStore, OperationLock, readLatestOperation } from '../../../src/state/index.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { refusal, Trouble } from '../../support/aws/trouble.js';
@@ -58,8 +58,8 @@ describe('a store that is moved', () => {
     writeFileSync(path.join(projectDir, 'cdktf.json'), PROJECT);
   });
 
-  const place = (more: object = {}) =>
-    storePlace.parse({
+  const location = (more: object = {}) =>
+    storeBucket.parse({
       bucket: 'acme',
       region: REGION,
       endpoint,
@@ -67,7 +67,7 @@ describe('a store that is moved', () => {
       secrets_prefix: `env-${count}/`,
       ...more,
     });
-  const move = (to?: ReturnType<typeof place>) =>
+  const move = (to?: ReturnType<typeof location>) =>
     moveStore({ projectDir, name: NAME, to, signal: new AbortController().signal, progress: () => undefined });
   const dir = () => new DiskStore(path.join(projectDir, '.quorate', NAME));
 
@@ -96,7 +96,7 @@ describe('a store that is moved', () => {
     const signed = await fill(dir());
     // A machine on this computer is no part of the store.
     await dir().put('machines/b-12345678/config/state', Buffer.from('stays'));
-    expect(await move(place())).toMatchObject({ changed: true, to: expect.stringContaining('s3://acme/') });
+    expect(await move(location())).toMatchObject({ changed: true, to: expect.stringContaining('s3://acme/') });
     expect(await authorities()).toEqual(signed);
     const { store } = openEnvironment(projectDir, NAME);
     expect(Buffer.from((await store.get('machines/a-12345678'))?.body ?? []).toString()).toContain('a-12345678');
@@ -118,7 +118,7 @@ describe('a store that is moved', () => {
     let ended = false;
     for (let requests = 1; !ended; requests += 1) {
       left = requests;
-      ended = await move(place()).then(
+      ended = await move(location()).then(
         () => true,
         () => false,
       );
@@ -143,13 +143,13 @@ describe('a store that is moved', () => {
   }, 600_000);
 
   test('leaves no key in a bucket whose secrets go to Secrets Manager, not even in an old version', async () => {
-    const plain = place({ secrets_prefix: null });
+    const plain = location({ secrets_prefix: null });
     const stores = { [NAME]: plain };
     writeFileSync(path.join(projectDir, 'cdktf.json'), JSON.stringify({ context: { quorate: { stores } } }));
     const signed = await fill(openEnvironment(projectDir, NAME).store);
     const checkout = await temporaryDir();
     writeFileSync(path.join(checkout, 'cdktf.json'), readFileSync(path.join(projectDir, 'cdktf.json')));
-    await move(place());
+    await move(location());
     expect(await authorities()).toEqual(signed);
     expect(new Set(await versions(`env-${count}/working/`))).toEqual(
       new Set(['authorities', 'distant-authorities', 'moved'].map((key) => `env-${count}/working/${key}`)),
@@ -162,7 +162,7 @@ describe('a store that is moved', () => {
 
   test('is deleted with its environment, in Secrets Manager too, and in all versions', async () => {
     await fill(dir());
-    await move(place());
+    await move(location());
     const environment = openEnvironment(projectDir, NAME);
     await environment.store.delete('site');
     await takeDown(environment, true);
@@ -174,12 +174,12 @@ describe('a store that is moved', () => {
   test('is not moved over another store, nor while an operation runs', async () => {
     await fill(dir());
     const lock = await OperationLock.acquire(dir(), { operation: 'deploy-3' });
-    await expect(move(place())).rejects.toMatchObject({ code: 'QRT-LOCKED' });
+    await expect(move(location())).rejects.toMatchObject({ code: 'QRT-LOCKED' });
     await lock.release();
-    await move(place());
+    await move(location());
     projectDir = await temporaryDir();
     await fill(dir());
-    await expect(move(place())).rejects.toMatchObject({ code: 'QRT-STORE-TAKEN' });
+    await expect(move(location())).rejects.toMatchObject({ code: 'QRT-STORE-TAKEN' });
     expect(existsSync(path.join(projectDir, 'cdktf.json'))).toBe(false);
     await expect(move()).rejects.toMatchObject({ code: 'QRT-STORE-PLACE' });
   });

@@ -53,7 +53,13 @@ describe.runIf(HAS_MACHINES)('a builder that is a real machine', () => {
     bakeOnEc2({
       ec2,
       copies: [],
-      place: { subnetId: undefined, securityGroupIds: [], instanceType: 'm6i.large', publicAddress: false, tags: {} },
+      location: {
+        subnetId: undefined,
+        securityGroupIds: [],
+        instanceType: 'm6i.large',
+        publicAddress: false,
+        tags: {},
+      },
       base: BASE,
       images: join(dir, 'images'),
       cache: CACHE,

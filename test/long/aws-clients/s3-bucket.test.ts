@@ -9,8 +9,8 @@ import { bucketContract } from '../../support/object-storage/bucket-contract.js'
 const FILE = '[default]\r\naws_access_key_id = delivered\r\naws_secret_access_key=of-no/use+elsewhere\r\n';
 
 function bucketAt(endpoint: string, bucket: string, more: Partial<Parameters<typeof openBucket>[0]> = {}): Bucket {
-  const place = { bucket, region: 'us-east-1', endpoint, kms_key_id: null, credentials_file: null };
-  return openBucket({ ...place, credentials_id: 'backup', ...more }, 1, async () => FILE);
+  const location = { bucket, region: 'us-east-1', endpoint, kms_key_id: null, credentials_file: null };
+  return openBucket({ ...location, credentials_id: 'backup', ...more }, 1, async () => FILE);
 }
 
 describe('a bucket of S3', () => {

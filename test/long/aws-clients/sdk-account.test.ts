@@ -19,7 +19,7 @@ const ALIAS = 'alias/quorate-prod-seal';
 
 describe('an emulated AWS account', () => {
   const server = withAws();
-  const place = () => ({ region: REGION, endpoint: server.url });
+  const location = () => ({ region: REGION, endpoint: server.url });
   let trouble: Trouble | undefined;
   const subnet_ids: string[] = [];
 
@@ -46,7 +46,7 @@ describe('an emulated AWS account', () => {
   const quotaOf = (Value: number) => ({ GetServiceQuota: json({ Quota: { Value } }) });
 
   beforeAll(async () => {
-    const ec2 = new EC2Client(place());
+    const ec2 = new EC2Client(location());
     const { Vpc } = await ec2.send(new CreateVpcCommand({ CidrBlock: '10.20.0.0/20' }));
     for (const [index, zone] of REQUEST.zones.entries()) {
       const subnet = { VpcId: Vpc?.VpcId, CidrBlock: `10.20.${index}.0/28`, AvailabilityZone: zone };
@@ -65,7 +65,7 @@ describe('an emulated AWS account', () => {
   });
 
   test('reports instance types, zones, free addresses and networks', async () => {
-    const account = await openAccount(place());
+    const account = await openAccount(location());
     expect(await account.instanceTypes(['m6i.large', 'm7g.large', 'none.large'])).toEqual(
       expect.arrayContaining([
         { name: 'm6i.large', vcpus: 2, architectures: ['x86_64'] },
@@ -79,12 +79,12 @@ describe('an emulated AWS account', () => {
   });
 
   test('counts running instances, and creates nothing in a dry run', async () => {
-    const account = await openAccount(place());
+    const account = await openAccount(location());
     const before = await account.runningTypes();
     expect(await account.tryLaunch(LAUNCH)).toBeNull();
     expect(await account.tryCall('CreateLaunchTemplate', { owner: 'platform' })).toBeNull();
     expect(await account.runningTypes()).toEqual(before);
-    const ec2 = await openEc2(place());
+    const ec2 = await openEc2(location());
     const { id } = await ec2.launch({ ...LAUNCH, clientToken: 'real' });
     expect(await account.runningTypes()).toEqual([...before, 'm6i.large']);
     await ec2.terminate(id);
@@ -92,9 +92,9 @@ describe('an emulated AWS account', () => {
   });
 
   test('reports the state of a key by its alias', async () => {
-    const account = await openAccount(place());
+    const account = await openAccount(location());
     expect(await account.keyState(ALIAS)).toBeNull();
-    const kms = new KMSClient(place());
+    const kms = new KMSClient(location());
     const { KeyMetadata } = await kms.send(new CreateKeyCommand({}));
     await kms.send(new CreateAliasCommand({ AliasName: ALIAS, TargetKeyId: KeyMetadata?.KeyId }));
     expect(await account.keyState(ALIAS)).toBe('Enabled');
@@ -114,7 +114,7 @@ describe('an emulated AWS account', () => {
     await trouble?.close();
     const small = await poll(await behind(quotaOf(9)));
     expect(small).toMatchObject([{ severity: 'error', code: 'QRT-QUOTA' }]);
-    const crowded = await poll(place(), { interfaces: 10 });
+    const crowded = await poll(location(), { interfaces: 10 });
     expect(crowded.filter(({ code }) => code === 'QRT-SUBNET-FULL')).toHaveLength(2);
     // The emulator knows only quotas of networks.
     expect(crowded.filter(({ severity }) => severity === 'warning')).toMatchObject([{ code: 'QRT-PREFLIGHT' }]);

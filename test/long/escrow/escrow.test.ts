@@ -36,8 +36,8 @@ describe.each(CASES)('a snapshot in escrow, $engine sealed by $auto', ({ engine,
   /** What there is of a copy: its files, its sockets, an archive that is not whole, and processes. */
   const remains = async () => {
     const copy = path.join(lab.store, 'drill');
-    const places = [copy, path.join(lab.store, 'snapshots/.draft-escrow'), await drillSockets(access.environment)];
-    return [...places.filter(existsSync), ...processesBelow(copy).map(({ commandLine }) => commandLine)];
+    const locations = [copy, path.join(lab.store, 'snapshots/.draft-escrow'), await drillSockets(access.environment)];
+    return [...locations.filter(existsSync), ...processesBelow(copy).map(({ commandLine }) => commandLine)];
   };
 
   beforeAll(async () => {

@@ -11,12 +11,12 @@ import { engineOf } from '../../support/labs/openbao.js';
 import { until } from '../../support/until.js';
 
 /** Vault with a KMS key that both environments can use, and OpenBao with shares. */
-const PLACES = [
+const SITES = [
   ['vault', 'awskms'],
   ['openbao', 'shamir'],
 ] as const;
 
-describe.each(PLACES)('a cluster of %s, seal %s, of which only copies of snapshots are left', (engine, seal) => {
+describe.each(SITES)('a cluster of %s, seal %s, of which only copies of snapshots are left', (engine, seal) => {
   let aws: EmulatedAws;
   let lab: Lab;
   let here: LabAccess;

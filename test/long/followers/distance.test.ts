@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { PORTS } from '../../../src/schema/index.js';
-import { Places } from '../../support/followers/places.js';
+import { Sites } from '../../support/followers/sites.js';
 import { LeaderWatch } from '../../support/labs/leader-watch.js';
 import { killEngine } from '../../support/labs/machines.js';
 import { SteadyWrites } from '../../support/labs/steady-writes.js';
@@ -19,7 +19,7 @@ const hasNamespaces = spawnSync('unshare', ['--net', 'nft', 'list', 'ruleset']).
 const ONE_WAY_MS = 40;
 const RELAY = { host: '127.0.0.2', port: 9201 };
 
-describe('80 ms between the places', () => {
+describe('80 ms between the sites', () => {
   test.runIf(hasNamespaces && !isInside)('in a network of its own', async ({ annotate }) => {
     const vitest = ['npx', 'vitest', 'run', '--reporter', 'verbose', fileURLToPath(import.meta.url)];
     const { exitCode, all } = await execa(
@@ -36,17 +36,17 @@ describe('80 ms between the places', () => {
     await annotate(/median write.*/.exec(all)?.[0] ?? '');
   });
 
-  test.runIf(isInside)('change neither write times nor elections of the first place', async ({ annotate }) => {
-    const places = new Places('far', {});
-    onTestFinished(() => places.remove());
-    const { lab, access } = places;
+  test.runIf(isInside)('change neither write times nor elections of the primary site', async ({ annotate }) => {
+    const sites = new Sites('far', {});
+    onTestFinished(() => sites.remove());
+    const { lab, access } = sites;
     await lab.deploy();
-    const [follower = { id: '', address: '' }] = (await places.nodes()).second;
+    const [follower = { id: '', address: '' }] = (await sites.nodes()).second;
     const relay = await relayTo(follower.address);
     // Its connections are made again, now through the relay.
     await killEngine(access, follower.id);
     await until('the log goes through the relay', async () => relay.bytes > 0 || { not: 'yet' });
-    await places.expectLedBy('first');
+    await sites.expectLedBy('first');
 
     const leaders = new LeaderWatch(access, await access.balancer());
     const client = await SteadyWrites.start(access, 20);
@@ -66,7 +66,7 @@ describe('80 ms between the places', () => {
     expect(far - near).toBeLessThan(ONE_WAY_MS);
 
     const { leader } = await lab.status();
-    await places.cutPower((await places.nodes()).first.filter(({ id }) => id === leader));
+    await sites.cutPower((await sites.nodes()).first.filter(({ id }) => id === leader));
     const next = await until('another voter leads', async () => {
       const status = await lab.status();
       return status.leader === null ? { not: 'yet' } : status;

@@ -1,24 +1,24 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { idsOf, Places, refusedWith } from '../../support/followers/places.js';
+import { idsOf, refusedWith, Sites } from '../../support/followers/sites.js';
 import { MOUNT } from '../../support/labs/lab-access.js';
 import { until } from '../../support/until.js';
 
 describe('one voter and one follower', () => {
-  let places: Places;
+  let sites: Sites;
 
   beforeAll(async () => {
-    places = new Places('follow', { QUORATE_LAB_NODES: '1' });
-    await places.lab.deploy();
+    sites = new Sites('follow', { QUORATE_LAB_NODES: '1' });
+    await sites.lab.deploy();
   });
-  afterAll(() => places.remove());
+  afterAll(() => sites.remove());
 
   test('the follower takes over with id, secrets and tokens; the voter is refused, wiped, and leads again', async () => {
-    const { lab, access } = places;
-    const { cluster_id, load_balancer } = await places.expectLedBy('first');
-    const { first, second } = await places.nodes();
+    const { lab, access } = sites;
+    const { cluster_id, load_balancer } = await sites.expectLedBy('first');
+    const { first, second } = await sites.nodes();
     const [voter = '', follower = ''] = [...first, ...second].map(({ id }) => id);
     const balancer = load_balancer?.address ?? '';
-    expect(await places.failover('--to-followers', '--yes')).toMatchObject(refusedWith('QRT-FAILOVER-ALIVE'));
+    expect(await sites.failover('--to-followers', '--yes')).toMatchObject(refusedWith('QRT-FAILOVER-ALIVE'));
     await access.prepareMount(balancer);
     const before = await access.admin(balancer);
     const statusOf = async (id: string) => await (await access.environment.agent(id)).status();
@@ -28,9 +28,9 @@ describe('one voter and one follower', () => {
       return (engine.applied_index ?? 0) >= (written ?? Number.NaN) || { not: engine };
     });
 
-    await places.cutPower(first);
+    await sites.cutPower(first);
     expect((await lab.status()).problems[0]).toMatchObject({ code: 'QRT-PLACE-LOST' });
-    const result = await places.toFollowers();
+    const result = await sites.toFollowers();
     expect(result).toMatchObject({ cluster_id, leader: follower, voters: [follower], stale: [voter] });
     expect(result.loss).toContain('have no lease');
     // With the token of before.
@@ -42,14 +42,14 @@ describe('one voter and one follower', () => {
     );
     expect((await before.kv2(MOUNT).get('ready'))?.data).toEqual({ yes: true });
 
-    await places.powerOn(first);
+    await sites.powerOn(first);
     await until('the former voter is out of service', async () => {
       const { admitted, engine } = await statusOf(voter);
       return (!admitted && engine.process === 'stopped') || { not: engine };
     });
     expect((await lab.status()).problems.map(({ code }) => code)).toEqual(['QRT-STALE']);
-    expect(await places.back()).toEqual({ leader: voter, voters: [voter], followers: idsOf(second) });
-    await places.expectLedBy('first');
+    expect(await sites.back()).toEqual({ leader: voter, voters: [voter], followers: idsOf(second) });
+    await sites.expectLedBy('first');
     expect((await (await access.admin(first[0]?.address ?? '')).kv2(MOUNT).get('after'))?.data).toEqual({ n: 1 });
   });
 });

@@ -58,7 +58,7 @@ describe.runIf(HAS_RIG)('on a stock server', () => {
   platformContract('of hosts', async () => ({
     platform: hosts,
     project: await mkdtemp(join(dir, 'project-')),
-    place: { type: 'hosts' },
+    site: { type: 'hosts' },
     create,
     stop: async (id) => void (await rig.run(server.name, `systemctl stop quorate-lab-${id}`)),
     lose: async (id) =>

@@ -107,8 +107,8 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
 
     beforeAll(async () => {
       rig = await startRig({ kind });
-      const places = async () => [...footprints.keys()].flatMap(({ nodeAddresses }) => nodeAddresses);
-      balancer = kind === 'qemu' ? await startTheirBalancer(places) : undefined;
+      const locations = async () => [...footprints.keys()].flatMap(({ nodeAddresses }) => nodeAddresses);
+      balancer = kind === 'qemu' ? await startTheirBalancer(locations) : undefined;
       entry = balancer?.address ?? rig.freeAddress();
       [one, two, three] = (await makeServer('one', 'two', 'three')) as [Server, Server, Server];
       // This computer keeps the store, as that of an operator does.

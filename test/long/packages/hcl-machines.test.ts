@@ -10,7 +10,7 @@ import { stockRoot, WITH_CLOUD_INIT } from '../../support/stock/systems.js';
 
 const EXAMPLES = fileURLToPath(new URL('../../../examples/hcl', import.meta.url));
 
-interface Place {
+interface Location {
   readonly entry: string;
   readonly isVirtual: boolean;
   readonly network: string;
@@ -19,7 +19,7 @@ interface Place {
 }
 
 /** In place of the example's `servers.tf`: a provider that would change a server in place. */
-function servers({ entry, isVirtual, network, rig }: Place): string {
+function servers({ entry, isVirtual, network, rig }: Location): string {
   const type = rig ? 'rig_server' : 'terraform_data';
   const given = `
     name      = quorate_generation.slots[each.key].name
@@ -81,7 +81,7 @@ app.synth();
 `;
 
 /** A project with the example, three share holders, and these servers. */
-async function project(place: Place, edit = (main: string) => main) {
+async function project(location: Location, edit = (main: string) => main) {
   // A pipeline would need a store that outlasts it.
   const lab = Lab.create({ label: 'hcl', main: stack, variables: { CI: '0' } });
   onTestFinished(() => lab.remove());
@@ -89,8 +89,8 @@ async function project(place: Place, edit = (main: string) => main) {
   const example = join(lab.dir, 'hcl/hetzner');
   const main = readFileSync(join(example, 'main.tf'), 'utf8');
   writeFileSync(join(example, 'main.tf'), edit(main.replace('"prod"', `"${lab.environment}"`)));
-  writeFileSync(join(example, 'servers.tf'), servers(place));
-  if (place.rig) offerProvider(place.rig.dir, example);
+  writeFileSync(join(example, 'servers.tf'), servers(location));
+  if (location.rig) offerProvider(location.rig.dir, example);
   mkdirSync(join(example, 'holders'));
   for (const name of ['one', 'two', 'three']) {
     const { publicKey } = await generateKey({ type: 'rsa', rsaBits: 2048, userIDs: [{ name }] });
@@ -158,9 +158,9 @@ describe("the module for another provider's servers", () => {
       for (const image of WITH_CLOUD_INIT) await stockRoot(image);
       const rig = await startRig({ kind: 'nspawn' });
       onTestFinished(() => rig.stop());
-      const place = { entry: rig.freeAddress(), isVirtual: true, network: rig.network, rig };
+      const location = { entry: rig.freeAddress(), isVirtual: true, network: rig.network, rig };
       const trial = `custody = null\n  deletion_protection = false\n  operators = ["${rig.operator}/32"]`;
-      const { lab, example, terraform } = await project(place, (main) =>
+      const { lab, example, terraform } = await project(location, (main) =>
         main.replace(/custody = \{.*?\n {2}\}/s, trial),
       );
       const applied = async (label: string) => {

@@ -12,7 +12,7 @@ import {
   WITHOUT_VAULT_PROVIDER,
 } from '../../support/configuration/provider.js';
 import { Lab } from '../../support/labs/lab.js';
-import { leaks, placesBelow, type Secret } from '../../support/labs/secrets.js';
+import { leaks, type Secret, textsBelow } from '../../support/labs/secrets.js';
 import { blocksOf } from '../../support/manual/pages.js';
 
 const main = (environment: string) => `import { App } from 'cdktf';
@@ -202,7 +202,7 @@ describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
     });
 
     test('has no secret in configuration, plan, state or output', async () => {
-      const files = await placesBelow(lab.dir);
+      const files = await textsBelow(lab.dir);
       const own = files.filter(([file]) => /stacks\/inside\/(cdk\.tf\.json|saved!)|inside\.tfstate/.test(file));
       expect(own.map(([file]) => path.basename(file))).toEqual(
         expect.arrayContaining(['cdk.tf.json', 'saved!tfplan', 'saved!tfstate', 'inside.tfstate']),

@@ -22,7 +22,13 @@ import { until } from '../../support/until.js';
 
 const ASSETS = resolve('dist/assets');
 const ENGINE = { name: 'openbao', version: '2.7.2' } as const;
-const PLACE = { subnetId: undefined, securityGroupIds: [], instanceType: 'm6i.large', publicAddress: false, tags: {} };
+const LOCATION = {
+  subnetId: undefined,
+  securityGroupIds: [],
+  instanceType: 'm6i.large',
+  publicAddress: false,
+  tags: {},
+};
 const COMPANY = { resolver: '10.9.0.2', domain: 'corp.example', login: '10.9.0.80' };
 const AMAZON = { resolver: '169.254.169.253', kms: '10.20.0.200' };
 const KMS = 'kms.eu-west-1.amazonaws.com';
@@ -149,7 +155,7 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
     const baked = await bakeOnEc2({
       ec2,
       copies: [],
-      place: { ...PLACE, dial },
+      location: { ...LOCATION, dial },
       base: PINNED,
       images: join(dir, 'images'),
       cache: cacheDirectory(),
@@ -172,7 +178,7 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
     const access = { operator_key: operator.publicKey, operators: ['10.20.0.1/32'], members: [], balancers: [] };
     const account = { region: ec2.region, engine_role: 'arn:aws:iam::123456789012:role/engine' };
     const instance = await ec2.launch({
-      ...PLACE,
+      ...LOCATION,
       clientToken: 'node',
       imageId,
       rootDevice: '/dev/xvda',

@@ -55,7 +55,7 @@ describe('a machine that is not a member yet', () => {
     const image = report.nodes[0]?.image ?? '';
     const spec = await readSpec(environment.store);
     if (!spec) throw new Error('the environment keeps no specification');
-    const place = {
+    const location = {
       environment: lab.environment,
       role: 'member',
       slot: 'z',
@@ -63,7 +63,7 @@ describe('a machine that is not a member yet', () => {
       driver: MACHINES,
       assets: '',
     } as const;
-    const { id, address } = await environment.driver.create({ ...place, image, imagePath: imageOf() });
+    const { id, address } = await environment.driver.create({ ...location, image, imagePath: imageOf() });
     try {
       await enrol(environment, {
         machine_id: id,

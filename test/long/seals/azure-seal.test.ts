@@ -8,7 +8,7 @@ import { Lab } from '../../support/labs/lab.js';
 import { LabAccess } from '../../support/labs/lab-access.js';
 import { mainOf } from '../../support/labs/main-of.js';
 import { killByPidFiles } from '../../support/labs/processes.js';
-import { leaks, placesBelow } from '../../support/labs/secrets.js';
+import { leaks, textsBelow } from '../../support/labs/secrets.js';
 import { until } from '../../support/until.js';
 
 const [FIRST, SECOND] = ['first~Secret.of-the-application', 'second~Secret.of-the-application'];
@@ -82,9 +82,9 @@ describe('a cluster that is unsealed by a key of Azure Key Vault, which it reach
 
   test('has its credentials nowhere but in the store and on its nodes, and reaches nothing but its key', async () => {
     const secrets = [FIRST, SECOND].map((text) => ({ name: text.slice(0, 6), text }));
-    const places = await placesBelow(path.dirname(lab.dir));
-    expect(places.map(([file]) => file).join('\n')).toMatch(/terraform\.tfstate$/m);
-    expect(leaks(secrets, [...places, ['output', printed.join('\n')]])).toEqual([]);
+    const locations = await textsBelow(path.dirname(lab.dir));
+    expect(locations.map(([file]) => file).join('\n')).toMatch(/terraform\.tfstate$/m);
+    expect(leaks(secrets, [...locations, ['output', printed.join('\n')]])).toEqual([]);
     expect([...azure.strangers]).toEqual([]);
   });
 });

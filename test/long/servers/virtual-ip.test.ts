@@ -139,9 +139,9 @@ describe.runIf(HAS_RIG)('a cluster behind a virtual IP address', () => {
   test('has machines that get the credentials for each storage of snapshots, without a restart', DEPLOY, async () => {
     const [name, engine] = [await holder(), 'cat /run/quorate/engine.pid'];
     const before = await rig.run(name, engine);
-    for (const { credentials: input, place } of await startStorages(rig)) {
-      await lab.quorate(['keys', 'credentials', lab.environment, '--id', place.credentialsId], { input });
-      change({ generation: 'two', props: { snapshots: `Snapshots.every('10s').copyTo(${JSON.stringify(place)})` } });
+    for (const { credentials: input, location } of await startStorages(rig)) {
+      await lab.quorate(['keys', 'credentials', lab.environment, '--id', location.credentialsId], { input });
+      change({ generation: 'two', props: { snapshots: `Snapshots.every('10s').copyTo(${JSON.stringify(location)})` } });
       await lab.deploy();
       await until('a copy can be fetched', async () => {
         const { exitCode, text } = await lab.quorate(['snapshot', 'fetch', lab.environment, 'latest']);

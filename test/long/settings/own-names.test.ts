@@ -130,10 +130,13 @@ describe.each(ENGINES)('a cluster of %s that clients know by a name of their own
     const body = key.split('\n')[1] ?? '';
     expect(body.length).toBeGreaterThan(60);
     const found = await execa('grep', ['-rlF', body, lab.dir, '--exclude-dir=node_modules'], { reject: false });
-    const places = found.stdout
+    const locations = found.stdout
       .split('\n')
       .map((file) => path.relative(lab.store, file).replace(/[a-c]-\w{8}/, 'NODE'));
-    expect([...new Set(places)].toSorted()).toEqual(['machines/NODE/tls/names.pem', 'working/keys/names-certificate']);
+    expect([...new Set(locations)].toSorted()).toEqual([
+      'machines/NODE/tls/names.pem',
+      'working/keys/names-certificate',
+    ]);
   });
 
   test('gets another certificate without a restart', async () => {

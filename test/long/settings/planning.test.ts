@@ -18,10 +18,10 @@ describe('a plan of a cluster that is deployed', () => {
   let access: LabAccess;
   /** Hides everything in the store that has keys while `work` runs. */
   const withoutKeys = async <T>(work: () => Promise<T>): Promise<T> => {
-    const places = ['working', 'custody'].map((dir) => path.join(lab.store, dir));
-    for (const place of places) renameSync(place, `${place}-away`);
+    const paths = ['working', 'custody'].map((dir) => path.join(lab.store, dir));
+    for (const path of paths) renameSync(path, `${path}-away`);
     return await work().finally(() => {
-      for (const place of places) renameSync(`${place}-away`, place);
+      for (const path of paths) renameSync(`${path}-away`, path);
     });
   };
   const diff = async () => (await lab.cdktf(['diff', lab.environment])).text;

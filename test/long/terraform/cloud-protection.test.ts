@@ -27,7 +27,7 @@ const ABOUT = {
 };
 const refused = (address: string) => `Resource ${address} has lifecycle.prevent_destroy set`;
 
-for (const { name, play, place, zones } of CLOUDS) {
+for (const { name, play, location, zones } of CLOUDS) {
   describe.runIf(HAS_CLOUD_PROVIDERS)(`key and storage on ${name}, under plain Terraform`, () => {
     const { key, storage, sameKey } = ABOUT[name];
     const targets = [key, ...storage].map((address) => `-target=${address}`);
@@ -35,7 +35,7 @@ for (const { name, play, place, zones } of CLOUDS) {
     let stack: PlannedStack;
     let front: Awaited<ReturnType<typeof startFront>>;
     const declare = (cluster: Partial<StackProps> = {}, more: object = {}) => {
-      const platform = Platform[name]({ ...place, operators: ['10.1.0.0/24'], uniqueName: NAME, ...more } as never);
+      const platform = Platform[name]({ ...location, operators: ['10.1.0.0/24'], uniqueName: NAME, ...more } as never);
       return stack.declare({ platform, snapshots: Snapshots.every('1h'), ...cluster });
     };
     const withoutSnapshots = { snapshots: undefined as never };

@@ -35,9 +35,9 @@ platformContract('in memory', async () => {
 });
 
 test('a platform that no source file knows founds a cluster and upgrades it', async () => {
-  const { platform, project, place, create, destroy } = await inMemory();
+  const { platform, project, site, create, destroy } = await inMemory();
   const environment = openEnvironment(project, 'test', [platform]);
-  await environment.moveSite(place);
+  await environment.moveSite(site);
   const client = await environment.platformClient();
 
   /** In Terraform's order: image, machines, members, cluster, and then the old machines. */

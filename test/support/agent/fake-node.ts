@@ -18,7 +18,7 @@ export interface FakeEngine {
 /** A node whose engine gives these answers. `calls` lists what was done to the engine's process, in order. */
 export function fakeNode(engine: FakeEngine = {}, change: Partial<Node> = {}): { node: Node; calls: string[] } {
   const calls: string[] = [];
-  const place = home();
+  const dir = home();
   let running = false;
   const supervisor = {
     get process() {
@@ -47,9 +47,9 @@ export function fakeNode(engine: FakeEngine = {}, change: Partial<Node> = {}): {
     reload: () => calls.push('reload'),
   };
   const node = {
-    home: place,
+    home: dir,
     identity: IDENTITY,
-    memory: new AgentMemory(place),
+    memory: new AgentMemory(dir),
     supervisor,
     engine: { get: () => engine, forget: async () => undefined },
     template: TEMPLATE,
@@ -58,11 +58,11 @@ export function fakeNode(engine: FakeEngine = {}, change: Partial<Node> = {}): {
     changes: new Serializer(),
     faults: new NodeFaults(),
     copying: new Serializer(),
-    replicas: new Replicas(place),
+    replicas: new Replicas(dir),
     renewalFailure: null,
     successors: [],
     shares: new GivenShares(),
-    peerKeys: new HeldKeys(place, new ProcessMemory(), { host: IDENTITY.address, port: 8207 }),
+    peerKeys: new HeldKeys(dir, new ProcessMemory(), { host: IDENTITY.address, port: 8207 }),
     log: silent,
     ...change,
   };

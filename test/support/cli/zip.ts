@@ -15,9 +15,9 @@ export function zipOf(files: Readonly<Record<string, string | Buffer>>): Buffer 
     fields.writeUInt32LE(bytes.length, 18);
     fields.writeUInt16LE(title.length, 22);
     parts.push(Buffer.from('PK\x03\x04', 'latin1'), fields, title, bytes);
-    const place = Buffer.alloc(14);
-    place.writeUInt32LE(offset, 10);
-    directory.push(Buffer.from('PK\x01\x02\x14\x00', 'latin1'), fields, place, title);
+    const location = Buffer.alloc(14);
+    location.writeUInt32LE(offset, 10);
+    directory.push(Buffer.from('PK\x01\x02\x14\x00', 'latin1'), fields, location, title);
     offset += 30 + title.length + bytes.length;
   }
   const index = Buffer.concat(directory);

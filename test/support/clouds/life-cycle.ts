@@ -20,7 +20,7 @@ const NEWER = { ENGINE: 'vault@2.0.1', PROTECTED: 'no' };
 const timeout = 1_200_000;
 
 /** The tests of a cluster in this cloud, from the first deploy to its destruction. */
-export function lifeCycleOn({ name, play, place, zones, seal, left }: (typeof CLOUDS)[number]): void {
+export function lifeCycleOn({ name, play, location, zones, seal, left }: (typeof CLOUDS)[number]): void {
   describe.runIf(HAS_RIG && HAS_CLOUD_PROVIDERS)(`a cluster on ${name}, made by its real provider`, { timeout }, () => {
     let rig: Rig;
     let cloud: ReturnType<typeof play>;
@@ -75,7 +75,7 @@ export function lifeCycleOn({ name, play, place, zones, seal, left }: (typeof CL
       ground = await startGround(rig, cloud);
       const main = stackIn(
         name,
-        { ...place, cidr: rig.network, operators: [`${rig.operator}/32`] },
+        { ...location, cidr: rig.network, operators: [`${rig.operator}/32`] },
         ground.certificate,
       );
       const variables = { ...ground.variables, ...offerCloudProviders(rig.dir), CI: '' };
@@ -107,8 +107,8 @@ export function lifeCycleOn({ name, play, place, zones, seal, left }: (typeof CL
       expect([...cloud.world.tokens.keys(), btoa('an account key')].filter((secret) => state.includes(secret))).toEqual(
         [],
       );
-      const ask = (user: string, place: string) =>
-        `setpriv --reuid ${user} curl -s -m 5 -o /dev/null http://${place}/ && echo reached || echo refused`;
+      const ask = (user: string, location: string) =>
+        `setpriv --reuid ${user} curl -s -m 5 -o /dev/null http://${location}/ && echo reached || echo refused`;
       const command = [
         ask('quorate-engine', '169.254.169.254'),
         ask('root', '169.254.169.254'),

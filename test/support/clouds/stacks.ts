@@ -8,7 +8,7 @@ export const CLOUDS = [
   {
     name: 'azure',
     play: playAzure,
-    place: { subscription: azure.SUBSCRIPTION, region: azure.REGION, peers: [azure.HUB] },
+    location: { subscription: azure.SUBSCRIPTION, region: azure.REGION, peers: [azure.HUB] },
     zones: ['1', '2', '3'],
     seal: 'azurekeyvault',
     left: ['a deleted vault that cannot be purged'],
@@ -16,7 +16,7 @@ export const CLOUDS = [
   {
     name: 'google',
     play: playGoogle,
-    place: { project: google.PROJECT, region: google.REGION, peers: [google.HUB] },
+    location: { project: google.PROJECT, region: google.REGION, peers: [google.HUB] },
     zones: google.ZONES,
     seal: 'gcpckms',
     left: ['a key ring', 'a key that is DESTROY_SCHEDULED'],
@@ -29,7 +29,7 @@ export const CLOUDS = [
  *
  * @param certificate that machines trust, which a real one would have for its cloud
  */
-export function stackIn(name: string, place: object, certificate = ''): (environment: string) => string {
+export function stackIn(name: string, location: object, certificate = ''): (environment: string) => string {
   const script = `echo '${certificate}' > /usr/local/share/ca-certificates/cloud.crt
 cat /usr/local/share/ca-certificates/cloud.crt >> /etc/ssl/certs/ca-certificates.crt
 mkdir /etc/systemd/system/quorate-agent.service.d
@@ -46,7 +46,7 @@ new LocalBackend(stack, { path: '../../../.quorate/${environment}/terraform.tfst
 new HaCluster(stack, 'vault', {
   engine: Engine.parse(ENGINE),
   nodes: 5,
-  platform: Platform.${name}({ ...${JSON.stringify(place)}, ...JSON.parse(MORE) }),
+  platform: Platform.${name}({ ...${JSON.stringify(location)}, ...JSON.parse(MORE) }),
   custody: Custody.lab(),
   snapshots: Snapshots.every('1h'),
   image: { provision: [{ name: 'trust the cloud', script: ${JSON.stringify(script)} }] },

@@ -39,11 +39,11 @@ export async function startStorages({ operator: host }: Rig) {
   return [
     {
       credentials: '[default]\naws_access_key_id = tests\naws_secret_access_key = of-no-use-elsewhere\n',
-      place: { endpoint, bucket: 'snapshots', region: 'us-east-1', credentialsId: 's3' },
+      location: { endpoint, bucket: 'snapshots', region: 'us-east-1', credentialsId: 's3' },
     },
     {
       credentials: privateKey,
-      place: { host, port: await relayed(host, port), user, folder, hostKey, credentialsId: 'nas' },
+      location: { host, port: await relayed(host, port), user, folder, hostKey, credentialsId: 'nas' },
     },
   ];
 }

@@ -25,8 +25,8 @@ export async function startBucketStore() {
     trouble,
     nameIn({ dir, environment }: Lab): void {
       const project = path.join(dir, 'cdktf.json');
-      const place = { bucket: Bucket, region, prefix: `${environment}/`, endpoint, credentials_file: file };
-      const context = { quorate: { stores: { [environment]: place } } };
+      const location = { bucket: Bucket, region, prefix: `${environment}/`, endpoint, credentials_file: file };
+      const context = { quorate: { stores: { [environment]: location } } };
       writeFileSync(project, JSON.stringify({ ...JSON.parse(readFileSync(project, 'utf8')), context }));
     },
     async keysOf({ environment }: Lab): Promise<string[]> {

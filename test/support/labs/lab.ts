@@ -229,8 +229,8 @@ export class Lab {
     // The directory has more than the store: machines, snapshots, Terraform's state.
     const dirs = STORE_ROOTS.filter((root) => root.endsWith('/') && root !== 'machines/');
     const files = dirs.flatMap((dir) => {
-      const place = path.join(this.store, dir);
-      return existsSync(place) ? readdirSync(place, { recursive: true, withFileTypes: true }) : [];
+      const location = path.join(this.store, dir);
+      return existsSync(location) ? readdirSync(location, { recursive: true, withFileTypes: true }) : [];
     });
     return files
       .filter((file) => file.isFile() && !file.name.startsWith('.'))

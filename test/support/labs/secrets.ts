@@ -51,23 +51,26 @@ export function secretsAtHome(store: string): Secret[] {
 }
 
 /** Secrets that were found in other places, as `secret in place`. */
-export function leaks(secrets: readonly Secret[], places: Iterable<readonly [where: string, text: string]>): string[] {
+export function leaks(
+  secrets: readonly Secret[],
+  locations: Iterable<readonly [where: string, text: string]>,
+): string[] {
   const found = new Set<string>();
-  for (const [where, text] of places) {
+  for (const [where, text] of locations) {
     for (const { name, text: secret } of secrets) if (text.includes(secret)) found.add(`${name} in ${where}`);
   }
   return [...found];
 }
 
 /** Every file below a directory except those in which secrets belong; for plan files also the files packed in them. */
-export async function placesBelow(dir: string): Promise<[string, string][]> {
+export async function textsBelow(dir: string): Promise<[string, string][]> {
   const files = filesBelow(dir).filter((file) => !HOMES.test(file));
-  const places = files.map((file): [string, string] => [file, readFileSync(file, 'latin1')]);
-  const packed = places.filter(([, text]) => text.startsWith('PK\x03\x04'));
+  const locations = files.map((file): [string, string] => [file, readFileSync(file, 'latin1')]);
+  const packed = locations.filter(([, text]) => text.startsWith('PK\x03\x04'));
   for (const [file] of packed) {
-    for (const [name, text] of await unpacked(readFileSync(file))) places.push([`${file}!${name}`, text]);
+    for (const [name, text] of await unpacked(readFileSync(file))) locations.push([`${file}!${name}`, text]);
   }
-  return places;
+  return locations;
 }
 
 function longestLine(match: RegExpExecArray): string {

@@ -1,5 +1,5 @@
 import { copyFile, link, mkdir } from 'node:fs/promises';
-import { cachePlace, engineCacheDir } from '../../../src/engine/acquire/cache/cache-dir.js';
+import { cachePaths, engineCacheDir } from '../../../src/engine/acquire/cache/cache-dir.js';
 import { writeStamp } from '../../../src/engine/acquire/cache/stamp.js';
 import { recordInProject } from '../../../src/engine/acquire/lock/project-lock.js';
 import { acquireEngine, enginePlatform, parseRelease } from '../../../src/engine/index.js';
@@ -17,9 +17,9 @@ export async function lendLinuxEngines(project: string, cache: string, releases:
     const artefact = { source: 'vendor', file: 'linux', sha256, engine_sha256: sha256 } as const;
     const entry = { ...release, platform: enginePlatform('darwin'), artefacts: [artefact] as [typeof artefact] };
     await recordInProject(project, { engines: [entry] });
-    const place = cachePlace(engineCacheDir({ XDG_CACHE_HOME: cache }), entry, 'vendor');
-    await mkdir(place.dir, { recursive: true });
-    await link(path, place.program).catch(() => copyFile(path, place.program));
-    await writeStamp(place, artefact, sha256);
+    const paths = cachePaths(engineCacheDir({ XDG_CACHE_HOME: cache }), entry, 'vendor');
+    await mkdir(paths.dir, { recursive: true });
+    await link(path, paths.program).catch(() => copyFile(path, paths.program));
+    await writeStamp(paths, artefact, sha256);
   }
 }

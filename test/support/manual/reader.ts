@@ -127,7 +127,7 @@ export class Reader {
   }
 
   /** An accident: all voters of an environment with followers lose their power. */
-  async losePlace(environment: string) {
+  async loseSite(environment: string) {
     const client = await openEnvironment(this.dir, environment).platformClient();
     const voters = (await client.machines()).filter(({ slot }) => /^[a-g]$/.test(slot)).map(({ id }) => id);
     for (const id of voters) await client.faults.cutPower(id);

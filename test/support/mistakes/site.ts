@@ -65,10 +65,10 @@ export class Site extends Deployment {
   static async prepare(kind: Kind): Promise<Site> {
     const rig = kind === 'local' ? undefined : await startRig({ kind: 'nspawn' });
     const hosts = rig && kind === 'hosts' ? await makeServers(rig, ['one', 'two', 'three']) : NO_HOSTS;
-    const place = rig
+    const location = rig
       ? { entry: rig.freeAddress(), network: rig.network, operator: rig.operator, dir: rig.dir }
       : NO_RIG;
-    return new Site(kind, rig, { rig: place, hosts: hosts.map(({ name: _, ...host }) => host) });
+    return new Site(kind, rig, { rig: location, hosts: hosts.map(({ name: _, ...host }) => host) });
   }
 
   private constructor(

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type Environment, openEnvironment } from '../../../src/environment/index.js';
-import { isRemote, PLATFORMS, type Place } from '../../../src/platforms/index.js';
+import { isRemote, PLATFORMS, type Site } from '../../../src/platforms/index.js';
 import type { Platform } from '../../../src/platforms/platform.js';
 import { machineId } from '../../../src/schema/index.js';
 
@@ -9,7 +9,7 @@ export interface Trial {
   readonly platform: Platform;
   readonly project: string;
   /** Undefined for this computer. */
-  readonly place: Place | undefined;
+  readonly site: Site | undefined;
   /** Whether a `quorate_stock_machine` stands for each of its machines. @default false */
   readonly isStock?: boolean;
   /** Creates a machine as far as a deploy does before it enrols it, and returns the id of its node. */
@@ -26,7 +26,7 @@ export function platformContract(name: string, begin: () => Promise<Trial>): voi
     const trial = await begin();
     const open = (environment = 'lab') => openEnvironment(trial.project, environment, [trial.platform]);
     const environment = open();
-    if (trial.place) await environment.moveSite(trial.place);
+    if (trial.site) await environment.moveSite(trial.site);
     const id = await trial.create(environment, 'a');
     // Another process would open it like this, with nothing but the store.
     const client = await open().platformClient();
@@ -36,16 +36,16 @@ export function platformContract(name: string, begin: () => Promise<Trial>): voi
 
   describe(`the platform ${name}`, () => {
     test('lists a machine with its slot, zone, image and address, in its own environment only', async () => {
-      const { client, id, open, place, environment } = await withMachine();
+      const { client, id, open, site, environment } = await withMachine();
       expect(machineId.parse(id)).toMatch(/^a-/);
       const [zone, image, address] = [/./, /^sha256:/, /^[\d.]+$/].map((text) => expect.stringMatching(text));
       const machine = { id, role: 'member', slot: 'a', zone, image, address };
       expect(await client.machines()).toMatchObject([machine]);
       expect(await client.machine(id)).toMatchObject(machine);
       await expect.poll(() => client.state(id)).toBe('running');
-      expect(await isRemote(environment)).toBe(place !== undefined);
+      expect(await isRemote(environment)).toBe(site !== undefined);
       const other = open('other');
-      if (place) await other.moveSite(place);
+      if (site) await other.moveSite(site);
       expect(await (await other.platformClient()).machines()).toEqual([]);
     });
 
@@ -87,14 +87,14 @@ export function platformContract(name: string, begin: () => Promise<Trial>): voi
     });
 
     test('names its machines to reviews and its nodes to Prometheus, and shares no name with another platform', async () => {
-      const { platform, isStock, place = { type: platform.type } } = await begin();
+      const { platform, isStock, site = { type: platform.type } } = await begin();
       const { provider, created, alike } = platform.resources;
       expect(Object.values(isStock ? alike : created)).toContain('machine');
       for (const type of Object.keys({ ...created, ...alike })) expect(type).toMatch(new RegExp(`^${provider}_`));
-      const labels = platform.discovery('lab', place)?.labels.map((rule) => rule['target_label']);
+      const labels = platform.discovery('lab', site)?.labels.map((rule) => rule['target_label']);
       if (labels) expect(labels).toEqual(expect.arrayContaining(['node', 'slot', 'zone']));
       for (const other of PLATFORMS.filter((one) => one !== platform)) {
-        expect(other.place.safeParse(place).success).toBe(false);
+        expect(other.siteSchema.safeParse(site).success).toBe(false);
         expect(other.imageForms.filter((form) => platform.imageForms.includes(form))).toEqual([]);
       }
     });

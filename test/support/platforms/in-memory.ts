@@ -98,7 +98,7 @@ export async function inMemory() {
 
   const platform: Platform = {
     type: 'memory',
-    place: z.object({ type: z.literal('memory') }),
+    siteSchema: z.object({ type: z.literal('memory') }),
     resources: { provider: 'memory', created: { memory_machine: 'machine' }, alike: {} },
     imageForms: [],
     client: async ({ name }) => clientOf(name),
@@ -106,5 +106,5 @@ export async function inMemory() {
     discovery: () => null,
     account: null,
   };
-  return { platform, project, place: { type: 'memory' }, create, stop, destroy };
+  return { platform, project, site: { type: 'memory' }, create, stop, destroy };
 }

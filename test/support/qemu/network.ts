@@ -97,12 +97,12 @@ ip link set ${TAP} up`);
     return [...TIED, 'nsenter', `--net=/proc/${this.#holder.pid}/ns/net`, ...command];
   }
 
-  async #listen(place: string, command: readonly string[]): Promise<void> {
+  async #listen(location: string, command: readonly string[]): Promise<void> {
     const program = this.start(command);
-    await until(`${command[0]} listens on ${place}`, async () => {
+    await until(`${command[0]} listens on ${location}`, async () => {
       if (program.exitCode !== null) throw new Error((await program).stderr);
       const sockets = await this.run('ss --listening --numeric --tcp --udp --unix');
-      return sockets.includes(place) || { not: sockets };
+      return sockets.includes(location) || { not: sockets };
     });
   }
 }

@@ -24,14 +24,14 @@ export async function newNodeOn(rig: Rig, server: Server) {
   });
   const { address, hostKey: host_key, identityFile: identity_file } = server;
   const host = { address, user: 'admin', port: null, host_key, identity_file };
-  const place = { slot: 'a', zone: 'rack', image, address: `${address}:8210` };
+  const location = { slot: 'a', zone: 'rack', image, address: `${address}:8210` };
   const networks = [`${rig.operator}/32`];
   const identity = identityDocument.parse({
-    ...{ ...place, environment, machine_id: id, role: 'member', services: { port: 8200, named: false } },
+    ...{ ...location, environment, machine_id: id, role: 'member', services: { port: 8200, named: false } },
     access: { operator_key: host_key, operators: networks, balancers: networks, members: [] },
   });
   const request = {
-    ...({ ...place, host, imagePath, waits: false, gateway: null, architecture: 'amd64', seed: {} } as const),
+    ...({ ...location, host, imagePath, waits: false, gateway: null, architecture: 'amd64', seed: {} } as const),
     signal: new AbortController().signal,
     progress: () => undefined,
   };

@@ -6,7 +6,7 @@ import type { SnapshotCopies } from '../../../src/snapshots/index.js';
 
 /** Object storage in memory. */
 export class MemoryCopies implements SnapshotCopies {
-  readonly place = 's3://a-place/';
+  readonly location = 's3://a-place/';
   readonly kept = new Map<string, { readonly manifest: SnapshotManifest; readonly archive: Buffer }>();
 
   async put(manifest: SnapshotManifest, archive: string): Promise<void> {
@@ -24,7 +24,7 @@ export class MemoryCopies implements SnapshotCopies {
   async archive({ id }: { readonly id: string }): Promise<Readable> {
     const found = this.kept.get(id);
     if (found) return Readable.from([found.archive]);
-    throw new QuorateError('QRT-SNAPSHOT-STORAGE', `${this.place}: could not read ${id}`, 'Put it there.');
+    throw new QuorateError('QRT-SNAPSHOT-STORAGE', `${this.location}: could not read ${id}`, 'Put it there.');
   }
 
   async remove({ id }: { readonly id: string }): Promise<void> {

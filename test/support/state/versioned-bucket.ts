@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
-import { type StorePlace, storePlace } from '../../../src/schema/index.js';
+import { type StoreBucket, storeBucket } from '../../../src/schema/index.js';
 import { temporaryDir } from './temporary-dir.js';
 
 interface Version {
@@ -47,12 +47,12 @@ export class VersionedBucket {
   }
 
   /** What `cdktf.json` has of a store in this bucket. */
-  entry(more: Partial<StorePlace> = {}) {
+  entry(more: Partial<StoreBucket> = {}) {
     return { bucket: BUCKET, region: 'eu-west-1', endpoint: this.#url, credentials_file: this.#credentials, ...more };
   }
 
-  place(more: Partial<StorePlace> = {}): StorePlace {
-    return storePlace.parse(this.entry(more));
+  location(more: Partial<StoreBucket> = {}): StoreBucket {
+    return storeBucket.parse(this.entry(more));
   }
 
   put(...keys: readonly string[]): void {

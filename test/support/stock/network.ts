@@ -95,12 +95,12 @@ export class RigNetwork {
     await this.#listen(`${gateway}:80`, ['socat', `TCP-LISTEN:80,bind=${gateway},fork`, `UNIX-CONNECT:${socket}`]);
   }
 
-  async #listen(place: string, command: readonly string[]): Promise<void> {
+  async #listen(location: string, command: readonly string[]): Promise<void> {
     const program = this.start(command);
-    await until(`${command[0]} listens on ${place}`, async () => {
+    await until(`${command[0]} listens on ${location}`, async () => {
       if (program.exitCode !== null) throw new Error((await program).stderr);
       const { stdout } = await execa('ss', ['--net', namespaceOf(this.fabric), '--listening', '--numeric', '--tcp']);
-      return stdout.includes(place) || { not: stdout };
+      return stdout.includes(location) || { not: stdout };
     });
   }
 }

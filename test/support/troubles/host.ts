@@ -66,19 +66,19 @@ export function fullVolume(dir: string, file: string): Promise<Undo> {
 export class OwnDisk {
   /** @param dir in which no program runs. @param scratch another directory of the same file system */
   static async under(dir: string, scratch: string): Promise<OwnDisk> {
-    const place = mkdtempSync(path.join(scratch, 'disk-'));
-    const image = path.join(place, 'image');
+    const location = mkdtempSync(path.join(scratch, 'disk-'));
+    const image = path.join(location, 'image');
     await run('mkfs.ext4', ['-q', '-d', dir, image, '8G']);
     return new OwnDisk(
       dir,
-      place,
+      location,
       await hold('mount -o loop "$2" "$1" && chmod 700 "$1"', 'umount -l "$1"', dir, image),
     );
   }
 
   private constructor(
     private readonly dir: string,
-    private readonly place: string,
+    private readonly location: string,
     private readonly unmount: Undo,
   ) {}
 
@@ -91,12 +91,12 @@ export class OwnDisk {
 
   /** Makes it an ordinary directory again, with the content that it has now. */
   async remove(): Promise<void> {
-    const copy = path.join(this.place, 'copy');
+    const copy = path.join(this.location, 'copy');
     await run('cp', ['-a', this.dir, copy]);
     await this.unmount();
     rmSync(this.dir, { recursive: true });
     renameSync(copy, this.dir);
-    rmSync(this.place, { recursive: true });
+    rmSync(this.location, { recursive: true });
   }
 }
 

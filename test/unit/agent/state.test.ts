@@ -19,10 +19,10 @@ describe('the state of an agent', () => {
   });
 
   it('survives a restart of the agent', () => {
-    const place = home();
-    new AgentMemory(place).update({ configuration: CONFIGURATION, listener: 'public' });
-    new AgentMemory(place).update({ admitted: true });
-    expect(new AgentMemory(place).get()).toMatchObject({
+    const dir = home();
+    new AgentMemory(dir).update({ configuration: CONFIGURATION, listener: 'public' });
+    new AgentMemory(dir).update({ admitted: true });
+    expect(new AgentMemory(dir).get()).toMatchObject({
       configuration: CONFIGURATION,
       listener: 'public',
       admitted: true,

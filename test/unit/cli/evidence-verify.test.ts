@@ -34,16 +34,16 @@ const verify = (file: string, more: readonly string[] = [], cwd = dir) =>
 
 /** A copy of the documents, changed and signed again by somebody else, with that one's certificates. */
 async function signedAgain(by: { certificate: string; key: string }, authority: string): Promise<string> {
-  const place = await temporaryDir();
-  cpSync(audit, place, { recursive: true });
+  const dir = await temporaryDir();
+  cpSync(audit, dir, { recursive: true });
   for (const name of [PAGE, DATA]) {
-    const text = readFileSync(join(place, name), 'utf8').replaceAll('deploy-', 'nobody-');
-    writeFileSync(join(place, name), text);
-    writeFileSync(join(place, `${name}.sig`), sign('sha256', Buffer.from(text), by.key));
+    const text = readFileSync(join(dir, name), 'utf8').replaceAll('deploy-', 'nobody-');
+    writeFileSync(join(dir, name), text);
+    writeFileSync(join(dir, `${name}.sig`), sign('sha256', Buffer.from(text), by.key));
   }
-  writeFileSync(join(place, 'signer.pem'), by.certificate);
-  writeFileSync(join(place, 'authority.pem'), authority);
-  return place;
+  writeFileSync(join(dir, 'signer.pem'), by.certificate);
+  writeFileSync(join(dir, 'authority.pem'), authority);
+  return dir;
 }
 
 describe('evidence verify', () => {
@@ -90,17 +90,17 @@ describe('evidence verify', () => {
   });
 
   test('refuses what was changed, dated back, is of another kind, or lacks its signature', async () => {
-    const place = await temporaryDir();
-    cpSync(audit, place, { recursive: true });
-    writeFileSync(join(place, PAGE), readFileSync(join(place, PAGE), 'utf8').replace('deploy', 'Deploy'));
-    expect((await verify(join(place, PAGE))).stderr).toContain('it was changed after it was signed');
+    const dir = await temporaryDir();
+    cpSync(audit, dir, { recursive: true });
+    writeFileSync(join(dir, PAGE), readFileSync(join(dir, PAGE), 'utf8').replace('deploy', 'Deploy'));
+    expect((await verify(join(dir, PAGE))).stderr).toContain('it was changed after it was signed');
     const { authority, certificate, sign: signed } = await evidenceSigner(environment);
     const again = (text: string) => {
-      writeFileSync(join(place, DATA), text);
-      writeFileSync(join(place, `${DATA}.sig`), signed(text));
-      writeFileSync(join(place, 'signer.pem'), certificate);
-      writeFileSync(join(place, 'authority.pem'), authority);
-      return verify(join(place, DATA));
+      writeFileSync(join(dir, DATA), text);
+      writeFileSync(join(dir, `${DATA}.sig`), signed(text));
+      writeFileSync(join(dir, 'signer.pem'), certificate);
+      writeFileSync(join(dir, 'authority.pem'), authority);
+      return verify(join(dir, DATA));
     };
     const data = readFileSync(join(audit, DATA), 'utf8');
     expect((await again(data.replace(/"collected": "\d{4}/, '"collected": "2001'))).stderr).toContain('was not valid');

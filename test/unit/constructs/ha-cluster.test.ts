@@ -146,8 +146,13 @@ describe('a cluster', () => {
 
 describe('copies of snapshots', () => {
   it('go to the bucket that the stack names, with its key and credentials', () => {
-    const place = { bucket: 'acme-vault', region: 'eu-west-1', kmsKeyId: 'alias/acme', credentialsFile: '/etc/acme' };
-    const snapshots = Snapshots.every('1h').copyTo(place);
+    const location = {
+      bucket: 'acme-vault',
+      region: 'eu-west-1',
+      kmsKeyId: 'alias/acme',
+      credentialsFile: '/etc/acme',
+    };
+    const snapshots = Snapshots.every('1h').copyTo(location);
     expect(cluster({ snapshots })?.['snapshots']).toMatchObject({
       every: 3600,
       storage: { bucket: 'acme-vault', kms_key_id: 'alias/acme', credentials_file: '/etc/acme', thinned_by: 'agent' },

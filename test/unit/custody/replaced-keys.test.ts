@@ -8,7 +8,7 @@ const KEY = 'working/authorities';
 /** A signer in a versioned bucket, right before a roll-over forgets the old authorities. */
 async function beforeTheEnd() {
   const bucket = await VersionedBucket.open();
-  const working = new WorkingStore(new BucketStore(bucket.place()));
+  const working = new WorkingStore(new BucketStore(bucket.location()));
   let now = Date.now();
   const signer = new FileSigner(working, 'prod', () => now);
   await signer.prepare();

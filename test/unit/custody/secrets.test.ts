@@ -78,8 +78,8 @@ async function provoke(text: string): Promise<unknown[]> {
 
 test('no error shows a secret that was in the place of something else', async () => {
   await fc.assert(
-    fc.asyncProperty(canary, fc.constantFrom(...wrap), async (secret, place) => {
-      const errors = await provoke(place(secret));
+    fc.asyncProperty(canary, fc.constantFrom(...wrap), async (secret, location) => {
+      const errors = await provoke(location(secret));
       expect(errors.length).toBeGreaterThan(8);
       for (const error of errors) {
         expect(shown(error)).not.toContain(secret);

@@ -48,14 +48,14 @@ const server = EVERYTHING ? withAws() : undefined;
 
 beforeAll(async () => {
   if (server === undefined) return;
-  const place = { region: 'eu-west-1', endpoint: server.url };
-  const client = new KMSClient(place);
+  const location = { region: 'eu-west-1', endpoint: server.url };
+  const client = new KMSClient(location);
   for (const name of ['alias/server', 'alias/client']) {
     const made = await client.send(new CreateKeyCommand({ KeySpec: 'ECC_NIST_P256', KeyUsage: 'SIGN_VERIFY' }));
     await client.send(new CreateAliasCommand({ AliasName: name, TargetKeyId: made.KeyMetadata?.KeyId }));
   }
   client.destroy();
-  emulated = await openSigningKeys(place);
+  emulated = await openSigningKeys(location);
 });
 
 type Make = (store: MemoryStore, clock?: () => number) => Signer;

@@ -10,7 +10,7 @@ import { deployCommand, destroyCommand, rehearseCommand } from '../../../src/sch
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** Where people read what to type: messages, fixes, comments of examples, documents. */
-const PLACES = ['src', 'scripts', 'bin', 'stacks', 'templates', 'docs', '.github'];
+const LOCATIONS = ['src', 'scripts', 'bin', 'stacks', 'templates', 'docs', '.github'];
 const PAGES = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'action.yml'];
 const TEXTS = /\.(ts|mjs|md|ya?ml|hbs|service)$/;
 
@@ -22,7 +22,7 @@ const OTHER_PROGRAMS =
   /\b(aws|checkov|terraform|tofu|npm|npx|pnpm|yarn|git|gpg|node|systemctl|journalctl|openssl|curl|vault|bao)\b/;
 
 function texts(): { readonly file: string; readonly text: string }[] {
-  const found = PLACES.flatMap((dir) => {
+  const found = LOCATIONS.flatMap((dir) => {
     try {
       const names = readdirSync(path.join(ROOT, dir), { recursive: true, encoding: 'utf8' });
       return names.filter((name) => TEXTS.test(name)).map((name) => path.join(dir, name));

@@ -17,7 +17,7 @@ const stores = (value: unknown) => JSON.stringify({ language: 'typescript', cont
 
 describe('the store of an environment', () => {
   it.each([undefined, '{}', '{"context":{}}', stores({}), stores({ lab: { bucket: 'acme', region: 'r' } })])(
-    'is its directory unless the project names another place: %s',
+    'is its directory unless the project names another location: %s',
     async (configuration) => {
       expect(await storeWith(configuration)).toBeInstanceOf(DiskStore);
     },
@@ -43,21 +43,21 @@ describe('the store of an environment', () => {
     ['the same objects, and secrets of their own', { secrets_prefix: 'a/' }, { secrets_prefix: 'b/' }],
     ['the same secrets', { prefix: 'a/', secrets_prefix: 'a/' }, { prefix: 'b/', secrets_prefix: 'a/' }],
   ])('is refused, by name, if that of another environment has %s', async (_, one, other) => {
-    const place = { bucket: 'acme', region: 'eu-west-1' };
-    const both = { prod: { ...place, ...one }, staging: { ...place, ...other } };
+    const location = { bucket: 'acme', region: 'eu-west-1' };
+    const both = { prod: { ...location, ...one }, staging: { ...location, ...other } };
     await expect(storeWith(stores(both))).rejects.toMatchObject({
       code: 'QRT-STORE-PLACE',
       message: expect.stringMatching(/^prod and staging /),
       fix: expect.stringContaining('"quorate/prod/"'),
     });
-    expect(await storeWith(stores({ ...both, prod: { ...place, prefix: 'prod/' } }))).toBeInstanceOf(BucketStore);
+    expect(await storeWith(stores({ ...both, prod: { ...location, prefix: 'prod/' } }))).toBeInstanceOf(BucketStore);
   });
 
   it('has a prefix and a secrets store of its own in the example of the message', async () => {
     const { fix } = (await storeWith('not json').catch((error: unknown) => error)) as QuorateError;
     const example: unknown = JSON.parse(/\{.*\}/.exec(fix)?.[0] ?? '');
-    const place = { prefix: 'quorate/prod/', secrets_prefix: 'quorate/prod/' };
-    expect(example).toMatchObject({ context: { quorate: { stores: { prod: place } } } });
+    const location = { prefix: 'quorate/prod/', secrets_prefix: 'quorate/prod/' };
+    expect(example).toMatchObject({ context: { quorate: { stores: { prod: location } } } });
   });
 
   it.each(['not json', stores({ prod: { bucket: 'acme' } }), '{"context":{"quorate":{"store":{}}}}'])(

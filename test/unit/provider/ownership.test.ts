@@ -2,7 +2,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { NO_OP_STATE, OpStateStore, writeSpec } from '../../../src/cluster/index.js';
 import { openEnvironment } from '../../../src/environment/index.js';
 import { takeDown } from '../../../src/operations/destroy/take-down.js';
-import { writePlace } from '../../../src/platforms/index.js';
+import { writeSite } from '../../../src/platforms/index.js';
 import { Deployment } from '../../../src/provider/deployment.js';
 import { checkStateIsCurrent, identify } from '../../../src/provider/lost-state.js';
 import { ownership } from '../../../src/provider/ownership.js';
@@ -105,10 +105,10 @@ describe("another repository that specifies an environment's bucket and prefix",
 
 test('a destroyed environment starts on another platform without the records of the former one', async () => {
   const store = new MemoryStore();
-  await writePlace(store, { type: 'hosts' });
+  await writeSite(store, { type: 'hosts' });
   await store.put(`machines/${THREE[0]}`, Buffer.from('{}'));
-  await writePlace(store, { type: 'hosts' });
+  await writeSite(store, { type: 'hosts' });
   expect(await store.list('machines/')).toHaveLength(1);
-  await writePlace(store, null);
+  await writeSite(store, null);
   expect(await store.list('')).toEqual([]);
 });

@@ -10,7 +10,7 @@ describe.each(['', 'quorate/prod/'])('a store in a bucket that others use, with 
     const bucket = await VersionedBucket.open();
     const others = OTHERS.map((key) => `${prefix}${key}`);
     bucket.put(...others, ...DOCUMENTS.map((key) => `${prefix}${key}`));
-    return { bucket, others, store: new BucketStore(bucket.place({ prefix })) };
+    return { bucket, others, store: new BucketStore(bucket.location({ prefix })) };
   };
 
   test('lists its own documents', async () => {

@@ -2,8 +2,8 @@ import { deployCommand } from '../../../schema/index.js';
 import { isFollower, isTakingOver } from '../../model/index.js';
 import { refused, type Stage, together } from '../decision.js';
 
-/** Refuses a deploy during a failover to the followers, and stacks that leave the leading place out. */
-export const checkPlaces: Stage = ({ desired, opState }) => {
+/** Refuses a deploy during a failover to the followers, and stacks that leave the leading site out. */
+export const checkSites: Stage = ({ desired, opState }) => {
   const { environment, engine, nodes } = desired;
   if (isTakingOver(opState)) {
     return refused(

@@ -12,16 +12,16 @@ export function engineCacheDir(env: NodeJS.ProcessEnv = process.env): string {
 export const cacheKey = ({ name, version, platform }: LockEntry): string => `${name}-${version}-${platform}`;
 
 /** Paths of one artifact in the cache. */
-export interface CachePlace {
+export interface CachePaths {
   readonly dir: string;
   readonly program: string;
   readonly stamp: string;
 }
 
-export function cachePlace(cacheDir: string, entry: LockEntry, source: Artefact['source']): CachePlace {
-  return placeIn(join(cacheDir, `${cacheKey(entry)}-${source}`), entry);
+export function cachePaths(cacheDir: string, entry: LockEntry, source: Artefact['source']): CachePaths {
+  return pathsIn(join(cacheDir, `${cacheKey(entry)}-${source}`), entry);
 }
 
-export function placeIn(dir: string, entry: LockEntry): CachePlace {
+export function pathsIn(dir: string, entry: LockEntry): CachePaths {
   return { dir, program: join(dir, programName(entry.name)), stamp: join(dir, 'stamp.json') };
 }

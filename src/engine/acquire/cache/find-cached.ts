@@ -1,6 +1,6 @@
 import type { Artefact, LockEntry } from '../lock/lock-file.js';
 import type { AcquiredEngine } from '../options.js';
-import { cachePlace } from './cache-dir.js';
+import { cachePaths } from './cache-dir.js';
 import { isIntact, readStamp } from './stamp.js';
 
 /** The first of the entry's artifacts that is in the cache and intact; null if there is none. */
@@ -10,10 +10,10 @@ export async function findCached(
   { thorough = false }: { readonly thorough?: boolean } = {},
 ): Promise<(AcquiredEngine & { readonly source: Artefact['source'] }) | null> {
   for (const artefact of entry.artefacts) {
-    const place = cachePlace(cacheDir, entry, artefact.source);
-    const stamp = await readStamp(place, artefact);
-    if (stamp !== null && (await isIntact(place, stamp, thorough))) {
-      return { path: place.program, sha256: stamp.sha256, source: artefact.source };
+    const paths = cachePaths(cacheDir, entry, artefact.source);
+    const stamp = await readStamp(paths, artefact);
+    if (stamp !== null && (await isIntact(paths, stamp, thorough))) {
+      return { path: paths.program, sha256: stamp.sha256, source: artefact.source };
     }
   }
   return null;

@@ -5,7 +5,7 @@ import { checksumMismatch } from '../failures.js';
 import { type Artefact, type LockEntry, programSum } from '../lock/lock-file.js';
 import type { AcquiredEngine } from '../options.js';
 import { releaseName } from '../release.js';
-import { type CachePlace, cacheKey, cachePlace, placeIn } from './cache-dir.js';
+import { type CachePaths, cacheKey, cachePaths, pathsIn } from './cache-dir.js';
 import { writeStamp } from './stamp.js';
 
 /** File with the pid of a running build. If this process is killed, a later one uses it to end the build. */
@@ -19,10 +19,10 @@ export async function publish(
   cacheDir: string,
   entry: LockEntry,
   artefact: Artefact,
-  fill: (draft: CachePlace) => Promise<void>,
+  fill: (draft: CachePaths) => Promise<void>,
 ): Promise<AcquiredEngine & { readonly source: Artefact['source'] }> {
-  const final = cachePlace(cacheDir, entry, artefact.source);
-  const draft = placeIn(await mkdtemp(join(cacheDir, draftPrefix(entry))), entry);
+  const final = cachePaths(cacheDir, entry, artefact.source);
+  const draft = pathsIn(await mkdtemp(join(cacheDir, draftPrefix(entry))), entry);
   try {
     await fill(draft);
     await chmod(draft.program, 0o755);

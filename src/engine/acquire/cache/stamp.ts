@@ -2,7 +2,7 @@ import { readFile, stat } from 'node:fs/promises';
 import * as z from 'zod';
 import { sha256Of, writeFileAtomically } from '../../../lib/index.js';
 import { type Artefact, programSum } from '../lock/lock-file.js';
-import type { CachePlace } from './cache-dir.js';
+import type { CachePaths } from './cache-dir.js';
 
 /**
  * Checksum, size and times of a verified program. While size and times are unchanged, the program is not hashed again:
@@ -21,16 +21,16 @@ const engineStamp = z.object({
 export type EngineStamp = z.infer<typeof engineStamp>;
 
 /** Writes the stamp of a program that was just verified. */
-export async function writeStamp(place: CachePlace, artefact: Artefact, sha256: string): Promise<EngineStamp> {
-  const stamp = { schema: 1 as const, artefact: artefact.sha256, sha256, ...(await statsOf(place.program)) };
-  await writeFileAtomically(place.stamp, `${JSON.stringify(stamp)}\n`, { mode: 0o644 });
+export async function writeStamp(paths: CachePaths, artefact: Artefact, sha256: string): Promise<EngineStamp> {
+  const stamp = { schema: 1 as const, artefact: artefact.sha256, sha256, ...(await statsOf(paths.program)) };
+  await writeFileAtomically(paths.stamp, `${JSON.stringify(stamp)}\n`, { mode: 0o644 });
   return stamp;
 }
 
 /** The stamp, if it belongs to this artifact; null if the place has no usable program. */
-export async function readStamp(place: CachePlace, artefact: Artefact): Promise<EngineStamp | null> {
+export async function readStamp(paths: CachePaths, artefact: Artefact): Promise<EngineStamp | null> {
   try {
-    const stamp = engineStamp.parse(JSON.parse(await readFile(place.stamp, 'utf8')));
+    const stamp = engineStamp.parse(JSON.parse(await readFile(paths.stamp, 'utf8')));
     return stamp.artefact === artefact.sha256 && stamp.sha256 === expectedProgram(artefact, stamp) ? stamp : null;
   } catch {
     return null;
@@ -38,11 +38,11 @@ export async function readStamp(place: CachePlace, artefact: Artefact): Promise<
 }
 
 /** Whether the program is unchanged since the stamp was written. `thorough` hashes it in any case. */
-export async function isIntact(place: CachePlace, stamp: EngineStamp, thorough: boolean): Promise<boolean> {
-  const now = await statsOf(place.program).catch(() => null);
+export async function isIntact(paths: CachePaths, stamp: EngineStamp, thorough: boolean): Promise<boolean> {
+  const now = await statsOf(paths.program).catch(() => null);
   if (now === null || now.size !== stamp.size) return false;
   const same = now.mtime_ms === stamp.mtime_ms && now.inode === stamp.inode;
-  return same && !thorough ? true : (await sha256Of(place.program)) === stamp.sha256;
+  return same && !thorough ? true : (await sha256Of(paths.program)) === stamp.sha256;
 }
 
 /** Checksum that the program must have. If the lock has only the archive's checksum, the stamp's own counts. */

@@ -5,7 +5,7 @@ import { type EngineRelease, QuorateError } from '../../../schema/index.js';
 import { lockPath, readLock } from './lock-file.js';
 
 /**
- * The package's `engines` directory, with its lock and the vendors' keys. It is found from the place of this code, so that
+ * The package's `engines` directory, with its lock and the vendors' keys. It is found from the location of this code, so that
  * neither a variable nor the working directory decides which keys are trusted.
  *
  * @throws QuorateError `QRT-ENGINE-LOCK` when the package is incomplete

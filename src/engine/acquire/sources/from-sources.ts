@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import { sha256Of } from '../../../lib/index.js';
 import { QuorateError } from '../../../schema/index.js';
-import type { CachePlace } from '../cache/cache-dir.js';
+import type { CachePaths } from '../cache/cache-dir.js';
 import { publish } from '../cache/publish.js';
 import { orDiskFull, SourceUnavailable } from '../failures.js';
 import { type Artefact, programSum } from '../lock/lock-file.js';
@@ -57,7 +57,7 @@ function attempts(
   return [...locked, ['path', onPath]];
 }
 
-async function fill(context: SourceContext, artefact: Artefact, draft: CachePlace): Promise<void> {
+async function fill(context: SourceContext, artefact: Artefact, draft: CachePaths): Promise<void> {
   switch (artefact.source) {
     case 'vendor':
       return await fromVendor(context, artefact, draft);

@@ -1,4 +1,4 @@
-import type { CachePlace } from '../cache/cache-dir.js';
+import type { CachePaths } from '../cache/cache-dir.js';
 import type { Artefact, LockEntry } from '../lock/lock-file.js';
 import type { OnProgress } from '../progress.js';
 
@@ -18,4 +18,4 @@ export interface SourceContext {
  * @throws SourceUnavailable when the source cannot deliver it, QuorateError when it delivers something else than the
  *   lock names.
  */
-export type Fetch<A extends Artefact> = (context: SourceContext, artefact: A, draft: CachePlace) => Promise<void>;
+export type Fetch<A extends Artefact> = (context: SourceContext, artefact: A, draft: CachePaths) => Promise<void>;

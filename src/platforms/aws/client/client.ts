@@ -73,8 +73,8 @@ interface Props {
 }
 
 /** The environment's machines in this region. */
-export async function openEc2Client({ name, store, sshKey }: ClientOwner, place: MachineSite): Promise<PlatformClient> {
-  const { region, instance_connect: way } = place;
+export async function openEc2Client({ name, store, sshKey }: ClientOwner, site: MachineSite): Promise<PlatformClient> {
+  const { region, instance_connect: way } = site;
   return new Ec2Client({
     environment: name,
     ec2: await openEc2({ region }),

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { downloadUrl, uploadFile } from '../../../object-storage/index.js';
-import type { BakePlace, StorePlace } from '../../../schema/index.js';
+import type { BakeLocation, StoreBucket } from '../../../schema/index.js';
 import { BucketStore } from '../../../state/index.js';
 import type { Staging } from './staging.js';
 
@@ -18,10 +18,10 @@ export class BakeBucket implements Staging {
 
   /** @param now milliseconds since 1970 */
   constructor(
-    private readonly place: StorePlace,
+    private readonly config: StoreBucket,
     private readonly now: () => number = Date.now,
   ) {
-    this.#store = new BucketStore(place);
+    this.#store = new BucketStore(config);
     this.#own = `${DIR}${this.now()}-${randomBytes(4).toString('hex')}/`;
   }
 
@@ -30,11 +30,11 @@ export class BakeBucket implements Staging {
   }
 
   async upload(file: { readonly from: string; readonly sha256: string }, signal: AbortSignal): Promise<void> {
-    await uploadFile(this.place, this.#keyOf(file.sha256), file, signal);
+    await uploadFile(this.config, this.#keyOf(file.sha256), file, signal);
   }
 
   async urlOf(sha256: string): Promise<string> {
-    return await downloadUrl(this.place, this.#keyOf(sha256));
+    return await downloadUrl(this.config, this.#keyOf(sha256));
   }
 
   async clear(): Promise<void> {
@@ -44,15 +44,15 @@ export class BakeBucket implements Staging {
   }
 
   #keyOf(sha256: string): string {
-    return `${this.place.prefix}${this.#own}${sha256}`;
+    return `${this.config.prefix}${this.#own}${sha256}`;
   }
 }
 
 /**
- * The bucket by which a builder in this place gets large files; undefined when it is reached directly, or when its
+ * The bucket by which a builder in this location gets large files; undefined when it is reached directly, or when its
  * network has no way to the store: an endpoint for S3 leads to the buckets of its own region.
  */
-export function bakeBucketFor(place: BakePlace, store: StorePlace | undefined): BakeBucket | undefined {
-  const isNear = store?.endpoint === null && store.region === place.region;
-  return place.instance_connect !== null && isNear ? new BakeBucket(store) : undefined;
+export function bakeBucketFor(config: BakeLocation, store: StoreBucket | undefined): BakeBucket | undefined {
+  const isNear = store?.endpoint === null && store.region === config.region;
+  return config.instance_connect !== null && isNear ? new BakeBucket(store) : undefined;
 }

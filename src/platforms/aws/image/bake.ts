@@ -36,7 +36,7 @@ export async function bakeOnEc2(bake: Ec2Bake): Promise<BakedOnEc2> {
   const baked = image === undefined;
   if (image) await removeBuildersOf(ec2, digest);
   image ??= await bakeAnew(bake, digest, time);
-  const copies = await copyTo(bake.copies, { ...context, image, digest, tags: bake.place.tags });
+  const copies = await copyTo(bake.copies, { ...context, image, digest, tags: bake.location.tags });
   return { digest, imageId: image.id, copies, baked };
 }
 

@@ -31,7 +31,7 @@ import {
 import type { BaseAmi } from '../recipe.js';
 import { cleanAndVerify, prepareForAmazon } from './amazon-machine.js';
 import { assertSystem, baseAmi, unfitBase } from './base-ami.js';
-import { type BuilderPlace, removeBuilders, startBuilder } from './builder.js';
+import { type BuilderLocation, removeBuilders, startBuilder } from './builder.js';
 import { builderData } from './builder-data.js';
 import { available, finishedImage, imageName, madeOnce } from './images.js';
 import { StagedFiles, type Staging } from './staging.js';
@@ -42,7 +42,7 @@ export interface Ec2Bake extends BakeSources {
   readonly ec2: Ec2;
   /** Further regions that the image is copied to. */
   readonly copies: readonly Ec2[];
-  readonly place: BuilderPlace;
+  readonly location: BuilderLocation;
   readonly base: BaseAmi;
   /** Way for large files to the builder; undefined: they go over SSH like the others. */
   readonly staging?: Staging | undefined;
@@ -141,7 +141,7 @@ export class BuilderBake {
 
   /** Starts the builder. The operator's key is created here, written nowhere, and valid for this builder only. */
   async #start(signal: AbortSignal): Promise<void> {
-    const { ec2, time, place, progress } = this.bake;
+    const { ec2, time, location, progress } = this.bake;
     const base = await baseAmi(ec2, this.bake.base, architectureOf(this.bake.inputs));
     const operator = await newSshKeyPair('');
     this.#asked = 'perhaps';
@@ -151,7 +151,7 @@ export class BuilderBake {
       signal,
       digest: this.digest,
       run: this.#run,
-      place,
+      location,
       base,
       userData: builderData(operator.publicKey),
       elsewhere: () => finishedImage({ ec2, time, signal, progress }, this.digest),
@@ -179,7 +179,7 @@ export class BuilderBake {
   }
 
   async #connect(id: string, operator: SshKeyPair, signal: AbortSignal): Promise<SshSession> {
-    const { ec2, time, place, progress } = this.bake;
+    const { ec2, time, location, progress } = this.bake;
     const running = await waitUntil(
       async () => {
         const observed = await ec2.instance(id);
@@ -188,7 +188,7 @@ export class BuilderBake {
       },
       { ...BOOTED, time, signal },
     );
-    const host = place.publicAddress ? running?.publicAddress : running?.privateAddress;
+    const host = location.publicAddress ? running?.publicAddress : running?.privateAddress;
     if (!host) throw ended(id, running ? 'without the address that it should have' : 'not running after ten minutes');
     progress('wait for its host key');
     const hostKey = await waitUntil(async () => hostKeyOnConsole(await ec2.consoleOutput(id)), {
@@ -197,12 +197,12 @@ export class BuilderBake {
       signal,
     });
     if (hostKey === undefined) throw ended(id, 'without a host key on its console after ten minutes');
-    const dial = place.dial && (() => earlierResult(place.dial)(host));
+    const dial = location.dial && (() => earlierResult(location.dial)(host));
     return await waitForSession({ host, user: 'root', privateKey: operator.privateKey, hostKey, dial }, signal);
   }
 
   async #setUp(signal: AbortSignal): Promise<void> {
-    const { assets, base, cache, inputs, place, progress } = this.bake;
+    const { assets, base, cache, inputs, location, progress } = this.bake;
     const [session, node, { manifest, programs }] = [
       earlierResult(this.#session),
       earlierResult(this.#node),
@@ -211,7 +211,7 @@ export class BuilderBake {
     if ('id' in base) await assertSystem(session, base.id, signal);
     const packages = await installPackages(session, join(cache, 'packages'), signal, architectureOf(inputs));
     const staged = this.#staged;
-    if (!staged && place.dial) progress(SLOWLY);
+    if (!staged && location.dial) progress(SLOWLY);
     const request = { assets, engineFile: manifest.engine.file, programs, ...(staged && { put: staged.put }) };
     await provision(session, request, signal);
     await prepareForAmazon(session, signal);
@@ -240,7 +240,7 @@ export class BuilderBake {
     const { ec2, time, progress } = this.bake;
     const context = { ec2, time, signal, progress };
     const name = imageName(this.digest);
-    const tags = { ...this.bake.place.tags, [IMAGE_TAG]: this.digest, Name: name };
+    const tags = { ...this.bake.location.tags, [IMAGE_TAG]: this.digest, Name: name };
     const id = await madeOnce(context, this.digest, ec2.createImage(earlierResult(this.#builder).id, name, tags));
     this.#image = await available(context, id, this.digest);
   }

@@ -6,7 +6,7 @@ import { BUILDER_TAG, builderTags, isExpired, RUN_TAG } from './tags.js';
 import type { Time } from './time.js';
 
 /** Where builders run. */
-export interface BuilderPlace {
+export interface BuilderLocation {
   /** Undefined: the default network of the account. */
   readonly subnetId: string | undefined;
   /** They have to allow the deploying host on port 22; empty: the network's default. */
@@ -31,7 +31,7 @@ export interface BuilderWish extends Ec2Context {
   readonly digest: string;
   /** Unique name of this bake. */
   readonly run: string;
-  readonly place: BuilderPlace;
+  readonly location: BuilderLocation;
   readonly base: Ec2Image;
   readonly userData: string;
   /** Returns the image once another run has made it. */
@@ -97,15 +97,15 @@ export async function removeBuildersOf(ec2: Ec2, digest: string): Promise<void> 
 }
 
 async function launch(wish: BuilderWish, generation: number): Promise<Ec2Instance | 'taken'> {
-  const { ec2, time, signal, digest, run, place, base, progress } = wish;
+  const { ec2, time, signal, digest, run, location, base, progress } = wish;
   const request = {
-    ...place,
+    ...location,
     clientToken: hexSha256(`${digest} ${base.id} ${generation}`),
     imageId: base.id,
     rootDevice: base.rootDevice,
     rootSize: Math.max(ROOT_SIZE, base.rootSize),
     userData: wish.userData,
-    tags: { ...place.tags, ...builderTags(digest, run, time.now()) },
+    tags: { ...location.tags, ...builderTags(digest, run, time.now()) },
   };
   let refusal: unknown;
   const started = await waitUntil(

@@ -1,4 +1,4 @@
-import type { StorePlace } from '../../../schema/index.js';
+import type { StoreBucket } from '../../../schema/index.js';
 import { reading, tagged, tagging, unknownTypes, writing } from './resources.js';
 import { Stack } from './stack.js';
 import { allow, type Conditions, type PolicyDocument, policiesOf, type Statement } from './statement.js';
@@ -24,10 +24,10 @@ export interface Needs {
  *
  * @param name of the stack
  * @param configuration content of its `cdk.tf.json`
- * @param place of the environment's store; undefined when it is a directory
+ * @param location of the environment's store; undefined when it is a directory
  * @throws QuorateError `QRT-NOT-ON-AWS`
  */
-export function needsOf(name: string, configuration: unknown, place: StorePlace | undefined): Needs {
+export function needsOf(name: string, configuration: unknown, location: StoreBucket | undefined): Needs {
   const stack = new Stack(name, configuration);
   const statements = {
     deployer: [
@@ -36,10 +36,10 @@ export function needsOf(name: string, configuration: unknown, place: StorePlace 
       ...baking(stack),
       ...tunnel(stack),
       ...state(stack, 'deployer'),
-      ...store(place, 'deployer'),
+      ...store(location, 'deployer'),
       ...snapshots(stack),
     ],
-    reviewer: [...reading(stack), ...state(stack, 'reviewer'), ...store(place, 'reviewer')],
+    reviewer: [...reading(stack), ...state(stack, 'reviewer'), ...store(location, 'reviewer')],
     break_glass: breakGlass(stack),
   };
   const permissions = {

@@ -86,8 +86,10 @@ export class Stack {
   /** Where deploys bake images; undefined when they do not. */
   get baking(): { readonly regions: readonly string[] } | undefined {
     const [image] = Object.values(this.#read.resource['quorate_image'] ?? {});
-    const place = z.object({ region: z.string(), copies: z.array(z.string()).default([]) }).safeParse(image?.['ec2']);
-    return place.success ? { regions: [place.data.region, ...place.data.copies] } : undefined;
+    const location = z
+      .object({ region: z.string(), copies: z.array(z.string()).default([]) })
+      .safeParse(image?.['ec2']);
+    return location.success ? { regions: [location.data.region, ...location.data.copies] } : undefined;
   }
 
   /** Where nodes keep copies of their snapshots on Amazon's S3. */

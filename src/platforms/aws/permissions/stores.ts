@@ -1,4 +1,4 @@
-import { type StorePlace, snapshotKind } from '../../../schema/index.js';
+import { type StoreBucket, snapshotKind } from '../../../schema/index.js';
 import { OPEN_KEYS, SECRET_KEYS, SECRET_NAMES } from '../../../state/index.js';
 import { tagged } from './resources.js';
 import type { Stack } from './stack.js';
@@ -31,9 +31,9 @@ export function state(stack: Stack, user: User): readonly Statement[] {
   ];
 }
 
-/** The environment's store, when it is in a bucket of Amazon's: its documents by name, and nothing else in that place. */
-export function store(place: StorePlace | undefined, user: User): readonly Statement[] {
-  if (!place) return [];
+/** The environment's store, when it is in a bucket of Amazon's: its documents by name, and nothing else in that location. */
+export function store(location: StoreBucket | undefined, user: User): readonly Statement[] {
+  if (!location) return [];
   const {
     bucket,
     prefix,
@@ -42,7 +42,7 @@ export function store(place: StorePlace | undefined, user: User): readonly State
     kms_key_id: encryption,
     secrets_prefix: secrets,
     signing_keys: keys,
-  } = place;
+  } = location;
   const isOurs = endpoint === null;
   const objects = (keys: readonly string[]) =>
     isOurs ? keys.map((name) => `arn:aws:s3:::${bucket}/${prefix}${name}`) : [];

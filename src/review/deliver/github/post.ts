@@ -71,8 +71,8 @@ export async function postComment(
       return { comment: 'no-pull-request', pullRequest, reason: 'the job belongs to no pull request' };
     // GitLab executes lines that begin with a slash as commands.
     const body = isGitLab ? comment.body.replace(/^\/(?=[a-z])/gm, ' /') : comment.body;
-    const { repository: place, run } = context;
-    const outcome = await postSticky(client, { ...comment, body, repository: place, pullRequest, run });
+    const { repository: location, run } = context;
+    const outcome = await postSticky(client, { ...comment, body, repository: location, pullRequest, run });
     return { comment: outcome, pullRequest, reason: null };
   } catch (error) {
     if (!(error instanceof GitHubRefusal)) throw error;

@@ -14,20 +14,20 @@ export function* changeRows(changes: readonly Change[], prefix: string): Generat
     yield* moduleRows(changes, [...changes.keys()], prefix);
     return;
   }
-  for (const { module, places } of modules) {
-    const own = places.flatMap((place) => changes[place] ?? []);
+  for (const { module, indexes } of modules) {
+    const own = indexes.flatMap((index) => changes[index] ?? []);
     const name = module === null ? 'root module' : `<span class="mono">${text(module)}</span>`;
     yield `<section data-section class="module"><h3>${name} <small>${text(kindsOf(own))}</small></h3>`;
-    yield* moduleRows(own, places, prefix);
+    yield* moduleRows(own, indexes, prefix);
     yield '</section>\n';
   }
 }
 
-/** @param places - where each change stands in the whole list: the picture of the topology links to it */
-function* moduleRows(changes: readonly Change[], places: readonly number[], prefix: string): Generator<string> {
-  const block = (place: number) => {
-    const change = changes[place];
-    return change === undefined ? '' : changeBlock(change, `${prefix}change-${places[place]}`);
+/** @param indexes - where each change stands in the whole list: the picture of the topology links to it */
+function* moduleRows(changes: readonly Change[], indexes: readonly number[], prefix: string): Generator<string> {
+  const block = (index: number) => {
+    const change = changes[index];
+    return change === undefined ? '' : changeBlock(change, `${prefix}change-${indexes[index]}`);
   };
   for (const [index, row] of rowsOf(changes).entries()) {
     if (index > 0) yield '\n';
@@ -35,12 +35,12 @@ function* moduleRows(changes: readonly Change[], places: readonly number[], pref
       yield block(row);
       continue;
     }
-    const { kind, name, count, keys, why, places: members } = row;
+    const { kind, name, count, keys, why, indexes: members } = row;
     const head =
       `<span class="kind ${kind}">${text(KINDS[kind])}</span><span class="times">${count} ×</span>` +
       `<span class="address mono">${text(name)}</span><span class="why">${text(joinedWith(why, listed(keys, MOST_KEYS)))}</span>`;
     yield `<details class="fold"><summary>${head}</summary>`;
-    for (const [nth, place] of members.entries()) yield nth === 0 ? block(place) : `\n${block(place)}`;
+    for (const [nth, index] of members.entries()) yield nth === 0 ? block(index) : `\n${block(index)}`;
     yield '</details>';
   }
 }

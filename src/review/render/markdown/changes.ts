@@ -25,7 +25,7 @@ export function addChanges(
   else {
     const modules = modulesOf(changes);
     for (const module of modules) {
-      const own = module.places.flatMap((place) => changes[place] ?? []);
+      const own = module.indexes.flatMap((index) => changes[index] ?? []);
       if (modules.length > 1)
         sheet.add('', `**${module.module === null ? 'Root module' : code(module.module)}** · ${prose(kindsOf(own))}`);
       addModule(sheet, own, module, level);
@@ -36,8 +36,8 @@ export function addChanges(
 /** Adds the rows of one module one by one: the sheet throws as soon as there is no room left. */
 function addModule(sheet: Sheet, changes: readonly Change[], module: ModuleChanges, level: Level): void {
   if (level.changes === 'lines') sheet.add('');
-  const add = (place: number) => {
-    const change = changes[place];
+  const add = (index: number) => {
+    const change = changes[index];
     if (change === undefined) return;
     const address = addressIn(module, change);
     if (level.changes === 'attributes') addChange(sheet, change, level.unchanged, address);
@@ -49,9 +49,9 @@ function addModule(sheet: Sheet, changes: readonly Change[], module: ModuleChang
       continue;
     }
     // A large group is one row, which opens to show its objects.
-    const { kind, name, count, places } = row;
+    const { kind, name, count, indexes } = row;
     sheet.add('', `<details><summary>${count} × ${htmlProse(KINDS[kind])} ${htmlCode(name)}</summary>`, '');
-    for (const place of places) add(place);
+    for (const index of indexes) add(index);
     sheet.add('', '</details>', '');
   }
 }

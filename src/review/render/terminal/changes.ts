@@ -45,8 +45,8 @@ const KIND_COLOURS: Readonly<Record<Change['kind'], Colour>> = {
 /** One block for each object. A large group of similar objects is one block. */
 export function changeBlocks(changes: readonly Change[], paint: Paint): string[] {
   return rowsOf(changes).flatMap((row) => {
-    const group = typeof row === 'number' ? { places: [row] } : row;
-    const members = group.places.flatMap((place) => changes[place] ?? []);
+    const group = typeof row === 'number' ? { indexes: [row] } : row;
+    const members = group.indexes.flatMap((index) => changes[index] ?? []);
     const [first] = members;
     if (first === undefined || !('name' in group)) return members.map((change) => changeBlock(change, paint, false));
     const common = first.attributes.filter((attribute) => members.every((change) => hasSame(change, attribute)));

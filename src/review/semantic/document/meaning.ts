@@ -59,8 +59,8 @@ function jsonDifference(before: unknown, after: unknown, masker: Masker): Differ
 
 function linesOfJson({ path, action, before, after }: Difference, masker: Masker): DifferenceLine[] {
   if (action === 'same' || action === 'reorder') return [];
-  const place = showPath(path, masker);
-  const prefix = place === '' ? say`` : say`${place}: `;
+  const location = showPath(path, masker);
+  const prefix = location === '' ? say`` : say`${location}: `;
   const [name, parent] = [String(path.at(-1) ?? ''), String(path.at(-2) ?? '')];
   const text = (side: Side): SafeText =>
     typeof side.value === 'string' && holdsSecret(name, side.value, parent)
@@ -72,8 +72,8 @@ function linesOfJson({ path, action, before, after }: Difference, masker: Masker
     const block =
       shown.length <= LONGEST_JSON ? undefined : showLines(side.value, { sensitive: side.sensitive }, masker);
     if (block === undefined) return [{ sign, text: joined([prefix, shown], '') }];
-    const parts = block.map((line) => ({ sign, text: place === '' ? line : say`  ${line}` }));
-    return place === '' ? parts : [{ sign, text: say`${place}:` }, ...parts];
+    const parts = block.map((line) => ({ sign, text: location === '' ? line : say`  ${line}` }));
+    return location === '' ? parts : [{ sign, text: say`${location}:` }, ...parts];
   };
   return [...lines('-', before), ...lines('+', after)];
 }

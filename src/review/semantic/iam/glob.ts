@@ -13,21 +13,21 @@ export function globCovers(pattern: string, other: string): boolean {
   let at = 0;
   let star = -1;
   let resume = 0;
-  let place = 0;
-  while (place < other.length) {
+  let index = 0;
+  while (index < other.length) {
     const wanted = pattern[at];
-    const found = other[place];
+    const found = other[index];
     if (wanted === '*') {
       star = at;
-      resume = place;
+      resume = index;
       at += 1;
     } else if (wanted === found || (wanted === '?' && found !== '*')) {
       at += 1;
-      place += 1;
+      index += 1;
     } else if (star >= 0) {
       at = star + 1;
       resume += 1;
-      place = resume;
+      index = resume;
     } else return false;
   }
   while (pattern[at] === '*') at += 1;

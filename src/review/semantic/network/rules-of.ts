@@ -1,27 +1,27 @@
 import { field, isRecord, type JsonRecord, listField } from '../../value/json.js';
-import { type Place, placeOf, rangesAt } from './places.js';
+import { type Location, locationOf, rangesAt } from './locations.js';
 import { makeRule, type Rule } from './rule.js';
 
 /** True for a list of firewall rules inside a resource. */
 export function isRuleList(type: string, attribute: string): boolean {
-  return placeOf(type)?.lists?.includes(attribute) ?? false;
+  return locationOf(type)?.lists?.includes(attribute) ?? false;
 }
 
 /** Attributes that name the firewall that a rule belongs to; none when the resource contains its own rules. */
 export function ownersOf(type: string): readonly string[] {
-  return placeOf(type)?.owners ?? [];
+  return locationOf(type)?.owners ?? [];
 }
 
 /** True for a firewall that stands before another one, and that lets everything through when it is new. */
 export function isOuter(type: string): boolean {
-  return placeOf(type)?.outer === true;
+  return locationOf(type)?.outer === true;
 }
 
 /** Rules of one list attribute, such as `ingress` or `security_rule`. */
 export function rulesOfList(attribute: string, value: unknown, type = 'aws_security_group', whole?: unknown): Rule[] {
   if (!Array.isArray(value)) return [];
-  const place = placeOf(type);
-  const fallback = place?.direction ?? (/^(?:egress|outbound)/.test(attribute) ? 'egress' : 'ingress');
+  const location = locationOf(type);
+  const fallback = location?.direction ?? (/^(?:egress|outbound)/.test(attribute) ? 'egress' : 'ingress');
   // Action and priority can belong to the whole collection of rules.
   const common = Object.fromEntries(
     ['action', 'priority'].flatMap((name) => {
@@ -29,18 +29,19 @@ export function rulesOfList(attribute: string, value: unknown, type = 'aws_secur
       return found ? [[name, found]] : [];
     }),
   );
-  return value.filter(isRecord).flatMap((block) => rulesOfBlock({ ...common, ...block }, fallback, place));
+  return value.filter(isRecord).flatMap((block) => rulesOfBlock({ ...common, ...block }, fallback, location));
 }
 
 /** Every rule of a resource, from its lists or from itself; none for a resource without firewall rules. */
 export function rulesOfResource(type: string, values: unknown): Rule[] {
-  const place = placeOf(type);
-  if (place === undefined || !isRecord(values)) return [];
-  if (place.lists !== undefined) return place.lists.flatMap((name) => rulesOfList(name, values[name], type, values));
-  if (place.ranges !== undefined)
-    return rulesOfBlock({ source_ranges: rangesAt(values, place.ranges) }, 'ingress', place);
-  const blocks = place.inner === undefined ? [values] : place.inner(values);
-  return blocks.flatMap((block) => rulesOfBlock(block, place.direction ?? 'ingress', place));
+  const location = locationOf(type);
+  if (location === undefined || !isRecord(values)) return [];
+  if (location.lists !== undefined)
+    return location.lists.flatMap((name) => rulesOfList(name, values[name], type, values));
+  if (location.ranges !== undefined)
+    return rulesOfBlock({ source_ranges: rangesAt(values, location.ranges) }, 'ingress', location);
+  const blocks = location.inner === undefined ? [values] : location.inner(values);
+  return blocks.flatMap((block) => rulesOfBlock(block, location.direction ?? 'ingress', location));
 }
 
 /** Attribute names for the same things on all clouds. Every cloud has its own names, and no name means two things. */
@@ -81,9 +82,9 @@ const FIELDS = {
 type Kind = keyof typeof FIELDS;
 
 /** What each attribute is, and its place in the list above. */
-const KINDS = new Map<string, { readonly kind: Kind; readonly place: number }>(
+const KINDS = new Map<string, { readonly kind: Kind; readonly index: number }>(
   (Object.keys(FIELDS) as Kind[]).flatMap((kind) =>
-    FIELDS[kind].map((name, place) => [name, { kind, place }] as const),
+    FIELDS[kind].map((name, index) => [name, { kind, index }] as const),
   ),
 );
 
@@ -96,7 +97,7 @@ function readBlock(block: JsonRecord): Record<Kind, string[]> {
     const known = KINDS.get(name);
     if (known === undefined) continue;
     const texts = textsIn(block[name]);
-    if (texts.length > 0) found[known.kind].push([known.place, texts]);
+    if (texts.length > 0) found[known.kind].push([known.index, texts]);
   }
   const inOrder = (kind: Kind) =>
     found[kind].length < 2
@@ -116,13 +117,13 @@ const FIRST_PORT = ['from_port', 'port_range_min', 'port_min', 'start_port'];
 const LAST_PORT = ['to_port', 'port_range_max', 'port_max', 'end_port'];
 const PRIORITIES = ['priority', 'rule_no', 'rule_number'];
 
-function rulesOfBlock(block: JsonRecord, fallback: Rule['direction'], place: Place | undefined): Rule[] {
+function rulesOfBlock(block: JsonRecord, fallback: Rule['direction'], location: Location | undefined): Rule[] {
   const direction = directionOf(block, fallback);
   const { sources, targets, own, ports, protocols, ...others } = readBlock(block);
   const [near, far] = direction === 'egress' ? [sources, targets] : [targets, sources];
   const peers = [...others.peers, ...far];
   if (block['self'] === true) peers.push('self');
-  if (peers.length === 0 && place?.unnamed === true) peers.push('0.0.0.0/0');
+  if (peers.length === 0 && location?.unnamed === true) peers.push('0.0.0.0/0');
   const address = firstText(block, 'translated_address', 'translated_fqdn');
   const port = firstText(block, 'translated_port');
   const translated = address === undefined || port === undefined ? address : `${address}:${port}`;
@@ -133,7 +134,7 @@ function rulesOfBlock(block: JsonRecord, fallback: Rule['direction'], place: Pla
   const sourcePorts = [...textsIn(block['source_port_range']), ...textsIn(block['source_port_ranges'])]
     .filter((text) => text !== '*')
     .join(', ');
-  const priority = PRIORITIES.map((key) => block[key]).find((value) => typeof value === 'number') ?? place?.priority;
+  const priority = PRIORITIES.map((key) => block[key]).find((value) => typeof value === 'number') ?? location?.priority;
   const name = firstText(block, 'name', 'label', 'description') ?? '';
   const spans = portsOf(block, ports);
   return (protocols.length === 0 ? ['all'] : protocols).flatMap((protocol) =>

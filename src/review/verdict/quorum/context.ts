@@ -1,4 +1,4 @@
-import { isInSecondPlace } from '../../../schema/index.js';
+import { isSecondary } from '../../../schema/index.js';
 import { refusesDeletion } from '../../changes/protection.js';
 import { arrives, exists, type Fleet, type FleetCluster, type FleetMachine, leaves } from '../../fleet/index.js';
 
@@ -8,7 +8,7 @@ export interface QuorumContext {
   readonly cluster: FleetCluster | undefined;
   /** Machines that are or become members. The machine of the seal is not one of them. */
   readonly members: readonly FleetMachine[];
-  /** Those of the place that is the leader. The others are followers, whose loss costs no vote. */
+  /** Those of the site that is the leader. The others are followers, whose loss costs no vote. */
   readonly voting: readonly FleetMachine[];
   readonly arriving: readonly FleetMachine[];
   readonly leaving: readonly FleetMachine[];
@@ -34,7 +34,7 @@ export function quorumContext(fleet: Fleet, errored = false, isDestroy = false):
   const cluster = fleet.clusters.find(({ fate }) => fate !== 'destroy') ?? fleet.clusters[0];
   const members = fleet.machines.filter(({ role }) => role !== 'seal');
   const [lead] = (cluster?.before ?? cluster?.after)?.keys() ?? [];
-  const voting = members.filter(({ slot }) => !lead || !slot || isInSecondPlace(slot) === isInSecondPlace(lead));
+  const voting = members.filter(({ slot }) => !lead || !slot || isSecondary(slot) === isSecondary(lead));
   const leaving = members.filter(leaves);
   const goes = cluster?.fate === 'destroy' && !refusesDeletion(cluster.raw.change.before);
   const unfinished = isDestroy && cluster === undefined;

@@ -45,10 +45,10 @@ export function shapeFindings(ctx: QuorumContext, masker: Masker): Draft[] {
 }
 
 /** A zone without which the other voters have no quorum. */
-function crowdedZone(places: readonly (string | null)[]) {
+function crowdedZone(domains: readonly (string | null)[]) {
   const zones = new Map<string, number>();
-  for (const zone of places) if (zone !== null) zones.set(zone, (zones.get(zone) ?? 0) + 1);
-  const total = places.length;
+  for (const zone of domains) if (zone !== null) zones.set(zone, (zones.get(zone) ?? 0) + 1);
+  const total = domains.length;
   for (const [zone, count] of zones)
     if (total - count < quorumOf(total)) return { zone, count, total, zones: zones.size };
   return undefined;

@@ -46,11 +46,11 @@ function judge({ raw, change }: Reviewed, grant: Grant, around: Surroundings, ma
     const words = holder === undefined ? [] : [masker.text(kind === '' ? holder : `${kind} ${holder}`)];
     holders.set(name, [...(holders.get(name) ?? []), ...words]);
   }
-  const place = placeOf(raw, after ?? before, grant, around, masker);
+  const location = locationOf(raw, after ?? before, grant, around, masker);
   return [...holders].map(([role, who]) => ({
     code: 'QRV-IAM-ATTACHED',
     address: change.address,
-    title: titleOf(raw.type, grant, masker.text(role), listed([...new Set(who)], 3), place),
+    title: titleOf(raw.type, grant, masker.text(role), listed([...new Set(who)], 3), location),
     ...(isBroad(role) ? { detail: say`it allows nearly everything of its kind` } : {}),
     ...(!isLimited && actsAsOthers(role) ? { detail: say`whoever has it can act as every service account there` } : {}),
   }));
@@ -77,7 +77,7 @@ function readable(role: string, around: Surroundings): string {
 }
 
 /** Where the role is valid: `project shop`, `resource group logs`; undefined when the plan does not tell it. */
-function placeOf(
+function locationOf(
   raw: ResourceChange,
   values: unknown,
   { where, within = {} }: Grant,
@@ -99,10 +99,10 @@ function titleOf(
   { isGroup }: Grant,
   role: SafeText,
   who: SafeText,
-  place: SafeText | undefined,
+  location: SafeText | undefined,
 ): SafeText {
   if (isGroup) return who === '' ? say`adds somebody to ${role}` : say`adds ${who} to ${role}`;
-  const where = place === undefined ? say`` : say` on ${place}`;
+  const where = location === undefined ? say`` : say` on ${location}`;
   if (type.startsWith('aws_iam_')) return who === '' ? say`attaches ${role}` : say`attaches ${role} to ${who}`;
   return who === '' ? say`gives ${role}${where}` : say`gives ${role} to ${who}${where}`;
 }

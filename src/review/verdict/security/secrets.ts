@@ -1,5 +1,5 @@
 import type { Reviewed } from '../../changes/resource-change.js';
-import { clearPlaces } from '../../mask/clear-places.js';
+import { clearPaths } from '../../mask/clear-paths.js';
 import { Masker } from '../../mask/masker.js';
 import { listed, type SafeText, say } from '../../mask/safe-text.js';
 import type { PlanDocument, PlannedChange } from '../../plan/format.js';
@@ -15,13 +15,13 @@ const NAMING =
  * Paths where a secret appears in clear text. A sensitive variable can hold the name of a database or a zone, so in an
  * attribute with a name only a text that looks like a secret counts.
  */
-function placesOf(type: string, value: unknown, marks: unknown, masker: Masker, name = ''): SafeText[] {
-  const places = clearPlaces(type, value, marks, masker);
-  if (places.length === 0) return places;
-  const isNaming = (place: SafeText) => NAMING.test(place === '' ? name : place);
-  if (!places.some(isNaming)) return places;
-  const shaped = new Set(clearPlaces(type, value, marks, new Masker([])));
-  return places.filter((place) => !isNaming(place) || shaped.has(place));
+function pathsOf(type: string, value: unknown, marks: unknown, masker: Masker, name = ''): SafeText[] {
+  const paths = clearPaths(type, value, marks, masker);
+  if (paths.length === 0) return paths;
+  const isNaming = (path: SafeText) => NAMING.test(path === '' ? name : path);
+  if (!paths.some(isNaming)) return paths;
+  const shaped = new Set(clearPaths(type, value, marks, new Masker([])));
+  return paths.filter((path) => !isNaming(path) || shaped.has(path));
 }
 
 /** Findings for new secrets in clear text, which everybody can see who may read the state or the machine. */
@@ -29,16 +29,16 @@ export function secretFindings(items: readonly Reviewed[], masker: Masker): Draf
   return items.flatMap(({ raw, change }) => {
     if (raw.mode === 'data' || ['delete', 'no-op', 'move'].includes(change.kind)) return [];
     const { after, before, after_sensitive, before_sensitive } = raw.change;
-    const standing = placesOf(raw.type, after, after_sensitive, masker);
+    const standing = pathsOf(raw.type, after, after_sensitive, masker);
     if (standing.length === 0) return [];
-    const known = new Set(placesOf(raw.type, before, before_sensitive, masker));
-    const places = standing.filter((place) => !known.has(place));
-    if (places.length === 0) return [];
+    const known = new Set(pathsOf(raw.type, before, before_sensitive, masker));
+    const paths = standing.filter((path) => !known.has(path));
+    if (paths.length === 0) return [];
     return [
       {
         code: 'QRV-SECRET-CLEAR',
         address: change.address,
-        title: say`a secret stands in clear in ${listed(places, 4)}`,
+        title: say`a secret stands in clear in ${listed(paths, 4)}`,
         detail: say`the value is masked here; the state, and whoever reads the object, has it`,
         fix: say`Keep the secret out of Terraform, or pass a reference to where it is kept.`,
       } satisfies Draft,
@@ -56,9 +56,9 @@ export function outputFindings(plan: PlanDocument, masker: Masker): Draft[] {
         { code: 'QRV-SECRET-UNMARKED', address, title: say`the output was sensitive and will be shown in clear` },
       ];
     }
-    const known = placesOf('', planned.before, planned.before_sensitive, masker, name);
-    const places = placesOf('', planned.after, planned.after_sensitive, masker, name);
-    if (places.length <= known.length) return [];
+    const known = pathsOf('', planned.before, planned.before_sensitive, masker, name);
+    const paths = pathsOf('', planned.after, planned.after_sensitive, masker, name);
+    if (paths.length <= known.length) return [];
     return [{ code: 'QRV-SECRET-CLEAR', address, title: say`a secret stands in clear in the output` }];
   });
 }

@@ -10,9 +10,10 @@ import { WEAKNESSES } from './weaknesses.js';
 
 /** Weaknesses that objects of a type can have. */
 export const weaknessesOf = remembered((type) =>
-  WEAKNESSES.map((weakness) => ({ ...weakness, places: weakness.places.filter(([types]) => types.test(type)) })).filter(
-    ({ places }) => places.length > 0,
-  ),
+  WEAKNESSES.map((weakness) => ({
+    ...weakness,
+    locations: weakness.locations.filter(([types]) => types.test(type)),
+  })).filter(({ locations }) => locations.length > 0),
 );
 
 /** Findings for settings that weaken security, after a change or in a new object. */
@@ -20,8 +21,8 @@ export function settingFindings(items: readonly Reviewed[], around: Surroundings
   return items.flatMap(({ raw, after, change }) => {
     const { kind, address } = change;
     if (raw.mode === 'data' || kind === 'delete' || kind === 'forget' || kind === 'no-op') return [];
-    return weaknessesOf(raw.type).flatMap(({ code, freshCode, changed, fresh, places }): Draft[] => {
-      const weak = places.some(
+    return weaknessesOf(raw.type).flatMap(({ code, freshCode, changed, fresh, locations }): Draft[] => {
+      const weak = locations.some(
         ([, path, isWeak]) =>
           valuesAt(after, path).some((value) => isWeak(value, after)) &&
           !valuesAt(raw.change.before, path).some((value) => isWeak(value, raw.change.before)),

@@ -1,7 +1,7 @@
 import type { Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
 import { listed, say } from '../../mask/safe-text.js';
-import { placeOf } from '../../semantic/network/places.js';
+import { locationOf } from '../../semantic/network/locations.js';
 import { rulesOfResource } from '../../semantic/network/rules-of.js';
 import { field, isRecord, isUnset } from '../../value/json.js';
 import { leavesOf } from '../../value/leaves.js';
@@ -41,16 +41,16 @@ export function unknownFindings(items: readonly Reviewed[], around: Surroundings
 }
 
 function inFirewall({ raw, after }: Reviewed, around: Surroundings): string[] {
-  const place = placeOf(raw.type);
-  if (place === undefined) return [];
-  const rules = place.lists ? [] : rulesOfResource(raw.type, after);
-  if (place.direction === 'egress' || (rules.length > 0 && rules.every(({ direction }) => direction === 'egress')))
+  const location = locationOf(raw.type);
+  if (location === undefined) return [];
+  const rules = location.lists ? [] : rulesOfResource(raw.type, after);
+  if (location.direction === 'egress' || (rules.length > 0 && rules.every(({ direction }) => direction === 'egress')))
     return [];
   return [...leavesOf(after)].flatMap(([path, values]) => {
     const [name = ''] = path.split('.');
     if (!values.includes(UNKNOWN) || OUTGOING.test(name)) return [];
-    if (place.lists?.includes(path)) return [name];
-    const isRange = place.ranges ? `${place.ranges.join('.')}.`.startsWith(`${path}.`) : RANGES.test(path);
+    if (location.lists?.includes(path)) return [name];
+    const isRange = location.ranges ? `${location.ranges.join('.')}.`.startsWith(`${path}.`) : RANGES.test(path);
     const sources = isRange ? around.referred(raw, name) : [];
     return isRange && !(sources.length > 0 && sources.every((source) => OWN_ADDRESSES.test(source))) ? [name] : [];
   });
@@ -58,8 +58,8 @@ function inFirewall({ raw, after }: Reviewed, around: Surroundings): string[] {
 
 /** Switches, and settings that had a value. Other unknown texts are mostly IDs of new objects. */
 function inSettings({ raw, after }: Reviewed): string[] {
-  const places = weaknessesOf(raw.type).flatMap((weakness) => weakness.places);
-  return places.flatMap(([, path, isWeak]) => {
+  const locations = weaknessesOf(raw.type).flatMap((weakness) => weakness.locations);
+  return locations.flatMap(([, path, isWeak]) => {
     if (!valuesAt(after, path).includes(UNKNOWN) || isWeak(UNKNOWN, after)) return [];
     const had = valuesAt(raw.change.before, path).some((value) => !isUnset(value));
     return had || [true, false, 'public-read'].some((value) => isWeak(value, after)) ? path.slice(0, 1) : [];

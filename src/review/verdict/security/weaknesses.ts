@@ -4,12 +4,12 @@ import { UNKNOWN } from '../../value/show.js';
 import type { Code } from '../catalogue.js';
 
 /** A setting, and the check whether its value weakens security. */
-type Place = readonly [type: RegExp, path: readonly string[], weak: (value: unknown, values: unknown) => boolean];
+type Location = readonly [type: RegExp, path: readonly string[], weak: (value: unknown, values: unknown) => boolean];
 
 /** One kind of weakness, with the settings of every cloud that cause it. */
 interface Weakness {
   readonly code: Code;
-  readonly places: readonly Place[];
+  readonly locations: readonly Location[];
   /** Title for an existing object that becomes weak. */
   readonly changed: SafeText;
   /** Title for a new object; absent when new objects usually have this setting, so that it is not a finding. */
@@ -38,7 +38,7 @@ export const WEAKNESSES: readonly Weakness[] = [
     code: 'QRV-PUBLIC-STORE',
     changed: say`the store is opened to strangers`,
     fresh: say`the store is open to strangers`,
-    places: [
+    locations: [
       [/^aws_s3_bucket/, ['acl'], one(/public|authenticated/)],
       [/^aws_ami_launch_permission$/, ['group'], one(/^all$/)],
       [/^aws_db_(?:cluster_)?snapshot/, ['shared_accounts'], (value) => Array.isArray(value) && value.includes('all')],
@@ -56,7 +56,7 @@ export const WEAKNESSES: readonly Weakness[] = [
     code: 'QRV-PUBLIC-STORE',
     changed: say`everybody can read the repository`,
     // A new repository that is public is meant to be.
-    places: [
+    locations: [
       [/^github_repository$/, ['visibility'], one(/^public$/)],
       [/^github_repository$/, ['private'], off],
       [/^gitlab_(?:project|group)$/, ['visibility_level'], one(/^public$/)],
@@ -66,7 +66,7 @@ export const WEAKNESSES: readonly Weakness[] = [
     code: 'QRV-PUBLIC-STORE',
     changed: say`public access to the store is no longer blocked`,
     fresh: say`public access to the store is not blocked`,
-    places: [
+    locations: [
       // Of each pair one is enough: a public ACL is refused or ignored, a public policy refused or restricted.
       [BLOCK, ['block_public_acls'], (value, values) => off(value) && !on(field(values, 'ignore_public_acls'))],
       [BLOCK, ['ignore_public_acls'], (value, values) => off(value) && !on(field(values, 'block_public_acls'))],
@@ -77,7 +77,7 @@ export const WEAKNESSES: readonly Weakness[] = [
   {
     code: 'QRV-PUBLIC-STORE',
     changed: say`the store may be opened to strangers from now on`,
-    places: [
+    locations: [
       [AZURE_STORE, ['allow_nested_items_to_be_public'], on],
       [AZURE_STORE, ['allow_blob_public_access'], on],
       [/^google_storage_bucket$/, ['public_access_prevention'], one(/^inherited$/)],
@@ -87,7 +87,7 @@ export const WEAKNESSES: readonly Weakness[] = [
     code: 'QRV-IAM-PUBLIC',
     changed: say`everybody may call it`,
     fresh: say`everybody may call it`,
-    places: [
+    locations: [
       [/^aws_lambda_function_url$/, ['authorization_type'], one(/^NONE$/)],
       [/^aws_lambda_permission$/, ['principal'], (value, values) => value === '*' && !isLimited(values)],
       [/^google_cloud_run_v2_service$/, ['invoker_iam_disabled'], on],
@@ -99,7 +99,7 @@ export const WEAKNESSES: readonly Weakness[] = [
     freshCode: 'QRV-INTERNET-FACING',
     changed: say`everybody may call it`,
     fresh: say`everybody may call it`,
-    places: [
+    locations: [
       [/^aws_api_gateway_method$/, ['authorization'], (value, values) => value === 'NONE' && !isPreflight(values)],
       [/^aws_apigatewayv2_route$/, ['authorization_type'], one(/^NONE$/)],
     ],
@@ -107,7 +107,7 @@ export const WEAKNESSES: readonly Weakness[] = [
   {
     code: 'QRV-IAM-PUBLIC',
     changed: say`it no longer asks who calls`,
-    places: [
+    locations: [
       [/^azurerm_(?:linux|windows)_(?:function|web)_app(?:_slot)?$/, ['auth_settings', 'enabled'], off],
       [/^azurerm_(?:linux|windows)_(?:function|web)_app(?:_slot)?$/, ['auth_settings_v2', 'auth_enabled'], off],
       [/^azurerm_api_management_(?:api|product)$/, ['subscription_required'], off],
@@ -117,7 +117,7 @@ export const WEAKNESSES: readonly Weakness[] = [
     code: 'QRV-IAM-PUBLIC',
     changed: say`everybody gets through`,
     fresh: say`everybody gets through`,
-    places: [
+    locations: [
       [/^cloudflare_(?:zero_trust_)?access_policy$/, ['include', 'everyone'], (value) => on(value) || isRecord(value)],
       [/^cloudflare_(?:zero_trust_)?access_policy$/, ['decision'], one(/^bypass$/)],
       [
@@ -136,14 +136,14 @@ export const WEAKNESSES: readonly Weakness[] = [
     code: 'QRV-IAM-PUBLIC',
     changed: say`every member may change every repository`,
     fresh: say`every member may change every repository`,
-    places: [[/^github_organization_settings$/, ['default_repository_permission'], one(/^(?:write|admin)$/)]],
+    locations: [[/^github_organization_settings$/, ['default_repository_permission'], one(/^(?:write|admin)$/)]],
   },
   {
     code: 'QRV-NET-WORLD',
     changed: say`every customer of Azure is let in, not only this subscription`,
     fresh: say`every customer of Azure is let in, not only this subscription`,
     // Azure's own way to write it: the range from 0.0.0.0 to 0.0.0.0.
-    places: [
+    locations: [
       [/^azurerm_(?:\w+_)?firewall_rule$/, ['end_ip_address'], one(/^0\.0\.0\.0$/)],
       [/^azurerm_(?:\w+_)?firewall_rule$/, ['end_ip'], one(/^0\.0\.0\.0$/)],
       [/^azurerm_cosmosdb_account$/, ['ip_range_filter'], any(/(?:^|,)0\.0\.0\.0(?:,|$)/)],
@@ -153,7 +153,7 @@ export const WEAKNESSES: readonly Weakness[] = [
     code: 'QRV-IAM-WILDCARD',
     changed: say`whoever has the role can get the rights of other accounts`,
     fresh: say`whoever has the role can get the rights of other accounts`,
-    places: [
+    locations: [
       [
         /^google_\w+_iam_custom_role$/,
         ['permissions'],
@@ -167,7 +167,7 @@ export const WEAKNESSES: readonly Weakness[] = [
     code: 'QRV-IAM-WILDCARD',
     changed: say`whoever has the role may do everything`,
     fresh: say`whoever has the role may do everything`,
-    places: [
+    locations: [
       [
         /^azurerm_role_definition$/,
         ['permissions', 'actions'],
@@ -185,7 +185,7 @@ export const WEAKNESSES: readonly Weakness[] = [
     code: 'QRV-PUBLIC-ADDRESS',
     changed: say`gets a public address`,
     fresh: say`gets a public address`,
-    places: [
+    locations: [
       [ANY, ['associate_public_ip_address'], on],
       [/^aws_ecs_service$/, ['network_configuration', 'assign_public_ip'], on],
       [/^aws_launch_template$/, ['network_interfaces', 'associate_public_ip_address'], on],
@@ -197,12 +197,12 @@ export const WEAKNESSES: readonly Weakness[] = [
     code: 'QRV-PUBLIC-ADDRESS',
     changed: say`can be reached from the internet`,
     fresh: say`can be reached from the internet`,
-    places: [[ANY, ['publicly_accessible'], on]],
+    locations: [[ANY, ['publicly_accessible'], on]],
   },
   {
     code: 'QRV-PUBLIC-ADDRESS',
     changed: say`can be reached from the internet`,
-    places: [
+    locations: [
       [/^azurerm_/, ['public_network_access_enabled'], on],
       [/^google_sql_database_instance$/, ['settings', 'ip_configuration', 'ipv4_enabled'], on],
       [/^google_container_cluster$/, ['private_cluster_config', 'enable_private_endpoint'], off],
@@ -217,7 +217,7 @@ export const WEAKNESSES: readonly Weakness[] = [
     freshCode: 'QRV-INTERNET-FACING',
     changed: say`machines in this subnet get public addresses`,
     fresh: say`machines in this subnet get public addresses`,
-    places: [[ANY, ['map_public_ip_on_launch'], on]],
+    locations: [[ANY, ['map_public_ip_on_launch'], on]],
   },
   {
     code: 'QRV-PUBLIC-ADDRESS',
@@ -225,24 +225,24 @@ export const WEAKNESSES: readonly Weakness[] = [
     changed: say`the load balancer faces the internet`,
     fresh: say`the load balancer faces the internet`,
     // The cloud fills in a value that nobody has written.
-    places: [[/^aws_a?lb$/, ['internal'], (value) => off(value) || value === UNKNOWN]],
+    locations: [[/^aws_a?lb$/, ['internal'], (value) => off(value) || value === UNKNOWN]],
   },
   {
     code: 'QRV-IMDS-OPTIONAL',
     changed: say`instance metadata is served without a token`,
     fresh: say`instance metadata is served without a token`,
-    places: [[MACHINE, ['metadata_options', 'http_tokens'], one(/^optional$/)]],
+    locations: [[MACHINE, ['metadata_options', 'http_tokens'], one(/^optional$/)]],
   },
   {
     code: 'QRV-IMDS-HOPS',
     changed: say`instance metadata can be reached over more than one hop`,
-    places: [[MACHINE, ['metadata_options', 'http_put_response_hop_limit'], many]],
+    locations: [[MACHINE, ['metadata_options', 'http_put_response_hop_limit'], many]],
   },
   {
     code: 'QRV-ENCRYPTION-OFF',
     changed: say`data in transit is no longer encrypted`,
     fresh: say`data in transit is not encrypted`,
-    places: [
+    locations: [
       [ANY, ['transit_encryption_enabled'], off],
       [AZURE_STORE, ['https_traffic_only_enabled'], off],
       [AZURE_STORE, ['enable_https_traffic_only'], off],
@@ -254,7 +254,7 @@ export const WEAKNESSES: readonly Weakness[] = [
   {
     code: 'QRV-ENCRYPTION-OFF',
     changed: say`connections without encryption are accepted`,
-    places: [
+    locations: [
       [/^google_sql_database_instance$/, ['settings', 'ip_configuration', 'require_ssl'], off],
       [/^google_sql_database_instance$/, ['settings', 'ip_configuration', 'ssl_mode'], one(/^ALLOW_UNENCRYPTED/)],
     ],
@@ -262,13 +262,13 @@ export const WEAKNESSES: readonly Weakness[] = [
   {
     code: 'QRV-KEY-ROTATION',
     changed: say`the key is no longer rotated`,
-    places: [[/^aws_kms_/, ['enable_key_rotation'], off]],
+    locations: [[/^aws_kms_/, ['enable_key_rotation'], off]],
   },
   {
     code: 'QRV-AUDIT-OFF',
     changed: say`the trail no longer records`,
     fresh: say`the trail does not record`,
-    places: [[/^aws_cloudtrail$/, ['enable_logging'], off]],
+    locations: [[/^aws_cloudtrail$/, ['enable_logging'], off]],
   },
 ];
 

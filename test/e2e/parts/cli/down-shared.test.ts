@@ -12,10 +12,10 @@ describe('quorate down in a clone of a project whose store is in a bucket', () =
   const aws = withAws();
 
   test('says that it deletes the keys there, and that nothing is left the second time', async () => {
-    const place = { bucket: 'acme', region: 'us-east-1', endpoint: aws.url, prefix: 'prod/' };
-    await new S3({ region: place.region, endpoint: aws.url, forcePathStyle: true }).createBucket({ Bucket: 'acme' });
+    const location = { bucket: 'acme', region: 'us-east-1', endpoint: aws.url, prefix: 'prod/' };
+    await new S3({ region: location.region, endpoint: aws.url, forcePathStyle: true }).createBucket({ Bucket: 'acme' });
     const dir = await emptyProject();
-    const project = { context: { quorate: { stores: { prod: place } } } };
+    const project = { context: { quorate: { stores: { prod: location } } } };
     writeFileSync(path.join(dir, 'cdktf.json'), JSON.stringify(project));
     const { signer, store, paths } = openEnvironment(dir, 'prod');
     await signer.prepare();

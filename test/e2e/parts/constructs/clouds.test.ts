@@ -73,9 +73,9 @@ const ABOUT = {
   },
 } as const;
 
-describe.each(CLOUDS)('Platform.$name', ({ name, place, seal }) => {
+describe.each(CLOUDS)('Platform.$name', ({ name, location, seal }) => {
   const { provider, machine, key, kept, ownKey, every, wrong } = ABOUT[name];
-  const platformWith = (more: object) => Platform[name]({ ...place, operators: ['10.1.0.0/24'], ...more } as never);
+  const platformWith = (more: object) => Platform[name]({ ...location, operators: ['10.1.0.0/24'], ...more } as never);
 
   function synth(
     more: object = {},

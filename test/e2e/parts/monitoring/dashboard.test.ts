@@ -8,14 +8,14 @@ import { dashboard } from '../../../../src/monitoring/index.js';
 import { PROMTOOL, WHERE } from '../../../support/monitoring/prometheus.js';
 import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
-const place = z.object({ x: z.number(), y: z.number(), w: z.number(), h: z.number() });
+const location = z.object({ x: z.number(), y: z.number(), w: z.number(), h: z.number() });
 const model = z.object({
   templating: z.object({ list: z.array(z.object({ name: z.string(), type: z.string() })) }),
   panels: z.array(
     z.object({
       id: z.number(),
       title: z.string(),
-      gridPos: place,
+      gridPos: location,
       datasource: z.object({ uid: z.literal('${datasource}') }),
       targets: z.array(
         z.object({ refId: z.string(), expr: z.string(), datasource: z.object({ uid: z.literal('${datasource}') }) }),

@@ -1,10 +1,10 @@
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
 import { storeCommand } from '../../../../src/cli/store.js';
-import { openEnvironment, placesOf } from '../../../../src/environment/index.js';
+import { locationsOf, openEnvironment } from '../../../../src/environment/index.js';
 import { STORAGE_TOKENS } from '../../../../src/environment/open-store.js';
 import { openBucket } from '../../../../src/object-storage/index.js';
-import { cloudBucketAt, storePlace } from '../../../../src/schema/index.js';
+import { cloudBucketAt, storeBucket } from '../../../../src/schema/index.js';
 import { BucketStore } from '../../../../src/state/index.js';
 import { call } from '../../../support/cli/called.js';
 import { deployedProject } from '../../../support/cli/project.js';
@@ -45,10 +45,10 @@ const SERVICES = [
   },
 ];
 
-const placeAt = (url: string) => storePlace.parse({ ...cloudBucketAt(url), prefix: 'prod/' });
-const tokenFor = (url: string) => STORAGE_TOKENS[placeAt(url).service ?? 'azure'];
-const bucketAt = (url: string) => openBucket(placeAt(url), 1, tokenFor(url));
-const storeAt = (url: string) => new BucketStore(placeAt(url), tokenFor(url));
+const locationAt = (url: string) => storeBucket.parse({ ...cloudBucketAt(url), prefix: 'prod/' });
+const tokenFor = (url: string) => STORAGE_TOKENS[locationAt(url).service ?? 'azure'];
+const bucketAt = (url: string) => openBucket(locationAt(url), 1, tokenFor(url));
+const storeAt = (url: string) => new BucketStore(locationAt(url), tokenFor(url));
 
 // The contracts write to one name without a pause, and would take minutes.
 google.world.writeMs = 0;
@@ -87,10 +87,10 @@ describe.each(SERVICES)('$name', ({ name, cloud, make }) => {
     const authorities = await environment.signer.authorities();
     const refused = await call(storeCommand, dir, ['move', 'test', '--bucket', url, '--kms-key', 'alias/a']);
     expect(refused.stderr).toContain('none of the settings for AWS');
-    const line = TYPED.find((words) => cloudBucketAt(words.at(-1) ?? '')?.service === placeAt(url).service) ?? [];
+    const line = TYPED.find((words) => cloudBucketAt(words.at(-1) ?? '')?.service === locationAt(url).service) ?? [];
     const typed = [...line.slice(1, -1).map((word) => word.replace('prod', 'test')), url];
     expect(await call(storeCommand, dir, typed)).toMatchObject({ exitCode: 0 });
-    expect(placesOf(dir).stores['test']).toMatchObject({ ...cloudBucketAt(url), prefix: 'quorate/test/' });
+    expect(locationsOf(dir).stores['test']).toMatchObject({ ...cloudBucketAt(url), prefix: 'quorate/test/' });
     expect(await openEnvironment(dir, 'test').signer.authorities()).toEqual(authorities);
     expect((await call(storeCommand, dir, ['move', 'test'])).stdout).toContain('already');
   });

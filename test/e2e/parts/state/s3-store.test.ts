@@ -9,7 +9,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WorkingStore } from '../../../../src/custody/index.js';
-import { storePlace } from '../../../../src/schema/index.js';
+import { storeBucket } from '../../../../src/schema/index.js';
 import { BucketStore, StoreConflict } from '../../../../src/state/index.js';
 import { startAws } from '../../../support/aws/aws-server.js';
 import { SLOW_DOWN, Trouble } from '../../../support/aws/trouble.js';
@@ -20,7 +20,7 @@ const credentials = path.join(root, 'credentials');
 writeFileSync(credentials, '[default]\naws_access_key_id = tests\naws_secret_access_key = of-no-use-elsewhere\n');
 let server: Awaited<ReturnType<typeof startAws>>;
 let count = 0;
-const PLACE = { bucket: 'environments', region: 'eu-west-1' };
+const LOCATION = { bucket: 'environments', region: 'eu-west-1' };
 const CreateBucketConfiguration = { LocationConstraint: 'eu-west-1' } as const;
 const connect = () =>
   new S3Client({
@@ -33,8 +33,8 @@ const connect = () =>
 /** An empty store in a directory of its own. */
 const open = async (endpoint = server.url) => {
   count += 1;
-  const place = { ...PLACE, prefix: `env-${count}/`, endpoint };
-  return new BucketStore(storePlace.parse({ ...place, credentials_file: credentials }));
+  const location = { ...LOCATION, prefix: `env-${count}/`, endpoint };
+  return new BucketStore(storeBucket.parse({ ...location, credentials_file: credentials }));
 };
 
 describe('an environment’s store in a bucket', () => {
@@ -56,7 +56,9 @@ describe('an environment’s store in a bucket', () => {
     const Bucket = 'versioned';
     let client: S3Client;
     const openThere = (prefix: string, endpoint = server.url) =>
-      new BucketStore(storePlace.parse({ ...PLACE, bucket: Bucket, prefix, endpoint, credentials_file: credentials }));
+      new BucketStore(
+        storeBucket.parse({ ...LOCATION, bucket: Bucket, prefix, endpoint, credentials_file: credentials }),
+      );
     const kept = async (Prefix: string) => {
       const { Versions = [], DeleteMarkers = [] } = await client.send(
         new ListObjectVersionsCommand({ Bucket, Prefix }),

@@ -5,7 +5,7 @@ import { CreateBucketCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/cl
 import { execa } from 'execa';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { storeCommand } from '../../../../src/cli/store.js';
-import { openEnvironment, placesOf } from '../../../../src/environment/index.js';
+import { locationsOf, openEnvironment } from '../../../../src/environment/index.js';
 import { withAws } from '../../../support/aws/aws-server.js';
 import { type Handler, Trouble } from '../../../support/aws/trouble.js';
 import { HAS_ROOT_SSHD, Workstation } from '../../../support/channel/workstation.js';
@@ -140,7 +140,7 @@ describe.runIf(HAS_ROOT_SSHD)('store and state on a server', () => {
     ] as const) {
       const { dir, move } = await deployed(configuration);
       expect((await move('--ssh', `ops:${directory}`)).stderr).toMatch(new RegExp(`QRT-STORE-EXPOSED.*${reason}`));
-      expect([placesOf(dir).stores, readdirSync(directory)]).toEqual([{}, []]);
+      expect([locationsOf(dir).stores, readdirSync(directory)]).toEqual([{}, []]);
     }
   });
 
@@ -150,7 +150,7 @@ describe.runIf(HAS_ROOT_SSHD)('store and state on a server', () => {
     mkdirSync(join(directory, 'state'));
     writeFileSync(join(directory, 'state/terraform.tfstate'), '{"lineage":"theirs","serial":1}');
     expect((await move('--ssh', `ops:${directory}`)).stderr).toContain('QRT-STORE-TAKEN');
-    expect(placesOf(dir)).toMatchObject({ stores: expect.not.objectContaining({ prod: expect.anything() }) });
+    expect(locationsOf(dir)).toMatchObject({ stores: expect.not.objectContaining({ prod: expect.anything() }) });
 
     const [second, third] = [await serverDirectory(), await serverDirectory()];
     const authorities = await openEnvironment(dir, 'prod').signer.authorities();
@@ -203,7 +203,7 @@ describe('store and state in S3-compatible storage', () => {
     const [{ state, at }, { dir, move }] = [await storage(), await deployed()];
     expect((await move(...at)).stderr).toContain('exists only on this computer');
     expect((await move('--state-bucket', state)).stdout).toMatch(/already in.*\nits Terraform state is in/);
-    expect(placesOf(dir).states['prod']).toMatchObject({ bucket: state, endpoint: at[1] });
+    expect(locationsOf(dir).states['prod']).toMatchObject({ bucket: state, endpoint: at[1] });
   });
 
   test.each(['if-none-match', 'if-match'])('storage that ignores %s is refused', async (ignored) => {

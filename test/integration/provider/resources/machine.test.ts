@@ -21,26 +21,26 @@ const CONFIG = { environment: 'lab', role: 'member', slot: 'a', zone: 'zone-1', 
 
 /** A project with a fake image, and the machine resource in it. */
 async function project() {
-  const place = await checkout();
-  const projectDir = path.dirname(place.root);
-  const { imagePath } = await place.spec();
-  await cp(imagePath, imageDir(path.join(place.root, 'images'), DIGEST), { recursive: true });
+  const location = await checkout();
+  const projectDir = path.dirname(location.root);
+  const { imagePath } = await location.spec();
+  await cp(imagePath, imageDir(path.join(location.root, 'images'), DIGEST), { recursive: true });
   const resource = called(quorateMachine, machine, projectDir);
   const make = async (slot = 'a') => {
     const { state, diagnostics } = await resource.apply(null, { ...CONFIG, slot, ...NEW });
     expect(diagnostics).toEqual([]);
     // As the end of a deploy does.
-    await place.driver.claim(String((state as { id: string }).id));
+    await location.driver.claim(String((state as { id: string }).id));
     return state as { id: string; address: string; status: string };
   };
   const kill = async (id: string) => {
-    const record = await place.driver.get(id);
+    const record = await location.driver.get(id);
     if (!record) throw new Error(`there is no ${id}`);
     const { agent, engine } = await processes(record);
     for (const one of [agent, engine]) process.kill(one.pid, 'SIGKILL');
     await eventually(`${id} is dead`, async () => !(await isAlive(agent)) && !(await isAlive(engine)));
   };
-  return { ...place, resource, make, kill };
+  return { ...location, resource, make, kill };
 }
 
 const NEW = { id: UNKNOWN, address: UNKNOWN, status: 'running' };

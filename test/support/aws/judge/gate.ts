@@ -49,8 +49,8 @@ export class Gate {
     if (key === undefined) return answerOf('s3', question, 'Access Denied: the request is not signed');
     try {
       const caller = await this.account.caller(key);
-      const place = { region, account: ACCOUNT };
-      for (const call of caller ? await callsOf(service, question, place, this.account) : []) {
+      const location = { region, account: ACCOUNT };
+      for (const call of caller ? await callsOf(service, question, location, this.account) : []) {
         const because = caller && (await this.#judge(call, { caller, service, byEndpoint }));
         if (because) return answerOf(service, question, because);
       }

@@ -38,9 +38,9 @@ export async function compute(world: World, call: Call): Promise<Json> {
   const [, scope = '', collection, own, verb] =
     /^(projects\/[^/]+\/(?:global|(?:zones|regions)\/[^/]+))(?:\/([^/]+))?(?:\/([^/]+))?(?:\/([^/]+))?$/.exec(path) ??
     [];
-  const [, , kind, place = ''] = scope.split('/');
-  if (kind !== 'global' && ![REGION, ...ZONES].includes(place))
-    refuse(400, 'INVALID_ARGUMENT', `Invalid value for field 'zone': '${place}'. Unknown zone.`);
+  const [, , kind, location = ''] = scope.split('/');
+  if (kind !== 'global' && ![REGION, ...ZONES].includes(location))
+    refuse(400, 'INVALID_ARGUMENT', `Invalid value for field 'zone': '${location}'. Unknown zone.`);
   const usual = { GET: own || !collection ? 'get' : 'list', POST: 'create', DELETE: 'delete' }[call.method] ?? 'update';
   const what =
     collection === 'operations'
@@ -62,7 +62,7 @@ export async function compute(world: World, call: Call): Promise<Json> {
   };
   if (!collection)
     return {
-      name: place,
+      name: location,
       selfLink: `${LINK}${scope}`,
       region: `${LINK}projects/${PROJECT}/regions/${REGION}`,
       quotas: quotasOf(world).filter(({ metric }) => metric !== 'CPUS_ALL_REGIONS'),

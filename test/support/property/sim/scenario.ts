@@ -3,7 +3,7 @@ import type { Stage } from '../../../../src/cluster/plan/decision.js';
 import type { EngineName } from '../../../../src/schema/index.js';
 import { type Fault, Storm, SUNNY } from './faults.js';
 import type { Outcome } from './operator.js';
-import { failOver, turnBack } from './places.js';
+import { failOver, turnBack } from './sites.js';
 import { type Stack, Terraform } from './terraform.js';
 import { pass } from './time.js';
 import { type Defect, World } from './world.js';

@@ -16,18 +16,18 @@ import { until } from '../../../support/until.js';
 
 /** Supervises a script in place of the engine; each run adds a line to `runs`. */
 function supervise(script: string, mayStart?: () => boolean) {
-  const place = home();
-  const binary = join(place.root, 'engine');
+  const location = home();
+  const binary = join(location.root, 'engine');
   writeFileSync(binary, `#!/bin/sh\necho run >> runs\n${script}\n`);
   chmodSync(binary, 0o755);
   const variables = () => ({ HTTPS_PROXY: 'http://proxy:3128' });
-  const supervisor = new ChildSupervisor(binary, place, silent, () => 'signature', variables, mayStart);
+  const supervisor = new ChildSupervisor(binary, location, silent, () => 'signature', variables, mayStart);
   onTestFinished(() => supervisor.stop());
   const runs = () => {
-    const path = join(place.root, 'runs');
+    const path = join(location.root, 'runs');
     return existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n').length : 0;
   };
-  return { supervisor, place, runs };
+  return { supervisor, location, runs };
 }
 
 const FOREVER = 'exec tail -f /dev/null';
@@ -46,11 +46,11 @@ describe('a supervisor', () => {
   });
 
   it('gives the engine its variables and nothing of the agent’s own', async () => {
-    const { supervisor, place, runs } = supervise(`env > variables; ${FOREVER}`);
+    const { supervisor, location, runs } = supervise(`env > variables; ${FOREVER}`);
     await supervisor.start();
     await running(runs, 1);
     const names = await until('the engine has written its variables', async () => {
-      const file = join(place.root, 'variables');
+      const file = join(location.root, 'variables');
       const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
       return text.includes('PATH=') && text.endsWith('\n') ? text.split('\n') : { not: text };
     });
@@ -70,13 +70,13 @@ describe('a supervisor', () => {
   });
 
   it('leaves no process, no pid and no pid file after a stop', async () => {
-    const { supervisor, place, runs } = supervise(FOREVER);
+    const { supervisor, location, runs } = supervise(FOREVER);
     await supervisor.start();
     await running(runs, 1);
     const { pid } = supervisor;
     await supervisor.stop();
     expect([supervisor.process, supervisor.pid, supervisor.startedWith]).toEqual(['stopped', null, null]);
-    expect(existsSync(place.enginePid)).toBe(false);
+    expect(existsSync(location.enginePid)).toBe(false);
     expect(() => process.kill(pid ?? 0, 0)).toThrow('ESRCH');
   });
 
@@ -102,8 +102,8 @@ describe('a supervisor', () => {
   });
 
   it('survives a binary that cannot be executed', async () => {
-    const { supervisor, place } = supervise(FOREVER);
-    chmodSync(join(place.root, 'engine'), 0o644);
+    const { supervisor, location } = supervise(FOREVER);
+    chmodSync(join(location.root, 'engine'), 0o644);
     await supervisor.start();
     await until('the back-off', async () =>
       supervisor.process === 'backing-off' ? true : { not: supervisor.process },
@@ -115,10 +115,10 @@ describe('a supervisor', () => {
     onTestFinished(() => {
       delete process.env['QUORATE_CANARY'];
     });
-    const { supervisor, place, runs } = supervise(`env > environment; echo run >> runs; ${FOREVER}`);
+    const { supervisor, location, runs } = supervise(`env > environment; echo run >> runs; ${FOREVER}`);
     await supervisor.start();
     await running(runs, 2);
-    expect(readFileSync(join(place.root, 'environment'), 'utf8')).not.toContain('canary');
+    expect(readFileSync(join(location.root, 'environment'), 'utf8')).not.toContain('canary');
   });
 });
 
@@ -128,17 +128,17 @@ describe('the plugin of an engine', () => {
     processIdentity.parse(await identityOf(Number(readFileSync(join(root, 'plugin'), 'utf8'))));
 
   it('ends when the engine is killed', async () => {
-    const { supervisor, place, runs } = supervise(WITH_PLUGIN);
+    const { supervisor, location, runs } = supervise(WITH_PLUGIN);
     await supervisor.start();
     await running(runs, 2);
-    const plugin = await pluginIn(place.root);
+    const plugin = await pluginIn(location.root);
     await supervisor.restartAtOnce();
     await expect.poll(() => isAlive(plugin), { timeout: 20_000 }).toBe(false);
   });
 
   it('is ended by the next agent, if agent and engine were both killed', async () => {
-    const { supervisor, place, runs } = supervise(WITH_PLUGIN);
-    const { root: cwd, engineLog, enginePid: pidFile } = place;
+    const { supervisor, location, runs } = supervise(WITH_PLUGIN);
+    const { root: cwd, engineLog, enginePid: pidFile } = location;
     const files = { cwd, pidFile, stdoutFile: engineLog, stderrFile: engineLog };
     const engine = await spawnDetached({ ...files, command: join(cwd, 'engine'), args: [], env: {} });
     await running(runs, 2);

@@ -15,9 +15,9 @@ import { home } from '../../../support/agent/directory.js';
 const ID = 'a-1a2b3c4d';
 
 function machine() {
-  const place = home();
-  ensureKeys(place, ID);
-  return place;
+  const dir = home();
+  ensureKeys(dir, ID);
+  return dir;
 }
 
 describe('a machine’s keys', () => {
@@ -29,17 +29,17 @@ describe('a machine’s keys', () => {
   });
 
   it('are made once: a machine that boots again keeps them', () => {
-    const place = machine();
-    const files = [place.tls.key, place.tls.doorKey, place.tls.doorCertificate];
+    const dir = machine();
+    const files = [dir.tls.key, dir.tls.doorKey, dir.tls.doorCertificate];
     const before = files.map((file) => readFileSync(file, 'utf8'));
-    ensureKeys(place, ID);
+    ensureKeys(dir, ID);
     expect(files.map((file) => readFileSync(file, 'utf8'))).toEqual(before);
   });
 
   it('get a new pair for the closed listener when a boot was interrupted between its two files', () => {
-    const { tls, ...place } = machine();
+    const { tls, ...dir } = machine();
     rmSync(tls.doorCertificate);
-    ensureKeys({ tls, ...place }, ID);
+    ensureKeys({ tls, ...dir }, ID);
     const key = createPrivateKey(readFileSync(tls.doorKey));
     expect(new X509Certificate(readFileSync(tls.doorCertificate)).checkPrivateKey(key)).toBe(true);
   });
@@ -65,19 +65,19 @@ describe('the certificate for the closed listener', () => {
 
 describe('a certificate request', () => {
   it('is signed by the machine’s own key and names the machine', async () => {
-    const place = machine();
-    const request = new Pkcs10CertificateRequest(certificateRequest(place, ID));
+    const dir = machine();
+    const request = new Pkcs10CertificateRequest(certificateRequest(dir, ID));
     expect(await request.verify()).toBe(true);
     expect(request.subject).toBe(`CN=${ID}`);
-    const own = createPrivateKey(readFileSync(place.tls.key));
+    const own = createPrivateKey(readFileSync(dir.tls.key));
     const spki = createPublicKey(own).export({ type: 'spki', format: 'der' });
     expect(Buffer.from(request.publicKey.rawData).equals(spki)).toBe(true);
   });
 
   it('does not contain the private key', () => {
-    const place = machine();
-    const { d } = createPrivateKey(readFileSync(place.tls.key)).export({ format: 'jwk' });
-    const der = Buffer.from(certificateRequest(place, ID).replace(/-----[A-Z ]+-----|\s/g, ''), 'base64');
+    const dir = machine();
+    const { d } = createPrivateKey(readFileSync(dir.tls.key)).export({ format: 'jwk' });
+    const der = Buffer.from(certificateRequest(dir, ID).replace(/-----[A-Z ]+-----|\s/g, ''), 'base64');
     expect(der.includes(Buffer.from(d ?? '', 'base64url'))).toBe(false);
   });
 });

@@ -23,7 +23,7 @@ const never = new Promise<never>(() => undefined);
 type Mood = 'well' | 'away' | '503' | 'full' | 'silent';
 
 class Storage implements SnapshotCopies {
-  readonly place = 's3://a-place/';
+  readonly location = 's3://a-place/';
   readonly kept: SnapshotManifest[] = [];
   mood: Mood = 'well';
   /** Copies that wait for an answer which never comes. */

@@ -38,9 +38,9 @@ test('steps appear between the beginning and the end of their operation, in orde
     view.ended('deploy-1', 'done');
   });
   const order = ['deploy of me@here', 'join b: b is new', '(voters 2, quorum 2, tolerance 0)', 'deploy done'];
-  const places = order.map((part) => text.indexOf(part));
-  expect(places.every((place) => place >= 0)).toBe(true);
-  expect(places).toEqual(places.toSorted((a, b) => a - b));
+  const indexes = order.map((part) => text.indexOf(part));
+  expect(indexes.every((index) => index >= 0)).toBe(true);
+  expect(indexes).toEqual(indexes.toSorted((a, b) => a - b));
 });
 
 test('a failed step shows its error, and the other steps are still shown', async () => {

@@ -31,10 +31,10 @@ describe('an inspection', () => {
 
   it('finds an image damaged that lies in the directory of another one', async () => {
     const own = image(SUMS);
-    const [place, another] = ['0', 'f'].map((digit) => join(dirname(own), digit.repeat(64)));
-    renameSync(own, place ?? '');
-    expect(await inspectImage(place ?? '')).toMatchObject({ condition: 'intact' });
-    renameSync(place ?? '', another ?? '');
+    const [location, another] = ['0', 'f'].map((digit) => join(dirname(own), digit.repeat(64)));
+    renameSync(own, location ?? '');
+    expect(await inspectImage(location ?? '')).toMatchObject({ condition: 'intact' });
+    renameSync(location ?? '', another ?? '');
     for (const thorough of [true, false]) {
       expect(await inspectImage(another ?? '', { thorough })).toEqual({
         condition: 'damaged',

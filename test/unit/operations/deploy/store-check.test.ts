@@ -5,7 +5,7 @@ import { writeSpec } from '../../../../src/cluster/index.js';
 import { SealedStore } from '../../../../src/custody/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
 import { checkStoreIsDurable, stateBackend } from '../../../../src/operations/deploy/store-check.js';
-import { writePlace } from '../../../../src/platforms/index.js';
+import { writeSite } from '../../../../src/platforms/index.js';
 import { spec } from '../../../support/cluster/spec/example.js';
 import { intent } from '../../../support/custody/initialization.js';
 import { temporaryDir } from '../../../support/state/temporary-dir.js';
@@ -13,7 +13,8 @@ import { temporaryDir } from '../../../support/state/temporary-dir.js';
 const LOCAL = { type: 'local', bucket: null };
 const S3 = { type: 's3', bucket: 'acme-terraform-state' };
 const AWS = { elsewhere: true, known: false };
-const store = (place?: object) => JSON.stringify({ context: { quorate: { stores: place ? { prod: place } : {} } } });
+const store = (location?: object) =>
+  JSON.stringify({ context: { quorate: { stores: location ? { prod: location } : {} } } });
 
 async function environment(configuration = store()) {
   const dir = await temporaryDir();
@@ -56,7 +57,7 @@ test('an existing cluster only causes a warning, whether the caller or the store
   const warned = { code: 'QRT-STORE-FOLDER' };
   const one = await environment();
   expect(await checkStoreIsDurable(one, { ...AWS, known: true }, surroundings)).toMatchObject(warned);
-  await writePlace(one.store, { type: 'ec2', region: 'eu-west-1' });
+  await writeSite(one.store, { type: 'ec2', region: 'eu-west-1' });
   await writeSpec(one.store, spec(['a-1a2b3c4d']));
   await expect(checkStoreIsDurable(one, { elsewhere: false, known: false }, surroundings)).rejects.toMatchObject(
     warned,

@@ -4,18 +4,18 @@ import { describe, expect, test } from 'vitest';
 import { writeSpec } from '../../../../src/cluster/index.js';
 import { type Environment, openEnvironment } from '../../../../src/environment/index.js';
 import { takeDown } from '../../../../src/operations/destroy/take-down.js';
-import { writePlace } from '../../../../src/platforms/index.js';
+import { writeSite } from '../../../../src/platforms/index.js';
 import { machineSite } from '../../../../src/schema/index.js';
 import { deployedProject, emptyProject } from '../../../support/cli/project.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 import { MemoryStore } from '../../../support/state/memory-store.js';
 
-const PLACE = machineSite.parse({ type: 'ec2', region: 'eu-west-1' });
+const LOCATION = machineSite.parse({ type: 'ec2', region: 'eu-west-1' });
 
 /** A deployed environment whose machines are in a cloud that gives this answer. */
 async function inCloud(machines: () => Promise<readonly { id: string }[]>): Promise<Environment> {
   const { environment } = await deployedProject({ deletion_protection: false });
-  await writePlace(environment.store, PLACE);
+  await writeSite(environment.store, LOCATION);
   const client = await openEnvironment(await emptyProject(), 'test').platformClient();
   return { ...environment, platformClient: async () => ({ ...client, machines: machines as typeof client.machines }) };
 }

@@ -35,9 +35,9 @@ const refusedWith = (code: string) => expect.objectContaining({ code });
 
 test('the follower with the newest log goes on, and what any follower heard of beyond it is lost', () => {
   const observed = withReport(without(VOTERS, 'stopped'), 'fb-1', { appliedIndex: 510 });
-  const place = judge(observed, [], { 'fa-1': heard(517, 20), 'fb-1': heard(512, 21) });
-  expect(place).toMatchObject({ node: 'fb-1', number: 1, stale: [...VOTERS, 'fa-1', 'fc-1'] });
-  expect(lossInWords(place)).toContain(
+  const site = judge(observed, [], { 'fa-1': heard(517, 20), 'fb-1': heard(512, 21) });
+  expect(site).toMatchObject({ node: 'fb-1', number: 1, stale: [...VOTERS, 'fa-1', 'fc-1'] });
+  expect(lossInWords(site)).toContain(
     `At least 7 entries are lost; any write that was acknowledged after ${new Date(NOW - 21_000).toISOString()}`,
   );
 });

@@ -77,10 +77,10 @@ test("a logged error loses a secret's path, also one with blanks", () => {
 });
 
 test("the servers' configuration keeps its stanzas and lines, and loses its files, addresses and seal", () => {
-  const places = { storage: ['/srv/data'], listeners: ['10.0.0.5:8200'] };
+  const locations = { storage: ['/srv/data'], listeners: ['10.0.0.5:8200'] };
   const text =
     'storage "raft" { path = "/srv/data" }\nlistener "tcp" { address = "10.0.0.5:8200" tls_key_file = "/k" }\nseal "transit" { address = "https://t" }';
-  expect(relocated(text, { places }).split('\n')).toEqual([
+  expect(relocated(text, { locations }).split('\n')).toEqual([
     'storage "raft" { path = "/copy/verify/data" }',
     'listener "tcp" { address = "127.255.0.2:8300" tls_key_file = "/copy/tls.key" }',
     'seal_of_the_servers "transit" { address = "https://t" }',

@@ -41,7 +41,7 @@ test.each([
   expect(await serverSettings(file('vault.hcl', bytes), undefined, { SEAL_TOKEN: 'word' })).toEqual({
     listener: '',
     sources: [{ name: 'vault.hcl', text: SERVER }],
-    places: { storage: ['/var/lib/vault'], listeners: [] },
+    locations: { storage: ['/var/lib/vault'], listeners: [] },
     seal: 'transit',
     endpoints: [{ address: 'seal.example.com', port: 8200 }],
     files: new Map([['/copy/tls_ca_cert', Buffer.from('the authority')]]),

@@ -2,9 +2,9 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { FileSigner, WorkingStore } from '../../../../src/custody/index.js';
-import { placesOf } from '../../../../src/environment/index.js';
+import { locationsOf } from '../../../../src/environment/index.js';
 import { moveStore } from '../../../../src/operations/store/move-store.js';
-import { type StorePlace, storePlace } from '../../../../src/schema/index.js';
+import { type StoreBucket, storeBucket } from '../../../../src/schema/index.js';
 import {
   bucketOf,
   DiskStore,
@@ -42,19 +42,19 @@ const buckets = new Map<string, MemoryStore>();
 
 vi.mock('../../../../src/environment/open-store.js', async (original) => ({
   ...(await original<object>()),
-  openStore: (place: StorePlace | undefined, { home }: { home: string }) => opened(place, home),
+  openStore: (location: StoreBucket | undefined, { home }: { home: string }) => opened(location, home),
 }));
 
-function opened(place: StorePlace | undefined, home: string): EnvironmentStore {
-  const name = place ? JSON.stringify(place) : home;
+function opened(location: StoreBucket | undefined, home: string): EnvironmentStore {
+  const name = location ? JSON.stringify(location) : home;
   const known = stores.get(name);
   if (known) return known;
-  const made = mortal(place ? ofPlace(place) : new DiskStore(home));
+  const made = mortal(location ? ofLocation(location) : new DiskStore(home));
   stores.set(name, made);
   return made;
 }
 
-function ofPlace({ bucket, prefix, secrets_prefix: secrets }: StorePlace): EnvironmentStore {
+function ofLocation({ bucket, prefix, secrets_prefix: secrets }: StoreBucket): EnvironmentStore {
   const part = (name: string) =>
     buckets.get(name) ?? buckets.set(name, new MemoryStore()).get(name) ?? new MemoryStore();
   const others = part(`${bucket}/${prefix}`);
@@ -78,12 +78,12 @@ const DOCUMENTS = [
   'heal',
   'review/access',
 ];
-const place = (more: object) => storePlace.parse({ bucket: 'acme', region: 'eu-west-1', ...more });
+const location = (more: object) => storeBucket.parse({ bucket: 'acme', region: 'eu-west-1', ...more });
 
 test.each([
   ['a folder', undefined],
-  ['a bucket whose keys are plain objects', place({ prefix: 'a/' })],
-  ['another bucket', place({ bucket: 'other', prefix: 'b/', secrets_prefix: 'b/' })],
+  ['a bucket whose keys are plain objects', location({ prefix: 'a/' })],
+  ['another bucket', location({ bucket: 'other', prefix: 'b/', secrets_prefix: 'b/' })],
 ])('a move from %s can be killed after every write: nothing is lost, at most one store is valid', async (_, from) => {
   let ended = false;
   for (let effects = 1; !ended; effects += STEP) {
@@ -100,7 +100,7 @@ test.each([
     for (const key of DOCUMENTS) await old.put(key, Buffer.from(JSON.stringify(key)));
     await (await OperationLock.acquire(old, { operation: 'deploy-1' })).release();
 
-    const to = place({ prefix: 'a/', secrets_prefix: 'quorate/prod/' });
+    const to = location({ prefix: 'a/', secrets_prefix: 'quorate/prod/' });
     const move = () =>
       moveStore({ projectDir, name: NAME, to, signal: new AbortController().signal, progress: () => undefined });
     left = effects;
@@ -116,7 +116,7 @@ test.each([
     expect(isNamed && (await authoritiesOf(old)) !== undefined, `after ${effects} effects`).toBe(false);
 
     await move();
-    const there = opened(bucketOf(placesOf(projectDir).stores[NAME]), home);
+    const there = opened(bucketOf(locationsOf(projectDir).stores[NAME]), home);
     expect((await authoritiesOf(there))?.client).toEqual(client);
     for (const key of DOCUMENTS)
       expect(Buffer.from((await there.get(key))?.body ?? []).toString()).toBe(JSON.stringify(key));
@@ -131,7 +131,7 @@ test.each([
   }
 });
 
-const SHARED = place({ prefix: 'shared/' });
+const SHARED = location({ prefix: 'shared/' });
 const KEY = 'working/keys/seal';
 const TAKEN = { code: 'QRT-STORE-TAKEN' };
 const keyIn = async (store: EnvironmentStore) => Buffer.from((await store.get(KEY))?.body ?? []).toString();

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Custody, Engine, HaCluster, Platform, Snapshots } from '../../../../src/constructs/index.js';
 import { needsOf, POLICY_SIZE } from '../../../../src/platforms/aws/permissions/index.js';
 import type { Permissions } from '../../../../src/platforms/aws/permissions/permissions.js';
-import { type StorePlace, storePlace } from '../../../../src/schema/index.js';
+import { type StoreBucket, storeBucket } from '../../../../src/schema/index.js';
 import type { Context } from '../../../support/aws/judge/conditions.js';
 import { readPolicy } from '../../../support/aws/judge/document.js';
 import { judge } from '../../../support/aws/judge/judge.js';
@@ -14,7 +14,7 @@ import { assets, RECIPIENTS, removeAssets, synthesise } from '../../../support/s
 const dir = replaceAssets();
 
 const PROD: object = JSON.parse(readFileSync(new URL('../../stacks/golden/prod.json', import.meta.url), 'utf8'));
-const STORE = storePlace.parse({
+const STORE = storeBucket.parse({
   bucket: 'acme-quorate',
   region: 'eu-west-1',
   prefix: 'prod/',
@@ -24,7 +24,7 @@ const ACCOUNT = '123456789012';
 const BOUNDARY = `arn:aws:iam::${ACCOUNT}:policy/boundary`;
 const CALLER = { arn: `arn:aws:sts::${ACCOUNT}:assumed-role/ci/job`, role: `arn:aws:iam::${ACCOUNT}:role/ci` };
 
-const permissionsFor = (configuration: object, store: StorePlace | undefined = STORE) =>
+const permissionsFor = (configuration: object, store: StoreBucket | undefined = STORE) =>
   needsOf('prod', configuration, store).permissions;
 
 /** Whether the policies of somebody allow a call, by themselves. */

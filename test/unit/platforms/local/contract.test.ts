@@ -8,7 +8,7 @@ platformContract('of this host', async () => {
   return {
     platform: local,
     project: dirname(root),
-    place: undefined,
+    site: undefined,
     create: async (_, slot) => {
       const { id } = await driver.create(await spec(slot));
       // Here `quorate_machine` does that.

@@ -46,7 +46,7 @@ platformContract('of any provider', async () => {
   return {
     platform: machines,
     project,
-    place: { type: 'machines', state_command: 'cat "$QUORATE_MACHINE_ID"' },
+    site: { type: 'machines', state_command: 'cat "$QUORATE_MACHINE_ID"' },
     create: async (environment, slot) => {
       const id = await setUp(environment, slot);
       tell(id, 'running\n');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { NO_OP_STATE, OpStateStore, writeSpec } from '../../../../src/cluster/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
-import { writePlace } from '../../../../src/platforms/index.js';
+import { writeSite } from '../../../../src/platforms/index.js';
 import { Pins } from '../../../../src/platforms/pins.js';
 import { UNKNOWN } from '../../../../src/provider/protocol/index.js';
 import { hostedMachine } from '../../../../src/provider/resources/hosted-machine.js';
@@ -23,7 +23,7 @@ test.each([
   const dir = await emptyProject();
   const { store } = openEnvironment(dir, 'test');
   await writeSpec(store, spec(THREE));
-  await writePlace(store, { type: 'hosts' });
+  await writeSite(store, { type: 'hosts' });
   const recorded = {
     ...MACHINE,
     instance: '127.64.205.1',

@@ -154,11 +154,11 @@ describe('kinds of change beyond the built-in resources', () => {
       ),
     );
     const behind = markdown.slice(markdown.indexOf('#### Changes'));
-    const places = ['a.changed', 'a.drifted', 'a.later', 'action.a.run', '`shown`', 'check.c'].map((text) =>
+    const indexes = ['a.changed', 'a.drifted', 'a.later', 'action.a.run', '`shown`', 'check.c'].map((text) =>
       behind.indexOf(text),
     );
-    expect(places.every((place) => place > 0)).toBe(true);
-    expect([...places].sort((a, b) => a - b)).toEqual(places);
+    expect(indexes.every((index) => index > 0)).toBe(true);
+    expect([...indexes].sort((a, b) => a - b)).toEqual(indexes);
   });
 
   it('a plan of OpenTofu, which only says whether planning failed, counts as complete', () => {

@@ -6,7 +6,7 @@ import { reviewSynthetic } from '../../../support/review/review.js';
 import { runs } from '../../../support/review/runs.js';
 
 /** Objects of many providers that contain a secret beside its name, without a mark. */
-const PLACES: Readonly<Record<string, (name: string, secret: string) => object>> = {
+const LOCATIONS: Readonly<Record<string, (name: string, secret: string) => object>> = {
   'aws_ecs_task_definition.a': (name, value) => ({
     container_definitions: JSON.stringify([{ name: 'web', environment: [{ name, value }] }]),
   }),
@@ -68,7 +68,7 @@ async function reports(address: string, before: object | null, after: object): P
 }
 
 describe('a secret whose name says that it is one', () => {
-  it.each(Object.entries(PLACES))('is masked in every report, and is reported: %s', async (address, place) => {
+  it.each(Object.entries(LOCATIONS))('is masked in every report, and is reported: %s', async (address, location) => {
     await fc.assert(
       fc.asyncProperty(
         fc.constantFrom(...NAMES),
@@ -76,8 +76,8 @@ describe('a secret whose name says that it is one', () => {
         fc.oneof(fc.stringMatching(/^kanarie[a-z0-9]{4,9}$/), fc.constant('kanarie')),
         fc.boolean(),
         async (name, secret, isUpdate) => {
-          const after = place(name, secret);
-          const shown = await reports(address, isUpdate ? place('OTHER', 'plain-value') : null, after);
+          const after = location(name, secret);
+          const shown = await reports(address, isUpdate ? location('OTHER', 'plain-value') : null, after);
           expect(shown).not.toContain('kanarie');
           expect(shown).toContain('QRV-SECRET-CLEAR');
         },

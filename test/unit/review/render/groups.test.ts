@@ -25,6 +25,6 @@ describe('the rows of the list of changes', () => {
 
   it('shows fewer than ten one by one', () => {
     const changes = changesOf(9);
-    expect(rowsOf(changes)).toEqual(changes.map((_, place) => place));
+    expect(rowsOf(changes)).toEqual(changes.map((_, index) => index));
   });
 });

@@ -22,9 +22,9 @@ test('a denied namespace is reported, however soon `unshare` exits', async () =>
   const dir = await temporaryDir();
   writeFileSync(join(dir, 'unshare'), '#!/bin/sh\necho not permitted >&2\nexit 1\n', { mode: 0o755 });
   vi.stubEnv('PATH', dir);
-  const places = { program: 'fence.mjs', sockets: dir, home: dir, log: join(dir, 'log'), leftovers: [] };
+  const paths = { program: 'fence.mjs', sockets: dir, home: dir, log: join(dir, 'log'), leftovers: [] };
   const request = { command: ['true'], seal: [], engine: { address: '127.0.0.1', port: 8200 }, forbidden: [] };
-  await expect(openNetwork({ ...places, ...request })).rejects.toMatchObject({
+  await expect(openNetwork({ ...paths, ...request })).rejects.toMatchObject({
     code: 'QRT-FENCE',
     message: 'the copy cannot get an isolated network: not permitted',
   });

@@ -20,10 +20,10 @@ const CLUSTER = ORIGIN.cluster_id;
 const unused = async () => await Promise.reject(new Error('not used here'));
 
 /** Storage for copies that can be down. */
-function place(): SnapshotCopies & { away: boolean; readonly put: SnapshotCopies['put']; readonly kept: string[] } {
+function location(): SnapshotCopies & { away: boolean; readonly put: SnapshotCopies['put']; readonly kept: string[] } {
   const kept: string[] = [];
   const self = {
-    place: 'a place',
+    location: 'a place',
     away: false,
     kept,
     put: async ({ id }: SnapshotManifest) => {
@@ -51,7 +51,7 @@ async function dirOf(count: number): Promise<{ snapshots: SnapshotDir; ids: stri
 
 test('nothing is deleted while the storage is down; later everything is copied, then thinned out', async () => {
   const { snapshots, ids } = await dirOf(3);
-  const copies = place();
+  const copies = location();
   copies.away = true;
   await expect(copyAll(snapshots, copies, CLUSTER)).rejects.toThrow('503');
   await thinOut(snapshots, copies, NONE, Date.now());
@@ -63,13 +63,13 @@ test('nothing is deleted while the storage is down; later everything is copied, 
   expect(await snapshots.list()).toHaveLength(1);
 });
 
-test('a snapshot is copied once to each place', async () => {
+test('a snapshot is copied once to each location', async () => {
   const { snapshots } = await dirOf(2);
-  const copies = place();
+  const copies = location();
   await copyAll(snapshots, copies, CLUSTER);
   await copyAll(snapshots, copies, CLUSTER);
   expect(copies.kept).toHaveLength(2);
-  expect(await uncopied(snapshots, { place: 'another site' }, CLUSTER)).toHaveLength(2);
+  expect(await uncopied(snapshots, { location: 'another site' }, CLUSTER)).toHaveLength(2);
 });
 
 test('a snapshot in escrow is copied nowhere, and an older one is deleted without a copy', async () => {
@@ -77,7 +77,7 @@ test('a snapshot in escrow is copied nowhere, and an older one is deleted withou
   const escrow = { ...ORIGIN, kind: 'escrow' } as const;
   await snapshots.keep(Readable.from([await archiveOf(2)]), escrow);
   const newest = await snapshots.keep(Readable.from([await archiveOf(3)]), escrow);
-  const copies = place();
+  const copies = location();
   await copyAll(snapshots, copies, CLUSTER);
   expect(copies.kept).toHaveLength(1);
   await thinOut(snapshots, copies, NONE, Date.now());
@@ -88,15 +88,15 @@ test('a broken archive is reported and not copied, but the others are', async ()
   const { snapshots, ids } = await dirOf(3);
   const [, broken = ''] = ids;
   truncateSync(snapshots.archiveOf(broken), 100);
-  const copies = place();
+  const copies = location();
   await expect(copyAll(snapshots, copies, CLUSTER)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-TRUNCATED' });
   expect(copies.kept.toSorted()).toEqual(ids.filter((id) => id !== broken).toSorted());
 });
 
-test('a snapshot of another cluster is not copied to the place of this one', async () => {
+test('a snapshot of another cluster is not copied to the location of this one', async () => {
   const { snapshots } = await dirOf(1);
   await snapshots.keep(Readable.from([await archiveOf(9)]), { ...ORIGIN, cluster_id: 'another' });
-  const copies = place();
+  const copies = location();
   await copyAll(snapshots, copies, CLUSTER);
   expect(copies.kept).toHaveLength(1);
 });
@@ -132,5 +132,5 @@ test('a snapshot that was fetched to be restored is held, also if it was there',
     expect(await to.isHeld(manifest.id, Date.now())).toBe(true);
   }
   expect(await elsewhere.list()).toEqual([manifest]);
-  expect(await elsewhere.isCopied(manifest.id, copies.place)).toBe(true);
+  expect(await elsewhere.isCopied(manifest.id, copies.location)).toBe(true);
 });

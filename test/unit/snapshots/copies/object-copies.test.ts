@@ -44,7 +44,7 @@ afterEach(async () => {
   for (const copies of open.splice(0)) await copies.close();
 });
 
-test('the error for storage that is down names its place, and no secret', async () => {
+test('the error for storage that is down names its location, and no secret', async () => {
   const { manifest, file } = await kept();
   const putting = copiesAt(`http://127.0.0.1:${await freePort()}`).put(manifest, file);
   await expect(putting).rejects.toMatchObject({

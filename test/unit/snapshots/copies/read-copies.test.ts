@@ -14,7 +14,7 @@ function thinned(polls: readonly (readonly string[])[], there: readonly string[]
     return (polls[attempt] ?? []).map(copyOf);
   };
   const manifest = async ({ id }: StoredCopy) => (there.includes(id) ? ({ id } as SnapshotManifest) : null);
-  return { place: 's3://somewhere/', list, manifest } as unknown as SnapshotCopies;
+  return { location: 's3://somewhere/', list, manifest } as unknown as SnapshotCopies;
 }
 
 test('copies that are deleted while they are read are left out', async () => {

@@ -25,9 +25,12 @@ test('an archive cut off anywhere is called truncated, with both sizes', async (
 test('a single flipped bit is noticed, also where no checksum inside the archive covers it', async () => {
   const { snapshots, manifest, file } = await kept();
   const whole = readFileSync(file);
-  const place = fc.record({ byte: fc.integer({ min: 0, max: whole.length - 1 }), bit: fc.integer({ min: 0, max: 7 }) });
+  const location = fc.record({
+    byte: fc.integer({ min: 0, max: whole.length - 1 }),
+    bit: fc.integer({ min: 0, max: 7 }),
+  });
   await fc.assert(
-    fc.asyncProperty(place, async ({ byte, bit }) => {
+    fc.asyncProperty(location, async ({ byte, bit }) => {
       const flipped = Buffer.from(whole);
       flipped[byte] = (flipped[byte] ?? 0) ^ (1 << bit);
       writeFileSync(file, flipped);

@@ -27,37 +27,37 @@ const copyingTo = ({ storage }: Bucket): RuntimeConfiguration => ({
 });
 
 /** A machine whose engine is this one, reached as operators do. */
-async function machine(engine: object, place: Bucket) {
+async function machine(engine: object, location: Bucket) {
   const { node } = fakeNode();
   const asMember = () => ({ ...engine, withToken: () => engine, close: async () => undefined });
   const there = { ...node, engine: { ...node.engine, asMember } } as unknown as Node;
-  there.memory.update({ configuration: copyingTo(place) });
+  there.memory.update({ configuration: copyingTo(location) });
   const routes = verbs(there);
   const socket = await serve((request, response) => void dispatch(routes, request, response));
   return { agent: new AgentClient(unixChannel(socket)), disk: new SnapshotDir(node.home.snapshots) };
 }
 
 /** Puts a snapshot into the bucket, as an operator does. */
-async function inBucket(place: Bucket) {
+async function inBucket(location: Bucket) {
   const { manifest, file, snapshots } = await kept();
-  const copies = new ObjectCopies(place.storage, manifest.cluster_id);
+  const copies = new ObjectCopies(location.storage, manifest.cluster_id);
   await copies.put(manifest, file);
   await copies.close();
   return { manifest, file, snapshots };
 }
 
 test('a snapshot is taken for an operator, is in the storage when the answer comes, and stays until it is fetched', async () => {
-  const place = await bucket();
+  const location = await bucket();
   const engine = {
     sealStatus: async () => ({ cluster_id: ORIGIN.cluster_id, version: '1.21.4', type: 'shamir' }),
     cert: () => ({ login: async () => ({ client_token: 'hvs.agent' }) }),
     raft: { snapshot: async () => Readable.from([await archiveOf(70)]) },
   };
-  const { agent, disk } = await machine(engine, place);
+  const { agent, disk } = await machine(engine, location);
   const taken = await agent.takeSnapshot(WHY, LONG);
   if (taken === null) throw new Error('this agent is not of an earlier version');
   expect(taken).toMatchObject({ ...WHY, index: 70, cluster_id: ORIGIN.cluster_id });
-  const copies = new ObjectCopies(place.storage, taken.cluster_id);
+  const copies = new ObjectCopies(location.storage, taken.cluster_id);
   expect(await copies.manifest(taken)).toEqual(taken);
   await new SnapshotDir(dir()).adopt(taken, await copies.archive(taken));
   await copies.close();
@@ -65,15 +65,15 @@ test('a snapshot is taken for an operator, is in the storage when the answer com
 });
 
 test('a snapshot is fetched from the storage only if it is the one of the manifest', async () => {
-  const place = await bucket();
-  const { manifest } = await inBucket(place);
-  const { agent, disk } = await machine({}, place);
+  const location = await bucket();
+  const { manifest } = await inBucket(location);
+  const { agent, disk } = await machine({}, location);
   const altered = { ...manifest, sha256: '0'.repeat(64) };
   await expect(agent.fetchSnapshot(altered, LONG)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-ALTERED' });
   expect(await disk.list()).toEqual([]);
   expect(await agent.fetchSnapshot(manifest, LONG)).toBe(true);
   await disk.verify(manifest);
-  place.objects.clear();
+  location.objects.clear();
   // It is on the disk now.
   expect(await agent.fetchSnapshot(manifest, LONG)).toBe(true);
   const missing = { ...manifest, id: '20200101T000000Z-1' };
@@ -81,8 +81,8 @@ test('a snapshot is fetched from the storage only if it is the one of the manife
 });
 
 test('the engine gets no more of a snapshot once the operator is gone', async () => {
-  const place = await bucket();
-  const { manifest } = await inBucket(place);
+  const location = await bucket();
+  const { manifest } = await inBucket(location);
   let ended: unknown;
   let begun = false;
   const snapshotRestore = async (archive: Readable, _: object, { signal }: { readonly signal: AbortSignal }) => {
@@ -92,7 +92,7 @@ test('the engine gets no more of a snapshot once the operator is gone', async ()
     ended = signal.reason;
     throw ended;
   };
-  const { agent } = await machine({ raft: { snapshotRestore }, token: { lookupSelf: async () => ({}) } }, place);
+  const { agent } = await machine({ raft: { snapshotRestore }, token: { lookupSelf: async () => ({}) } }, location);
   await agent.fetchSnapshot(manifest, LONG);
   const operator = new AbortController();
   const restoring = agent.restoreSnapshot({ id: manifest.id, force: false, token: 'hvs.restore' }, operator.signal);
@@ -104,16 +104,16 @@ test('the engine gets no more of a snapshot once the operator is gone', async ()
 
 describe.runIf(HAS_VAULT)('a real engine', () => {
   test('gets a snapshot from its agent, and one that its key does not open only by force', async () => {
-    const [place, release] = [await bucket(), { name: 'vault', version: '1.21.4' } as const];
+    const [location, release] = [await bucket(), { name: 'vault', version: '1.21.4' } as const];
     const binary = await testEngine();
     const [cluster, other] = await Promise.all([founded(binary, release), founded(binary, release)]);
     try {
       const { root, machine: own } = cluster;
-      const configuration = { ...copyingTo(place), engine: release, peers: [] };
+      const configuration = { ...copyingTo(location), engine: release, peers: [] };
       await own.agent.configure({ configuration });
       const { cluster_id = '' } = await root.sealStatus();
       const snapshots = new SnapshotDir(dir());
-      const copies = new ObjectCopies(place.storage, cluster_id);
+      const copies = new ObjectCopies(location.storage, cluster_id);
       const sent = async ({ root: from }: typeof cluster) => {
         const archive = Readable.from([await buffer(await from.raft.snapshot())]);
         const manifest = await snapshots.keep(archive, { ...ORIGIN, cluster_id });

@@ -11,16 +11,16 @@ import { PIN } from '../../../../support/platforms/aws/client/told-ec2.js';
 import { platformContract } from '../../../../support/platforms/contract.js';
 
 const server = withAws();
-const place = { type: 'ec2', region: 'eu-west-1' } as const;
+const site = { type: 'ec2', region: 'eu-west-1' } as const;
 
 platformContract('AWS, on an emulator', async () => {
   vi.stubEnv('AWS_ENDPOINT_URL', server.url);
-  const ec2 = await openEc2(place);
+  const ec2 = await openEc2(site);
   const instances = new Map<string, string>();
   return {
     platform: aws,
     project: await temporaryDir(),
-    place,
+    site,
     create: async ({ name, store }, slot) => {
       const tags = { 'quorate:environment': name, 'quorate:slot': slot, 'quorate:image': PIN.image };
       const { id: instance, zone, privateAddress } = await ec2.launch({ ...LAUNCH, clientToken: randomUUID(), tags });

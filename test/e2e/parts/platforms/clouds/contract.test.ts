@@ -25,7 +25,7 @@ const CLOUDS = [
   {
     cloud: onAzure,
     platform: azure,
-    place: { type: 'azure', subscription: Azure.SUBSCRIPTION, resource_group: 'hub', region: Azure.REGION },
+    site: { type: 'azure', subscription: Azure.SUBSCRIPTION, resource_group: 'hub', region: Azure.REGION },
     elsewhere: { subscription: Azure.TENANT },
     idOf: (name: string) =>
       `${Azure.ROOT}/resourceGroups/hub/providers/Microsoft.Compute/virtualMachines/${name}`.toLowerCase(),
@@ -33,13 +33,13 @@ const CLOUDS = [
   {
     cloud: onGoogle,
     platform: google,
-    place: { type: 'google', project: Google.PROJECT, region: Google.REGION, zones: Google.ZONES },
+    site: { type: 'google', project: Google.PROJECT, region: Google.REGION, zones: Google.ZONES },
     elsewhere: { project: 'another' },
     idOf: (name: string) => `projects/${Google.PROJECT}/zones/${zone}/instances/${name}`,
   },
 ];
 
-describe.each(CLOUDS)('$place.type', ({ cloud, platform, place, elsewhere, idOf }) => {
+describe.each(CLOUDS)('$place.type', ({ cloud, platform, site, elsewhere, idOf }) => {
   reachedHere(cloud);
   let sleptMs = 0;
   beforeEach(() => {
@@ -70,19 +70,19 @@ describe.each(CLOUDS)('$place.type', ({ cloud, platform, place, elsewhere, idOf 
 
   async function withMachine() {
     const environment = openEnvironment(await temporaryDir(), 'lab');
-    await environment.moveSite(place);
+    await environment.moveSite(site);
     return { environment, id: await create(environment, 'a') };
   }
 
-  platformContract(place.type, async () => ({
-    ...{ platform, place, create, isStock: true, project: await temporaryDir() },
+  platformContract(site.type, async () => ({
+    ...{ platform, site, create, isStock: true, project: await temporaryDir() },
     stop: async (id) => void off.add(`lab-${id}`),
     lose: async (id) => void cloud.world.objects.delete(idOf(`lab-${id}`)),
   }));
 
   test('takes no machine for gone because its whole account is not found (law 9)', async () => {
     const { environment, id } = await withMachine();
-    await environment.moveSite({ ...place, ...elsewhere });
+    await environment.moveSite({ ...site, ...elsewhere });
     expect(await conditionOf(environment, id)).toEqual({ state: 'unknown', failure: expect.stringContaining('404') });
   });
 

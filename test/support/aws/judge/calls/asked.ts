@@ -2,7 +2,7 @@ import type { Context } from '../conditions.js';
 import type { Call } from '../judge.js';
 
 /** Where a request is addressed to. */
-export interface Place {
+export interface Location {
   readonly region: string;
   readonly account: string;
 }

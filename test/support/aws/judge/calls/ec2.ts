@@ -1,5 +1,5 @@
 import type { Call } from '../judge.js';
-import { call, type Known, notPlayed, type Place, requesting, tagsAt } from './asked.js';
+import { call, type Known, type Location, notPlayed, requesting, tagsAt } from './asked.js';
 
 /** Kinds of resources by the beginning of their ids. */
 const KINDS: Readonly<Record<string, string>> = {
@@ -42,14 +42,14 @@ const ASIDE =
   /^(BlockDevice|Filter|IpPermissions|LaunchTemplateData|SecurityGroupRuleId|SourceImageId|TagSpecification|UserData)/;
 
 /** The permissions that a request to EC2 needs. */
-export async function ec2Calls(asked: URLSearchParams, place: Place, known: Known): Promise<readonly Call[]> {
+export async function ec2Calls(asked: URLSearchParams, location: Location, known: Known): Promise<readonly Call[]> {
   const name = asked.get('Action') ?? '';
   const action = `ec2:${name}`;
   // Of all that only describes, just these two are about one resource.
   if (/^Describe(?!(Instance|Vpc)Attribute$)/.test(name)) return [call(action, '*')];
   const arn = (kind: string, id: string) => {
-    const account = ['image', 'snapshot'].includes(kind) ? '' : place.account;
-    return `arn:aws:ec2:${place.region}:${account}:${kind}/${id}`;
+    const account = ['image', 'snapshot'].includes(kind) ? '' : location.account;
+    return `arn:aws:ec2:${location.region}:${account}:${kind}/${id}`;
   };
   const own = { ...requesting(tagsAt(asked, 'Tag')), 'ec2:createaction': [] };
   const named = (await idsIn(asked, known)).map((id) => {
@@ -63,7 +63,7 @@ export async function ec2Calls(asked: URLSearchParams, place: Place, known: Know
     const tagging = call('ec2:CreateTags', arn(kind, '*'), { ...context, 'ec2:createaction': [name] });
     return [call(action, arn(kind, '*'), context), ...(tags[kind] ? [tagging] : [])];
   });
-  const launched = name === 'RunInstances' ? await launch(asked, action, arn, place, known) : [];
+  const launched = name === 'RunInstances' ? await launch(asked, action, arn, location, known) : [];
   const all = [...named, ...made, ...launched];
   if (all.length === 0) throw notPlayed(action);
   return all;
@@ -74,7 +74,7 @@ async function launch(
   asked: URLSearchParams,
   action: string,
   arn: (kind: string, id: string) => string,
-  { account }: Place,
+  { account }: Location,
   known: Known,
 ): Promise<readonly Call[]> {
   const id = asked.get('LaunchTemplate.LaunchTemplateId');

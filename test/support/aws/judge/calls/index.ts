@@ -1,6 +1,6 @@
 import type { Question } from '../../trouble.js';
 import type { Call } from '../judge.js';
-import { call, type Known, notPlayed, type Place } from './asked.js';
+import { call, type Known, type Location, notPlayed } from './asked.js';
 import { ec2Calls } from './ec2.js';
 import { jsonCalls, keyCalls } from './json.js';
 import { asJson, balancingCalls, iamCalls, stsCalls } from './query.js';
@@ -15,7 +15,7 @@ import { nameCalls, storageCalls } from './rest.js';
 export async function callsOf(
   service: string,
   question: Question,
-  place: Place,
+  location: Location,
   known: Known,
 ): Promise<readonly Call[]> {
   const asked = () => new URLSearchParams(question.body.toString('utf8'));
@@ -23,29 +23,29 @@ export async function callsOf(
   const content = () => JSON.parse(question.body.toString('utf8') || '{}') as Readonly<Record<string, unknown>>;
   switch (service) {
     case 'ec2':
-      return await ec2Calls(asked(), place, known);
+      return await ec2Calls(asked(), location, known);
     case 'ec2-instance-connect': {
       const id = new URL(question.path, 'wss://endpoint').searchParams.get('instanceConnectEndpointId');
-      const endpoint = `arn:aws:ec2:${place.region}:${place.account}:instance-connect-endpoint/${id}`;
+      const endpoint = `arn:aws:ec2:${location.region}:${location.account}:instance-connect-endpoint/${id}`;
       return [call('ec2-instance-connect:OpenTunnel', endpoint)];
     }
     case 'elasticloadbalancing':
-      return balancingCalls(asked(), place);
+      return balancingCalls(asked(), location);
     case 'iam':
-      return iamCalls(asked(), place);
+      return iamCalls(asked(), location);
     case 'kms':
-      return await keyCalls(target.at(-1) ?? '', content(), place, known);
+      return await keyCalls(target.at(-1) ?? '', content(), location, known);
     case 'route53':
       return nameCalls(question);
     case 's3':
-      return await storageCalls(question, place, known);
+      return await storageCalls(question, location, known);
     case 'sts':
       return stsCalls(asked());
     default: {
       const played = jsonCalls[service];
       if (played === undefined) throw notPlayed(service);
-      if (!question.headers['x-amz-target']) return played(asked().get('Action') ?? '', asJson(asked()), place);
-      return played(target.at(-1) ?? '', content(), place);
+      if (!question.headers['x-amz-target']) return played(asked().get('Action') ?? '', asJson(asked()), location);
+      return played(target.at(-1) ?? '', content(), location);
     }
   }
 }

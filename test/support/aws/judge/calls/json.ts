@@ -1,5 +1,5 @@
 import type { Call } from '../judge.js';
-import { call, type Known, notPlayed, type Place, requesting } from './asked.js';
+import { call, type Known, type Location, notPlayed, requesting } from './asked.js';
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -22,8 +22,8 @@ function tagsOf({ Tags }: Body): Record<string, string> {
 }
 
 /** The permissions that a request to KMS needs. */
-export async function keyCalls(name: string, body: Body, place: Place, known: Known): Promise<readonly Call[]> {
-  const [action, arn] = [`kms:${name}`, `arn:aws:kms:${place.region}:${place.account}`];
+export async function keyCalls(name: string, body: Body, location: Location, known: Known): Promise<readonly Call[]> {
+  const [action, arn] = [`kms:${name}`, `arn:aws:kms:${location.region}:${location.account}`];
   const context = { ...requesting(tagsOf(body)), 'kms:viaservice': [] };
   if (name === 'ListAliases') return [call(action, '*')];
   if (name === 'CreateKey') {
@@ -49,7 +49,7 @@ export async function keyCalls(name: string, body: Body, place: Place, known: Kn
 }
 
 /** The permissions that requests to other services with JSON need, by the service's name in a signature. */
-export const jsonCalls: Readonly<Record<string, (name: string, body: Body, place: Place) => readonly Call[]>> = {
+export const jsonCalls: Readonly<Record<string, (name: string, body: Body, location: Location) => readonly Call[]>> = {
   secretsmanager: (name, body, { region, account }) => {
     if (name === 'ListSecrets') return [call(`secretsmanager:${name}`, '*')];
     const secret = text(body, 'SecretId') ?? text(body, 'Name') ?? '';

@@ -1,8 +1,8 @@
 import type { Call } from '../judge.js';
-import { call, notPlayed, type Place, requesting, tagsAt } from './asked.js';
+import { call, type Location, notPlayed, requesting, tagsAt } from './asked.js';
 
 /** The permissions that a request to IAM needs. */
-export function iamCalls(asked: URLSearchParams, { account }: Place): readonly Call[] {
+export function iamCalls(asked: URLSearchParams, { account }: Location): readonly Call[] {
   const name = asked.get('Action') ?? '';
   const [role, profile] = [asked.get('RoleName'), asked.get('InstanceProfileName')];
   const roleArn = (of: string) => `arn:aws:iam::${account}:role/${of}`;
@@ -42,7 +42,7 @@ const NETWORK: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The permissions that a request to Elastic Load Balancing needs. */
-export function balancingCalls(asked: URLSearchParams, { region, account }: Place): readonly Call[] {
+export function balancingCalls(asked: URLSearchParams, { region, account }: Location): readonly Call[] {
   const name = asked.get('Action') ?? '';
   const action = `elasticloadbalancing:${name}`;
   if (name.startsWith('Describe')) return [call(action, '*')];

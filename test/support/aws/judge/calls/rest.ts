@@ -1,6 +1,6 @@
 import type { Question } from '../../trouble.js';
 import type { Call } from '../judge.js';
-import { call, type Known, notPlayed, type Place } from './asked.js';
+import { call, type Known, type Location, notPlayed } from './asked.js';
 
 /** Settings of a bucket by the parameter of their requests, as IAM names them. */
 const SETTINGS: Readonly<Record<string, string>> = {
@@ -45,7 +45,7 @@ export function objectOf({ path, headers }: Pick<Question, 'path' | 'headers'>):
 }
 
 /** The permissions that a request to S3 needs, those of KMS for what it encrypts included. */
-export async function storageCalls(question: Question, { region }: Place, known: Known): Promise<readonly Call[]> {
+export async function storageCalls(question: Question, { region }: Location, known: Known): Promise<readonly Call[]> {
   const { method, headers } = question;
   const { bucket, key, query } = objectOf(question);
   const [arn, context] = [`arn:aws:s3:::${bucket}`, { 'aws:requesttag/': [] }];

@@ -33,8 +33,8 @@ export class ToldEc2 {
 
   static instance(id: string, change: Partial<Ec2Instance> = {}): Ec2Instance {
     const tags = { 'quorate:environment': 'prod', 'quorate:slot': 'a', 'quorate:image': IMAGE };
-    const place = { privateAddress: '10.20.0.4', publicAddress: null, zone: 'eu-west-1a' };
-    return { id, state: 'running', imageId: 'ami-1', tags, ...place, ...change };
+    const location = { privateAddress: '10.20.0.4', publicAddress: null, zone: 'eu-west-1a' };
+    return { id, state: 'running', imageId: 'ami-1', tags, ...location, ...change };
   }
 
   get client(): Ec2 {

@@ -66,7 +66,7 @@ const bake = (change: Partial<Ec2Bake> = {}) =>
   bakeOnEc2({
     ec2,
     copies: [],
-    place: {
+    location: {
       subnetId: undefined,
       securityGroupIds: [],
       instanceType: 'm6i.large',

@@ -9,7 +9,7 @@ import { pass } from './time.js';
 import type { World } from './world.js';
 
 /**
- * The leading place loses its power, and `quorate failover --to-followers` runs until its last step, which is a
+ * The leading site loses its power, and `quorate failover --to-followers` runs until its last step, which is a
  * convergence. Half of the machines come back at once. Where the command refuses, all do.
  */
 export function failOver(world: World, desired: Desired): void {
@@ -22,10 +22,10 @@ export function failOver(world: World, desired: Desired): void {
     world.fallen.add(node.id);
   }
   pass(world, 5_000);
-  const place = placeOf(world, desired);
-  for (const node of lost) if (place === null || world.random.chance(0.5)) node.machine = 'running';
-  if (place === null) return;
-  const { node: survivor, stale, ...rest } = place;
+  const site = siteOf(world, desired);
+  for (const node of lost) if (site === null || world.random.chance(0.5)) node.machine = 'running';
+  if (site === null) return;
+  const { node: survivor, stale, ...rest } = site;
   world.note(`${survivor} takes over`);
   if (!world.follows(survivor)) world.violated('14', `${survivor} takes over and is no follower`);
   for (const node of world.nodes.values()) {
@@ -53,7 +53,7 @@ export function failOver(world: World, desired: Desired): void {
   pass(world, 6_000);
 }
 
-function placeOf(world: World, desired: Desired) {
+function siteOf(world: World, desired: Desired) {
   const observed = observe(world);
   try {
     return lostSite(planContextOf(desired, observed, capabilitiesNow(desired, observed), world.now), new Map(), []);

@@ -13,7 +13,7 @@ import {
   QuorateError,
   type SnapshotManifest,
 } from '../../schema/index.js';
-import type { CopyPlace } from '../cluster-copy.js';
+import type { CopyHost } from '../cluster-copy.js';
 import { machineSealAccess, sealEndpoints, settingsOf } from '../cluster-seal.js';
 import { SPACE_FACTOR } from '../enclosure.js';
 import type { NotServing } from '../sandbox.js';
@@ -29,7 +29,7 @@ export interface CurrentImage {
 }
 
 /** An isolated unit with the engines for a trial. */
-export interface MachinePlace extends CopyPlace {
+export interface TrialHost extends CopyHost {
   readonly enclosure: TrialUnit;
   readonly next: EngineBinary;
   /** Null if neither the machine nor the local host has it. */
@@ -69,7 +69,7 @@ export async function openOnMachine(
   environment: Environment,
   { machine, manifest, image }: { machine: string; manifest: SnapshotManifest; image: CurrentImage | null },
   onIsolated: () => void,
-): Promise<MachinePlace> {
+): Promise<TrialHost> {
   const configuration = runtimeConfigurationOf(ctx.spec);
   const { seal } = configuration;
   const { identity, transit, files = [], ...given } = await machineSealAccess(environment, seal, manifest, TRANSIT);

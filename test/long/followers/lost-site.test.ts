@@ -1,7 +1,7 @@
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { idsOf } from '../../support/followers/places.js';
+import { idsOf } from '../../support/followers/sites.js';
 import { type BucketStore, startBucketStore } from '../../support/labs/bucket-store.js';
 import { Lab } from '../../support/labs/lab.js';
 import { OwnMachines } from '../../support/labs/own-machines.js';
@@ -9,7 +9,7 @@ import { HAS_RIG } from '../../support/stock/rig.js';
 
 const timeout = 1_200_000;
 
-describe.runIf(HAS_RIG)('a first place that is lost with all that it had', { timeout }, () => {
+describe.runIf(HAS_RIG)('a primary site that is lost with all that it had', { timeout }, () => {
   let own: OwnMachines;
   let bucket: BucketStore;
   /** A computer elsewhere: a new checkout, without an image and without Terraform's state. */
@@ -61,7 +61,7 @@ describe.runIf(HAS_RIG)('a first place that is lost with all that it had', { tim
     await expect.poll(async () => (await kept.get('before'))?.data, { timeout: 60_000 }).toEqual({ n: 1 });
   });
 
-  test('a deploy gives the first place up, and makes three voters in the second', async () => {
+  test('a deploy gives the primary site up, and makes three voters in the second', async () => {
     const variables = { NODES: '0', FOLLOWERS: '3' };
     await own.whileCounting(() => own.deploy(variables));
     const ids = await own.whole();

@@ -25,7 +25,7 @@ const SHORTEST = 6;
  *
  * Attributes that a provider defines for secrets are not reported, because a secret belongs there.
  */
-export function clearPlaces(type: string, root: unknown, marks: Mark, masker: Masker): SafeText[] {
+export function clearPaths(type: string, root: unknown, marks: Mark, masker: Masker): SafeText[] {
   const search = new Search(type, masker);
   search.walk(root, marks);
   return search.found;
@@ -84,8 +84,8 @@ class Search {
   }
 
   #report(name?: string): void {
-    const place = showPath(this.#path, this.masker);
-    this.found.push(name === undefined ? place : say`${place} (${this.masker.text(name)})`);
+    const path = showPath(this.#path, this.masker);
+    this.found.push(name === undefined ? path : say`${path} (${this.masker.text(name)})`);
   }
 }
 

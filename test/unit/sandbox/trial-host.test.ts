@@ -16,7 +16,7 @@ vi.mock('../../../src/cluster/index.js', () => ({
 vi.mock('../../../src/environment/index.js', () => ({ engineBinary: async () => ({ isFromImage: true }) }));
 vi.mock('../../../src/sandbox/isolation.js', () => ({ probeSandbox: () => reach('probe'), PLUGINS: '' }));
 vi.mock('../../../src/sandbox/baseline.js', () => ({}));
-vi.mock('../../../src/sandbox/machine/place.js', () => ({
+vi.mock('../../../src/sandbox/machine/host.js', () => ({
   newMachines: async () => world.machines,
   openOnMachine: async (_: unknown, __: unknown, { machine }: { machine: string }) => {
     await reach(machine);
@@ -26,10 +26,10 @@ vi.mock('../../../src/sandbox/machine/place.js', () => ({
 vi.mock('../../../src/sandbox/cluster-copy.js', () => ({
   sharesForCopy: async () => [],
   ClusterCopy: {
-    async restore(_: unknown, __: unknown, { place }: { place?: { machine: string } }, onInitialized?: () => void) {
-      if (!place) await reach('seal');
+    async restore(_: unknown, __: unknown, { host }: { host?: { machine: string } }, onInitialized?: () => void) {
+      if (!host) await reach('seal');
       onInitialized?.();
-      world.ranOn.push(place?.machine ?? 'here');
+      world.ranOn.push(host?.machine ?? 'here');
       return { asAdmin: () => reach('checks').then(() => ({ failing: [] })), close: async () => undefined };
     },
   },
@@ -60,9 +60,9 @@ test.each([
   ['on a machine without a local sandbox', { probe: error('QRT-FENCE') }, 'a'],
   ['on a machine without a route to the seal', { seal: new NotServing('no route') }, 'a'],
   ['on the next machine when one is not isolated', { probe: error('QRT-FENCE'), a: error('QRT-TRIAL-MACHINE') }, 'b'],
-])('the trial runs %s', async (_, fails, place) => {
+])('the trial runs %s', async (_, fails, host) => {
   expect(await tried(fails)).toContain('is active on the copy');
-  expect(world.ranOn).toEqual([place]);
+  expect(world.ranOn).toEqual([host]);
 });
 
 test.each(['QRT-TRIAL-MACHINE', 'QRT-DISK-FULL'] as const)(

@@ -12,7 +12,7 @@ import { until } from '../until.js';
 type Nodes = StatusReport['nodes'];
 
 /** A lab of OpenBao with followers. `QUORATE_LAB_NODES`, `FOLLOWERS` and `FOLLOWER_READS` change its stack. */
-export class Places {
+export class Sites {
   readonly lab: Lab;
   readonly access: LabAccess;
 
@@ -29,19 +29,19 @@ export class Places {
     this.access = new LabAccess(this.lab);
   }
 
-  /** The nodes of both places, as `quorate status` reports them. */
+  /** The nodes of both sites, as `quorate status` reports them. */
   async nodes(): Promise<{ readonly first: Nodes; readonly second: Nodes }> {
     const { nodes } = await this.lab.status();
     return { first: nodes.filter(({ zone }) => zone !== 'dc-2'), second: nodes.filter(({ zone }) => zone === 'dc-2') };
   }
 
-  /** Expects a healthy cluster in which exactly the nodes of this place vote and take traffic. */
-  async expectLedBy(place: 'first' | 'second'): Promise<StatusReport> {
+  /** Expects a healthy cluster in which exactly the nodes of this site vote and take traffic. */
+  async expectLedBy(site: 'first' | 'second'): Promise<StatusReport> {
     const status = await until('the cluster is healthy', async () => {
       const observed = await this.lab.status();
       return observed.healthy ? observed : { not: observed.problems };
     });
-    const leading = idsOf(status.nodes.filter(({ zone }) => (zone === 'dc-2') === (place === 'second')));
+    const leading = idsOf(status.nodes.filter(({ zone }) => (zone === 'dc-2') === (site === 'second')));
     expect(idsOf(status.nodes.filter(({ voter }) => voter))).toEqual(leading);
     expect(idsOf(status.nodes.filter(({ follower }) => !follower))).toEqual(leading);
     expect(idsOf(status.load_balancer?.targets.filter(({ state }) => state === 'healthy') ?? [])).toEqual(leading);

@@ -4,7 +4,7 @@ import { UNKNOWN } from '../../value/show.js';
 import type { Rule } from './rule.js';
 
 /** Where a type of resource has its firewall rules: in list attributes, or in the resource itself. */
-export interface Place {
+export interface Location {
   readonly type: RegExp;
   /** Attributes that are lists of rules. If there are none, the resource itself is one rule, or contains a few. */
   readonly lists?: readonly string[];
@@ -24,7 +24,7 @@ export interface Place {
   readonly outer?: true;
 }
 
-const PLACES: readonly Place[] = [
+const LOCATIONS: readonly Location[] = [
   { type: /^aws_(?:default_)?security_group$/, lists: ['ingress', 'egress'] },
   { type: /^aws_security_group_rule$/, owners: ['security_group_id'] },
   { type: /^aws_vpc_security_group_ingress_rule$/, direction: 'ingress', owners: ['security_group_id'] },
@@ -85,7 +85,9 @@ const PLACES: readonly Place[] = [
   { type: /^oci_core_network_security_group_security_rule$/, owners: ['network_security_group_id'] },
 ];
 
-export const placeOf = remembered((type): Place | undefined => PLACES.find((place) => place.type.test(type)));
+export const locationOf = remembered((type): Location | undefined =>
+  LOCATIONS.find((location) => location.type.test(type)),
+);
 
 /** Blocks at a path of nested blocks, such as `settings`, `ip_configuration`, `authorized_networks`. */
 function blocksAt(value: unknown, ...path: readonly string[]): JsonRecord[] {
